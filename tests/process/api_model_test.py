@@ -21,12 +21,15 @@ from support.users import Users, reload
 
 # The permissions that can be limited to some names.
 NAMED_PERMISSIONS = ("take", "read", "advance", "delete", "lock")
+ROUNDS, REQUESTS_PER_ROUND = 8, 400
+LONGER_PIPELINE_CHANCE, NEW_COMMAND_CHANCE = 0.7, 0.7
 
 
 class User(namedtuple("User", "name patterns")):
     """`patterns` maps each permission to the names, and prefixes such as "a*", that it covers."""
 
     def may(self, permission, name, is_prefix=False):
+        """With `is_prefix`, the user needs the permission for all names that begin with `name`."""
         return any(name.startswith(pattern[:-1]) if pattern.endswith("*")
                    else name == pattern and not is_prefix for pattern in self.patterns[permission])
 
@@ -37,39 +40,36 @@ class User(namedtuple("User", "name patterns")):
 
 ROOT = User("root", dict.fromkeys(NAMED_PERMISSIONS, ("*",)))
 
-# An operation of a model, and one of its requests. `is_invalid` is true if an argument is invalid.
+# `operation` is a method of `model`, and `request` is one way to ask a node for the same thing.
 Call = namedtuple("Call", "model operation request arguments is_invalid")
 
 
 def predict(user, call):
     """Applies the call to its model, and returns a Step with the prediction."""
     operation, arguments = call.operation, call.arguments
-    names = [arguments[each] for each in ("name", "other") if arguments.get(each)]
+    names = [arguments[each] for each in ("name", "name2") if arguments.get(each)]
     if not operation.permission:
-        is_allowed = True
+        is_allowed = True  # the operation checks the permission itself
     elif names:
         is_allowed = all(user.may(operation.permission, name) for name in names)
     else:
         is_allowed = user.may(operation.permission, arguments["prefix"] or "", is_prefix=True)
-    if call.is_invalid:
-        outcome, replies = INVALID, {}
-    elif not is_allowed:
-        outcome, replies = FORBIDDEN, {}
+    if call.is_invalid or not is_allowed:
+        outcome, reply_by_format = INVALID if call.is_invalid else FORBIDDEN, {}
     else:
-        outcome, replies = operation(call.model, user, **arguments)
-    # The permission is checked before the node reads that a request wants to wait.
-    is_refused_wait = operation.metric == "lock_wait" and outcome == FORBIDDEN
-    metric = "lock" if is_refused_wait else operation.metric
-    return Step(call.request, arguments, metric, outcome, replies)
+        outcome, reply_by_format = operation(call.model, user, **arguments)
+    label = operation.operation_label
+    if label == "lock_wait" and outcome == FORBIDDEN:
+        label = "lock"  # the node refuses the request before it sees that it would wait
+    return Step(call.request, arguments, label, outcome, reply_by_format)
 
 
 class RepliesMatchModels(ProcessTest):  # pylint: disable=too-many-instance-attributes
-    ROUNDS, ACTIONS_PER_ROUND = 8, 400
-
     def setUp(self):
         self.random = seeded_random()
         self.cluster = self.new_cluster()
-        self.access = Users(self.cluster.directory / "access", root="admin", ann="read", bob="read")
+        permissions = {"root": "admin", "ann": "read", "bob": "read"}
+        self.access = Users(self.cluster.directory / "access", **permissions)
         self.cluster.options += [
             "--access", self.access.file, "--allow-delete",
             "--redis-counters", "n*",  # Redis keys that begin with n are counters, others are locks
@@ -87,9 +87,8 @@ class RepliesMatchModels(ProcessTest):  # pylint: disable=too-many-instance-attr
         self.addCleanup(client.close)
         return client
 
-    def begin_round(self, number):
-        """Chooses new names and new permissions."""
-        # A sequence and a series with the same name are unrelated.
+    def choose_names_and_permissions(self, number):
+        # Sequences and series may share names. Redis tells counters from locks by the "n".
         self.stems = {self.sequences: f"n{number:02}", self.series: f"n{number:02}",
                       self.locks: f"l{number:02}"}
 
@@ -102,10 +101,9 @@ class RepliesMatchModels(ProcessTest):  # pylint: disable=too-many-instance-attr
         self.access.write(root="admin", **{user.name: user.grants() for user in self.users[1:]})
         reload(self.access.file, *self.clients)
 
-    # --- Random operations ------------------------------------------------------------------------
-
     def random_call(self, model, protocol, user):
-        """Returns a random Call. Sometimes, one of root's arguments is invalid."""
+        """Returns a random Call. The model offers values for each argument, depending on those
+        before it. Sometimes, one of root's arguments is invalid."""
         operation, request = self.random.choice([  # among the methods that have @operation
             (method, request) for method in vars(type(model)).values()
             for request in getattr(method, "requests", ()) if isinstance(request, protocol)])
@@ -117,7 +115,7 @@ class RepliesMatchModels(ProcessTest):  # pylint: disable=too-many-instance-attr
                 [value for value in valid if request.is_optional(name) or value is not None])
             if protocol is Cli and model is self.sequences:  # commands accept any bytes as a key
                 invalid = [value for value in invalid if NOT_UTF8 not in str(value)]
-            if protocol is Cli and model is self.locks:  # for `unlock`, 0 is just a wrong number
+            if protocol is Cli and model is self.locks:  # `unlock --number=0` is well-formed
                 invalid = [value for value in invalid if value != 0]
             if invalid:
                 invalid_arguments[name] = self.random.choice(invalid)
@@ -126,7 +124,7 @@ class RepliesMatchModels(ProcessTest):  # pylint: disable=too-many-instance-attr
             arguments.update([self.random.choice(list(invalid_arguments.items()))])
         return Call(model, operation, request, arguments, is_invalid)
 
-    def random_action(self):
+    def check_random_request(self):
         """Sends one request, or one Redis pipeline, and checks the replies."""
         client = self.random.choice(list(self.clients.values()))
         user = self.random.choice([ROOT, *self.users])
@@ -136,9 +134,9 @@ class RepliesMatchModels(ProcessTest):  # pylint: disable=too-many-instance-attr
         steps = [predict(user, call)]
         # A pipeline ends when the model grants a lock to a waiter. Otherwise the next command could
         # take the lock away before the waiter has its answer.
-        while protocol is Redis and self.random.random() < 0.7 and not any(
-                each.has_granted_waiter() for each in self.clients.values()):
-            if self.random.random() < 0.7:  # otherwise the command is repeated
+        while protocol is Redis and self.random.random() < LONGER_PIPELINE_CHANCE and not any(
+                each.expects_grant() for each in self.clients.values()):
+            if self.random.random() < NEW_COMMAND_CHANCE:  # otherwise the command is repeated
                 model = self.random.choice((call.model, self.random.choice(models)))
                 call = self.random_call(model, protocol, user)
             steps.append(predict(user, call))
@@ -148,7 +146,7 @@ class RepliesMatchModels(ProcessTest):  # pylint: disable=too-many-instance-attr
             else:
                 (client.ask_http if protocol is Http else client.ask_cli)(user.name, steps[0])
             if steps[0].outcome == QUEUED:
-                self.wait_totals(client)
+                self.wait_totals(client)  # no reply says that the waiter is in the queue
             self.check_new_holders(client)
             client.check_counts()
 
@@ -157,14 +155,12 @@ class RepliesMatchModels(ProcessTest):  # pylint: disable=too-many-instance-attr
         for each in self.clients.values():
             each.check_waiters()
         for name, holder in self.locks.holders.items():
-            if holder.number.value is None:  # checking the reply sets it: see Learned
+            if holder.number.value is None:  # the first comparison sets it: see models.Learned
                 self.call_locks_as_root(client, Locks.show, name=name)
 
     def call_locks_as_root(self, client, operation, **arguments):
         call = Call(self.locks, operation, operation.requests[0], arguments, is_invalid=False)
         client.ask_http(ROOT.name, predict(ROOT, call))
-
-    # --- Totals -----------------------------------------------------------------------------------
 
     @staticmethod
     def metrics(client, *names):
@@ -184,7 +180,7 @@ class RepliesMatchModels(ProcessTest):  # pylint: disable=too-many-instance-attr
             "sequences": totals["sequences"], "keys": totals["idempotency_keys"],
             "locks": {"held": totals["locks_held"], "waiting": totals["lock_waiters"], "first": [
                 {**self.locks.as_json(name), "since": ANYTHING}  # the status rounds it to seconds
-                for name in sorted(self.locks.holders)[:20]]},
+                for name in sorted(self.locks.holders)[:20]]},  # it lists only the first 20
             "series": {"declared": totals["series"], "paused": 0,
                        "full_at": ANYTHING,  # an estimate of when the database is full
                        **{state: totals[f'series_numbers{{state="{state}"}}']
@@ -203,16 +199,17 @@ class RepliesMatchModels(ProcessTest):  # pylint: disable=too-many-instance-attr
     def counter_offsets(self):
         """Returns the differences between the nodes' counters and the models'. A restart resets a
         node's counters, so the differences are constant only within a round."""
-        counters = [self.metrics(client, "tickets_total", "locks_granted_total",
-                                 "locks_expired_total") for client in self.clients.values()]
-        return (sum(each["tickets_total"] for each in counters) - self.sequences.tickets_issued,
-                [(each["locks_granted_total"] - len(self.locks.numbers),
-                  each["locks_expired_total"]) for each in counters])
+        nodes = [self.metrics(client, "tickets_total", "locks_granted_total", "locks_expired_total")
+                 for client in self.clients.values()]
+        # Only the leader counts tickets, the numbers that sequences issue. Each node counts locks.
+        return {"tickets": sum(each["tickets_total"] for each in nodes) - self.sequences.issued,
+                "grants": [each["locks_granted_total"] - len(self.locks.numbers) for each in nodes],
+                "expiries": [each["locks_expired_total"] for each in nodes]}
 
     def restart_follower(self):
         follower, = self.cluster.followers()
         leader = self.clients[self.cluster.leader()]
-        for _, step in list(self.clients[follower].waiting):
+        for step in list(self.clients[follower].waiting.values()):  # their connections will end
             self.call_locks_as_root(leader, Locks.leave_queue, name=step.arguments["name"],
                                     owner=step.arguments["waiter"])
         self.check_new_holders(leader)
@@ -221,12 +218,12 @@ class RepliesMatchModels(ProcessTest):  # pylint: disable=too-many-instance-attr
         self.clients[follower] = self.connect(follower.rejoin())
 
     def test_every_protocol_gives_the_results_of_the_models(self):
-        for number in range(scaled(self.ROUNDS, at_least=3)):
-            self.begin_round(number)
+        for number in range(scaled(ROUNDS, at_least=3)):
+            self.choose_names_and_permissions(number)
             self.check_all_nodes()
             before = self.counter_offsets()
-            for _ in range(self.ACTIONS_PER_ROUND):
-                self.random_action()
+            for _ in range(REQUESTS_PER_ROUND):
+                self.check_random_request()
             self.check_all_nodes()
             self.assertEqual(before, self.counter_offsets())
             if number % 2:

@@ -11,21 +11,21 @@ another fault, extend support/faulty_proxy.py and the groups of faults below."""
 import itertools
 import json
 from dataclasses import dataclass
+from urllib.parse import quote
 
 from support.faulty_proxy import LATE_REPLY_S, REFUSALS, Fault, ProxiedCommand
 from support.harness import ProcessTest, main, seeded_random
 from support.http_client import Connection
 from support.node import ticketd
 
-# A list of faults begins with some transient ones, and ends with one that repeats forever. That is
-# either a final answer, which ends the command at once, or an outage, which may last until the
-# command's timeout. So only outages get a short timeout.
+# A list of faults begins with some transient ones, and ends with one that repeats forever: a final
+# answer (the node's own, or a refusal), or an outage, which lasts until the command's timeout. So
+# only outages get a short timeout. Some faults serve both as transient ones and as outages.
 TRANSIENT = (Fault.UNREACHABLE, Fault.BUSY, Fault.NO_LEADER, Fault.REQUEST_LOST, Fault.REPLY_LOST,
-             Fault.UNKNOWN)
+             Fault.OUTCOME_UNKNOWN)
 FINAL_ANSWERS = (Fault.NONE, Fault.FORBIDDEN)
-OUTAGES = (Fault.UNREACHABLE, Fault.NO_LEADER, Fault.NO_SPACE, Fault.SILENCE)
+OUTAGES = (Fault.UNREACHABLE, Fault.NO_LEADER, Fault.NO_SPACE, Fault.NO_REPLY)
 LONG_TIMEOUT_MS, SHORT_TIMEOUT_MS = 20_000, 400
-# After these faults, the command knows that its request had no effect.
 CERTAINLY_NOT_DONE = frozenset({Fault.UNREACHABLE, *REFUSALS})
 
 
@@ -37,27 +37,28 @@ class Change:  # pylint: disable=too-many-instance-attributes
     read_back: str  # the HTTP path that shows the effect
     effect: str  # a pattern for that response if the command took effect exactly once
     setup: tuple = ()  # HTTP requests that run before the command
-    retries_after: frozenset = frozenset(TRANSIENT)  # it must not give up after these faults
+    retries_after: frozenset = frozenset(TRANSIENT)  # it must retry after these, if that is safe
     # False if a second copy of the request could undo what somebody else did after the first.
     is_safe_to_repeat: bool = True
-    doubt_message: str = "outcome unknown"  # how its error begins if it may have taken effect
-    doubts_every_failure: bool = False  # it may print that message even after a plain refusal
+    unknown_outcome_error: str = "outcome unknown"  # how its error begins if it may have been done
+    may_call_refusal_unknown: bool = False  # it may print that error even after a plain refusal
     reads_first: int = 0  # the number of requests before the change, which get no fault
 
 
 DECLARE = "PUT /series/NAME"
 CHANGES = (
     # `next` does not wait for a cluster that has had no leader for longer than an election takes.
+    # Without a key, it also gives up if the numbers may have been taken.
     Change("next NAME --count 3", prints="^0-2\n$", read_back="/seq/NAME", effect="^2$",
            retries_after={Fault.UNREACHABLE, Fault.BUSY}),
     Change("next NAME --count 3 --idempotency-key NAME", prints="^0-2\n$",
            read_back="/seq/NAME", effect="^2$", retries_after=set(TRANSIENT) - {Fault.NO_LEADER}),
     # The file NAME has the line "NAME,7".
     Change("import NAME", prints="listed number: 1\n", read_back="/seq/NAME", effect="^7$",
-           doubt_message="the import stopped", doubts_every_failure=True),
+           unknown_outcome_error="the import stopped", may_call_refusal_unknown=True),
     Change("unlock NAME", setup=["POST /lock/NAME?owner=ann&ttl_ms=600000"],
            prints="^released|is not held", read_back="/lock/NAME", effect="not held|free",
-           doubts_every_failure=True, reads_first=1),
+           may_call_refusal_unknown=True, reads_first=1),
     Change("series create NAME --start 5", prints="start 5",
            read_back="/series/NAME", effect="start 5", is_safe_to_repeat=False),
     Change("series take NAME a", setup=[DECLARE], prints="^1\n$",
@@ -67,9 +68,9 @@ CHANGES = (
     Change("series continue NAME 7", setup=[DECLARE], prints="last 7",
            read_back="/series/NAME", effect="last 7", is_safe_to_repeat=False),
     Change("series continue NAME 7 --period 26 --instead-of 70",
-           setup=[DECLARE + "?format=%7Bperiod%7D/%7Bnumber%7D", DECLARE + "/periods/26?last=70"],
-           prints="last 26/7,", read_back="/series/NAME", effect="last 26/7,",
-           is_safe_to_repeat=False),
+           setup=[DECLARE + "?format=" + quote("{period}/{number}"),
+                  DECLARE + "/periods/26?last=70"], is_safe_to_repeat=False,
+           prints="last 26/7,", read_back="/series/NAME", effect="last 26/7,"),
     # The response for a series that does not exist suggests the command that creates it.
     Change("series delete NAME", setup=[DECLARE], prints="^deleted",
            read_back="/series/NAME", effect="ticketd series create", is_safe_to_repeat=False),
@@ -82,13 +83,13 @@ def no_faults(requests):
 
 class OneNode(ProcessTest):
     def setUp(self):
-        self.node = self.new_cluster(1)[1]
+        self.node = self.new_cluster(size=1).nodes[1]
         self.directory = self.node.directory.parent
         self.http = self.enterContext(Connection(self.node.http_endpoint))
         self.names = (f"n{number}" for number in itertools.count())
 
     def prepare(self, *requests):
-        self.assertLessEqual(self.http.statuses(requests), {200})
+        self.assertEqual(set(), self.http.statuses(requests) - {200})
 
     def new_file(self, text):
         """Writes a file with a new name, which also replaces NAME in the text. Returns the name."""
@@ -114,8 +115,8 @@ class SingleChanges(OneNode):
             for faults, (run, name, before) in zip(fault_lists, started):
                 answer, after = run.answer(), self.read_back(change, name)
                 with self.noting(run):
-                    if not change.is_safe_to_repeat:
-                        self.assertLessEqual(set(run.injected[:-1]), CERTAINLY_NOT_DONE, "repeated")
+                    if not change.is_safe_to_repeat:  # only its last request may have been done
+                        self.assertEqual(set(), set(run.injected[:-1]) - CERTAINLY_NOT_DONE)
                     if answer.code == 0 or after != before:
                         self.assertRegex(after, change.effect)
                     if answer.code == 0:
@@ -136,40 +137,39 @@ class SingleChanges(OneNode):
 
     def read_back(self, change, name):
         response = self.http.request("GET", change.read_back.replace("NAME", name))
-        return response.text.partition(", expires in")[0]
+        return response.text.partition(", expires in")[0]  # a lock's remaining time varies
 
     def check_failure(self, change, run, is_outage, has_changed):
-        """The message must admit doubt if there is any, and the command must have tried enough."""
+        """The error must say whether the outcome is unknown, and the command must try enough."""
         answer, injected = run.answer(), set(run.injected[change.reads_first:])
         self.assertEqual((1, ""), (answer.code, answer.out))
-        admits_doubt = answer.err.removeprefix("ticketd: ").startswith(change.doubt_message)
-        if change.reads_first and is_outage and not admits_doubt:
+        says_unknown = answer.err.removeprefix("ticketd: ").startswith(change.unknown_outcome_error)
+        if change.reads_first and is_outage and not says_unknown:
             self.assertFalse(has_changed)  # on a busy machine, the first read may time out
-        elif not injected.issubset(CERTAINLY_NOT_DONE):
-            self.assertTrue(admits_doubt, "the request may have been carried out")
-        elif not is_outage and not change.doubts_every_failure:
-            self.assertFalse(admits_doubt, "every request was refused")
+        elif injected - CERTAINLY_NOT_DONE:
+            self.assertTrue(says_unknown, "the request may have been carried out")
+        elif says_unknown:  # although every request was refused
+            self.assertTrue(is_outage or change.may_call_refusal_unknown, "the outcome is known")
 
         must_retry_after = {fault for fault in change.retries_after
                             if change.is_safe_to_repeat or fault in CERTAINLY_NOT_DONE}
         if injected.issubset({*must_retry_after, Fault.NONE}):
             self.assertTrue(is_outage, "it gave up, although a retry would have got an answer")
             self.assertGreater(run.seconds, 0.9 * SHORT_TIMEOUT_MS / 1000, "it gave up early")
-        self.assertLessEqual(run.injected.count(Fault.FORBIDDEN), 1, "it retried without a chance")
+        self.assertLessEqual(run.injected.count(Fault.FORBIDDEN), 1, "it retried after FORBIDDEN")
 
 
 class ManyRequests(OneNode):
     """Interrupts commands that need many requests, at each of them."""
 
-    # `import` and `series resume` write in batches, and the other commands read in pages.
-    BATCH, PAGE = 400, 1_000
+    BATCH, PAGE = 400, 1_000  # `import` and `series resume` write batches, the others read pages
 
     def test_a_job_runs_once_or_not_at_all_and_leaves_its_lock_free(self):
         job, job_exit_code, ticketd_failed = "echo ran; false", 1, 125
         runs = [self.start(["lock", next(self.names), "--", "sh", "-c", job],
                            [*no_faults(position), fault, then, Fault.NONE])
                 for position in range(5)  # without faults, the command sends five requests
-                for fault in (Fault.BUSY, Fault.REPLY_LOST, Fault.UNKNOWN)
+                for fault in (Fault.BUSY, Fault.REPLY_LOST, Fault.OUTCOME_UNKNOWN)
                 for then in FINAL_ANSWERS]
         for run in runs:
             answer, name = run.answer(), run.words[1]
@@ -198,39 +198,36 @@ class ManyRequests(OneNode):
 
     def test_a_command_does_its_whole_work_or_fails_and_can_be_repeated(self):
         writers = [self.interrupt(self.new_resume), self.interrupt(self.new_import)]
-        sequences = self.new_file("".join(f"s{n},{n}\n" for n in range(4 * self.PAGE + 1)))
-        self.assert_exit(0, self.node.ticketd("import", sequences))
-        some = self.new_file("".join(f"s{n},9\n" for n in range(4 * self.BATCH + 1)))
-        self.prepare("PUT /series/a?format=%7Bperiod%7D-%7Bnumber%7D")
+        five_pages = self.new_file("".join(f"s{n},{n}\n" for n in range(4 * self.PAGE + 1)))
+        self.assert_exit(0, self.node.ticketd("import", five_pages))
+        five_batches = self.new_file("".join(f"s{n},9\n" for n in range(4 * self.BATCH + 1)))
+        self.prepare("PUT /series/a?format=" + quote("{period}-{number}"))
         last_by_period = {0: 1, 1: self.PAGE + 1, 2: 1}
         documents = self.new_file("".join(
             f"r{period}-{n},{period}-{n}\n"
             for period, last in last_by_period.items() for n in range(1, last + 1)))
         self.assert_exit(0, self.node.ticketd("series", "resume", "a", documents, "--yes"))
         readers = [self.interrupt(lambda command=command: command.split()) for command in (
-            "list --prefix s -o json", f"import {some} --dry-run", "series list a --csv",
+            "list --prefix s -o json", f"import {five_batches} --dry-run", "series list a --csv",
             f"series check a {documents}")]
-        for undisturbed, runs in writers:
-            self.check_effects(undisturbed, runs)
-        for undisturbed, runs in readers:
-            self.check_outputs(undisturbed, runs)
+        for undisturbed, must_succeed_by_run in writers:
+            self.check_effects(undisturbed, must_succeed_by_run)
+        for undisturbed, must_succeed_by_run in readers:
+            self.check_outputs(undisturbed, must_succeed_by_run)
 
     def interrupt(self, new_command):
-        """Runs a command without faults, and then starts it with faults. Returns the first run, and
-        a dictionary that says for each other run whether it must succeed."""
+        """Runs a command without faults, and then starts it with faults at each request."""
         undisturbed = self.start(new_command(), [Fault.NONE])
         self.assert_exit(0, undisturbed.answer())
         requests = len(undisturbed.injected)
         self.assertGreater(requests, 4, undisturbed)
-        must_succeed = {}
-        for position in range(requests):
-            faults = [*no_faults(position), Fault.REPLY_LOST, Fault.FORBIDDEN]
-            must_succeed[self.start(new_command(), faults)] = False
-        must_succeed[self.start(new_command(), [Fault.REPLY_LOST, Fault.NONE] * requests)] = True
-        # The timeout applies to each request. It is too short for all of the late replies together.
+        must_fail = [self.start(new_command(), [*no_faults(n), Fault.REPLY_LOST, Fault.FORBIDDEN])
+                     for n in range(requests)]
+        # The timeout applies to each request. It is shorter than five late replies together.
         timeout_ms = int(4.5 * LATE_REPLY_S * 1000)
-        must_succeed[self.start(new_command(), [Fault.LATE_REPLY], timeout_ms)] = True
-        return undisturbed, must_succeed
+        must_succeed = [self.start(new_command(), [Fault.REPLY_LOST, Fault.NONE] * requests),
+                        self.start(new_command(), [Fault.LATE_REPLY], timeout_ms)]
+        return undisturbed, {run: run in must_succeed for run in must_fail + must_succeed}
 
     def new_import(self):
         lines = (f"NAME-{n},{n}\n" for n in range(4 * self.BATCH + 1))
@@ -254,10 +251,10 @@ class ManyRequests(OneNode):
                 return [(each["number"], each.get("reference"))
                         for each in json.loads(page.text)["numbers"]]
 
-    def check_effects(self, undisturbed, runs):
+    def check_effects(self, undisturbed, must_succeed_by_run):
         """A command that fails must say how to go on, and running it again must finish the work."""
         expected = self.effect_of(undisturbed)
-        for run, must_succeed in runs.items():
+        for run, must_succeed in must_succeed_by_run.items():
             answer = run.answer()
             with self.noting(run):
                 self.assert_exit(0 if must_succeed else 1, answer)
@@ -267,9 +264,9 @@ class ManyRequests(OneNode):
                     self.assert_exit(0, self.node.ticketd(*run.words))
                 self.assertTrue(expected == self.effect_of(run))  # a diff would be too long
 
-    def check_outputs(self, undisturbed, runs):
+    def check_outputs(self, undisturbed, must_succeed_by_run):
         """A command that fails may print the beginning of its output, but never all of it."""
-        for run, must_succeed in runs.items():
+        for run, must_succeed in must_succeed_by_run.items():
             answer, expected = run.answer(), undisturbed.answer().out
             with self.noting(run):
                 self.assert_exit(0 if must_succeed else 1, answer)

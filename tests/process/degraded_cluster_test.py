@@ -4,7 +4,7 @@
 What happens: nodes are down, a disk is nearly full, the table of idempotency keys is full, or
 series are paused. In each state, every node gets every request of support/request_table.py.
 What must hold: a request gets the documented refusal if it needs what the cluster is missing, and
-is served otherwise. A change that works only once takes effect exactly if it is served.
+is served otherwise. Changes such as a deletion must take effect if served, and not if refused.
 To add a case: add a row to support/request_table.py, or a test that calls check_state()."""
 
 import contextlib
@@ -27,7 +27,8 @@ from support.request_table import REQUESTS, ZOOKEEPER_SYNC, one_time_changes
 NO_NAMESPACES = isolation.enter_namespaces(network=True, mounts=True)
 
 DB_SIZE_MB = 20
-OPTIONS = ("--redis-counters", "n*", "--allow-delete", "--db-size", DB_SIZE_MB)
+OPTIONS = ("--redis-counters", "n*",  # Redis keys that begin with n are counters, others are locks
+           "--allow-delete", "--db-size", DB_SIZE_MB)
 # Long enough for several election timeouts, and for members to report their free space repeatedly.
 DURATION_S = 3
 
@@ -48,7 +49,11 @@ def wrong_gauges(node, expected):
 
 def wrong_effect(change, node, result):
     is_done = change.has_taken_effect(node)
-    return is_done != (result == SERVED) and f"{change.request}: {result}, but done is {is_done}"
+    return None if is_done == (result == SERVED) else f"{change.request}: {result}, done: {is_done}"
+
+
+def wait_no_problem(find_problem):
+    wait_until(lambda: not find_problem(), what=find_problem)
 
 
 class RequestTable(unittest.TestCase):
@@ -63,40 +68,38 @@ class RequestTable(unittest.TestCase):
             rows = markdown.rows("docs/redis-api.md", heading)
             documented = {name.split()[0] for row in rows for name in markdown.names(row[0])}
             self.assertTrue(documented, heading)
+            # EVALSHA runs like EVAL. The other three touch only a connection or a node's cache.
             self.assertEqual(set(), documented - sent - {"EVALSHA", "SCRIPT", "DISCARD", "UNWATCH"})
 
 
 @unittest.skipIf(NO_NAMESPACES, NO_NAMESPACES)
 class DegradedCluster(ProcessTest):
-    """`missing` is the Need that a state does not meet. `gauges` are the values that metrics must
-    have in it, such as {"ready": 1} for ticketd_ready."""
+    """Two arguments describe a state: `missing` is what the cluster lacks, such as Need.LEADER,
+    and `gauges` are the values of its metrics, such as {"ready": 1} for ticketd_ready."""
 
     def setUp(self):
         self.random = seeded_random()
-        self.cluster = self.new_cluster(0, *OPTIONS)
-        self.lock_number = None
+        self.cluster = self.new_cluster(0, *OPTIONS)  # no nodes until begin()
+        self.fencing_number = None  # of the lock named "held", which some requests use
         self.changes_to_send, self.changes_to_verify = [], []
-        self.expected_role_changes, self.elections_left = 0, 3
+        self.known_role_changes, self.retries_left = 0, 3
 
-    def begin(self, size, *options):
+    def begin(self, size):
         """Starts the nodes, and sends each request once, which creates the records that it uses."""
-        for number in range(1, size + 1):
-            node = self.cluster.add(number, *options, redis=True, zookeeper=True)
-            if number == 1:
-                node.start()
-            else:
-                node.join(self.cluster[1])
-        self.wait_state(gauges={"ready": 1})
-        self.lock_number = wait_until(lambda: self.take_lock(node), "the lock")
+        node = self.cluster.begin(size, redis=True, zookeeper=True).nodes[size]
+        self.wait_all_nodes_in_state(gauges={"ready": 1})
+        self.take_lock(node)
         for request in REQUESTS:
             self.check_request("at first", Need.NOTHING, request, node)
 
-    @staticmethod
-    def take_lock(node):
-        response = curl("-d", "owner=o&ttl_ms=600000", node.url + "lock/held")
-        return response.status == 200 and response.text
+    def take_lock(self, node):
+        def try_lock():
+            response = curl("-d", "owner=o&ttl_ms=600000", node.url + "lock/held")
+            return response.status == 200 and response.text
+        self.fencing_number = wait_until(try_lock, "the lock")
 
     def role_changes(self):
+        """Counts log lines such as "follower in term 3, leader 2"."""
         return sum(bool(re.search(r" in term \d+, leader ", line))
                    for node in self.cluster.nodes.values() for line in list(node.log.lines))
 
@@ -104,32 +107,30 @@ class DegradedCluster(ProcessTest):
         """Fails if find_problem() returns something. A busy machine may cost the cluster its leader
         now and then. If the logs show that, this tries again, up to three times in a test."""
         while problem := find_problem():
-            if missing == Need.LEADER or self.elections_left == 0:
+            if missing == Need.LEADER or self.retries_left == 0:
                 self.fail(f"{state}: {problem}")
-            wait_until(lambda: self.role_changes() > self.expected_role_changes,
+            wait_until(lambda: self.role_changes() > self.known_role_changes,
                        f"an election that explains this: {state}: {problem}", 2)
-            self.elections_left -= 1
-            self.wait_state(missing, gauges={"ready": 1})
+            self.retries_left -= 1
+            self.wait_all_nodes_in_state(missing, gauges={"ready": 1})
 
     def wrong_result(self, missing, request, node):
-        """Sends the request. Returns a description if the result is not the expected one."""
+        """Fills in the request's placeholders and sends it. Describes an unexpected result."""
         expected = request.expected_result(missing)
-        request = request.with_new_name().fill("<number-of-held>", str(self.lock_number))
+        request = request.with_new_name().fill("<number-of-held>", str(self.fencing_number))
         result = request.send(node, expected)
-        return result != expected and f"{request} at node {node.id} to be {expected}: {result}"
+        return None if result == expected else f"{request} at {node.id} to be {expected}: {result}"
 
     def check_request(self, state, missing, request, node):
         self.assert_no_problem(state, missing, lambda: self.wrong_result(missing, request, node))
 
-    def wait_state(self, missing=Need.NOTHING, *, gauges):
-        """Waits until the state has reached all nodes."""
+    def wait_all_nodes_in_state(self, missing=Need.NOTHING, *, gauges):
         for node in self.cluster.running:
             for name, value in gauges.items():
-                wait_until(lambda n=node, g=name, v=value: gauge(n, g) == v, f"{name} = {value}")
+                wait_no_problem(functools.partial(wrong_gauges, node, {name: value}))
             # A node takes longest to accept or turn away ZooKeeper's clients.
-            problem = functools.partial(self.wrong_result, missing, ZOOKEEPER_SYNC, node)
-            wait_until(lambda problem=problem: not problem(), problem)
-        self.expected_role_changes = self.role_changes()
+            wait_no_problem(functools.partial(self.wrong_result, missing, ZOOKEEPER_SYNC, node))
+        self.known_role_changes = self.role_changes()
 
     def prepare_changes(self, node, changes):
         """Creates the records of one-time changes. The next check_state() sends them to `node`."""
@@ -152,7 +153,7 @@ class DegradedCluster(ProcessTest):
     def check_state(self, state, missing=Need.NOTHING, *, gauges, duration_s=0):
         """Sends every request to every node in random order, and checks the results. Repeats that
         until `duration_s` has passed."""
-        self.wait_state(missing, gauges=gauges)
+        self.wait_all_nodes_in_state(missing, gauges=gauges)
         end = time.monotonic() + duration_s
         self.check_one_time_changes(state, missing)
         pairs = [(request, node) for request in REQUESTS for node in self.cluster.running]
@@ -160,7 +161,7 @@ class DegradedCluster(ProcessTest):
             self.random.shuffle(pairs)
             for turn, (request, node) in enumerate(pairs):
                 self.check_request(state, missing, request, node)
-                if turn % 32 == 0:
+                if turn % 32 == 0:  # samples the gauges now and then
                     self.assert_no_problem(state, missing,
                                            functools.partial(wrong_gauges, node, gauges))
             if time.monotonic() >= end:
@@ -182,8 +183,9 @@ class DegradedCluster(ProcessTest):
             yield
             for connection, replies, rest in begun:
                 last = [connection.ask(*words) for words in rest][-1]
-                self.assertEqual(not any(isinstance(each, ReplyError) for each in replies),
-                                 isinstance(last, list), (replies, rest, last))
+                has_failed = any(isinstance(each, ReplyError) for each in replies)
+                has_run = isinstance(last, list)  # EXEC returns the replies of its commands
+                self.assertEqual(not has_failed, has_run, (replies, rest, last))
 
     def test_without_a_majority_only_requests_that_need_no_leader_are_served(self):
         self.begin(3)
@@ -199,7 +201,7 @@ class DegradedCluster(ProcessTest):
                          gauges={"ready": 0, "has_leader": 0}, duration_s=DURATION_S)
         with self.open_transactions(*self.cluster.running):
             first.rejoin()
-            self.wait_state(gauges={"ready": 1})
+            self.wait_all_nodes_in_state(gauges={"ready": 1})
         self.check_state("a majority is back", gauges={"ready": 1, "has_leader": 1})
 
     def test_with_low_space_at_any_voter_only_requests_that_need_space_are_refused(self):
@@ -212,21 +214,14 @@ class DegradedCluster(ProcessTest):
         for leader in self.cluster.nodes.values():
             self.cluster.lead(leader)
             self.prepare_changes(self.cluster[1], one_time_changes())
-            with self.nearly_full(disk):
-                wait_until(lambda url=leader.url: curl("-d", "", url).status == 507,
-                           "`POST /` to be refused for lack of space")
-                self.check_state(f"node 2 is low on space, and node {leader.id} leads",
-                                 missing=Need.SPACE, gauges={"space_low": 1}, duration_s=DURATION_S)
+            # Leave 1.9 MB free. Space counts as low below a tenth of --db-size.
+            (disk / "filler").write_bytes(bytes(shutil.disk_usage(disk).free - 1_900_000))
+            wait_until(lambda url=leader.url: curl("-d", "", url).status == 507,
+                       "`POST /` to be refused for lack of space")
+            self.check_state(f"node 2 is low on space, and node {leader.id} leads",
+                             missing=Need.SPACE, gauges={"space_low": 1}, duration_s=DURATION_S)
+            (disk / "filler").unlink()
             self.check_state("there is space again", gauges={"space_low": 0})
-
-    @staticmethod
-    @contextlib.contextmanager
-    def nearly_full(disk):
-        """Leaves less than a tenth of --db-size free."""
-        filler = disk / "filler"
-        filler.write_bytes(bytes(shutil.disk_usage(disk).free - 1_900_000))
-        yield
-        filler.unlink()
 
     def test_with_a_full_table_of_keys_only_requests_with_a_new_key_are_refused(self):
         self.begin(2)
@@ -242,14 +237,14 @@ class DegradedCluster(ProcessTest):
     def test_while_series_are_paused_only_new_references_are_refused(self):
         self.begin(1)
         node = self.cluster[1]
-        # A recovery also moves sequences and ends locks, which would look like a change.
+        # `recover` pauses series. It also changes sequences and locks, so those are left out.
         self.prepare_changes(node, [each for each in one_time_changes()
                                     if "series" in each.request.text.lower()])
         node.stop()
         self.assert_exit(0, ticketd("recover", "--path", node.directory, "--db-size", DB_SIZE_MB,
                                     "--yes"))
         node.rejoin()
-        self.lock_number = wait_until(lambda: self.take_lock(node), "the lock's new number")
+        self.take_lock(node)
         self.check_state("series are paused", missing=Need.UNPAUSED_SERIES, gauges={"ready": 1})
         self.assert_exit(0, ticketd("series", "resume", "--all", "--yes", "--peer", node.peer))
         self.check_state("series are resumed", gauges={"ready": 1})

@@ -7,8 +7,7 @@ import re
 
 from support.harness import ProcessTest, main, seeded_random
 
-PAGE = 1_000  # the commands read this many sequences with one request
-BATCH = 400  # and write this many
+PAGE, BATCH = 1_000, 400  # the commands read and write this many sequences with one request
 NAMED_MAX = 20  # `import` names at most this many sequences that are already higher
 
 
@@ -21,11 +20,11 @@ class ImportListAndExport(ProcessTest):
         model = {}  # the last number of each sequence
         for count in (BATCH, BATCH + 1, 2 * BATCH + 1, 2 * PAGE - 1):
             self.assert_import(model, count)
-        self.assert_import(model, count=55)  # about NAMED_MAX of these are already higher
+        self.assert_import(model, count=55)  # so many that about NAMED_MAX are already higher
         for _ in range(2):  # with such long names, a batch reaches its limit in bytes first
             self.assert_import(model, count=600, padding="x" * 240)
         rows = sorted(model.items())
-        # An export always begins with the unnamed sequence, even if that was never used.
+        # An export begins with the sequence whose key is empty. It starts at 1, so 0 means unused.
         self.assertEqual(["\t0", *(f"{key}\t{last}" for key, last in rows)],
                          self.node.ticketd("export").out.splitlines())
         self.assert_list(rows, prefix="a", after="a")  # `after` is the prefix itself

@@ -2,14 +2,14 @@
 """A cluster answers ZooKeeper's requests exactly as a simple model of one server does.
 
 Four clients send random pipelines to three members at once. They also reconnect and close their
-sessions, while the leader changes and members restart. The model then replays the requests in the
-order of their zxids. Each client must have got the model's replies and events, in the same order,
-and the totals in monitoring commands such as mntr must be those of the model.
+sessions, while the leader changes and members restart. Each reply has a zxid, the serial number of
+the latest change, and the model replays the requests in that order. Each client must have got the
+model's replies and events in order, and monitoring commands such as mntr must show its totals.
 
-To cover another request, add an `Op` in support/zookeeper_requests.py, a method of that name in
-support/zookeeper_model.py, and values for its new fields in RandomRequests.make(). For another
-disturbance, add a `step_` method and list it in the test. For a fixed scenario, write a test that
-calls self.exchange({self.clients[0]: [Op.CREATE("/a"), Op.GET_DATA("/a")]})."""
+To cover another request, add an `Op` and its new fields to support/zookeeper_requests.py, a method
+to support/zookeeper_model.py (list it in WRITES if it writes), and values to RandomRequests.make().
+For another disturbance, add a `step_` method and list it in the test. For a fixed scenario, call
+self.exchange({self.clients[0]: [Op.CREATE("/a"), Op.GET_DATA("/a")]}) in a new test."""
 
 import collections
 import functools
@@ -17,19 +17,19 @@ import itertools
 import re
 
 from support.harness import ProcessTest, main, scaled, seeded_random, wait_until
-from support.zookeeper_model import (CREATES, INVALID_PATH, SUPERUSER, WRITES, Connection, Model,
-                                     Outcome, is_change)
+from support.zookeeper_model import (CREATES, INVALID_PATH, SUPERUSER, WRITES, Model,
+                                     ModelConnection, Outcome, is_change)
 from support.zookeeper_requests import (ADMIN, ALL, ANY_VERSION, CREATE, DELETE, EVENT_XID, READ,
-                                        WRITE, Acl, Event, Mode, Op, WatchMode, decode, digest,
-                                        encode, read_event)
+                                        WRITE, Acl, Event, Mode, Op, WatchMode, WatchType, decode,
+                                        digest, encode, read_event)
 from support.zookeeper_wire import ERRORS, OPEN, Client, Closed, buf, four_letter_word, i32
 
 ANN, BOB = "ann:one", "bob:two:parts"  # a user and a password, which may have a colon
 ACLS = [[],  # invalid
-        [Acl(ALL, "auth", "")],
+        [Acl(ALL, scheme="auth", id="")],  # stands for the client's authenticated users
         [Acl(READ, "world", "anyone"), Acl(ALL, "digest", digest(ANN))],
         [Acl(ALL, "ip", "127.0.0.2"), Acl(ADMIN | WRITE, "digest", digest(BOB))],
-        # All clients have 127.0.0.1, so each of these reserves one permission for Ann.
+        # Five ACLs that each give one permission only to Ann, and the others to all local clients.
         *([Acl(ALL & ~reserved, "ip", "127.0.0.1"), Acl(reserved, "digest", digest(ANN))]
           for reserved in (READ, WRITE, CREATE, DELETE, ADMIN))]
 DATA_SIZES = (1, 2, 3, 1024, 1025)  # a member stores more than 1024 bytes in a separate record
@@ -46,15 +46,13 @@ class RandomRequests:
     def __init__(self, random, model):
         self.random, self.model, self.root = random, model, None
 
-    def pipeline(self, is_alone):
-        """`is_alone` says that no other client sends requests at the same time."""
-        all_kinds = [op for op in Op if op not in (Op.CHECK, Op.CLOSE, *NOT_ATOMIC)] + [Op.DELETE]
-        if is_alone:
-            all_kinds += NOT_ATOMIC * 3
-        # If a pipeline has only these, a member sends later writes on without waiting for the reads
-        # between them (zookeeper/connection_deferred.cpp).
-        fast_path = [*WRITES, *[Op.EXISTS, Op.GET_DATA] * self.random.choice([2, 20]), Op.PING]
-        ops = self.random.choice([all_kinds, all_kinds + fast_path, fast_path])
+    def pipeline(self, is_only_sender=False):
+        mixed = [op for op in Op if op not in (Op.CHECK, Op.CLOSE, *NOT_ATOMIC)]
+        mixed += [Op.DELETE] + (NOT_ATOMIC * 3 if is_only_sender else [])  # more weight for these
+        # A member defers up to 16 pings and simple reads, so that later writes need not wait for
+        # them. With the higher weight of reads, long pipelines go beyond that limit.
+        deferrable = [Op.EXISTS, Op.GET_DATA] * self.random.choice([2, 20]) + [Op.PING]
+        ops = self.random.choice([mixed, [*mixed, *WRITES, *deferrable], [*WRITES, *deferrable]])
         length = self.random.choice([1, 3, 10, 40])
         return [self.make(op) for op in self.random.choices(ops, k=length)]
 
@@ -88,11 +86,11 @@ class RandomRequests:
         node = self.model.nodes.get(path, self.model.nodes["/"])
         data = choice([None, b"", *map(self.random.randbytes, DATA_SIZES)])
         acl = choice([OPEN, OPEN, choice(ACLS)])
-        version = choice([ANY_VERSION] * 3 + [node.version, node.aversion, node.version + 1])
-        # Containers, which are called c, get no children. Otherwise the cluster would delete them
-        # at some unknown time after their last child.
-        may_have_children = path.endswith(("a", "b")) or path == self.root
-        is_sequential = may_have_children and choice([False, False, False, True])
+        version = choice([ANY_VERSION] * 3 + [node.version, node.acl_version, node.version + 1])
+        # A sequential create adds a child to `path`. Containers (named c) must get none, because
+        # the cluster would delete them at some unknown time after their last child.
+        is_plain_node = path.endswith(("a", "b")) or path == self.root
+        is_sequential = is_plain_node and choice([False, False, False, True])
 
         def path_field():
             if operation is Op.CREATE_CONTAINER:
@@ -112,9 +110,9 @@ class RandomRequests:
                               for _ in range(self.random.randrange(4))],
             "watch": lambda: choice([False, True]),
             "watch_mode": lambda: choice(list(WatchMode)),
-            "watch_type": lambda: self.random.randrange(7),  # 0 and 6 are invalid
-            "since_zxid": lambda: max(
-                choice([node.mzxid, node.pzxid, self.model.zxid]) - choice([0, 0, 1]), 0),
+            "watch_type": lambda: self.random.randrange(len(WatchType) + 2),  # the ends are invalid
+            "since_zxid": lambda: max(0, choice([node.data_zxid, node.children_zxid,
+                                                 self.model.zxid]) - choice([0, 0, 1])),
             "data_paths": watched_paths, "exist_paths": watched_paths, "child_paths": watched_paths,
             "persistent_paths": watched_paths, "recursive_paths": watched_paths,
             "scheme": lambda: choice(["digest", "ip"]),
@@ -122,7 +120,7 @@ class RandomRequests:
         return operation(*(draw[field]() for field in operation.request_fields))
 
 
-class CheckedClient(Connection):
+class CheckedClient(ModelConnection):
     """A real connection that is also a connection of the model. The model fills `expected`, and
     the cluster fills `received`."""
 
@@ -140,10 +138,10 @@ class CheckedClient(Connection):
         """Sends the requests in one write."""
         frames = []
         for request in requests:
-            self.wire.xid += 1
+            self.wire.xid += 1  # the id of the request, which its reply repeats
             self.unanswered.append((self.wire.xid, request))
             code, body = encode(request)
-            frames.append(buf(i32(self.wire.xid) + i32(code) + body))
+            frames.append(buf(i32(self.wire.xid) + i32(code) + body))  # buf() prefixes the length
         self.wire.socket.sendall(b"".join(frames))
 
     def receive(self):
@@ -163,21 +161,20 @@ class CheckedClient(Connection):
         expected = self.expected[:len(self.received)] if may_be_cut_short else self.expected
         received = self.received
         if ignore_order_of_events:
-            expected, received = with_sorted_events(expected), with_sorted_events(received)
+            expected, received = map(sort_events_between_replies, (expected, received))
         for wanted, got in itertools.zip_longest(expected, received):
             assert wanted == got, f"expected {wanted}, but got {got}"
         self.expected.clear()
         self.received.clear()
 
 
-def with_sorted_events(messages):
-    """Sorts the events between any two replies."""
+def sort_events_between_replies(messages):
     runs = itertools.groupby(messages, lambda message: isinstance(message, Event))
     return [each for are_events, run in runs for each in (sorted(run) if are_events else run)]
 
 
 def indented_pairs(text):
-    """Returns the pairs of a heading and one of its indented lines."""
+    r"""Turns "a:\n\tx\n\ty\n" into {("a", "x"), ("a", "y")}. The colon is optional."""
     return {(heading, line) for heading, lines in re.findall(r"(?m)^(\S+?):?\n((?:\t.*\n)+)", text)
             for line in lines.split()}
 
@@ -199,28 +196,29 @@ class RandomPipelines(ProcessTest):
     def test_replies_events_and_totals_are_those_of_a_model(self):
         steps = [self.step_all_clients] * 12 + [self.step_one_client] * 6
         steps += [self.step_reconnect] * 2 + [self.step_close]
-        rare = itertools.cycle([self.step_restart, self.step_transfer, *[self.step_close] * 2])
+        # Of four rounds, only one gets a restart and one a transfer. The others get one more close.
+        midway = itertools.cycle([self.step_restart, self.step_transfer, *[self.step_close] * 2])
         for number in range(scaled(12, at_least=4)):
             # The members have not cached the new paths, so the first reads wait for the disk.
             self.requests.root = f"/{number}"
             self.exchange({self.clients[0]: [Op.CREATE(self.requests.root)]})
             self.random.shuffle(steps)
-            for step in [*steps[:10], next(rare), *steps[10:]]:
+            for step in [*steps[:10], next(midway), *steps[10:]]:
                 with self.noting(f"{step.__name__} in {self.requests.root}"):
                     step()
             for member in self.cluster.nodes.values():
-                self.check_totals(member)
+                self.check_monitoring_commands(member)
 
     def step_all_clients(self, meanwhile=None):
-        pipelines = {client: self.requests.pipeline(is_alone=False) for client in self.clients}
-        self.exchange(pipelines, meanwhile)
+        self.exchange({client: self.requests.pipeline() for client in self.clients}, meanwhile)
 
     def step_one_client(self):
-        self.exchange({self.random.choice(self.clients): self.requests.pipeline(is_alone=True)})
+        client = self.random.choice(self.clients)
+        self.exchange({client: self.requests.pipeline(is_only_sender=True)})
 
     def step_close(self):
         client = self.random.choice(self.clients)
-        requests = [*self.requests.pipeline(is_alone=True), Op.CLOSE()]
+        requests = [*self.requests.pipeline(is_only_sender=True), Op.CLOSE()]
         self.exchange({client: requests}, closing=client)
         self.connect()
 
@@ -235,15 +233,15 @@ class RandomPipelines(ProcessTest):
 
     def step_transfer(self):
         leader = self.cluster.leader()
-        self.step_all_clients(meanwhile=lambda: leader.ticketd("transfer", leader.id % 3 + 1))
+        next_id = leader.id % 3 + 1
+        self.step_all_clients(meanwhile=lambda: leader.ticketd("transfer", next_id))
 
     def step_restart(self):
         """A request that a planned restart leaves unanswered was not done."""
         node = self.random.choice(self.clients).node
         cut_off = [client for client in self.clients if client.node is node]
-        pipelines = {
-            client: [each for _ in range(8) for each in self.requests.pipeline(is_alone=False)]
-            for client in self.clients}
+        pipelines = {client: [each for _ in range(8) for each in self.requests.pipeline()]
+                     for client in self.clients}
         self.exchange(pipelines, meanwhile=node.terminate, cut_off=cut_off)
         self.assertEqual(0, node.wait_exit())
         node.rejoin()
@@ -281,7 +279,8 @@ class RandomPipelines(ProcessTest):
                 for outcome in client.receive():
                     answered.append((client, outcome))
             except Closed as end:
-                self.assertEqual((True, "closed"), (client in cut_off, str(end)))
+                self.assertIn(client, cut_off)
+                self.assertEqual("closed", str(end))  # a timeout would be "silence"
         self.replay(answered)
         for client in [closing] if closing else cut_off:
             self.disconnect(client)
@@ -293,10 +292,9 @@ class RandomPipelines(ProcessTest):
     def replay(self, answered):
         """Runs the requests on the model, in the order in which the cluster must have run them. A
         change has a zxid of its own. Any other reply has the zxid of the last change before it."""
-        def position(pair):
-            _, outcome = pair
+        def position(outcome):
             return outcome.zxid, 0 if is_change(outcome.request, outcome.result) else 1
-        for client, outcome in sorted(answered, key=position):
+        for client, outcome in sorted(answered, key=lambda pair: position(pair[1])):
             self.model.serve(client, outcome.request)
 
     def sync_all(self):
@@ -307,8 +305,7 @@ class RandomPipelines(ProcessTest):
         for client in self.clients:
             list(client.receive())
 
-    def check_totals(self, member):
-        """Compares the member's monitoring commands, the four-letter words, with the model."""
+    def check_monitoring_commands(self, member):
         ask = functools.partial(four_letter_word, (member.host, member.zookeeper_port))
         nodes, clients = self.model.nodes, [each for each in self.clients if each.node is member]
         ephemerals = {(hex(node.owner), path) for path, node in nodes.items() if node.owner}
@@ -321,12 +318,12 @@ class RandomPipelines(ProcessTest):
         lines = {f"zk_{name}\t{value}" for name, value in totals.items()}
         wait_until(lambda: lines.issubset(ask("mntr").split("\n")),
                    lambda: f"{lines} in {ask('mntr')}")
-        self.assertEqual(ephemerals, indented_pairs(ask("dump")))
-        self.assertEqual(set(watches), indented_pairs(ask("wchc")))
+        self.assertEqual(ephemerals, indented_pairs(ask("dump")))  # ephemeral nodes by session
+        self.assertEqual(set(watches), indented_pairs(ask("wchc")))  # watched paths by session
         self.assertEqual({(path, session) for session, path in watches},
-                         indented_pairs(ask("wchp")))
+                         indented_pairs(ask("wchp")))  # watching sessions by path
         sessions, paths = {session for session, _ in watches}, {path for _, path in watches}
-        self.assertEqual([len(sessions), len(paths), len(watches)],
+        self.assertEqual([len(sessions), len(paths), len(watches)],  # wchs prints only these counts
                          [int(number) for number in re.findall(r"\d+", ask("wchs"))])
 
 

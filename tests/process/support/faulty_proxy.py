@@ -20,8 +20,8 @@ class Fault(enum.Enum):
     # After these four, the command cannot know whether its request was carried out.
     REQUEST_LOST = enum.auto()  # it was not, and the connection closes
     REPLY_LOST = enum.auto()  # it was, and the connection closes
-    SILENCE = enum.auto()  # it was, and the connection stays open
-    UNKNOWN = enum.auto()  # it was, and the reply is the error "outcome unknown"
+    NO_REPLY = enum.auto()  # it was, and the connection stays open
+    OUTCOME_UNKNOWN = enum.auto()  # it was, and the reply is the error "outcome unknown"
     # The proxy replies with one of these errors, and the node never sees the request.
     BUSY = enum.auto()
     NO_LEADER = enum.auto()  # the error adds that no election is about to end
@@ -33,7 +33,7 @@ LATE_REPLY_S = 0.7
 REFUSALS = {Fault.BUSY, Fault.NO_LEADER, Fault.NO_SPACE, Fault.FORBIDDEN}
 
 # These numbers are from docs/protocol.md.
-_ERROR_CODES = {Fault.NO_LEADER: 2, Fault.BUSY: 4, Fault.NO_SPACE: 5, Fault.UNKNOWN: 7,
+_ERROR_CODES = {Fault.NO_LEADER: 2, Fault.BUSY: 4, Fault.NO_SPACE: 5, Fault.OUTCOME_UNKNOWN: 7,
                 Fault.FORBIDDEN: 11}
 _REFUSED_FRAME, _RESPONSE_FRAME = 0x04, 0x31
 _ERROR_REPLY, _NODE_IS_STARTING = 7, 5
@@ -124,5 +124,5 @@ class ProxiedCommand:
             # The reply and the end of the connection arrive together, so that the command's next
             # request needs a new connection, and gets the next fault.
             client.sendall(reply, socket.MSG_MORE)
-        elif fault is Fault.SILENCE:
+        elif fault is Fault.NO_REPLY:
             client.recv(1)

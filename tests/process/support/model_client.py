@@ -13,7 +13,7 @@ from support.redis_client import ReplyError
 SCRIPT = "return redis.call(unpack(ARGV))"  # runs its arguments as a command
 
 
-class Step(namedtuple("Step", "request arguments metric outcome replies")):
+class Step(namedtuple("Step", "request arguments operation_label outcome replies")):
     """A request with its arguments, and the model's prediction for it."""
 
     def expected_reply(self):
@@ -52,17 +52,17 @@ def _decoded(reply):
 
 
 def _is_for_lock(step):
-    return step.metric.startswith("lock")
+    return step.operation_label.startswith("lock")
 
 
 def _fits_transaction(step):
-    return step.outcome in (DONE, REPLAYED) and not step.metric.startswith("series")
+    return step.outcome in (DONE, REPLAYED) and not step.operation_label.startswith("series")
 
 
 def _fits_script(step):
     """Scripts may call lock commands, and standard Redis commands for a single counter."""
     is_extension = step.request.template.startswith(("TICKET", "SERIES"))
-    return _is_for_lock(step) or not is_extension and step.arguments.get("other") is None
+    return _is_for_lock(step) or not is_extension and step.arguments.get("name2") is None
 
 
 class ModelClient:
@@ -75,11 +75,11 @@ class ModelClient:
                       for user in secrets}
         for user, connection in self.redis.items():
             assert connection.ask("AUTH", user, secrets[user]) == "OK"
-        self.waiting = []  # the connection and the Step of each request that waits for a lock
+        self.waiting = {}  # by connection: the Step of each request that waits for a lock
         self.counts = self.read_counts()  # the expected values of ticketd_requests_total
 
     def close(self):
-        for connection in (self.http, *self.redis.values(), *(each for each, _ in self.waiting)):
+        for connection in (self.http, *self.redis.values(), *self.waiting):
             connection.__exit__()
 
     def get(self, target):
@@ -124,14 +124,15 @@ class ModelClient:
 
     def ask_http(self, user, step):
         if step.outcome == QUEUED:
-            self.waiting.append((http_client.Connection(self.node.http_endpoint), step))
-            self.waiting[-1][0].send(self._request(user, step))
+            connection = http_client.Connection(self.node.http_endpoint)
+            self.waiting[connection] = step
+            connection.send(self._request(user, step))
         else:
             self.http.send(self._request(user, step))
             self._check_response(step, self.http.response())
 
     def _check_response(self, step, response):
-        self.counts["http", step.metric, step.outcome.metric] += 1
+        self.counts["http", step.operation_label, step.outcome.label] += 1
         _check(step, (step.outcome.http_status, step.outcome == REPLAYED),
                (response.status, "idempotency-replayed" in response.headers), response.text)
         if response.status == 200:
@@ -140,17 +141,17 @@ class ModelClient:
         elif step.wants_json() and "error_json" in step.replies:
             _check(step, step.replies["error_json"], json.loads(response.body))
 
-    def has_granted_waiter(self):
-        return any(step.replies["claim"].number for _, step in self.waiting)
+    def expects_grant(self):
+        return any(step.replies["claim"].number for step in self.waiting.values())
 
     def check_waiters(self):
         """Checks that a waiter gets its answer when it gets the lock, and not before."""
-        for connection, step in list(self.waiting):
+        for connection, step in list(self.waiting.items()):
             claim = step.replies["claim"]
             if not claim.number:
                 assert not connection.is_closed(), f"{claim} was answered: {connection.response()}"
                 continue
-            self.waiting.remove((connection, step))
+            del self.waiting[connection]
             with connection:
                 self._check_response(step._replace(outcome=DONE, replies={"number": claim.number}),
                                      connection.response())
@@ -171,13 +172,13 @@ class ModelClient:
                     queued.append(steps.pop(0))
                 exchanges += self._transaction(queued)
                 continue
-            words, metric = step.words(), step.metric
+            words, label = step.words(), step.operation_label
             if wrapper == "EVAL" and _fits_script(step):
                 # docs/metrics.md counts every script under "lock".
-                words, metric = ["EVAL", SCRIPT, 0, *words], "lock"
+                words, label = ["EVAL", SCRIPT, 0, *words], "lock"
             error = step.outcome.redis_error
             exchanges.append((step, words, f"-{error}" if error else step.expected_reply()))
-            self.counts["redis", metric, step.outcome.metric] += 1
+            self.counts["redis", label, step.outcome.label] += 1
         self.redis[user].send(b"".join(redis_client.request(*words) for _, words, _ in exchanges))
         for step, words, expected in exchanges:
             reply = self.redis[user].reply()
@@ -185,9 +186,9 @@ class ModelClient:
 
     def _transaction(self, steps):
         """Returns the exchanges of a transaction, and counts it as one request."""
-        first, only_reads = steps[0], all(step.metric == "read" for step in steps)
-        metric = "lock" if _is_for_lock(first) else "read" if only_reads else "take"
-        self.counts["redis", metric, "done"] += 1
+        first, only_reads = steps[0], all(step.operation_label == "read" for step in steps)
+        label = "lock" if _is_for_lock(first) else "read" if only_reads else "take"
+        self.counts["redis", label, "done"] += 1
         return [(first, ["MULTI"], "OK"), *((step, step.words(), "QUEUED") for step in steps),
                 (first._replace(request=[step.words() for step in steps]), ["EXEC"],
                  [step.expected_reply() for step in steps])]

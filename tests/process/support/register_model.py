@@ -1,7 +1,6 @@
 """Predicts `ticketd series check` and `ticketd series resume`, by the rules in docs/series.md.
 
-Both commands compare a series' register, which is ticketd's record of the numbers that it gave to
-references, with the list of documents that an application exports."""
+A series' register is ticketd's record of the numbers that it gave to references."""
 
 from collections import namedtuple
 from dataclasses import dataclass, field
@@ -14,7 +13,7 @@ Difference = namedtuple("Difference", "kind number time_s", defaults=(None,))
 FORMAT = "N{period}-{number}"
 
 
-def text(number):
+def formatted(number):
     return FORMAT.format(period=number.period, number=number.value)
 
 
@@ -56,7 +55,7 @@ class Register:
     def next(self, period):
         return self.first(period) + sum(number.period == period for number in self.entries)
 
-    def is_from_before(self, number):
+    def predates_ticketd(self, number):
         return number.value < self.first(number.period)
 
     def state(self, number):
@@ -66,7 +65,7 @@ class Register:
         """Returns the number, the state and the reference in each row of `ticketd series list`."""
         rows = [(Number(*last), "before", "") for last in self.continued_after.items()]
         rows += [(number, entry.state, entry.reference) for number, entry in self.entries.items()]
-        return [(text(number), state, reference) for number, state, reference in sorted(rows)]
+        return [(formatted(number), state, reference) for number, state, reference in sorted(rows)]
 
     def unlisted(self, documents, state):
         """Returns the numbers in this state that no document has."""
@@ -77,7 +76,7 @@ class Register:
         """Yields what `check` finds."""
         for line in documents.lines:
             number, entry = line.number, self.entries.get(line.number)
-            if self.is_from_before(number):
+            if self.predates_ticketd(number):
                 continue
             if line == documents.repeated:
                 yield Difference("listed twice", number)
@@ -100,7 +99,7 @@ class Register:
     def is_contradicted(self, documents):
         """Returns True if a number has two references, or a reference has two numbers."""
         pairs = {line for line in documents.lines
-                 if line.reference and not self.is_from_before(line.number)}
+                 if line.reference and not self.predates_ticketd(line.number)}
         pairs |= {Line(number, entry.reference) for number, entry in self.entries.items()
                   if entry.reference}
         return (len({pair.number for pair in pairs}) < len(pairs)
@@ -110,7 +109,7 @@ class Register:
         """Returns the reference that `resume` records for each number. It is empty if lost."""
         added = {}
         for number, reference in sorted(documents.lines):
-            is_new = number not in self.entries and not self.is_from_before(number)
+            is_new = number not in self.entries and not self.predates_ticketd(number)
             if is_new or (reference and self.state(number) == "lost"):
                 added[number] = reference
         for period, highest in last_by_period(added).items():
@@ -121,7 +120,7 @@ class Register:
     def new_voids(self, documents):
         """Returns the numbers that `resume` voids."""
         return [number for number, _ in documents.voids
-                if not self.is_from_before(number) and self.state(number) != "void"]
+                if not self.predates_ticketd(number) and self.state(number) != "void"]
 
     def reasons_to_ask(self, documents):
         """Returns the reasons for which `resume` distrusts the list, and needs --yes."""

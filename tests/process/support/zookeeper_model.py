@@ -21,18 +21,17 @@ KINDS_OF_WATCH = {WatchType.CHILDREN: ["child"], WatchType.DATA: ["data"],
 
 # The result is the list of the reply's fields, or the name of an error.
 Outcome = namedtuple("Outcome", "request zxid result")
-Node = namedtuple(
-    "Node", "data acl owner czxid mzxid pzxid version cversion aversion creations children",
-    defaults=(0, 0, 0, 0, frozenset()))
+Node = namedtuple("Node", "data acl owner created_zxid data_zxid children_zxid version cversion "
+                          "acl_version creations children", defaults=(0, 0, 0, 0, frozenset()))
 
 
 def new_node(data, acl, owner, zxid):
-    return Node(data, acl, owner, czxid=zxid, mzxid=zxid, pzxid=zxid)
+    return Node(data, acl, owner, created_zxid=zxid, data_zxid=zxid, children_zxid=zxid)
 
 
 def stat(node):
-    return Stat(czxid=node.czxid, mzxid=node.mzxid, pzxid=node.pzxid, ctime=None, mtime=None,
-                version=node.version, cversion=node.cversion, aversion=node.aversion,
+    return Stat(czxid=node.created_zxid, mzxid=node.data_zxid, pzxid=node.children_zxid, ctime=None,
+                mtime=None, version=node.version, cversion=node.cversion, aversion=node.acl_version,
                 owner=node.owner, data_length=len(node.data or b""), child_count=len(node.children))
 
 
@@ -45,7 +44,7 @@ def require(condition, error):
         raise Refused(error)
 
 
-class Connection:
+class ModelConnection:
     """What a member knows about one connection, and the messages that it owes to the client."""
 
     def __init__(self, session):
@@ -118,8 +117,8 @@ class Model:  # pylint: disable=too-many-public-methods
     def add_or_remove_child(self, path, event, node):
         above, name = posixpath.split(path)
         parent = self.nodes[above]
-        self.change(above, children=parent.children ^ {name}, cversion=parent.cversion + 1,
-                    pzxid=self.zxid + 1, creations=parent.creations + (event == "Created"))
+        self.change(above, children=parent.children ^ {name}, children_zxid=self.zxid + 1,
+                    cversion=parent.cversion + 1, creations=parent.creations + (event == "Created"))
         self.events += [(event, path, node), ("ChildrenChanged", above, parent)]
 
     # --- Writes -----------------------------------------------------------------------------------
@@ -160,13 +159,13 @@ class Model:  # pylint: disable=too-many-public-methods
         self.check(path, version, WRITE)
         self.events.append(("DataChanged", path, self.nodes[path]))
         version = self.nodes[path].version + 1
-        return [stat(self.change(path, data=data, version=version, mzxid=self.zxid + 1))]
+        return [stat(self.change(path, data=data, version=version, data_zxid=self.zxid + 1))]
 
     def set_acl(self, path, acl, version):
         require(path != INVALID_PATH, "BadArguments")
         acl = self.client.resolve(acl)
-        require(version in (ANY_VERSION, self.find(path, ADMIN).aversion), "BadVersion")
-        return [stat(self.change(path, acl=acl, aversion=self.nodes[path].aversion + 1))]
+        require(version in (ANY_VERSION, self.find(path, ADMIN).acl_version), "BadVersion")
+        return [stat(self.change(path, acl=acl, acl_version=self.nodes[path].acl_version + 1))]
 
     def multi(self, parts):
         before, results = dict(self.nodes), []
@@ -241,8 +240,8 @@ class Model:  # pylint: disable=too-many-public-methods
         for kind, paths in zip(("data", "exists", "child", "persistent", "recursive"), lists):
             for path in (each for each in paths if each != INVALID_PATH):
                 if node := self.nodes.get(path):
-                    missed = {"data": node.mzxid > since_zxid and "DataChanged",
-                              "child": node.pzxid > since_zxid and "ChildrenChanged",
+                    missed = {"data": node.data_zxid > since_zxid and "DataChanged",
+                              "child": node.children_zxid > since_zxid and "ChildrenChanged",
                               "exists": "Created"}.get(kind)
                 else:
                     missed = kind in ("data", "child") and "Deleted"

@@ -15,7 +15,7 @@ ERRORS = {0: "ok", -1: "SystemError", -2: "RuntimeInconsistency", -5: "Marshalli
           -125: "QuotaExceeded"}
 EVENTS = {1: "Created", 2: "Deleted", 3: "DataChanged", 4: "ChildrenChanged", 5: "DataWatchRemoved",
           6: "ChildWatchRemoved", 7: "PersistentWatchRemoved"}
-OPEN = [(31, "world", "anyone")]
+OPEN = [(31, "world", "anyone")]  # the ACL that gives everybody all permissions
 
 Reply = namedtuple("Reply", "xid zxid error reader")
 

@@ -13,15 +13,15 @@ import re
 import time
 from collections import namedtuple
 
-# `metric` is the label "outcome" of ticketd_requests_total.
-Outcome = namedtuple("Outcome", "http_status redis_error metric")
-DONE = Outcome(200, redis_error=None, metric="done")
-REPLAYED = Outcome(200, redis_error=None, metric="replayed")
-MISSING = Outcome(404, redis_error=None, metric="done")
-INVALID = Outcome(400, redis_error="ERR", metric="refused")
-FORBIDDEN = Outcome(403, redis_error="NOPERM", metric="refused")
-REFUSED = Outcome(409, redis_error="ERR", metric="refused")
-QUEUED = Outcome(None, redis_error=None, metric=None)  # no reply until the lock is granted
+# The metric ticketd_requests_total counts each request under an operation and an outcome label.
+Outcome = namedtuple("Outcome", "http_status redis_error label")
+DONE = Outcome(200, redis_error=None, label="done")
+REPLAYED = Outcome(200, redis_error=None, label="replayed")
+MISSING = Outcome(404, redis_error=None, label="done")
+INVALID = Outcome(400, redis_error="ERR", label="refused")
+FORBIDDEN = Outcome(403, redis_error="NOPERM", label="refused")
+REFUSED = Outcome(409, redis_error="ERR", label="refused")
+QUEUED = Outcome(None, redis_error=None, label=None)  # no reply until the lock is granted
 
 # The values that the test chooses from for one argument. A repeated value is more likely.
 Values = namedtuple("Values", "valid invalid", defaults=[()])
@@ -70,12 +70,12 @@ class Http(Request):
         return f"{{{argument}}}" in self.template.partition("?")[2] + self.form + self.header
 
 
-def operation(*, permission, metric, requests):
+def operation(*, permission, operation_label, requests):
     """Marks a method of a model as an operation. The user needs `permission` for each name in the
-    request; pass None if the method checks that itself. `metric` is the label "operation" of
-    ticketd_requests_total, or None if there are only Cli requests, which are not counted."""
+    request; pass None if the method checks that itself. `operation_label` is None if there are
+    only Cli requests, which ticketd_requests_total does not count."""
     def mark(method):
-        method.permission, method.metric = permission, metric
+        method.permission, method.operation_label = permission, operation_label
         method.requests = [
             dataclasses.replace(request, expect=key) for request in requests
             for key in (request.expect if isinstance(request.expect, tuple) else [request.expect])]

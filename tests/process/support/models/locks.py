@@ -43,7 +43,7 @@ class Locks:
         owners = ["ann", NEEDS_ESCAPING, longest, *(owner for owner, _ in releases),
                   *(each.owner for each in holder + self.queues.get(name, []))]
         numbers = [1, *(number for _, number in releases), *(each.number.value for each in holder)]
-        return {"name": name_values(stem), "other": name_values(stem), **paging_values(stem),
+        return {"name": name_values(stem), "name2": name_values(stem), **paging_values(stem),
                 "owner": Values(valid=owners, invalid=(too_long, "")),
                 "token": Values(valid=owners),
                 "number": Values(valid=numbers, invalid=(0, "x")),
@@ -95,7 +95,7 @@ class Locks:
 
     # --- HTTP and the command line ----------------------------------------------------------------
 
-    @operation(permission="lock", metric="lock", requests=[
+    @operation(permission="lock", operation_label="lock", requests=[
         Http("POST /lock/{name}", form="owner={owner}&ttl_ms={ttl_ms}&text={text}",
              expect="number"),
         Http("POST /lock/{name}", form="owner={owner}&ttl_ms={ttl_ms}&text={text}&wait_ms=0",
@@ -105,7 +105,7 @@ class Locks:
             self.grant(name, Claim(owner, ttl_ms, text))
         return self.renew(user, name, owner, None, ttl_ms)
 
-    @operation(permission="lock", metric="lock_wait", requests=[
+    @operation(permission="lock", operation_label="lock_wait", requests=[
         Http("POST /lock/{name}", form="owner={waiter}&ttl_ms={ttl_ms}&text={text}&wait_ms=3600000",
              expect="number")])
     def wait(self, user, name, waiter, ttl_ms, text):
@@ -114,7 +114,7 @@ class Locks:
         self.queues.setdefault(name, []).append(claim := Claim(waiter, ttl_ms, text))
         return QUEUED, {"claim": claim}
 
-    @operation(permission="lock", metric="lock", requests=[
+    @operation(permission="lock", operation_label="lock", requests=[
         Http("PUT /lock/{name}", form="owner={owner}&number={number}&ttl_ms={ttl_ms}",
              expect=("number", "json"))])
     def renew(self, _user, name, owner, number, ttl_ms):
@@ -124,7 +124,7 @@ class Locks:
         holder.ttl_ms = holder.ttl_ms and max(holder.ttl_ms, ttl_ms)
         return self.result(DONE, name)
 
-    @operation(permission="lock", metric="lock", requests=[
+    @operation(permission="lock", operation_label="lock", requests=[
         Http("DELETE /lock/{name}", form="owner={owner}&number={number}", expect="json")])
     def release(self, _user, name, owner, number):
         releases = self.releases.setdefault(name, [])
@@ -133,13 +133,13 @@ class Locks:
             self.free_for_next_waiter(name)
         return self.result(DONE if (owner, str(number)) in releases[-16:] else REFUSED, name)
 
-    @operation(permission="lock", metric="lock", requests=[
+    @operation(permission="lock", operation_label="lock", requests=[
         Http("DELETE /lock/{name}", form="owner={owner}", expect="json")])
     def leave_queue(self, _user, name, owner):
         self.dequeue(name, owner)  # the request that queued it stays open
         return self.result(REFUSED if self.holds(name, owner) else DONE, name)
 
-    @operation(permission="lock", metric=None, requests=[
+    @operation(permission="lock", operation_label=None, requests=[
         Cli("unlock {name}", expect="lines"),
         Cli("unlock {name} --number={number}", expect="lines")])
     def unlock(self, user, name, number):
@@ -152,12 +152,12 @@ class Locks:
         line = f"released {name}, which was held by {holder.owner} with number {number}"
         return DONE, {"lines": Matching(line, lambda text: text.startswith(line))}
 
-    @operation(permission="lock", metric="lock_read", requests=[
+    @operation(permission="lock", operation_label="lock_read", requests=[
         Http("GET /lock/{name}", expect="json")])
     def show(self, _user, name):
         return self.result(DONE if name in self.holders else MISSING, name)
 
-    @operation(permission="lock", metric="lock_read", requests=[
+    @operation(permission="lock", operation_label="lock_read", requests=[
         Http("GET /lock?prefix={prefix}&after={after}&limit={limit}", expect="json")])
     def list(self, _user, prefix, after, limit):
         names, following = page(self.holders, prefix, after, limit)
@@ -165,7 +165,7 @@ class Locks:
 
     # --- Redis ------------------------------------------------------------------------------------
 
-    @operation(permission="lock", metric="lock", requests=[
+    @operation(permission="lock", operation_label="lock", requests=[
         Redis("SET {name} {owner} NX PX {ttl_ms}", expect="okay"),
         Redis("SETNX {name} {owner}", expect="count"),
         Redis("MSETNX {name} {owner}", expect="count")])
@@ -175,7 +175,7 @@ class Locks:
         self.grant(name, Claim(owner, ttl_ms))
         return DONE, {"okay": "OK", "count": 1}
 
-    @operation(permission="lock", metric="lock", requests=[
+    @operation(permission="lock", operation_label="lock", requests=[
         Redis("SET {name} {owner}", expect="okay"),
         Redis("PSETEX {name} {ttl_ms} {owner}", expect="okay")])
     def set(self, user, name, owner, ttl_ms):
@@ -185,7 +185,7 @@ class Locks:
         self.holders[name].ttl_ms = ttl_ms
         return DONE, {"okay": "OK"}
 
-    @operation(permission="lock", metric="lock", requests=[
+    @operation(permission="lock", operation_label="lock", requests=[
         Redis("GETSET {name} {owner}", expect="before")])
     def take_over(self, _user, name, owner):
         before = self.as_json(name).get("owner")
@@ -195,7 +195,7 @@ class Locks:
         self.holders[name].ttl_ms = None
         return DONE, {"before": before}
 
-    @operation(permission="lock", metric="lock", requests=[
+    @operation(permission="lock", operation_label="lock", requests=[
         Redis("PEXPIRE {name} {ttl_ms}", expect="count"),
         Redis("PERSIST {name}", expect="count")])
     def expire(self, _user, name, ttl_ms):
@@ -205,19 +205,19 @@ class Locks:
         holder.ttl_ms = ttl_ms
         return DONE, {"count": 1}
 
-    @operation(permission="lock", metric="lock", requests=[
-        Redis("DEL {name} {other}", expect="count"),
+    @operation(permission="lock", operation_label="lock", requests=[
+        Redis("DEL {name} {name2}", expect="count"),
         Redis("EXPIRE {name} 0", expect="count")])
-    def delete(self, _user, name, other):
-        return DONE, {"count": sum(map(self.free_for_next_waiter, {name, other}))}
+    def delete(self, _user, name, name2):
+        return DONE, {"count": sum(map(self.free_for_next_waiter, {name, name2}))}
 
-    @operation(permission="lock", metric="lock_read", requests=[
-        Redis("MGET {name} {other}", expect="owners"),
-        Redis("EXISTS {name} {other}", expect="count"),
+    @operation(permission="lock", operation_label="lock_read", requests=[
+        Redis("MGET {name} {name2}", expect="owners"),
+        Redis("EXISTS {name} {name2}", expect="count"),
         Redis("PTTL {name}", expect="ttl_ms"),
         Redis("LOCK.NUMBER {name} {token}", expect="number")])
-    def read(self, _user, name, other, token):
-        lock, other_lock = self.as_json(name), self.as_json(other)
+    def read(self, _user, name, name2, token):
+        lock, other_lock = self.as_json(name), self.as_json(name2)
         return DONE, {"owners": [lock.get("owner"), other_lock.get("owner")],
                       "count": lock["held"] + other_lock["held"],
                       "ttl_ms": lock.get("expires_in_ms", -2) or -1,

@@ -11,10 +11,10 @@ from support.models import (ANYTHING, DONE, FORBIDDEN, INVALID, MISSING, NEEDS_E
                             REPLAYED, Cli, Http, Matching, Outcome, Redis, Values, name_values, now,
                             operation, page, paging_values)
 
-NO_SERIES = Outcome(404, redis_error="NOSERIES", metric="refused")
-CONFLICT = Outcome(409, redis_error="CONFLICT", metric="refused")
-VOID = Outcome(410, redis_error="VOID", metric="refused")
-OTHER_PERIOD = Outcome(422, redis_error="CONFLICT", metric="refused")
+NO_SERIES = Outcome(404, redis_error="NOSERIES", label="refused")
+CONFLICT = Outcome(409, redis_error="CONFLICT", label="refused")
+VOID = Outcome(410, redis_error="VOID", label="refused")
+OTHER_PERIOD = Outcome(422, redis_error="CONFLICT", label="refused")
 
 Definition = namedtuple("Definition", "template start maximum")  # `template` is the format
 DEFAULTS = Definition(template="{number}", start=1, maximum=math.inf)
@@ -126,7 +126,7 @@ class Series:
             return allowing
         return [*allowing, "take"]
 
-    @operation(permission=None, metric="series_change", requests=[
+    @operation(permission=None, operation_label="series_change", requests=[
         Http("PUT /series/{name}", form="format={template}&start={start}&max={maximum}",
              expect="json"),
         Cli("series create {name} [--format={template}] [--start={start}] [--max={maximum}]",
@@ -151,7 +151,7 @@ class Series:
                 before["text"] = series.document(user, "", period, int(before["number"]))["text"]
         return DONE, {"json": series.summary(), "okay": "OK"}
 
-    @operation(permission="take", metric="series_change", requests=[
+    @operation(permission="take", operation_label="series_change", requests=[
         Redis("SERIES.CREATE {name} [FORMAT {template}] [START {start}] [MAX {maximum}]",
               expect="okay"),
         Redis("SERIES.CREATE {name} [max {maximum}] [start {start}] [format {template}]",
@@ -159,7 +159,7 @@ class Series:
     def create(self, user, name, template, start, maximum):
         return self.declare(user, name, template, start, maximum)
 
-    @operation(permission="take", metric="series_take", requests=[
+    @operation(permission="take", operation_label="series_take", requests=[
         Http("PUT /series/{name}/refs/{reference}", form="period={period}",
              expect=("text", "json")),
         Redis("SERIES.TAKE {name} {reference} [PERIOD {period}]", expect="text"),
@@ -181,7 +181,7 @@ class Series:
         series.registers.setdefault(period, []).append(document)
         return DONE, {"text": document["text"], "json": document}
 
-    @operation(permission="take", metric="series_change", requests=[
+    @operation(permission="take", operation_label="series_change", requests=[
         Http("PUT /series/{name}/refs/{reference}/void", form="reason={reason}", expect="json"),
         Redis("SERIES.VOID {name} {reference} {reason}", expect="text"),
         Redis("SERIES.VOID {name} {reference} REASON {reason}", expect="text"),
@@ -196,7 +196,7 @@ class Series:
             document.update(state="void", reason=reason, void_time=now(), void_user=user.name)
         return outcome, {"text": document["text"], "json": document}
 
-    @operation(permission="read", metric="series_read", requests=[
+    @operation(permission="read", operation_label="series_read", requests=[
         Http("GET /series/{name}/refs/{reference}", expect=("text", "json")),
         Redis("SERIES.GET {name} {reference}", expect="text"),
         Cli("series get {name} {reference}", expect=("text", "json"))])
@@ -206,10 +206,10 @@ class Series:
         if not (document := self.all[name].documents.get(reference)):
             return MISSING, {"text": None}
         if document["state"] == "void":
-            return VOID._replace(metric="done"), {"error_json": {**document, "error": ANYTHING}}
+            return VOID._replace(label="done"), {"error_json": {**document, "error": ANYTHING}}
         return DONE, {"text": document["text"], "json": document}
 
-    @operation(permission="advance", metric="series_change", requests=[
+    @operation(permission="advance", operation_label="series_change", requests=[
         Http("PUT /series/{name}/periods/{period}", form="last={last}&instead_of={instead_of}",
              expect="json"),
         Cli("series continue {name} {last} [--period={period}] [--instead-of={instead_of}]",
@@ -232,7 +232,7 @@ class Series:
         last_text = series.registers[period][-1]["text"] if period in series.registers else None
         return outcome, {"json": {**series.summary(), "last_text": last_text}}
 
-    @operation(permission="delete", metric="series_change", requests=[
+    @operation(permission="delete", operation_label="series_change", requests=[
         Http("DELETE /series/{name}", expect="json"),
         Cli("series delete {name}", expect="line")])
     def delete(self, _user, name):
@@ -243,7 +243,7 @@ class Series:
         del self.all[name]
         return DONE, {"json": {"deleted": True}, "line": f"deleted {name}"}
 
-    @operation(permission="read", metric="series_read", requests=[
+    @operation(permission="read", operation_label="series_read", requests=[
         Http("GET /series/{name}/numbers?period={period}&after={number}&limit={limit}",
              expect=("json", "csv"))])
     def read_register(self, _user, name, period, number, limit):
@@ -255,7 +255,7 @@ class Series:
         following = shown[-1]["number"] if len(shown) < len(rest) else None
         return DONE, {"json": {"numbers": shown, "next": following}, "csv": as_csv(shown)}
 
-    @operation(permission="read", metric=None, requests=[
+    @operation(permission="read", operation_label=None, requests=[
         Cli("series list {name} [--period={any_period}]", expect="json"),
         Cli("series list {name} [--period={any_period}] --csv", expect="csv")])
     def print_register(self, _user, name, any_period):
@@ -266,7 +266,7 @@ class Series:
                  for each in registers.get(period, [])]
         return DONE, {"json": {"numbers": shown}, "csv": as_csv(shown)}
 
-    @operation(permission="read", metric="series_read", requests=[
+    @operation(permission="read", operation_label="series_read", requests=[
         Http("GET /series/{name}?after={any_period}&limit={limit}", expect="json"),
         Cli("series get {name}", expect="json")])
     def show(self, _user, name, any_period, limit):
@@ -280,7 +280,7 @@ class Series:
             {"period": each, "last": last["number"], "last_text": last["text"],
              **counts(series.registers[each])} for each, last in lasts.items()]}}
 
-    @operation(permission="read", metric="series_read", requests=[
+    @operation(permission="read", operation_label="series_read", requests=[
         Http("GET /series?prefix={prefix}&after={after}&limit={limit}", expect="json"),
         Cli("series list", expect="all_json")])
     def list(self, _user, prefix, after, limit):
