@@ -11,7 +11,6 @@ from support.http_client import Connection, curl, request_bytes
 from support.node import ticketd
 from support.pace import wait_until
 from support.redis_client import redis_cli
-from support.users import Users
 
 # Use a private network, because a restore fails if anything listens at an old member's address.
 isolation.enter_namespaces(network=True)
@@ -259,19 +258,6 @@ class OwnCluster(LockTest):
         self.assertIn(503, (self.send(node, "GET").response().status for _ in range(101)))
         self.assert_answer(200, f"^{number}$", self.ask("PUT", node, owner="ann", number=number))
         self.assert_answer(200, "is free", self.ask("DELETE", node, owner="ann", number=number))
-
-    def test_a_user_can_take_only_the_locks_that_match_the_permitted_pattern(self):
-        cluster = self.new_cluster()
-        users = Users(cluster.directory / "access", jobs="lock:job-*")
-        node = cluster.add(1, "--access", users.file).start()
-        with Connection(node.http_endpoint) as connection:
-            def ask(method, target):
-                return connection.request(method, target, users.bearer("jobs"))
-            self.assert_answer(200, r"^\d+$", ask("POST", "/lock/job-1?owner=a"))
-            self.assertEqual(200, ask("GET", "/lock?prefix=job-").status)
-            self.assert_answer(403, "may not lock deploy", ask("POST", "/lock/deploy?owner=a"))
-            self.assert_answer(403, "may not list all locks: add prefix=job-", ask("GET", "/lock"))
-            self.assertEqual(403, ask("POST", "/seq/job-1").status)
 
 
 if __name__ == "__main__":

@@ -1,12 +1,11 @@
 #!/usr/bin/python3
 """Counters over the Redis protocol: what differs from Redis, and what only a cluster can show.
-redis_comparison_test.py checks the ordinary replies."""
+redis_comparison_test.py checks the ordinary replies, and clients that race for a counter."""
 
 import shutil
-from concurrent.futures import ThreadPoolExecutor
 
 from support import isolation
-from support.harness import Cluster, ProcessTest, close_cleanly, main, scaled, wait_until
+from support.harness import Cluster, ProcessTest, close_cleanly, main, wait_until
 from support.http_client import curl
 from support.node import ticketd
 from support.redis_client import Connection, ReplyError, request
@@ -16,7 +15,6 @@ isolation.enter_namespaces(network=True)
 
 COUNTERS = ("--redis-counters", "invoices, n:*")
 INCREMENT = "return redis.call('EXISTS', KEYS[1]) == 1 and redis.call('INCR', KEYS[1])"
-ADD = "return redis.call('exists', KEYS[1]) < 1 and redis.call('setex', KEYS[1], 60, ARGV[1])"
 
 
 class CounterTest(ProcessTest):
@@ -42,12 +40,6 @@ class SharedCluster(CounterTest):
         cls.addClassCleanup(close_cleanly, cls.cluster)
         cls.cluster.begin(3, redis=True)
 
-    def at_all_nodes(self, work):
-        """Runs `work` with two connections to each node at the same time. Returns its results."""
-        connections = [self.connect(node) for node in 2 * list(self.cluster.nodes.values())]
-        with ThreadPoolExecutor(len(connections)) as pool:
-            return [each for results in pool.map(work, connections) for each in results]
-
     def test_a_counter_is_a_sequence_that_only_moves_forward_and_never_expires(self):
         for node in self.cluster.nodes.values():
             key = f"n:forward{node.id}"
@@ -71,6 +63,8 @@ class SharedCluster(CounterTest):
             ("INCRBY n:e 1000001", "SET to move it further"), ("SET n:e token", "whole number"),
             ("SET n:e 1 XX", "syntax error"), ("GETSET n:e 1", "works only on locks"),
             ("WATCH n:e", "works only on locks"), ("MGET n:e other", "one command for each kind"),
+            (["EVAL", "redis.pcall('set', 'other', 'a') redis.pcall('incr', 'n:e')", 0],
+             "both locks and counters"), ("EXISTS other", 0),
             ("hset a b c", "no hashes"), ("BLPOP a 1", "no lists"), ("ZADD a 1 b", "sorted sets"),
             ("SUBSCRIBE a", "no pub/sub"), ("EXISTS n:e", 0))
 
@@ -86,37 +80,6 @@ class SharedCluster(CounterTest):
         self.converse(self.connect(self.cluster.leader()), (f"SET n:big {2**63 - 1}", "OK"),
                       ("INCR n:big", str(2**63).encode()),
                       (["EVAL", INCREMENT, 1, "n:big"], "largest integer"))
-
-    def test_of_clients_that_read_add_and_set_only_one_wins_each_number(self):
-        def work(connection):
-            wanted = (int(connection.ask("GET", "n:race") or 0) + 1 for _ in range(scaled(50, 10)))
-            return [each for each in wanted if connection.ask("SET", "n:race", each) == "OK"]
-        won = self.at_all_nodes(work)
-        self.assertGreaterEqual(len(won), scaled(50, 10))
-        self.assertEqual(list(range(1, len(won) + 1)), sorted(won))
-
-    def test_scripts_create_and_increment_a_counter_atomically(self):
-        keys = [f"n:script{number}" for number in range(scaled(30, 10))]
-
-        def work(connection):
-            return [(key, connection.ask("EVAL", ADD, 1, key, 100),
-                     connection.ask("EVAL", INCREMENT, 1, key)) for key in keys]
-        results = self.at_all_nodes(work)
-        for key in keys:
-            added, numbers = zip(*(each[1:] for each in results if each[0] == key))
-            self.assertEqual((1, 5), (added.count("OK"), added.count(None)))
-            self.assertEqual(list(range(101, 107)), sorted(numbers))
-
-    def test_a_script_that_could_not_be_atomic_is_refused(self):
-        def running(*calls):
-            return ["EVAL", " ".join(f"redis.pcall({each})" for each in calls), 0]
-        self.converse(
-            self.connect(self.cluster.leader()),
-            (running("'get', 'n:s'", "'set', 'n:s', 1"), "only one command"),
-            (running("'exists', 'n:s'", "'incr', 'n:s'"), "may only SET it"),
-            (running("'exists', 'n:t'", "'set', 'n:s', 1"), "only one command"),
-            (running("'set', 'lock', 'a'", "'incr', 'n:s'"), "both locks and counters"),
-            ("EXISTS n:s", 0), ("EXISTS lock", 0))
 
     def test_a_number_in_a_lock_is_reported_until_the_lock_is_deleted(self):
         node, other = self.cluster.followers()

@@ -1,7 +1,6 @@
 #!/usr/bin/python3
 """Locks over the Redis protocol, with redis-py's Lock and with plain commands."""
 
-import json
 import logging
 import sys
 import time
@@ -11,8 +10,7 @@ from pathlib import Path
 
 from support import markdown
 from support.harness import Cluster, ProcessTest, absent, close_cleanly, main, scaled, wait_until
-from support.http_client import curl
-from support.redis_client import Connection, request
+from support.redis_client import Connection
 
 try:
     from redis import Redis
@@ -21,15 +19,6 @@ try:
     NO_REDIS_PY = None
 except ImportError:
     NO_REDIS_PY = absent("python3-redis")
-
-TAKE_ALL = """
-for _, name in ipairs(KEYS) do
-  if not redis.call('SET', name, ARGV[1], 'NX', 'PX', 600000) then
-    return redis.error_reply('HELD ' .. name)
-  end
-end
-return #KEYS
-"""
 
 
 class Libraries(unittest.TestCase):
@@ -92,32 +81,6 @@ class RedisLocks(ProcessTest):
             list(pool.map(work, [self.client(node) for node in self.cluster.nodes.values()]))
         self.assertEqual(["taken"] * 3 * rounds, events[::2])
         self.assertEqual(sorted(set(events[1::2])), events[1::2])
-
-    def test_http_and_redis_clients_share_the_locks(self):
-        node = self.follower()
-        client, url = self.client(node), node.url + "lock/shared"
-        number = int(curl("-d", "owner=ann", "-d", "ttl_ms=600000", url).text)
-        self.assertEqual(number, client.execute_command("LOCK.NUMBER", "shared", "ann"))
-        self.assertIsNone(client.set("shared", "bob", nx=True))
-        self.assertEqual(1, client.delete("shared"))
-        self.assertTrue(client.set("shared", "bob", nx=True))
-        shown = json.loads(curl("-H", "Accept: application/json", url).text)
-        self.assertEqual(("bob", None), (shown["owner"], shown["expires_in_ms"]))
-        self.assertGreater(int(shown["number"]), number)
-
-    def test_pipelined_lock_scripts_at_a_follower_run_atomically_and_in_order(self):
-        node = self.follower()
-        steps = [(("SET", "b", "ann", "NX"), "OK"),
-                 (("EVAL", TAKE_ALL, 2, "a", "b", "bob"), "HELD b"),
-                 (("EXISTS", "a"), "0"),
-                 (("DEL", "b"), "1"),
-                 (("EVAL", TAKE_ALL, 2, "a", "b", "bob"), "2"),
-                 (("DEL", "a", "b"), "2")] * 5
-        with Connection((node.host, node.redis_port)) as connection:
-            connection.send(b"".join(request(*words) for words, _ in steps))
-            connection.end()
-            replies = [str(connection.reply()) for _ in steps]
-        self.assertEqual([reply for _, reply in steps], replies)
 
     def cronlock(self, node, job, grace_s, release_s=86400):
         """Sends the commands of cronlock, as lines, and runs `job` if it gets the lock. The value

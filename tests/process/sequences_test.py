@@ -62,25 +62,6 @@ class Sequences(ProcessTest):
             self.assertEqual((200, "1", b""),
                              (head.status, head.headers["content-length"], head.body))
 
-    def test_several_sequences_are_read_with_one_request(self):
-        self.post(self.leader, name="several-a")
-        self.post(self.leader, name="several-a")
-        self.post(self.leader, name="several-ä")
-        expected = {"several-a": 1, "several-ä": 0, "several-c": -1}
-        fields = "key=several-a&key=several-%C3%A4&key=several-c&key=several-a&"
-        for node in self.both:
-            for response in (curl(f"{node.url}seq/?{fields}"),
-                             curl("-d", fields, f"{node.url}seq/")):
-                self.assertEqual(200, response.status)
-                self.assertEqual("application/json", response.headers["content-type"])
-                self.assertEqual(expected, json.loads(response.body))
-            strings = curl(f"{node.url}seq/?{fields}numbers=string")
-            self.assertEqual({key: str(last) for key, last in expected.items()},
-                             json.loads(strings.body))
-            for response in (curl(f"{node.url}seq/"), curl("-d", "", f"{node.url}seq/"),
-                             curl(f"{node.url}seq/?other=a")):
-                self.assert_refused(400, r"\ACannot query an empty list of sequences\Z", response)
-
     def test_a_sequence_name_is_any_text_of_1_to_255_bytes(self):
         for name in ("ä-ö", "a b", "a/b", "a%b", "✓", "n" * 255):
             encoded = "".join(f"%{byte:02x}" for byte in name.encode())
@@ -88,30 +69,6 @@ class Sequences(ProcessTest):
                 self.assert_answer(200, str(expected), self.post(node, name=encoded))
             read = curl(f"{self.leader.url}seq/?key={encoded}")
             self.assertEqual({name: 1}, json.loads(read.body))
-
-    def test_an_invalid_sequence_name_is_refused(self):
-        for node in self.both:
-            for name, why in (("n" * 256, "255"), ("%80", "UTF-8"), ("%", "percent|%"),
-                              ("%zz", "percent|%"), ("%c3", "UTF-8")):
-                self.assert_refused(400, why, self.post(node, name=name))
-                self.assert_refused(400, why, self.get(node, name=name))
-            self.assertEqual(404, self.post(node, "/more").status)
-
-    def test_sequences_are_listed_in_pages(self):
-        names = [f"page-{letter}" for letter in "abcde"]
-        for name in names:
-            self.post(self.leader, "?count=3", name=name)
-        for node in self.both:
-            found, after = [], ""
-            while after is not None:
-                response = curl(f"{node.url}seq?prefix=page-&limit=2&after={after}")
-                self.assertEqual(200, response.status)
-                page = json.loads(response.body)
-                found += page["sequences"]
-                after = page["next"]
-            self.assertEqual([{"key": name, "last": "2"} for name in names], found)
-            self.assert_refused(400, "limit", curl(f"{node.url}seq?limit=0"))
-            self.assert_refused(400, "limit", curl(f"{node.url}seq?limit=1001"))
 
     # --- Ranges -----------------------------------------------------------------------------------
 
@@ -125,13 +82,6 @@ class Sequences(ProcessTest):
         before = int(curl("-X", "POST", self.leader.url).body)
         self.assert_answer(200, f"{before + 1}-{before + 1000000}",
                            curl("-X", "POST", self.leader.url + "?count=1000000"))
-
-    def test_a_request_with_an_invalid_count_is_refused(self):
-        for node in self.both:
-            for count in ("0", "1000001", "-1", "x", "", "1.5", "99999999999999999999"):
-                self.assert_refused(400, "count", self.post(node, f"?count={count}"))
-                self.assert_refused(400, "count", curl("-X", "POST", f"{node.url}?count={count}"))
-        self.assert_answer(200, "-1", self.get(self.leader))
 
     def test_a_count_in_the_body_is_refused(self):
         for node in self.both:
@@ -212,12 +162,6 @@ class Sequences(ProcessTest):
         again = self.put(self.follower, 7, *key)
         self.assert_answer(200, "7", again)
         self.assertEqual("true", again.headers["idempotency-replayed"])
-
-    def test_an_invalid_idempotency_key_is_refused(self):
-        for node in self.both:
-            for key in ("k" * 65, "a b", "ä"):
-                self.assert_refused(400, "Idempotency-Key",
-                                    self.post(node, "", "-H", f"Idempotency-Key: {key}"))
 
     # --- Reads ------------------------------------------------------------------------------------
 

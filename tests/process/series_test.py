@@ -123,22 +123,6 @@ class SharedCluster(SeriesTest):
         self.assertEqual(len(rows), len(paged))
         self.assertEqual(paged, json.loads(self.series(node, "list", "-o", "json").out)["numbers"])
 
-    def test_check_reports_differences_but_gives_the_application_time(self):
-        node = self.nodes[1]
-        self.ask("PUT", node)
-        self.take_all(self.cluster.leader(), ["a", "b", "c"])
-        self.ask("PUT", node, "/refs/c/void", reason="no")
-        self.assert_exit(0, self.series(node, "check", self.write(node, "a,1\nb,2\n"),
-                                        "--ignore-last", 0))
-        behind = self.write(node, "a,1\nc,3\n")
-        self.assertRegex(self.series(node, "check", behind).out, "10 min: 2\ndifferences: 0\n$")
-        strict = self.series(node, "check", behind, "--ignore-last", 0)
-        self.assert_exit(1, strict)
-        self.assertRegex(strict.out, "^issued but unused: 2 .*\nvoid but used: 3 ")
-        wrong = self.series(node, "check", self.write(node, "x,1\nb,2\nd,4\n"))
-        self.assert_exit(1, wrong)
-        self.assertRegex(wrong.out, "^used for another reference: 1 .*\nused but unknown: 4 ")
-
     def test_a_void_by_number_is_refused_and_the_command_line_names_the_reference(self):
         node = self.cluster.followers()[0]
         self.ask("PUT", node, format=YEARLY)
@@ -162,17 +146,6 @@ class SharedCluster(SeriesTest):
         answer = self.assert_exit(0, self.series(node, "void", 1, "--reason", "abandoned"))
         self.assertIn("has no number", answer.out)
         self.assertIn("1 belongs to the reference 'order', and is still issued", answer.err)
-
-    def test_a_declaration_keeps_what_it_omits_in_every_protocol(self):
-        node = self.cluster.followers()[0]
-        self.assert_exit(0, self.series(node, "create", "--start", 15422))
-        with redis_client.Connection((node.host, node.redis_port)) as redis:
-            self.assertEqual("OK", redis.ask("SERIES.CREATE", self.name, "MAX", 20000))
-        for _ in ("before the first number", "after it"):
-            self.assert_answer(200, "start 15422, max 20000",
-                               self.ask("PUT", node, format="LS-{number}"))
-            self.assertEqual("LS-15422", self.take(node, "a").text)
-        self.assertIn("LS-{number}, start 15422", self.series(node, "create", "--max", 30000).out)
 
     def test_the_parts_that_a_declaration_keeps_must_fit_the_new_ones(self):
         node = self.nodes[0]

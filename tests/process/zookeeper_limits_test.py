@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Limits for ZooKeeper clients, and large replies."""
+"""Large replies, and limits for ZooKeeper clients that zookeeper_exact_limits_test.py lacks."""
 
 import socket
 import struct
@@ -15,8 +15,7 @@ from support.http_client import curl
 from support.users import Users
 from support.zookeeper_wire import Client, Closed, buf, create, flag, i32, i64, serves
 
-CREATE, GET_DATA, SET_ACL, MULTI_READ = 1, 4, 7, 22
-MARSHALLING_ERROR, INVALID_ACL = -5, -114
+CREATE, GET_DATA = 1, 4
 
 
 class OneNode(ProcessTest):
@@ -51,22 +50,6 @@ class OneNode(ProcessTest):
         # The replies must arrive before the client's next ping is due (a third of the timeout).
         if TIMING:
             self.assertLess(time.monotonic() - began, client.timeout / 1000 / 3)
-
-    def test_the_number_of_reads_in_a_request_is_limited(self):
-        client = self.client()
-        part = i32(GET_DATA) + flag(False) + i32(-1) + buf("/") + flag(False)
-        end = i32(-1) + flag(True) + i32(-1)
-        self.assertEqual(0, self.ask(client, MULTI_READ, part * 10_000 + end)[0])
-        self.assertEqual(MARSHALLING_ERROR, self.ask(client, MULTI_READ, part * 10_001 + end)[0])
-
-    def test_the_number_of_entries_in_an_acl_is_limited(self):
-        client = self.client()
-        self.assertEqual(0, self.ask(client, CREATE, create("/guarded"))[0])
-        for entries, expected in ((64, 0), (65, INVALID_ACL)):
-            acl = i32(entries) + b"".join(
-                i32(31) + buf("ip") + buf(f"10.0.0.{number}") for number in range(entries))
-            self.assertEqual(expected, self.ask(client, SET_ACL, buf("/guarded") + acl +
-                i32(-1))[0])
 
     def test_a_sequential_znode_is_refused_if_its_path_would_be_too_long_to_delete(self):
         client = self.client()

@@ -150,22 +150,6 @@ class ThreeNodes(ProcessTest):
             self.assertEqual(sessions[number], client.exists(f"/rolling{number}").ephemeralOwner)
 
     @unittest.skipIf(NO_KAZOO, NO_KAZOO)
-    def test_an_ephemeral_node_survives_a_server_crash_and_is_deleted_when_its_session_ends(self):
-        first, second, third = (self.cluster[number] for number in (1, 2, 3))
-        watcher = self.client(third)
-        client = self.client(first, second)
-        client.create("/alive", ephemeral=True)
-        wait_until(lambda: watcher.exists("/alive"), "the node", 10)
-        gone = threading.Event()
-        watcher.exists("/alive", watch=lambda event: gone.set())
-        first.kill()
-        time.sleep(1)
-        self.assertFalse(gone.is_set())
-        first.rejoin()
-        client.stop()
-        self.assertTrue(gone.wait(10))
-
-    @unittest.skipIf(NO_KAZOO, NO_KAZOO)
     def test_writes_through_a_follower_do_not_wait_for_the_next_heartbeat(self):
         heartbeat_s = 1
         cluster = self.new_cluster(3, "--heartbeat", 1000 * heartbeat_s, "--election-timeout",

@@ -100,4 +100,7 @@ BUGS = (
     Bug("sweep-of-locks-too-long", "a sweep names more locks than members can decode", (
         Edit("services/lock/table.cpp", "now_us || sweep.names.size() == kPageMax)", "now_us)"),),
         test="test_lock"),
+    Bug("lock-name-not-authorized", "over HTTP, the permission for one lock is enough for all", (
+        Edit("http/routes/locks.cpp", '.has_names_in_parameters = path == "/lock",',
+             ".has_names_in_parameters = true,"),), test="tests/process/api_model_test.py"),
 )

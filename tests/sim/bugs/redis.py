@@ -54,4 +54,8 @@ BUGS = (
             Edit("redis/counters/script_counter.cpp", "(!is_used() || name_ == arguments[1])",
                  "(!is_used() || command.name == \"EXISTS\" || name_ == arguments[1])"),),
         test="tests/process/redis_comparison_test.py"),
+    Bug("script-ignores-a-lost-race",
+        "a script goes on although another client has created its counter after EXISTS", (
+            Edit("redis/counters/script_counter.cpp", "(exists_ == false && count == 0)",
+                 "(false)"),), test="tests/process/redis_comparison_test.py"),
 )

@@ -71,4 +71,8 @@ BUGS = (
         "while space is low, the void of an issued number succeeds, but changes nothing", (
             Edit("services/series/reads.cpp", "if (!known || known->state != State::kVoid)",
                  "if (!known)"),), test="tests/process/degraded_cluster_test.py"),
+    Bug("redis-declaration-resets-omitted-parts",
+        "SERIES.CREATE resets the parts of a definition that it does not name", (
+            Edit("redis/calls/series_calls.cpp", "  declare.omit({", "  if (false) declare.omit({"),
+        ), test="tests/process/api_model_test.py"),
 )

@@ -103,4 +103,11 @@ BUGS = (
     Bug("copy-advances-one-batch", "only the first 5,000 counters are advanced", (
         Edit("cli/copy/passes.cpp", "std::min(begin + kAtOnce, behind.size());",
              "std::min(kAtOnce, behind.size());"),), test="test_copy"),
+    Bug("one-read-too-many", "a request may have one read more than the limit", (
+        Edit("zookeeper/requests.cpp", "reads.size() == kReadsMax", "reads.size() > kReadsMax"),),
+        test="tests/process/zookeeper_exact_limits_test.py"),
+    Bug("end-of-session-fires-no-watch", "a session's ephemeral nodes are deleted without events", (
+        Edit("services/tree/execution.cpp", "  if (in_steps) {\n",
+             "  outcome.events.clear();\n  if (in_steps) {\n"),),
+        test="tests/process/zookeeper_model_test.py"),
 )
