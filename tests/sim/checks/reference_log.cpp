@@ -132,8 +132,16 @@ void ReferenceLog::check_log_format(const raft::Entry& entry) const {
             " does not support that service");
   }
   if (services::StateMachines::owns(series::StateMachine(), entry.payload.view())) {
-    require(series::decode_batch(entry.payload.view())->version == series::version_in(log_format),
-            "entry ", entry.index, " has the wrong version for log format ", log_format);
+    // A log format takes effect when its configuration is committed. Until then, the leader that
+    // appended the configuration writes the previous format.
+    const raft::Index newest = configurations_.back().index;
+    const raft::LogFormat oldest_possible =
+        entry.term == term(newest) ? configuration(newest - 1).configuration.log_format()
+                                   : log_format;
+    const std::uint8_t version = series::decode_batch(entry.payload.view())->version;
+    require(
+        version == series::version_in(log_format) || version == series::version_in(oldest_possible),
+        "entry ", entry.index, " has the wrong version for log format ", log_format);
   }
 }
 
