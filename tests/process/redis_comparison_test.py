@@ -28,7 +28,7 @@ DIFFERENCES = re.compile("|".join((
     "only one command on one counter", "may only SET it", "both locks and counters",
     "is not available in scripts", "cannot list a library", "ticketd has no hashes",
     "types of RESP3", "out of range", "control character", "must be a single line",
-    "ran too long", "too much")))
+    "ran too long", "too much", "too many nested arrays")))
 ERROR = "an error"
 # These are templates as in support/random_redis.py. $key is the key for which clients race.
 RACING_FOR_LOCKS = (
@@ -109,13 +109,14 @@ class BothServers(ProcessTest):
             return None if "too many new scripts" in str(replies[-1]) else replies
         replies = wait_until(ask_until_compiled, "room for a new script")
         failed = isinstance(replies[-1], ReplyError)
-        # Such a script may keep Redis busy for minutes, and its reply would not be compared.
-        is_too_large = failed and commands[0][0] == "EVAL" and "out of range" in str(replies[-1])
-        expected = replies if is_too_large else ask(client.redis, commands)
+        is_known_difference = failed and DIFFERENCES.search(str(replies[-1]))
+        # Redis may run such a script for minutes, or return a table that contains itself.
+        skips_redis = is_known_difference and commands[0][0] == "EVAL"
+        expected = replies if skips_redis else ask(client.redis, commands)
         # Where one command of a transaction fails in Redis, ticketd may discard all of them.
         is_discarded = (str(replies[-1]).startswith("EXECABORT") and isinstance(expected[-1], list)
                         and ERROR in comparable(expected[-1]))
-        if not (failed and (is_discarded or DIFFERENCES.search(str(replies[-1])))):
+        if not (is_known_difference or (failed and is_discarded)):
             self.assertEqual(comparable(expected), comparable(replies), (commands, replies))
         if failed:  # unlike ticketd, Redis keeps the changes of a script that fails
             after = state_of(client.ticketd)
