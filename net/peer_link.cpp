@@ -1,13 +1,12 @@
 #include "net/peer_link.h"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <sstream>
 #include <utility>
 
 #include "base/check.h"
 #include "base/log_event.h"
+#include "base/logger.h"
 #include "base/memory.h"
 
 namespace ticketd::net {
@@ -210,7 +209,7 @@ void PeerLink::welcomed(const Welcome& welcome) {
   if (lane_ == Lane::kControl) {
     const std::string key = protection();
     const LogEvent event("member_connected", {{"peer", peer_.id.node.value}});
-    spdlog::info("connected to {}{}{}", name(), key.empty() ? "" : " by TLS with ", key);
+    logger::info("connected to {}{}{}", name(), key.empty() ? "" : " by TLS with ", key);
   }
   connection_->expect(lane_ == Lane::kControl ? Expected::kControlResponses : Expected::kResponses,
                       kLinkReadBytes);

@@ -1,12 +1,11 @@
 #include "net/session.h"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <sstream>
 #include <utility>
 
 #include "base/check.h"
+#include "base/logger.h"
 
 namespace ticketd::net {
 
@@ -48,7 +47,7 @@ void Session::on_frame(Frame frame) {
 }
 
 void Session::on_broken(const std::string& reason) {
-  spdlog::debug("the connection from {} ended: {}", connection_->remote(), reason);
+  logger::debug("the connection from {} ended: {}", connection_->remote(), reason);
   core_->ended(shared_from_this());
 }
 

@@ -1,10 +1,9 @@
 #pragma once
 
-#include <spdlog/spdlog.h>
-
 #include <set>
 #include <string>
 
+#include "base/logger.h"
 #include "net/clock.h"
 
 namespace ticketd::net {
@@ -26,7 +25,7 @@ class Warnings {
             Clock::time_point now = Clock::now()) {
     if (now - window_began_ >= kWindow) {
       if (left_out_ > 0) {
-        spdlog::warn("suppressed {} more warnings about connections", left_out_);
+        logger::warn("suppressed {} more warnings about connections", left_out_);
       }
       window_began_ = now;
       written_ = left_out_ = 0;
@@ -35,7 +34,7 @@ class Warnings {
     const bool is_new = kinds_.size() < kKindsMax && kinds_.insert(kind).second;
     if (is_new || written_ < kBurst) {
       ++written_;
-      spdlog::warn("{}", text);
+      logger::warn("{}", text);
     } else {
       ++left_out_;
     }

@@ -8,4 +8,4 @@ ticketd_library(replica
           status/space_advice.cpp
           tickets/duplicate_filter.cpp tickets/forwarder.cpp tickets/reply_conversion.cpp
           tickets/tickets.cpp
-  LINKS net store ${service_libraries} services raft metrics base spdlog::spdlog)
+  LINKS net store ${service_libraries} services raft metrics base)

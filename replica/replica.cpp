@@ -1,12 +1,11 @@
 #include "replica/replica.h"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <utility>
 
 #include "base/check.h"
 #include "base/log_event.h"
+#include "base/logger.h"
 
 namespace ticketd::replica {
 
@@ -22,7 +21,7 @@ void log_sending(raft::MemberId to, const raft::SnapshotChunk& first) {
   const LogEvent event("snapshot_sending", {{"peer", to.node.value},
                                             {"index", first.snapshot_id.index.value},
                                             {"bytes", first.total_bytes}});
-  spdlog::info("member {} is far behind: sending it a snapshot, up to index {}", to.node.value,
+  logger::info("member {} is far behind: sending it a snapshot, up to index {}", to.node.value,
                first.snapshot_id.index.value);
 }
 
@@ -75,7 +74,7 @@ void Replica::start() {
   context_.loop.on_turn(lifetime_.guard([this] { turn(); }));
   peers_.introduce();
   if (peers_.looks_for_old_members()) {
-    spdlog::info("delaying requests for 4 s while this node looks for members of the old cluster");
+    logger::info("delaying requests for 4 s while this node looks for members of the old cluster");
   }
   wake();
 }
@@ -191,14 +190,14 @@ void Replica::handle(const ChunkStaged& staged) {
 void Replica::handle(const SnapshotInstalled& installed) {
   const auto& [snapshot_id, state] = installed;
   if (!state) {
-    spdlog::warn("cannot install the snapshot at index {}: {}; requesting it again",
+    logger::warn("cannot install the snapshot at index {}: {}; requesting it again",
                  snapshot_id.index.value, state.error().message);
     node_.install_failed(now(), snapshot_id);
     return applier_.install_failed();
   }
   {
     const LogEvent event("snapshot_installed", {{"index", snapshot_id.index.value}});
-    spdlog::info("installed a snapshot at index {}", snapshot_id.index.value);
+    logger::info("installed a snapshot at index {}", snapshot_id.index.value);
   }
   applier_.installed(*state);
   for (services::Service* service : services_.all) service->replaced(snapshot_id.index);
@@ -256,7 +255,7 @@ void Replica::log_role() const {
                                 : leader_ ? "leader_elected"
                                           : "leader_missing";
   const LogEvent event(name, std::move(fields));
-  spdlog::info("{} in term {}, leader {}", to_string(role_), role_term_.value,
+  logger::info("{} in term {}, leader {}", to_string(role_), role_term_.value,
                leader_ ? std::to_string(leader_->node.value) : "unknown");
 }
 
@@ -314,7 +313,7 @@ void Replica::watch_disk(raft::Time now) {
   if (std::exchange(reads_hang_, hang) == hang) return;
   if (hang && leads()) {
     const LogEvent event("disk_silent");
-    spdlog::warn("a disk read has taken longer than --request-timeout; transferring leadership");
+    logger::warn("a disk read has taken longer than --request-timeout; transferring leadership");
   }
   node_.reads_hang(hang);
 }
@@ -354,7 +353,7 @@ void Replica::shut_down(std::function<void()> done) {
   // yet still send their requests here.
   raft::Time asked_until = now();
   if (leads() && node_.transfer_leadership(now(), std::nullopt)) {
-    spdlog::info("transferring leadership");
+    logger::info("transferring leadership");
     asked_until = asked_until + kAskedAfterwards;
   }
   const auto at_rest = [this, done, asked_until] {

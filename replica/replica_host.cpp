@@ -1,5 +1,4 @@
 // The functions of Replica that its services, front ends and other members call.
-#include <spdlog/spdlog.h>
 
 #include <algorithm>
 #include <type_traits>
@@ -7,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/log_event.h"
+#include "base/logger.h"
 #include "net/wire/retry_rules.h"
 #include "replica/members/founding.h"
 #include "replica/replica.h"
@@ -173,7 +173,7 @@ void Replica::on_status(raft::MemberId from, const net::MemberStatus& status) {
   if (!agrees || *agrees) return;
   const LogEvent event("state_differs",
                        {{"peer", from.node.value}, {"index", status.applied_index.value}});
-  spdlog::critical("the state of member {} at index {} differs from this node's", from.node.value,
+  logger::critical("the state of member {} at index {} differs from this node's", from.node.value,
                    status.applied_index.value);
   if (node_.leader() == from && !leads()) {
     end(End::kDamaged,
@@ -203,7 +203,7 @@ void Replica::on_answers_lost(raft::MemberId peer) {
 void Replica::on_disconnected(raft::MemberId peer) {
   if (context_.has_ended()) return;
   const LogEvent event("member_lost", {{"peer", peer.node.value}});
-  spdlog::info("lost all connections to member {}", peer.node.value);
+  logger::info("lost all connections to member {}", peer.node.value);
   node_.disconnected(now(), peer);
   wake();
 }

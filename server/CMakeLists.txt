@@ -13,4 +13,4 @@ ticketd_library(server
           status/monitor_metrics.cpp status/monitor_status.cpp status/process_figures.cpp
           status/series_search.cpp status/stall_watch.cpp
   LINKS replica hosts access status http redis zookeeper net store ticket tree raft serve tls metrics base
-        Asio::Asio spdlog::spdlog)
+        Asio::Asio)

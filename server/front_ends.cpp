@@ -1,6 +1,5 @@
 #include "server/front_ends.h"
 
-#include <spdlog/spdlog.h>
 #include <sys/resource.h>
 
 #include <algorithm>
@@ -9,6 +8,7 @@
 #include <iterator>
 #include <utility>
 
+#include "base/logger.h"
 #include "http/routes/locks.h"
 #include "http/routes/series.h"
 #include "http/routes/tickets.h"
@@ -46,7 +46,7 @@ std::size_t connection_limit(rlim_t front_ends) {
   if (descriptors >= needed) return serve::kConnectionsMax;
   const rlim_t others = std::min<rlim_t>(kOwnDescriptors, descriptors / 2);
   const rlim_t each = (descriptors - others) / front_ends;
-  spdlog::warn("the limit of {} open files (ulimit -n) allows only {} connections per protocol",
+  logger::warn("the limit of {} open files (ulimit -n) allows only {} connections per protocol",
                descriptors, each);
   return each;
 }

@@ -1,7 +1,5 @@
 #include "server/run.h"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <asio/executor_work_guard.hpp>
 #include <asio/io_context.hpp>
@@ -17,6 +15,7 @@
 #include <vector>
 
 #include "base/log_event.h"
+#include "base/logger.h"
 #include "net/serve/event_loop.h"
 #include "net/tcp_transport.h"
 #include "replica/local_member.h"
@@ -200,12 +199,12 @@ Result<raft::Addresses> NodeProcess::listen() {
   }
   net::TcpOptions peer_options;
   for (const std::string& warning : host_warnings(options_.host, options_.advertise)) {
-    spdlog::warn("{}", warning);
+    logger::warn("{}", warning);
   }
   if (const std::string warning =
           access_warning(options_.security, begin_.how == Begin::How::kByList);
       !warning.empty()) {
-    spdlog::warn("{}", warning);
+    logger::warn("{}", warning);
   }
   peer_options.host = options_.host;
   peer_options.port = options_.raft_port;
@@ -270,7 +269,7 @@ void NodeProcess::wait_for_others() {
 }
 
 void NodeProcess::forget_cluster() {
-  spdlog::warn(
+  logger::warn(
       "discarding this node's data and starting over: its new cluster never opened for requests, "
       "or opened without this node");
   forgets_ = true;
@@ -320,7 +319,7 @@ int NodeProcess::run() {
     peer_security_.change(options.security);
   });
   if (is_exposed(options_)) {
-    spdlog::warn(
+    logger::warn(
         "anyone who can reach the peer port, {}, has full access. To protect the port, create a "
         "key with `ticketd key`, then set --cluster-key and `--peer-tls require`. To accept the "
         "risk, set --open-access",
@@ -384,7 +383,7 @@ void NodeProcess::log_serving() const {
   const auto zookeeper_port = front_ends_.zookeeper_port();
   const LogEvent event("serving",
                        {{"http", addresses.of("http")}, {"peer_address", addresses.peer}});
-  spdlog::info("serving: http {} peer {}{}{}{}", addresses.of("http"), addresses.peer,
+  logger::info("serving: http {} peer {}{}{}{}", addresses.of("http"), addresses.peer,
                options_.redis_port ? " redis " : "", addresses.of("redis"),
                zookeeper_port ? " zookeeper port " + std::to_string(*zookeeper_port) : "");
 }
@@ -415,14 +414,14 @@ void NodeProcess::end(replica::End why, const std::string& message) {
       !newest.empty() && !newest.is_open() && !newest.is_voter(member_->replica().node().self());
   if (is_out && begin_.how == Begin::How::kByList &&
       (opens_without || probed().state == net::Probed::State::kClosed)) {
-    spdlog::warn("{}", message);
+    logger::warn("{}", message);
     return asio::post(context_, [this] { forget_cluster(); });
   }
   const bool expected = why == replica::End::kRemoved && member_->replica().membership().leaving();
   if (expected) {
-    spdlog::info("{}", message);
+    logger::info("{}", message);
   } else {
-    spdlog::critical("{}", message);
+    logger::critical("{}", message);
   }
   if (why == replica::End::kDamaged) store::break_seal();
   // Do not stop the replica inside its own callback.
@@ -433,7 +432,7 @@ void NodeProcess::end(replica::End why, const std::string& message) {
 void NodeProcess::leave() {
   leaves_ = true;
   if (stopping_ || options_.shutdown_delay.count() == 0) return stop(kExitOk);
-  spdlog::info("shutting down in {} s; no longer reporting ready", options_.shutdown_delay.count());
+  logger::info("shutting down in {} s; no longer reporting ready", options_.shutdown_delay.count());
   monitor_.leave();
   tell_service_manager();
   shutdown_timer_.expires_after(options_.shutdown_delay);
@@ -474,7 +473,7 @@ int run_node(const NodeOptions& options, const Begin& begin, Signals& signals,
   while (true) {
     NodeProcess process(options, begin, signals, once);
     if (auto opened = process.open(); !opened) {
-      spdlog::error("{}", opened.error().message);
+      logger::error("{}", opened.error().message);
       return process.code();
     }
     const int code = process.run();

@@ -1,6 +1,5 @@
 #include "server/service_manager.h"
 
-#include <spdlog/spdlog.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -15,6 +14,8 @@
 #include <mutex>
 #include <stop_token>
 #include <string_view>
+
+#include "base/logger.h"
 
 namespace ticketd::server {
 namespace {
@@ -60,7 +61,7 @@ ServiceManager::ServiceManager() {
   if (name.empty()) return;
   socket_ = connect_to(name);
   if (socket_ < 0) {
-    spdlog::warn("cannot notify the service manager at NOTIFY_SOCKET={}: {}", name,
+    logger::warn("cannot notify the service manager at NOTIFY_SOCKET={}: {}", name,
                  std::strerror(errno));
     return;
   }
@@ -105,7 +106,7 @@ bool ServiceManager::send(const std::string& message) {
     return true;
   if (errno != EAGAIN && !warned_) {
     warned_ = true;
-    spdlog::warn("cannot notify the service manager: {}", std::strerror(errno));
+    logger::warn("cannot notify the service manager: {}", std::strerror(errno));
   }
   return false;
 }

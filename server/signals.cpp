@@ -1,13 +1,13 @@
 #include "server/signals.h"
 
 #include <signal.h>
-#include <spdlog/spdlog.h>
 
 #include <cstdlib>
 #include <utility>
 
 #include "base/check.h"
 #include "base/log_event.h"
+#include "base/logger.h"
 
 namespace ticketd::server {
 namespace {
@@ -84,7 +84,7 @@ void Signals::listen() {
     } else if (number == SIGHUP) {
       hang_up();
     } else {
-      spdlog::info("ignoring signal {}", number);
+      logger::info("ignoring signal {}", number);
     }
   }
 }
@@ -100,7 +100,7 @@ void Signals::hang_up() {
 void Signals::ask_to_stop(int number) {
   if (std::exchange(asked_, true)) end_at_once(number);
   const LogEvent event("stopping");
-  spdlog::info("signal {}: stopping", number);
+  logger::info("signal {}: stopping", number);
   if (stop_) return stop_();
   handlers_.leave();
   std::_Exit(kExitOk);

@@ -1,10 +1,9 @@
 #include "zookeeper/server.h"
 
-#include <spdlog/spdlog.h>
-
 #include <utility>
 
 #include "base/check.h"
+#include "base/logger.h"
 #include "base/version.h"
 
 namespace ticketd::zookeeper {
@@ -46,7 +45,7 @@ void Server::log_close(std::string_view why) {
   }
   next_note_ = now + kBetweenNotes;
   const std::uint64_t others = std::exchange(unlogged_closes_, 0);
-  spdlog::info("closed the connection of a ZooKeeper client: {}{}", why,
+  logger::info("closed the connection of a ZooKeeper client: {}{}", why,
                others == 0 ? ""
                            : " (and " + std::to_string(others) +
                                  " other connections since the last such message)");

@@ -1,11 +1,11 @@
 // start, join, and rejoin: the commands that run a node.
 #include <signal.h>
-#include <spdlog/spdlog.h>
 #include <unistd.h>
 
 #include <filesystem>
 #include <optional>
 
+#include "base/logger.h"
 #include "cli/commands/commands.h"
 #include "cli/console.h"
 #include "cli/daemon/daemon.h"
@@ -45,13 +45,13 @@ int run_here(const RunCommand& command, const ReadAgain& read_again,
   const int code = server::run_node(command.node, command.begin, signals, [&] {
     if (pid_file) {
       if (Status placed = pid_file->publish(); !placed) {
-        spdlog::error("{}; shutting down", placed.error().message);
+        logger::error("{}; shutting down", placed.error().message);
         published = false;
         ::kill(::getpid(), SIGTERM);  // shut down gracefully
         return;
       }
     }
-    if (!command.next_start.empty()) spdlog::info("{}", command.next_start);
+    if (!command.next_start.empty()) logger::info("{}", command.next_start);
     tell();
   });
   return published ? code : server::kExitError;

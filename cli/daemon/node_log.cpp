@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/logger.h"
 #include "cli/console.h"
 #include "cli/daemon/daemon.h"
 #include "cli/log_format.h"
@@ -48,7 +49,7 @@ std::string lost_note(spdlog::formatter& formatter, std::uint64_t lines) {
 void open_again(const std::string& file) {
   const int opened = open_log(file);
   if (opened < 0 || ::dup2(opened, STDERR_FILENO) < 0) {
-    spdlog::error("cannot reopen the log '{}': {}; keeping the old file", file,
+    logger::error("cannot reopen the log '{}': {}; keeping the old file", file,
                   std::strerror(errno));
   }
   if (opened >= 0) ::close(opened);
@@ -85,10 +86,10 @@ NodeLog::~NodeLog() {
 
 void NodeLog::reopen() {
   if (file_.empty()) {
-    spdlog::info("signal {}: there is no log file to reopen", SIGHUP);
+    logger::info("signal {}: there is no log file to reopen", SIGHUP);
     return;
   }
-  spdlog::info("signal {}: reopening the log '{}'", SIGHUP, file_);
+  logger::info("signal {}: reopening the log '{}'", SIGHUP, file_);
   writer_.do_after([file = file_] { open_again(file); });
 }
 

@@ -1,7 +1,5 @@
 #include "cli/daemon/reload.h"
 
-#include <spdlog/spdlog.h>
-
 #include <filesystem>
 #include <string>
 #include <system_error>
@@ -9,6 +7,7 @@
 #include <variant>
 
 #include "base/log_event.h"
+#include "base/logger.h"
 #include "cli/console.h"
 #include "cli/options/option_table.h"
 
@@ -54,13 +53,13 @@ void Configuration::log() const {
   }
   if (!given.empty()) {
     const LogEvent event("options");
-    spdlog::info("options: {}", given);
+    logger::info("options: {}", given);
   }
   std::string ignored;
   for (const std::string& reason : ignored_) {
     ignored += (ignored.empty() ? "" : "; ") + reason;
   }
-  if (!ignored.empty()) spdlog::warn("ignored in the environment: {}", ignored);
+  if (!ignored.empty()) logger::warn("ignored in the environment: {}", ignored);
 }
 
 std::optional<server::NodeOptions> Configuration::reload() {
@@ -69,12 +68,12 @@ std::optional<server::NodeOptions> Configuration::reload() {
   const auto status = std::filesystem::status(file_, fault);
   if (std::filesystem::exists(status) && !std::filesystem::is_regular_file(status)) {
     // A pipe cannot be read twice, and reading it might block.
-    spdlog::info("{} is not a regular file, and cannot be reloaded", file_);
+    logger::info("{} is not a regular file, and cannot be reloaded", file_);
     return std::nullopt;
   }
   const Result<Invocation> read = read_again_();
   if (!read) {
-    spdlog::error("{}; keeping the current options", read.error().message);
+    logger::error("{}; keeping the current options", read.error().message);
     return std::nullopt;
   }
   const auto& command = std::get<RunCommand>(read->command);
@@ -84,17 +83,17 @@ std::optional<server::NodeOptions> Configuration::reload() {
     const std::string name = change.now.option->name;
     const std::string what = name + " = " + value_of(change.now) + " (" + change.now.origin + ")";
     if (!change.at_once) {
-      spdlog::warn("{}, previously {}: restart the node to apply the change", what,
+      logger::warn("{}, previously {}: restart the node to apply the change", what,
                    value_of(change.before));
       continue;
     }
-    spdlog::info("{}, previously {}: applied", what, value_of(change.before));
+    logger::info("{}, previously {}: applied", what, value_of(change.before));
     any_at_once = true;
     for (Setting& setting : settings_) {
       if (setting.option == change.now.option) setting = change.now;
     }
   }
-  if (found.empty()) spdlog::info("reloaded {}: no option has changed", file_);
+  if (found.empty()) logger::info("reloaded {}: no option has changed", file_);
   if (!any_at_once) return std::nullopt;
   set_log_level(read->log.level);
   return command.node;

@@ -1,6 +1,6 @@
 #include "net/access/guard.h"
 
-#include <spdlog/spdlog.h>
+#include "base/logger.h"
 
 namespace ticketd::access {
 
@@ -25,7 +25,7 @@ void Guard::count_wrong_token(const std::string& address, Clock::time_point now)
   ++wrong.not_logged;
   if (now < wrong.next_line) return;
   wrong.next_line = now + kBetweenLines;
-  spdlog::warn("wrong tokens from {}: {}", address, std::exchange(wrong.not_logged, 0));
+  logger::warn("wrong tokens from {}: {}", address, std::exchange(wrong.not_logged, 0));
 }
 
 }  // namespace ticketd::access

@@ -6,4 +6,4 @@ ticketd_library(socket_file
 ticketd_library(serve
   SOURCES connection.cpp event_loop.cpp listener.cpp ready_set.cpp secure_socket.cpp server.cpp
           slow_requests.cpp socket.cpp
-  LINKS base metrics socket_file tls Asio::Asio spdlog::spdlog)
+  LINKS base metrics socket_file tls Asio::Asio)

@@ -2,7 +2,6 @@
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
-#include <spdlog/spdlog.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -13,6 +12,7 @@
 
 #include "base/address.h"
 #include "base/check.h"
+#include "base/logger.h"
 
 namespace ticketd::serve {
 
@@ -209,7 +209,7 @@ void Listener::pause(std::size_t index, const asio::error_code& error) {
   const auto now = std::chrono::steady_clock::now();
   if (now >= next_warning_) {
     next_warning_ = now + kBetweenWarnings;
-    spdlog::warn("pausing accept() on the {} {}: {}", name_,
+    logger::warn("pausing accept() on the {} {}: {}", name_,
                  sockets_[index].is_unix ? "socket" : "port", error.message());
   }
   asio::steady_timer& timer = sockets_[index].pause;

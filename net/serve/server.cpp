@@ -1,7 +1,5 @@
 #include "net/serve/server.h"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <array>
 #include <asio/post.hpp>
@@ -11,6 +9,7 @@
 #include <vector>
 
 #include "base/check.h"
+#include "base/logger.h"
 
 namespace ticketd::serve {
 
@@ -201,7 +200,7 @@ bool Server::Impl::has_enough(const asio::ip::address& client) {
   const Connection::Clock::time_point now = Connection::Clock::now();
   if (now >= next_warning_) {
     next_warning_ = now + kBetweenWarnings;
-    spdlog::warn("rejecting {} on port {}: limit of {} connections per address reached",
+    logger::warn("rejecting {} on port {}: limit of {} connections per address reached",
                  client.to_string(), port(), found->second);
   }
   return true;
@@ -215,7 +214,7 @@ void Server::Impl::on_tls_rejected(const Connection& connection, const std::stri
     const std::string who = connection.is_unix() ? "a client of a Unix socket"
                                                  : connection.client().address().to_string() +
                                                        " on port " + std::to_string(port());
-    spdlog::warn("rejecting {}: {}", who, why);
+    logger::warn("rejecting {}: {}", who, why);
   }
 }
 

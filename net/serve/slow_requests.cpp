@@ -1,11 +1,10 @@
 #include "net/serve/slow_requests.h"
 
-#include <spdlog/spdlog.h>
-
 #include <vector>
 
 #include "base/escaped.h"
 #include "base/log_event.h"
+#include "base/logger.h"
 
 namespace ticketd::serve {
 
@@ -64,7 +63,7 @@ void SlowRequests::log(const Request& request) {
     }
   }
   const LogEvent event("slow_request", std::move(fields));
-  spdlog::warn("slow {}{} over {} from {}: {} ms{}", operation->name, of, request.protocol, client,
+  logger::warn("slow {}{} over {} from {}: {} ms{}", operation->name, of, request.protocol, client,
                took, where);
 }
 
@@ -72,7 +71,7 @@ void SlowRequests::end_second() {
   const std::uint64_t told = std::exchange(in_second_, 0);
   if (told <= kLinesMax) return;
   const LogEvent event("slow_requests", {{"count", told - kLinesMax}});
-  spdlog::warn("{} more slow requests in the last second were not logged", told - kLinesMax);
+  logger::warn("{} more slow requests in the last second were not logged", told - kLinesMax);
 }
 
 }  // namespace ticketd::serve

@@ -1,11 +1,10 @@
 #include "redis/counters/mistaken_counters.h"
 
-#include <spdlog/spdlog.h>
-
 #include <cstddef>
 
 #include "base/escaped.h"
 #include "base/log_event.h"
+#include "base/logger.h"
 #include "redis/commands.h"
 #include "services/lock/encoding.h"
 #include "services/lock/table.h"
@@ -25,7 +24,7 @@ void MistakenCounters::notice(Arguments arguments) {
     return;
   if (keys_.size() == kMistakenKeysMax || !keys_.emplace(arguments[1]).second) return;
   const LogEvent event("mistaken_counter", {{"key", std::string(arguments[1])}});
-  spdlog::warn(
+  logger::warn(
       "a Redis client has SET {} to a number, which takes a lock that never expires: if it meant a "
       "counter, DEL the key, add it to --redis-counters, and SET it again",
       ticketd::escaped(arguments[1]));

@@ -1,12 +1,11 @@
 #include "replica/members/membership.h"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <utility>
 
 #include "base/address.h"
 #include "base/log_event.h"
+#include "base/logger.h"
 #include "replica/members/founding.h"
 
 namespace ticketd::replica {
@@ -102,7 +101,7 @@ void Membership::answer(const net::JoinCall& call, const net::Responder& respond
   if (!admitted) return respond(leader_.refusal(admitted.refusal(), call.node));
   const raft::MemberId id = admitted->id;
   const LogEvent event("member_joining", {{"peer", id.node.value}});
-  spdlog::info("node {} joins as a {}learner, incarnation {}", id.node.value,
+  logger::info("node {} joins as a {}learner, incarnation {}", id.node.value,
                call.learner ? "permanent " : "", id.incarnation.value);
   // The joiner's addresses may have changed since an earlier attempt to join.
   peers_.admitted(id, call.addresses);
@@ -182,7 +181,7 @@ void Membership::remove(raft::MemberId member, raft::Index expected,
   const auto proposed = context_.node.remove(context_.now(), member);
   if (!proposed) return respond(leader_.refusal(proposed.refusal(), member.node));
   const LogEvent event("member_removed", {{"peer", member.node.value}});
-  spdlog::info("node {} is being removed", member.node.value);
+  logger::info("node {} is being removed", member.node.value);
   context_.host.wake();
   const auto is_gone = [this, member] {
     return context_.committed_members().find(member) == nullptr;
@@ -311,7 +310,7 @@ void Membership::ask_to_vote() const {
   call.is_member = true;
   peers_.call_leader(call, context_.options.request_timeout, [](const net::CallResult& result) {
     const auto* error = reply_in<net::ErrorReply>(result);
-    if (error != nullptr) spdlog::warn("waiting to be promoted: {}", error->message);
+    if (error != nullptr) logger::warn("waiting to be promoted: {}", error->message);
   });
 }
 
@@ -407,7 +406,7 @@ void Membership::follow_formats() {
       context_.options.upgrade_after && now >= common_since_ + *context_.options.upgrade_after;
   if (!due || common <= configuration.log_format() || !context_.node.ready_to_serve()) return;
   if (obstacle_to(common).empty() && context_.node.raise_log_format(now, common)) {
-    spdlog::info("activating log format {}: all members have supported it for long enough", common);
+    logger::info("activating log format {}: all members have supported it for long enough", common);
   }
 }
 
@@ -418,7 +417,7 @@ void Membership::warn_of_old_program(raft::MemberId member, const net::MemberSta
   if (status.newest_format >= in_force) return;
   const net::MemberStatus* before = peers_.book().status(member);
   if (before != nullptr && before->newest_format < in_force) return;
-  spdlog::warn(
+  logger::warn(
       "member {} runs an older ticketd, which cannot read the current log format {}: it receives "
       "no more data until it is restarted with the newer ticketd",
       member.node.value, in_force);
@@ -438,7 +437,7 @@ void Membership::answer(const net::UpgradeCall&, const net::Responder& respond) 
   const auto proposed = context_.node.raise_log_format(context_.now(), format);
   if (!proposed) return respond(leader_.refusal(proposed.refusal(), context_.self().node));
   const LogEvent event("log_format", {{"format", std::uint64_t{format}}});
-  spdlog::info("activating log format {}", format);
+  logger::info("activating log format {}", format);
   const auto in_force_here = [this, format] {
     return context_.committed_members().log_format() >= format;
   };

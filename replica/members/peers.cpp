@@ -1,12 +1,11 @@
 #include "replica/members/peers.h"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <utility>
 
 #include "base/address.h"
 #include "base/check.h"
+#include "base/logger.h"
 #include "replica/members/founding.h"
 
 namespace ticketd::replica {
@@ -130,7 +129,7 @@ void Peers::refused(raft::MemberId peer, const net::Refused& refused) {
   }
   const bool soon = refused.reason == net::Refused::Reason::kStarting;
   if (!soon && book_.is_new_refusal(peer, refused.reason)) {
-    spdlog::warn("member {} rejects this node: {}", peer.node.value, refused.message);
+    logger::warn("member {} rejects this node: {}", peer.node.value, refused.message);
   }
 }
 
@@ -140,7 +139,7 @@ void Peers::warn_of_other_durability(raft::MemberId member, const net::MemberSta
   if (status.durability == context_.options.durability) return;
   const net::MemberStatus* before = book_.status(member);
   if (before != nullptr && before->durability == status.durability) return;
-  spdlog::warn("member {} runs with --durability {}, this node with {}: use the same on all nodes",
+  logger::warn("member {} runs with --durability {}, this node with {}: use the same on all nodes",
                member.node.value, to_string(status.durability),
                to_string(context_.options.durability));
 }
@@ -165,7 +164,7 @@ void Peers::update_moved_addresses() {
   const raft::Member* member = configuration.find(*moved);
   const raft::Addresses addresses = book_.addresses(*member);
   if (context_.node.change_addresses(context_.now(), *moved, addresses)) {
-    spdlog::info("node {} is now at {}", moved->node.value, addresses.peer);
+    logger::info("node {} is now at {}", moved->node.value, addresses.peer);
   }
 }
 
@@ -209,7 +208,7 @@ void Peers::learn_about_self(const net::StatusReply& status) {
                  self->unreachable +
                  "); restart this node with an address that the other members can reach: "
                  "--advertise HOST or --advertise-peer HOST:PORT";
-  if (news) spdlog::warn("{}", unreachable_);
+  if (news) logger::warn("{}", unreachable_);
 }
 
 /// Records the members' addresses from another member's status report, unless this node has a newer
@@ -321,9 +320,9 @@ void Peers::watch_old_members() {
   if (reason == held_back_) return;
   held_back_ = std::move(reason);
   if (held_back_.empty()) {
-    spdlog::info("no other cluster with the same data is running: starting to issue numbers");
+    logger::info("no other cluster with the same data is running: starting to issue numbers");
   } else {
-    spdlog::warn("issuing no numbers: {}", held_back_);
+    logger::warn("issuing no numbers: {}", held_back_);
   }
 }
 

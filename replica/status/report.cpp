@@ -1,12 +1,11 @@
 #include "replica/status/report.h"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <map>
 #include <utility>
 
 #include "base/log_event.h"
+#include "base/logger.h"
 
 namespace ticketd::replica {
 
@@ -124,10 +123,10 @@ void Report::watch_space() {
   const std::string warning = space_watch_.new_warning(space);
   if (!warning.empty()) {
     const LogEvent event("space_low", {{"free_bytes", space.free_bytes}});
-    spdlog::warn("{}", warning);
+    logger::warn("{}", warning);
   } else if (was_low && !space_watch_.is_low()) {
     const LogEvent event("space_enough", {{"free_bytes", space.free_bytes}});
-    spdlog::info("enough free space again: {} MB", space.free_bytes >> 20);
+    logger::info("enough free space again: {} MB", space.free_bytes >> 20);
   }
 }
 
@@ -141,10 +140,10 @@ void Report::watch_followers() {
     const std::uint64_t node = follower.id.node.value;
     if (lag >= kBehindMax && behind_.insert(follower.id).second) {
       const LogEvent event("member_behind", {{"peer", node}, {"entries", lag}});
-      spdlog::info("member {} is {} entries behind", node, lag);
+      logger::info("member {} is {} entries behind", node, lag);
     } else if (lag < kBehindMax / 2 && behind_.erase(follower.id) > 0) {
       const LogEvent event("member_caught_up", {{"peer", node}});
-      spdlog::info("member {} has caught up", node);
+      logger::info("member {} has caught up", node);
     }
   }
 }

@@ -1,7 +1,5 @@
 #include "server/join/admission.h"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <chrono>
 #include <set>
@@ -11,6 +9,7 @@
 #include <variant>
 #include <vector>
 
+#include "base/logger.h"
 #include "net/client.h"
 #include "replica/members/random_id.h"
 #include "services/ticket/command.h"
@@ -50,7 +49,7 @@ Error in_use(const std::string& path) {
 
 Result<store::DirectoryLock> take(const std::string& path) {
   auto lock = store::DirectoryLock::acquire(path, true, [&path] {
-    spdlog::info("waiting for a command that is reading {}, such as `ticketd verify`", path);
+    logger::info("waiting for a command that is reading {}, such as `ticketd verify`", path);
   });
   if (!lock) return lock.error();
   if (!*lock) return in_use(path);
@@ -110,13 +109,13 @@ std::variant<net::JoinReply, Admission> wait_for_decision(const std::vector<std:
     net::Client client{time, security.now()};
     auto reply = client.call_leader(contacts, call);
     if (!reply) {
-      spdlog::warn("waiting to be admitted: {}", reply.error().message);
+      logger::warn("waiting to be admitted: {}", reply.error().message);
     } else if (auto* joined = std::get_if<net::JoinReply>(&*reply)) {
       return std::move(*joined);
     } else if (const auto* error = std::get_if<net::ErrorReply>(&*reply)) {
       if (error->code == services::Reason::kRefused)
         return Admission{error->message, false, {}};
-      spdlog::warn("waiting to be admitted: {}", error->message);
+      logger::warn("waiting to be admitted: {}", error->message);
     }
     std::this_thread::sleep_for(std::chrono::seconds(1));
   }
@@ -134,7 +133,7 @@ Result<Admission> ask(store::Identity asking, const raft::Addresses& addresses,
   call.learner = asking.learner;
   call.addresses = addresses;
   call.newest_format = raft::kNewestLogFormat;
-  spdlog::info("asking {} to join", asking.contacts);
+  logger::info("asking {} to join", asking.contacts);
   std::variant<net::JoinReply, Admission> decision;
   run_blocking(
       [&] { decision = wait_for_decision(split_contacts(asking.contacts), call, security, time); });
@@ -163,7 +162,7 @@ Result<store::DirectoryLock> take_directory(const std::string& path, const Begin
 
 Result<store::DirectoryLock> start_over(store::DirectoryLock lock) {
   const std::string path = lock.path();
-  spdlog::warn("--force: destroying the data in {}", path);
+  logger::warn("--force: destroying the data in {}", path);
   if (auto destroyed = store::destroy(std::move(lock)); !destroyed) return destroyed.error();
   return take(path);
 }
@@ -183,7 +182,7 @@ Status settle_identity(store::LmdbDisk& disk, const std::string& path, const Beg
                    " is a voter, and cannot become a learner directly: run `ticketd leave`, then "
                    "join again"};
     }
-    spdlog::info("{} already contains node {}: resuming it", path, held->node.value);
+    logger::info("{} already contains node {}: resuming it", path, held->node.value);
     return {};
   }
   store::Identity identity;
@@ -258,7 +257,7 @@ Result<Admission> ask_for_readmission(store::LmdbDisk& disk, const raft::Address
     }
     if (auto stored = disk.set_readmission(asking); !stored) return stored.error();
   }
-  spdlog::warn(
+  logger::warn(
       "a power cut or a failed flush may have lost data that this node acknowledged. The node must "
       "rejoin as a new incarnation before it can vote. If most nodes are affected, see 'ticketd "
       "recover --help'");

@@ -1,17 +1,16 @@
 #include "server/join/join_progress.h"
 
-#include <spdlog/spdlog.h>
-
 #include <chrono>
 
 #include "base/log_event.h"
+#include "base/logger.h"
 
 namespace ticketd::server {
 
 void JoinProgress::start(const replica::Membership& membership) {
   if (ended_) return;
   if (votes_) membership.ask_to_vote();
-  spdlog::info("{}", membership.progress());
+  logger::info("{}", membership.progress());
   timer_.expires_after(std::chrono::seconds(1));
   timer_.async_wait([this, &membership](asio::error_code cancelled) {
     if (!cancelled) start(membership);
@@ -33,7 +32,7 @@ void JoinProgress::finish(const char* event, const char* message) {
   if (ended_) return;
   {
     const LogEvent logged(event);
-    spdlog::info(message);
+    logger::info("{}", message);
   }
   stop();
   joined_();

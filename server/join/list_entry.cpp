@@ -1,13 +1,12 @@
 #include "server/join/list_entry.h"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <thread>
 #include <utility>
 #include <variant>
 
 #include "base/address.h"
+#include "base/logger.h"
 #include "net/client.h"
 #include "net/sockets.h"
 #include "replica/members/random_id.h"
@@ -79,7 +78,7 @@ void ListEntry::wait_for(const std::string& reason) {
   const Clock::time_point now = Clock::now();
   if (reason != reason_) waits_(reason);
   if (!reason.empty() && (reason_.empty() || now >= logged_at_ + kSayAgain)) {
-    spdlog::info("waiting for {}", reason);
+    logger::info("waiting for {}", reason);
     logged_at_ = now;
   }
   reason_ = reason;
@@ -193,7 +192,7 @@ Status ListEntry::found(store::LmdbDisk& disk, std::size_t place,
   self.id = {identity.node, identity.incarnation};
   self.voter = true;
   self.addresses = addresses;
-  spdlog::info("all nodes on the list are running and empty: starting a new cluster");
+  logger::info("all nodes on the list are running and empty: starting a new cluster");
   return disk.bootstrap(
       identity, raft::Configuration({self}, raft::kNewestLogFormat).closed_for(options_.cluster));
 }

@@ -1,10 +1,9 @@
 #include "server/join/list_watch.h"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <utility>
 
+#include "base/logger.h"
 #include "server/join/advertised.h"
 #include "server/join/list_entry.h"
 
@@ -54,7 +53,7 @@ std::vector<std::string> ListWatch::list_to_probe() {
   if (led) leader_seen_at_ = replica_.now();
   const net::Probed self = callbacks_.self();
   if (std::exchange(awaits_opening_, self.state != State::kOpen) && !awaits_opening_) {
-    spdlog::info("the cluster is open{}",
+    logger::info("the cluster is open{}",
                  options_.found ? ". Now add `found = no` to the configuration. Otherwise the "
                                   "nodes would start a new cluster if they all lost their volumes"
                                 : "");
@@ -87,7 +86,7 @@ void ListWatch::find_self(const std::vector<replica::ProbeResult>& results) {
   if (is_found_ && own.empty()) next_search_ = replica_.now();
   is_found_ = !own.empty();
   if (own.empty() || std::ranges::find(own, addresses.peer) != own.end()) return;
-  spdlog::warn("this node's address on the --cluster list is now {}, instead of {}", own.front(),
+  logger::warn("this node's address on the --cluster list is now {}, instead of {}", own.front(),
                addresses.peer);
   replica_.advertise(addresses_for_entry(options_, addresses, own.front()));
 }

@@ -1,10 +1,9 @@
 #include "server/join/member_disk.h"
 
-#include <spdlog/spdlog.h>
-
 #include <asio/post.hpp>
 #include <utility>
 
+#include "base/logger.h"
 #include "replica/services.h"
 #include "server/join/advertised.h"
 #include "server/join/list_entry.h"
@@ -40,7 +39,7 @@ Status MemberDisk::open_database(store::DirectoryLock lock) {
   disk_options.durability = options_.durability;
   disk_options.machines = &replica::machines();
   disk_options.on_check = [this](const std::string& why) {
-    spdlog::info("checking the whole database in {} before starting: {}", options_.path, why);
+    logger::info("checking the whole database in {} before starting: {}", options_.path, why);
   };
   const auto post = [this](std::function<void()> job) { asio::post(loop_, std::move(job)); };
   // With durability "high", flush on the event loop. With lower durability, flushes are rare and
@@ -52,7 +51,7 @@ Status MemberDisk::open_database(store::DirectoryLock lock) {
   auto disk = store::LmdbDisk::open(std::move(lock), disk_options, post, make_writer);
   if (!disk) return disk.error();
   disk_ = std::move(*disk);
-  if (const auto warning = store::file_system_warning(options_.path)) spdlog::warn("{}", *warning);
+  if (const auto warning = store::file_system_warning(options_.path)) logger::warn("{}", *warning);
   return {};
 }
 
@@ -119,7 +118,7 @@ void MemberDisk::destroy() {
   auto lock = store::DirectoryLock::acquire(options_.path, false);
   if (!lock || !*lock) return;
   if (auto destroyed = store::destroy(std::move(**lock)); !destroyed) {
-    spdlog::warn("{}", destroyed.error().message);
+    logger::warn("{}", destroyed.error().message);
   }
 }
 

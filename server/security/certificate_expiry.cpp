@@ -1,10 +1,9 @@
 #include "server/security/certificate_expiry.h"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <iterator>
 
+#include "base/logger.h"
 #include "net/tls/validity.h"
 
 namespace ticketd::server {
@@ -24,11 +23,11 @@ void CertificateExpiry::set(const std::string& use,
                             const std::optional<tls::CertificateFacts>& facts) {
   certificates_.erase(use);
   if (!facts) return;
-  spdlog::info("the certificate for {} in {} is issued to {}, and expires at {}", use, facts->file,
+  logger::info("the certificate for {} in {} is issued to {}, and expires at {}", use, facts->file,
                tls::format_names(*facts), tls::in_words(facts->ends));
   const tls::Time now = tls::now();
   const std::string fault = tls::validity_error(*facts, now);
-  if (!fault.empty()) spdlog::warn("{}: {} will reject it", fault, use);
+  if (!fault.empty()) logger::warn("{}: {} will reject it", fault, use);
   certificates_[use] = {*facts, now > facts->ends ? days(0) : days::max()};
   check();
 }
@@ -60,7 +59,7 @@ std::vector<std::string> CertificateExpiry::reminders(tls::Time now) {
 }
 
 void CertificateExpiry::check() {
-  for (const std::string& reminder : reminders(tls::now())) spdlog::warn("{}", reminder);
+  for (const std::string& reminder : reminders(tls::now())) logger::warn("{}", reminder);
   timer_.expires_after(kBetweenReminders);
   timer_.async_wait([this](const asio::error_code& cancelled) {
     if (!cancelled) check();

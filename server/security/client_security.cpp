@@ -1,11 +1,10 @@
 #include "server/security/client_security.h"
 
-#include <spdlog/spdlog.h>
-
 #include <asio/post.hpp>
 #include <utility>
 #include <vector>
 
+#include "base/logger.h"
 #include "net/tls/validity.h"
 #include "server/security/security_check.h"
 
@@ -72,7 +71,7 @@ Reloads::Load ClientSecurity::loader(const SecurityOptions& options) {
     if (Status apart = authorities_.set_clients((*made)->authorities()); !apart) return apart;
     current_ = *made;
     const std::string warning = certificate_host_warning(**made, options);
-    if (!warning.empty()) spdlog::warn("{}", warning);
+    if (!warning.empty()) logger::warn("{}", warning);
     asio::post(loop_, [this, context = *made, required = options.client_tls == Tls::kRequire] {
       encryption_.set(context, required);
       expiry_.set(kUse, context->certificate());

@@ -1,6 +1,5 @@
 #include "server/security/peer_security.h"
 
-#include <spdlog/spdlog.h>
 #include <sys/stat.h>
 
 #include <cerrno>
@@ -11,6 +10,7 @@
 #include <vector>
 
 #include "base/address.h"
+#include "base/logger.h"
 #include "net/tls/validity.h"
 
 namespace ticketd::server {
@@ -68,7 +68,7 @@ Result<tls::ClusterKeys> read_cluster_keys(const std::string& name) {
 void warn_if_public(const std::string& key_file) {
   struct stat found {};
   if (::stat(key_file.c_str(), &found) == 0 && (found.st_mode & S_IROTH) != 0) {
-    spdlog::warn("every user on this machine can read the cluster key {}: run `chmod o= {}`",
+    logger::warn("every user on this machine can read the cluster key {}: run `chmod o= {}`",
                  key_file, key_file);
   }
 }

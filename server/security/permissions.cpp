@@ -1,10 +1,9 @@
 #include "server/security/permissions.h"
 
-#include <spdlog/spdlog.h>
-
 #include <asio/post.hpp>
 #include <utility>
 
+#include "base/logger.h"
 #include "base/text_file.h"
 #include "net/access/file.h"
 
@@ -54,7 +53,7 @@ Reloads::Load Permissions::loader(const SecurityOptions& options) {
     Result<Rules> rules = access::parse_rules(*content, file);
     if (!rules) return rules.error();
     if (!rules->certificates.empty() && !asks_for_certificates) {
-      spdlog::warn(
+      logger::warn(
           "{} identifies users by certificate (cert:), but clients are not asked for one: set "
           "--client-ca",
           file);

@@ -1,9 +1,10 @@
 #include "server/security/reloads.h"
 
-#include <spdlog/spdlog.h>
 #include <sys/stat.h>
 
 #include <utility>
+
+#include "base/logger.h"
 
 namespace ticketd::server {
 
@@ -103,7 +104,7 @@ void Reloads::check(const std::string& name, Group& group, bool asked) {
   if (status) {
     group.loaded = std::move(now);
     group.refused = Refused::kNever;
-    spdlog::info("reloaded {}", files);
+    logger::info("reloaded {}", files);
     const std::lock_guard lock(mutex_);
     ++counts_[name].done;
     return;
@@ -112,7 +113,7 @@ void Reloads::check(const std::string& name, Group& group, bool asked) {
   group.refused = before == Refused::kNever && !asked ? Refused::kSilently : Refused::kTold;
   if (group.refused == Refused::kSilently) return;
   if (before != Refused::kTold || asked) {
-    spdlog::warn("rejected the changes to {}: {}; keeping the previous settings", files,
+    logger::warn("rejected the changes to {}: {}; keeping the previous settings", files,
                  status.error().message);
   }
   const std::lock_guard lock(mutex_);
