@@ -9,11 +9,11 @@
 #include <cstdio>
 #include <cstdlib>
 #include <ctime>
-#include <nlohmann/json.hpp>
 #include <string>
 #include <string_view>
 #include <utility>
 
+#include "base/json.h"
 #include "base/log_event.h"
 
 namespace ticketd::cli {
@@ -67,20 +67,19 @@ std::string timestamp(std::chrono::system_clock::time_point time) {
 class JsonFormatter final : public spdlog::formatter {
  public:
   void format(const spdlog::details::log_msg& line, spdlog::memory_buf_t& out) override {
-    nlohmann::ordered_json json;
-    json["ts"] = timestamp(line.time);
-    json["level"] = std::string_view(spdlog::level::to_string_view(line.level).data());
-    if (const auto node = logged_node()) json["node"] = *node;
+    Json json = Json::object();
+    json.add("ts", timestamp(line.time));
+    json.add("level", std::string_view(spdlog::level::to_string_view(line.level).data()));
+    if (const auto node = logged_node()) json.add("node", *node);
     const LogEvent* event = LogEvent::current();
-    if (event != nullptr) json["event"] = event->name();
-    json["msg"] = std::string_view(line.payload.data(), line.payload.size());
+    if (event != nullptr) json.add("event", event->name());
+    json.add("msg", std::string_view(line.payload.data(), line.payload.size()));
     if (event != nullptr) {
       for (const LogEvent::Field& field : event->fields()) {
-        std::visit([&](const auto& value) { json[std::string(field.name)] = value; }, field.value);
+        std::visit([&](const auto& value) { json.add(field.name, value); }, field.value);
       }
     }
-    // Replace invalid UTF-8, which a broken peer may have sent. Otherwise the line would be lost.
-    append(out, json.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace));
+    append(out, json.text());
     append(out, "\n");
   }
   std::unique_ptr<formatter> clone() const override { return std::make_unique<JsonFormatter>(); }

@@ -12,4 +12,4 @@ ticketd_library(http
           routes/locks.cpp routes/monitor.cpp routes/series.cpp routes/strict_parameters.cpp
           routes/ticket_answers.cpp routes/ticket_requests.cpp routes/tickets.cpp
           ${CMAKE_CURRENT_BINARY_DIR}/openapi.cpp
-  LINKS access base metrics serve services ticket lock series Asio::Asio llhttp::llhttp nlohmann_json::nlohmann_json)
+  LINKS access base metrics serve services ticket lock series Asio::Asio llhttp::llhttp)

@@ -1,15 +1,13 @@
+#include "base/json.h"
 #include "cli/commands/bench_view.h"
 
 #include <array>
 #include <cmath>
 #include <cstdio>
-#include <nlohmann/json.hpp>
 #include <vector>
 
 namespace ticketd::cli {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 struct Quantile {
   const char* text;
@@ -92,33 +90,39 @@ std::string bench_text(const load::Options& options, const load::Report& report)
 }
 
 std::string bench_json(const load::Options& options, const load::Report& report) {
-  Json json;
-  json["protocol"] = protocol_name(options.work.protocol);
-  json["clients"] = options.clients;
-  json["pipeline"] = options.pipeline;
-  json["rate"] = options.rate == 0 ? Json(nullptr) : Json(options.rate);
-  json["seconds"] = seconds(report.duration);
-  json["operations"] = report.done();
-  json["operations_per_second"] = std::round(report.done_per_second() * 10) / 10;
-  json["failures"] = Json::object();
+  Json json = Json::object();
+  json.add("protocol", protocol_name(options.work.protocol));
+  json.add("clients", options.clients);
+  json.add("pipeline", options.pipeline);
+  json.add("rate", options.rate == 0 ? Json() : Json(options.rate));
+  json.add("seconds", seconds(report.duration));
+  json.add("operations", report.done());
+  json.add("operations_per_second", std::round(report.done_per_second() * 10) / 10);
+  Json failures = Json::object();
   for (std::size_t i = 1; i < load::kOutcomes; ++i) {
-    json["failures"][load::kOutcomeNames[i]] = report.outcomes[i];
+    failures.add(load::kOutcomeNames[i], report.outcomes[i]);
   }
-  json["failures"]["unsent"] = report.unsent;
-  json["first_failure"] = report.first_failure.empty() ? Json(nullptr) : Json(report.first_failure);
-  json["connects"] = report.connects;
-  json["longest_silence_us"] = micros(report.longest_silence);
-  Json& latency = json["latency_us"];
-  latency["mean"] = micros(report.latency.mean());
+  failures.add("unsent", report.unsent);
+  json.add("failures", failures);
+  json.add("first_failure", report.first_failure.empty() ? Json() : Json(report.first_failure));
+  json.add("connects", report.connects);
+  json.add("longest_silence_us", micros(report.longest_silence));
+  Json latency = Json::object();
+  latency.add("mean", micros(report.latency.mean()));
   for (const Quantile& quantile : kQuantiles) {
-    latency[quantile.json] = micros(report.latency.at(quantile.part));
+    latency.add(quantile.json, micros(report.latency.at(quantile.part)));
   }
-  latency["max"] = micros(report.latency.max());
-  json["histogram_us"] = Json::array();
+  latency.add("max", micros(report.latency.max()));
+  json.add("latency_us", latency);
+  Json histogram = Json::array();
   for (const load::Histogram::Bucket& bucket : report.latency.buckets()) {
-    json["histogram_us"].push_back({micros(bucket.highest), bucket.count});
+    Json pair = Json::array();
+    pair.push_back(micros(bucket.highest));
+    pair.push_back(bucket.count);
+    histogram.push_back(pair);
   }
-  return json.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
+  json.add("histogram_us", histogram);
+  return json.text() + "\n";
 }
 
 std::string progress_line(const load::Progress& progress) {

@@ -4,10 +4,10 @@
 #include <array>
 #include <chrono>
 #include <cstdio>
-#include <nlohmann/json.hpp>
 #include <sstream>
 #include <utility>
 
+#include "base/json.h"
 #include "base/text_file.h"
 #include "cli/commands/commands.h"
 #include "cli/console.h"
@@ -18,8 +18,6 @@
 
 namespace ticketd::cli {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 constexpr std::chrono::seconds kBetweenLines{1};
 
@@ -70,22 +68,23 @@ std::string copy_text(const copy::Options& options, const copy::Report& report) 
 }
 
 std::string copy_json(const copy::Options& options, const copy::Report& report) {
-  Json json;
-  json["dry_run"] = options.dry_run;
-  json["created"] = report.created;
-  json["changed"] = report.changed;
-  json["deleted"] = report.deleted;
-  json["unchanged"] = report.unchanged;
-  json["ephemeral"] = report.ephemeral;
-  json["only_at_target"] = report.only_at_target;
-  json["counters"] = report.advanced;
-  json["passes"] = report.passes;
-  json["failed"] = report.failed;
-  json["failures"] = Json::array();
+  Json json = Json::object();
+  json.add("dry_run", options.dry_run);
+  json.add("created", report.created);
+  json.add("changed", report.changed);
+  json.add("deleted", report.deleted);
+  json.add("unchanged", report.unchanged);
+  json.add("ephemeral", report.ephemeral);
+  json.add("only_at_target", report.only_at_target);
+  json.add("counters", report.advanced);
+  json.add("passes", report.passes);
+  json.add("failed", report.failed);
+  Json failures = Json::array();
   for (const copy::Failure& failure : report.failures) {
-    json["failures"].push_back({{"path", failure.path}, {"reason", failure.why}});
+    failures.push_back({{"path", failure.path}, {"reason", failure.why}});
   }
-  return json.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
+  json.add("failures", failures);
+  return json.text() + "\n";
 }
 
 std::string copy_progress(const copy::Report& report) {

@@ -1,9 +1,9 @@
 // next, get, list: commands for sequences.
 #include <algorithm>
 #include <functional>
-#include <nlohmann/json.hpp>
 
 #include "base/escaped.h"
+#include "base/json.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/number_list.h"
 #include "cli/console.h"
@@ -51,11 +51,9 @@ std::string text_page(const net::QueryReply& page) {
 std::string json_page(const net::QueryReply& page, bool& first) {
   std::string text;
   for (const ticket::Found& found : page.found) {
-    nlohmann::ordered_json json;
-    json["key"] = found.sequence;
-    json["last"] = found.last.value_or(0);
+    const Json json{{"key", found.sequence}, {"last", found.last.value_or(0)}};
     text += first ? "\n  " : ",\n  ";
-    text += json.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
+    text += json.text();
     first = false;
   }
   return text;

@@ -1,10 +1,10 @@
 #include "cli/series/commands_series.h"
 
-#include <nlohmann/json.hpp>
 #include <utility>
 #include <variant>
 
 #include "base/escaped.h"
+#include "base/json.h"
 #include "cli/commands/table_line.h"
 #include "cli/console.h"
 #include "cli/rpc/local_node.h"
@@ -17,7 +17,7 @@
 namespace ticketd::cli {
 namespace {
 
-int print_json(const nlohmann::ordered_json& json) { return print(series::dumped(json) + "\n"); }
+int print_json(const Json& json) { return print(json.text() + "\n"); }
 
 /// Prints a JSON object with one array, without holding the array in memory.
 class JsonList {
@@ -26,7 +26,7 @@ class JsonList {
 
   template <class Element>
   std::string element(const Element& value) {
-    return std::exchange(opening_, ",") + "\n" + series::dumped(series::json_for(value));
+    return std::exchange(opening_, ",") + "\n" + series::json_for(value).text();
   }
   std::string end() const { return (opening_ == "," ? "" : opening_) + "\n]}\n"; }
 

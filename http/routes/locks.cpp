@@ -4,13 +4,13 @@
 #include <cstdint>
 #include <ctime>
 #include <limits>
-#include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
 #include <utility>
 #include <variant>
 
 #include "base/escaped.h"
+#include "base/json.h"
 #include "http/answers.h"
 #include "http/exchange.h"
 #include "http/routes/strict_parameters.h"
@@ -21,7 +21,6 @@ namespace ticketd::http {
 
 namespace {
 
-using Json = nlohmann::ordered_json;
 using lock::Outcome;
 using lock::Verdict;
 using lock::View;
@@ -110,9 +109,7 @@ std::string text_of(const View& view, std::uint64_t now_us) {
 }
 
 Response json_response(Status status, const Json& json) {
-  return {.status = status,
-          .body = json.dump(-1, ' ', false, Json::error_handler_t::replace),
-          .type = ContentType::kJson};
+  return {.status = status, .body = json.text(), .type = ContentType::kJson};
 }
 
 /// Returns a response that describes the lock in `outcome`. Plain text starts with `preface`.

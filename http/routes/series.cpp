@@ -3,13 +3,13 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <variant>
 
+#include "base/json.h"
 #include "http/answers.h"
 #include "http/exchange.h"
 #include "http/routes/strict_parameters.h"
@@ -23,7 +23,6 @@ namespace series_handlers {
 namespace {
 
 using access::Permission;
-using nlohmann::ordered_json;
 using series::Outcome;
 using series::Verdict;
 
@@ -38,8 +37,8 @@ Response as_text(std::string text, Status status = Status::kOk) {
   return {.status = status, .body = std::move(text), .type = ContentType::kUtf8};
 }
 
-Response as_json(const ordered_json& json, Status status = Status::kOk) {
-  return {.status = status, .body = series::dumped(json), .type = ContentType::kJson};
+Response as_json(const Json& json, Status status = Status::kOk) {
+  return {.status = status, .body = json.text(), .type = ContentType::kJson};
 }
 
 Status status_for(Verdict verdict) {
@@ -69,8 +68,8 @@ Status status_for(Verdict verdict) {
 Response not_done(const Outcome& outcome, bool wants_json) {
   const Status status = status_for(outcome.verdict);
   if (wants_json && !outcome.documents.empty()) {
-    ordered_json json = json_for(outcome.documents.front());
-    json["error"] = outcome.message;
+    Json json = json_for(outcome.documents.front());
+    json.add("error", outcome.message);
     return as_json(json, status);
   }
   Response response = outcome.verdict == Verdict::kPaused ? nothing_done(outcome.message)
@@ -114,16 +113,16 @@ Response page_of_series(const Outcome& page, bool wants_json, bool has_after) {
     for (const series::Summary& summary : page.series) text += line_for(summary);
     return as_text(text + (page.more ? how_to_see_more(page.series.back().name, has_after) : ""));
   }
-  ordered_json all = ordered_json::array();
+  Json all = Json::array();
   for (const series::Summary& summary : page.series) all.push_back(json_for(summary));
-  const ordered_json next = page.more ? ordered_json(page.series.back().name) : ordered_json();
+  const Json next = page.more ? Json(page.series.back().name) : Json();
   return as_json({{"series", std::move(all)}, {"next", next}});
 }
 
 Response page_of_numbers(const Outcome& page, bool /*wants_json*/) {
-  ordered_json all = ordered_json::array();
+  Json all = Json::array();
   for (const series::Document& document : page.documents) all.push_back(json_for(document));
-  const ordered_json next = page.more ? all.back()["number"] : ordered_json();
+  const Json next = page.more ? Json(std::to_string(*page.documents.back().number)) : Json();
   return as_json({{"numbers", std::move(all)}, {"next", next}});
 }
 

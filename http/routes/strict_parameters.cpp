@@ -1,11 +1,11 @@
 #include "http/routes/strict_parameters.h"
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
 #include <set>
 #include <utility>
 
 #include "base/escaped.h"
+#include "base/json.h"
 #include "http/answers.h"
 #include "http/target.h"
 
@@ -17,56 +17,6 @@ namespace {
 constexpr std::size_t kShownNameBytes = 60;
 
 }  // namespace
-
-/// Reads a flat JSON object without building a tree, and stops at the first error. The library's
-/// parse() with a callback would take quadratic time for a list of objects.
-class StrictParameters::JsonReader final : public nlohmann::json::json_sax_t {
- public:
-  JsonReader(StrictParameters& parameters, Names known) : parameters_(parameters), known_(known) {}
-
-  bool start_object(std::size_t /*size*/) override { return names_.empty() || refuse_value(); }
-  bool end_object() override { return true; }
-  bool key(std::string& name) override {
-    name_ = name;
-    parameters_.check_known(name, known_);
-    if (!names_.insert(name).second) parameters_.fail(name + " is given more than once");
-    return !parameters_.refusal();
-  }
-
-  bool null() override { return true; }
-  bool string(std::string& value) override { return add(value); }
-  bool number_integer(std::int64_t value) override { return add(std::to_string(value)); }
-  bool number_unsigned(std::uint64_t value) override { return add(std::to_string(value)); }
-
-  bool number_float(double /*value*/, const std::string& /*text*/) override {
-    return refuse_value();
-  }
-  bool boolean(bool /*value*/) override { return refuse_value(); }
-  bool binary(binary_t& /*value*/) override { return refuse_value(); }
-  bool start_array(std::size_t /*size*/) override { return refuse_value(); }
-  bool end_array() override { return false; }
-  bool parse_error(std::size_t /*position*/, const std::string& /*token*/,
-                   const nlohmann::json::exception& /*error*/) override {
-    return false;
-  }
-
- private:
-  bool add(std::string_view value) {
-    parameters_.add(name_, value);
-    return true;
-  }
-  bool refuse_value() {
-    parameters_.fail(name_ + " must be a string or a whole number");
-    return false;
-  }
-
-  StrictParameters& parameters_;
-  const Names known_;
-  /// All names so far, including those whose value is null.
-  std::set<std::string> names_;
-  /// The name of the next value.
-  std::string name_;
-};
 
 StrictParameters::StrictParameters(const Request& request,
                                    std::initializer_list<std::string_view> known) {
@@ -109,8 +59,19 @@ void StrictParameters::add_form(std::string_view form, Names known) {
 }
 
 void StrictParameters::add_json(std::string_view body, Names known) {
-  JsonReader reader(*this, known);
-  if (!nlohmann::json::sax_parse(body, &reader)) fail("the body is not valid JSON");
+  std::set<std::string> names;  // including those whose value is null
+  std::string name;
+  const auto on_name = [&](const std::string& next) {
+    name = next;
+    check_known(name, known);
+    if (!names.insert(name).second) fail(name + " is given more than once");
+    return !refusal_;
+  };
+  const auto on_value = [&](std::optional<std::string_view> value) {
+    value ? add(name, *value) : fail(name + " must be a string or a whole number");
+    return value.has_value();
+  };
+  if (!read_json_fields(body, on_name, on_value)) fail("the body is not valid JSON");
 }
 
 void StrictParameters::check_known(const std::string& name, Names known) {

@@ -36,7 +36,6 @@ class StrictParameters {
 
  private:
   using Names = std::initializer_list<std::string_view>;
-  class JsonReader;
 
   void add_form(std::string_view form, Names known);
   void add_json(std::string_view body, Names known);

@@ -1,58 +1,51 @@
 #include "http/routes/ticket_answers.h"
 
-#include <nlohmann/json.hpp>
+#include <map>
 #include <utility>
 
 #include "base/check.h"
+#include "base/json.h"
 #include "http/answers.h"
 
 namespace ticketd::http {
 
 namespace {
 
-template <class Json>
-std::string text(const Json& json) {
-  return json.dump(-1, ' ', false, Json::error_handler_t::replace);
-}
-
 /// Returns JSON like {"first":"1","last":"2","count":2}.
 std::string ticket_json(std::uint64_t first, std::uint64_t count) {
   ENSURE_GT(count, 0);
-  return text(nlohmann::ordered_json{{"first", std::to_string(first)},
-                                     {"last", std::to_string(first + (count - 1))},
-                                     {"count", count}});
+  const Json json{{"first", std::to_string(first)},
+                  {"last", std::to_string(first + (count - 1))},
+                  {"count", count}};
+  return json.text();
 }
 
 /// Returns the last issued numbers as JSON, such as {"a":1,"b":-1}, where -1 means none. If
 /// `strings` is set, the numbers are quoted: {"a":"1","b":"-1"}.
 std::string lookup_json(const ticket::QueryResult& result, bool strings) {
-  nlohmann::json json = nlohmann::json::object();
+  std::map<std::string_view, Json> sorted;
   for (const ticket::Found& found : result.found) {
-    if (strings) {
-      json[found.sequence] = found.last ? std::to_string(*found.last) : "-1";
-    } else if (found.last) {
-      json[found.sequence] = *found.last;
-    } else {
-      json[found.sequence] = -1;
-    }
+    const Json last = found.last ? Json(*found.last) : Json(-1);
+    sorted[found.sequence] = strings ? Json(last.text()) : last;
   }
-  return text(json);
+  Json json = Json::object();
+  for (const auto& [sequence, last] : sorted) json.add(sequence, last);
+  return json.text();
 }
 
 /// Returns JSON like {"sequences":[{"key":"a","last":"1"}],"next":"a"}. `next` is null at the end
 /// of the list.
 std::string page_json(const ticket::QueryResult& result) {
-  nlohmann::ordered_json sequences = nlohmann::ordered_json::array();
+  Json sequences = Json::array();
   for (const ticket::Found& found : result.found) {
     sequences.push_back(
         {{"key", found.sequence}, {"last", std::to_string(found.last.value_or(0))}});
   }
-  nlohmann::ordered_json next;
+  Json next;
   if (result.more && !result.found.empty()) {
     next = result.found.back().sequence;
   }
-  return text(
-      nlohmann::ordered_json{{"sequences", std::move(sequences)}, {"next", std::move(next)}});
+  return Json{{"sequences", std::move(sequences)}, {"next", std::move(next)}}.text();
 }
 
 }  // namespace

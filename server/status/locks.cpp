@@ -1,9 +1,9 @@
 #include "server/status/locks.h"
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
 
 #include "base/escaped.h"
+#include "base/json.h"
 #include "base/times.h"
 #include "server/status/units.h"
 #include "server/status/view.h"
@@ -54,17 +54,14 @@ std::string locks_text(const net::StatusReply& node) {
          " more; GET /lock lists all\n";
 }
 
-nlohmann::ordered_json locks_json(const net::StatusReply& node) {
-  auto first = nlohmann::ordered_json::array();
+Json locks_json(const net::StatusReply& node) {
+  auto first = Json::array();
   for (const net::HeldLock& lock : node.locks) {
-    first.push_back({{"name", lock.name},
-                     {"number", number(lock.number)},
-                     {"owner", lock.owner},
-                     {"text", lock.text},
-                     {"since", utc(lock.since_ms / 1'000)},
-                     {"waiting", lock.waiting}});
-    if (lock.never_expires) first.back()["expires_in_ms"] = nullptr;
-    if (lock.expires_in_ms) first.back()["expires_in_ms"] = *lock.expires_in_ms;
+    Json json{
+        {"name", lock.name}, {"number", number(lock.number)},       {"owner", lock.owner},
+        {"text", lock.text}, {"since", utc(lock.since_ms / 1'000)}, {"waiting", lock.waiting}};
+    if (lock.never_expires || lock.expires_in_ms) json.add("expires_in_ms", lock.expires_in_ms);
+    first.push_back(json);
   }
   return {{"held", node.locks_held}, {"waiting", node.lock_waiters}, {"first", std::move(first)}};
 }

@@ -1,9 +1,9 @@
 #include "server/status/series.h"
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
 #include <optional>
 
+#include "base/json.h"
 #include "base/times.h"
 #include "server/status/units.h"
 #include "services/series/encoding.h"
@@ -42,15 +42,12 @@ std::optional<std::uint64_t> full_at_s(const net::StatusReply& node, std::uint64
   return now_s + static_cast<std::uint64_t>(left_s);
 }
 
-nlohmann::ordered_json series_json(const net::StatusReply& node) {
+Json series_json(const net::StatusReply& node) {
   const series::Totals totals = series_totals(node);
   const std::optional<std::uint64_t> full_s = full_at_s(node, now_s());
-  return {{"declared", totals.series},
-          {"paused", totals.paused_series},
-          {"issued", totals.counts.issued},
-          {"void", totals.counts.voids},
-          {"lost", totals.counts.lost},
-          {"full_at", full_s ? nlohmann::ordered_json(utc(*full_s)) : nlohmann::ordered_json()}};
+  return {{"declared", totals.series},      {"paused", totals.paused_series},
+          {"issued", totals.counts.issued}, {"void", totals.counts.voids},
+          {"lost", totals.counts.lost},     {"full_at", full_s ? Json(utc(*full_s)) : Json()}};
 }
 
 std::string series_summary(const net::StatusReply& node) {

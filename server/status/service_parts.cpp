@@ -1,7 +1,5 @@
 #include "server/status/service_parts.h"
 
-#include <nlohmann/json.hpp>
-
 #include "server/status/locks.h"
 #include "server/status/series.h"
 #include "server/status/units.h"
@@ -10,7 +8,7 @@ namespace ticketd::status {
 
 namespace {
 
-nlohmann::ordered_json tree_json(const net::StatusReply& node) {
+Json tree_json(const net::StatusReply& node) {
   return {{"nodes", node.tree_nodes},
           {"sessions", node.tree_sessions},
           {"data_bytes", node.tree_data_bytes}};

@@ -2,10 +2,10 @@
 #pragma once
 
 #include <cstdint>
-#include <nlohmann/json_fwd.hpp>
 #include <string>
 #include <vector>
 
+#include "base/json.h"
 #include "net/wire/status.h"
 #include "server/status/html.h"
 
@@ -16,7 +16,7 @@ namespace ticketd::status {
 struct ServicePart {
   /// The name of its JSON field, and of its line in the text.
   std::string name;
-  nlohmann::ordered_json (*json)(const net::StatusReply& node) = nullptr;
+  Json (*json)(const net::StatusReply& node) = nullptr;
   /// Returns the text of its line, or an empty string for no line.
   std::string (*summary)(const net::StatusReply& node) = nullptr;
   /// Optional. Returns text to print below the table of members.

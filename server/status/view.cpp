@@ -2,10 +2,10 @@
 
 #include <algorithm>
 #include <map>
-#include <nlohmann/json.hpp>
 
 #include "base/escaped.h"
 #include "base/hex.h"
+#include "base/json.h"
 #include "base/times.h"
 #include "server/status/health.h"
 #include "server/status/tls_steps.h"
@@ -14,8 +14,6 @@
 
 namespace ticketd::status {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 const net::MemberView* find_member(const net::StatusReply& reply, raft::MemberId id) {
   const auto found =
@@ -115,11 +113,6 @@ std::string address_or_dash(const std::string& address) {
   return address.empty() ? "-" : escaped(address);
 }
 
-template <class T>
-Json or_null(const std::optional<T>& value) {
-  return value ? Json(*value) : Json(nullptr);
-}
-
 /// A property of a member: a column in the table, and a field in JSON.
 struct Cell {
   /// Column heading in the table. Empty if the table has no such column.
@@ -163,18 +156,18 @@ std::vector<Cell> cells_of(const StatusView& view, const MemberRow& row) {
       {"PEER", escaped(member.addresses.peer), "peer", member.addresses.peer},
       {"HTTP", escaped(http), "http", http},
       {"REDIS", address_or_dash(redis), "redis", redis},
-      {"DURABILITY", durability.value_or("-"), "durability", or_null(durability)},
-      {"VERSION", escaped(version.value_or("-")), "version", or_null(version)},
-      {"FORMAT", or_dash(newest_format, number), "newest_log_format", or_null(newest_format)},
-      {"TLS", tls.value_or("-"), "tls", or_null(tls)},
-      {"MATCH", or_dash(match, number), "match_index", or_null(match)},
-      {"LAG", or_dash(row.lag, number), "lag", or_null(row.lag)},
-      {"LAST HEARD", or_dash(heard_ms, format_age), "last_heard_ms", or_null(heard_ms)},
-      {"APPLIED", or_dash(applied, number), "applied_index", or_null(applied)},
-      {"", "", "digest", or_null(digest)},
-      {"", "", "access", or_null(access)},
-      {"", "", "certificate_end_s", or_null(certificate_end_s)},
-      {"UPTIME", or_dash(uptime_s, span), "uptime_s", or_null(uptime_s)},
+      {"DURABILITY", durability.value_or("-"), "durability", durability},
+      {"VERSION", escaped(version.value_or("-")), "version", version},
+      {"FORMAT", or_dash(newest_format, number), "newest_log_format", newest_format},
+      {"TLS", tls.value_or("-"), "tls", tls},
+      {"MATCH", or_dash(match, number), "match_index", match},
+      {"LAG", or_dash(row.lag, number), "lag", row.lag},
+      {"LAST HEARD", or_dash(heard_ms, format_age), "last_heard_ms", heard_ms},
+      {"APPLIED", or_dash(applied, number), "applied_index", applied},
+      {"", "", "digest", digest},
+      {"", "", "access", access},
+      {"", "", "certificate_end_s", certificate_end_s},
+      {"UPTIME", or_dash(uptime_s, span), "uptime_s", uptime_s},
   };
 }
 
@@ -185,32 +178,31 @@ std::vector<Cell> cells_of(const StatusView& view, const MemberRow& row) {
 namespace {
 
 Json space_json(const net::StatusReply& node) {
-  Json json;
-  json["map_bytes"] = node.map_bytes;
-  json["used_bytes"] = node.used_bytes;
-  json["free_bytes"] = node.free_bytes;
-  json["low"] = node.space_low;
+  Json json = Json::object();
+  json.add("map_bytes", node.map_bytes);
+  json.add("used_bytes", node.used_bytes);
+  json.add("free_bytes", node.free_bytes);
+  json.add("low", node.space_low);
   return json;
 }
 
 Json traffic_json(const metrics::Traffic& traffic) {
   const bool known = traffic.seconds > 0;
-  Json json;
-  json["tickets_per_second"] = known ? Json(traffic.tickets_per_second()) : Json(nullptr);
-  json["p99_ms"] =
-      traffic.p99_us ? Json(static_cast<double>(*traffic.p99_us) / 1000) : Json(nullptr);
-  json["failed"] = known ? Json(traffic.failed) : Json(nullptr);
+  Json json = Json::object();
+  json.add("tickets_per_second", known ? Json(traffic.tickets_per_second()) : Json());
+  json.add("p99_ms", traffic.p99_us ? Json(static_cast<double>(*traffic.p99_us) / 1000) : Json());
+  json.add("failed", known ? Json(traffic.failed) : Json());
   return json;
 }
 
 Json disk_json(const net::StatusReply& node) {
-  Json json;
-  json["journal_flushes"] = node.journal_flushes;
-  json["checkpoints"] = node.checkpoints;
-  json["checkpoint_bytes"] = node.checkpoint_bytes;
-  json["last_checkpoint_bytes"] = node.last_checkpoint_bytes;
-  json["snapshots_made"] = node.snapshots_made;
-  json["snapshots_installed"] = node.snapshots_installed;
+  Json json = Json::object();
+  json.add("journal_flushes", node.journal_flushes);
+  json.add("checkpoints", node.checkpoints);
+  json.add("checkpoint_bytes", node.checkpoint_bytes);
+  json.add("last_checkpoint_bytes", node.last_checkpoint_bytes);
+  json.add("snapshots_made", node.snapshots_made);
+  json.add("snapshots_installed", node.snapshots_installed);
   return json;
 }
 
@@ -218,44 +210,45 @@ Json disk_json(const net::StatusReply& node) {
 
 std::string status_json(const StatusView& view) {
   const net::StatusReply& node = view.node;
-  Json json;
-  json["cluster_id"] = hex(node.cluster_id);
-  json["id"] = node.self.node.value;
-  json["incarnation"] = node.self.incarnation.value;
-  json["role"] = role_name(node);
-  json["term"] = node.term.value;
+  Json json = Json::object();
+  json.add("cluster_id", hex(node.cluster_id));
+  json.add("id", node.self.node.value);
+  json.add("incarnation", node.self.incarnation.value);
+  json.add("role", role_name(node));
+  json.add("term", node.term.value);
   const Health health = health_of(view);
-  json["healthy"] = health.is_healthy();
-  json["health"] = health.sentence;
-  json["leader"] = node.leader ? Json(node.leader->node.value) : Json(nullptr);
-  json["commit_index"] = node.commit_index.value;
-  json["applied_index"] = node.applied_index.value;
-  json["last_index"] = node.last_index.value;
-  json["compacted_index"] = node.compacted_index.value;
-  json["configuration_index"] = node.configuration_index.value;
-  json["digest"] = hex(node.digest);
-  json["sequences"] = node.sequences;
-  json["keys"] = node.keys;
-  json["beginning"] = node.beginning;
-  for (const ServicePart& part : view.parts) json[part.name] = part.json(node);
-  json["space"] = space_json(node);
-  json["disk"] = disk_json(node);
+  json.add("healthy", health.is_healthy());
+  json.add("health", health.sentence);
+  json.add("leader", node.leader ? Json(node.leader->node.value) : Json());
+  json.add("commit_index", node.commit_index.value);
+  json.add("applied_index", node.applied_index.value);
+  json.add("last_index", node.last_index.value);
+  json.add("compacted_index", node.compacted_index.value);
+  json.add("configuration_index", node.configuration_index.value);
+  json.add("digest", hex(node.digest));
+  json.add("sequences", node.sequences);
+  json.add("keys", node.keys);
+  json.add("beginning", node.beginning);
+  for (const ServicePart& part : view.parts) json.add(part.name, part.json(node));
+  json.add("space", space_json(node));
+  json.add("disk", disk_json(node));
   const std::uint64_t last_backup = last_backup_s(node);
-  json["last_backup"] = last_backup == 0 ? Json(nullptr) : Json(last_backup);
-  json["last_minute"] = traffic_json(last_minute(view));
-  json["version"] = node.version;
-  json["log_format"] = node.log_format;
+  json.add("last_backup", last_backup == 0 ? Json() : Json(last_backup));
+  json.add("last_minute", traffic_json(last_minute(view)));
+  json.add("version", node.version);
+  json.add("log_format", node.log_format);
   const std::string steps = tls_steps(merged_members(view));
-  json["tls"] = steps.empty() ? Json(nullptr) : Json(steps);
-  json["members"] = Json::array();
+  json.add("tls", steps.empty() ? Json() : Json(steps));
+  Json members = Json::array();
   for (const MemberRow& row : merged_members(view)) {
-    Json& member = json["members"].emplace_back(Json::object());
-    for (Cell& cell : cells_of(view, row)) {
-      if (!cell.name.empty()) member[std::string(cell.name)] = std::move(cell.json);
+    Json member = Json::object();
+    for (const Cell& cell : cells_of(view, row)) {
+      if (!cell.name.empty()) member.add(cell.name, cell.json);
     }
+    members.push_back(member);
   }
-  // Replace invalid UTF-8 from a faulty peer. By default, dump() would throw an exception.
-  return json.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
+  json.add("members", members);
+  return json.indented() + "\n";
 }
 
 // --- Text ----------------------------------------------------------------------------------------

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <initializer_list>
-#include <nlohmann/json.hpp>
 #include <string_view>
 #include <utility>
 
@@ -15,8 +14,6 @@
 namespace ticketd::series {
 
 namespace {
-
-using nlohmann::ordered_json;
 
 /// A cell that begins with one of these is a formula.
 constexpr std::string_view kFormulaSigns = "=+-@";
@@ -54,18 +51,16 @@ std::string explanation(const Document& document) {
   return document.is_recovered ? "added after a recovery" : "";
 }
 
-ordered_json or_null(const std::string& text) {
-  return text.empty() ? ordered_json() : ordered_json(text);
-}
+Json or_null(const std::string& text) { return text.empty() ? Json() : Json(text); }
 
 std::string number_of(const Document& document) {
   return document.number ? std::to_string(*document.number) : "";
 }
 
-ordered_json with_counts(ordered_json json, const Counts& counts) {
-  json["issued"] = counts.issued;
-  json["void"] = counts.voids;
-  json["lost"] = counts.lost;
+Json with_counts(Json json, const Counts& counts) {
+  json.add("issued", counts.issued);
+  json.add("void", counts.voids);
+  json.add("lost", counts.lost);
   return json;
 }
 
@@ -169,28 +164,27 @@ std::string csv_row(std::initializer_list<std::string_view> cells, char separato
 
 }  // namespace
 
-ordered_json json_for(const Document& document) {
-  ordered_json json{
-      {"number", or_null(number_of(document))}, {"text", or_null(document.text)},
-      {"period", or_null(document.period)},     {"reference", or_null(document.reference)},
-      {"time", utc(document.recorded.time_s)},  {"user", or_null(document.recorded.user)},
-      {"state", state_name(document.state)}};
-  if (document.is_recovered) json["recovered"] = true;
+Json json_for(const Document& document) {
+  Json json{{"number", or_null(number_of(document))}, {"text", or_null(document.text)},
+            {"period", or_null(document.period)},     {"reference", or_null(document.reference)},
+            {"time", utc(document.recorded.time_s)},  {"user", or_null(document.recorded.user)},
+            {"state", state_name(document.state)}};
+  if (document.is_recovered) json.add("recovered", true);
   if (document.state != State::kVoid) return json;
-  json["reason"] = document.reason;
-  json["void_time"] = utc(document.voided.time_s);
-  json["void_user"] = or_null(document.voided.user);
+  json.add("reason", document.reason);
+  json.add("void_time", utc(document.voided.time_s));
+  json.add("void_user", or_null(document.voided.user));
   return json;
 }
 
-ordered_json json_for(const Period& period) {
+Json json_for(const Period& period) {
   return with_counts({{"period", or_null(period.label)},
                       {"last", std::to_string(period.last)},
                       {"last_text", period.last_text}},
                      period.counts);
 }
 
-ordered_json json_for(const Summary& summary) {
+Json json_for(const Summary& summary) {
   const auto& [format, start, max] = summary.definition;
   return with_counts({{"name", summary.name},
                       {"format", format},
@@ -201,16 +195,13 @@ ordered_json json_for(const Summary& summary) {
                      summary.counts);
 }
 
-ordered_json shown_json(const Outcome& shown) {
-  ordered_json json = json_for(shown.series.front());
-  json["periods"] = ordered_json::array();
-  for (const Period& period : shown.periods) json["periods"].push_back(json_for(period));
-  json["next"] = or_null(shown.more ? shown.periods.back().label : "");
+Json shown_json(const Outcome& shown) {
+  Json json = json_for(shown.series.front());
+  Json periods = Json::array();
+  for (const Period& period : shown.periods) periods.push_back(json_for(period));
+  json.add("periods", periods);
+  json.add("next", or_null(shown.more ? shown.periods.back().label : ""));
   return json;
-}
-
-std::string dumped(const ordered_json& json) {
-  return json.dump(-1, ' ', false, ordered_json::error_handler_t::replace);
 }
 
 std::string line_for(const Document& document) {

@@ -1,20 +1,19 @@
 // Series and their registers as text, JSON and CSV. HTTP and the command line share them.
 #pragma once
 
-#include <nlohmann/json_fwd.hpp>
 #include <string>
 
+#include "base/json.h"
 #include "services/series/request.h"
 
 namespace ticketd::series {
 
 /// Numbers of a series are strings, because JavaScript rounds large integers.
-nlohmann::ordered_json json_for(const Document& document);
-nlohmann::ordered_json json_for(const Period& period);
-nlohmann::ordered_json json_for(const Summary& summary);
+Json json_for(const Document& document);
+Json json_for(const Period& period);
+Json json_for(const Summary& summary);
 /// Returns the series of a Show, with its periods.
-nlohmann::ordered_json shown_json(const Outcome& shown);
-std::string dumped(const nlohmann::ordered_json& json);
+Json shown_json(const Outcome& shown);
 
 /// Each of the next four functions returns plain text that ends with a newline.
 std::string line_for(const Document& document);

@@ -7,6 +7,7 @@ ticketd_test(base
     difference_test.cpp
     encodings_test.cpp
     hash_test.cpp
+    json_test.cpp
     memory_test.cpp
     random_test.cpp
     result_test.cpp

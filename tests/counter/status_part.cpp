@@ -1,6 +1,6 @@
-#include <nlohmann/json.hpp>
 #include <string>
 
+#include "base/json.h"
 #include "tests/counter/front_ends.h"
 
 namespace ticketd::counter {
@@ -12,7 +12,7 @@ std::uint64_t count_of(const net::StatusReply& node) {
   return decode_number(node.status_of(kServiceNumber)).value_or(0);
 }
 
-nlohmann::ordered_json json(const net::StatusReply& node) { return {{"count", count_of(node)}}; }
+Json json(const net::StatusReply& node) { return {{"count", count_of(node)}}; }
 
 std::string summary(const net::StatusReply& node) {
   return count_of(node) == 0 ? "" : "at " + std::to_string(count_of(node));
