@@ -1,5 +1,5 @@
 # The command line, the environment and the configuration file as values; a fuzz target links no more.
-ticketd_library(cli_options
+ticketd_library(cli_options COLD
   SOURCES options/command_table.cpp options/completions.cpp options/config_file.cpp
           options/given.cpp options/man_pages.cpp options/option_sources.cpp
           options/option_table.cpp options/option_values.cpp options/options.cpp
@@ -9,7 +9,7 @@ ticketd_library(cli_options
   LINKS hosts socket_file access ticket lock series base)
 
 # All but main() is a library, so that tests can link it.
-ticketd_library(cli
+ticketd_library(cli COLD
   SOURCES console.cpp log_format.cpp progress.cpp
           commands/backup_file.cpp commands/bench_view.cpp commands/commands.cpp
           commands/commands_backup.cpp commands/commands_bench.cpp commands/commands_client.cpp
@@ -27,7 +27,7 @@ ticketd_library(cli
           series/commands_check.cpp series/commands_resume.cpp series/commands_series.cpp
           series/comparison.cpp series/document_list.cpp series/list_cells.cpp
           series/list_columns.cpp series/resume_plan.cpp series/series_client.cpp
-  LINKS cli_options copy load server status net tls store raft services ticket lock series base spdlog::spdlog nlohmann_json::nlohmann_json)
+  LINKS cli_options copy load server status net tls store raft services ticket lock series base spdlog::spdlog)
 
 # Each build asks git for the version. The program's own version() goes before that of base, so that a new
 # commit compiles one file and links one program; tests see the project's version.

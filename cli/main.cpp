@@ -1,4 +1,4 @@
-#include "cli/commands/commands.h"
+#include "cli/commands/command_line.h"
 #include "cli/console.h"
 
 int main(int argument_count, char** arguments) {

@@ -1,10 +1,12 @@
 # Functions to define the targets of a folder. Headers are included from the root: "raft/node.h".
 #
-#   ticketd_library(<folder> SOURCES <file>... [LINKS <target>...])
+#   ticketd_library(<folder> [COLD] SOURCES <file>... [LINKS <target>...])
 #   ticketd_executable(<name> SOURCES <file>... [LINKS <target>...])
 #   ticketd_test(<folder> SOURCES <file>... [LINKS <target>...] [LABELS <label>...] [TIMEOUT <s>])
 #   ticketd_script_test(<name> COMMAND <argument>... [DEPENDS <target>...] [LABELS <label>...]
 #                       [TIMEOUT <s>])
+#
+# A COLD library is not on the path of a node's requests. It is optimized less, to compile faster.
 #
 # A test has its folder's name as a label. Give it more labels if they apply:
 #
@@ -45,6 +47,10 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # GCC 12 wrongly warns about overlapping copies in std::string (GCC bug 105651), and about
   # uninitialized variables in inactive alternatives of a std::variant.
   target_compile_options(ticketd_options INTERFACE -Wno-restrict -Wno-maybe-uninitialized)
+  # GCC 14 wrongly warns about moving a long std::string.
+  if(CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 14)
+    target_compile_options(ticketd_options INTERFACE -Wno-array-bounds -Wno-stringop-overflow)
+  endif()
   # The sanitizers do not check alignment.
   target_compile_options(ticketd_options INTERFACE -Wcast-align=strict)
 else()
@@ -53,6 +59,9 @@ else()
   target_compile_options(ticketd_options INTERFACE -Wno-unknown-warning-option -Wno-c2y-extensions
                                                    -Wno-deprecated-declarations -Wno-shadow)
 endif()
+# Since GCC 13, <chrono> brings streams and <format> for its types, which cost each library a third
+# of a second. We do not use them, because GCC 12 lacks them.
+target_compile_definitions(ticketd_options INTERFACE _GLIBCXX_CHRONO_IO_H)
 target_include_directories(ticketd_options INTERFACE ${PROJECT_SOURCE_DIR})
 target_link_libraries(ticketd_options INTERFACE Threads::Threads)
 
@@ -63,21 +72,7 @@ foreach(label IN LISTS ticketd_selections)
 endforeach()
 
 option(TICKETD_UNITY_BUILD "Compile the sources of each target as one file" ON)
-set(ticketd_properties UNITY_BUILD ${TICKETD_UNITY_BUILD} UNITY_BUILD_BATCH_SIZE 0)
-
-# Without optimization, reading the headers of other libraries is much of the compiler's work.
-if(TICKETD_SANITIZE AND CMAKE_CXX_COMPILER_ID MATCHES "Clang")
-  file(CONFIGURE OUTPUT third_party/headers.cpp CONTENT "")
-  add_library(third_party_headers OBJECT ${PROJECT_BINARY_DIR}/third_party/headers.cpp)
-  target_link_libraries(third_party_headers PRIVATE ticketd_options Asio::Asio spdlog::spdlog)
-  target_precompile_headers(third_party_headers PRIVATE
-    <algorithm> <charconv> <deque> <filesystem> <fstream> <map> <set> <span> <variant>
-    <asio/io_context.hpp> <asio/ip/tcp.hpp> <asio/post.hpp> <asio/steady_timer.hpp>
-    <nlohmann/json.hpp> <spdlog/spdlog.h>)
-  # Asio's headers define variables that need its library.
-  target_link_libraries(ticketd_options INTERFACE $<LINK_ONLY:Asio::Asio>)
-  list(APPEND ticketd_properties PRECOMPILE_HEADERS_REUSE_FROM third_party_headers)
-endif()
+set(TICKETD_SEPARATE_SOURCES "" CACHE STRING "Sources that a unity build compiles separately")
 
 # The compiler needs up to 1.4 GB for a library. Without this limit, a machine with many cores and
 # little memory, such as Docker's on a laptop, would kill it.
@@ -89,10 +84,64 @@ endif()
 set_property(GLOBAL APPEND PROPERTY JOB_POOLS compilers=${compilers})
 set(CMAKE_JOB_POOL_COMPILE compilers)
 
+# GCC is faster if it rarely collects its garbage, but may then need 2 GiB per core.
+cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
+math(EXPR plenty_mb "${cores} * 3000")
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND memory_mb GREATER plenty_mb)
+  target_compile_options(ticketd_options INTERFACE --param=ggc-min-heapsize=2000000)
+endif()
+
+# The release build has three levels of optimization. Optimizing the code of the tests themselves
+# would take far longer than running it.
+set(ticketd_hot_options "")
+set(ticketd_cold_options $<$<CONFIG:RelWithDebInfo>:-O1>)
+set(ticketd_test_options $<$<CONFIG:RelWithDebInfo>:-Og>)
+
+# Each level gets precompiled headers, except with ccache, because clones could not share them.
+# A build without unity files has none either, so that it shows missing includes.
+set(precompiled <algorithm> <charconv> <chrono> <deque> <filesystem> <functional> <map> <memory>
+                <optional> <set> <span> <sstream> <string> <unordered_map> <variant> <vector>)
+if(TICKETD_SANITIZE AND CMAKE_CXX_COMPILER_ID MATCHES "Clang")
+  # Without optimization, reading the headers of other libraries is much of the compiler's work.
+  list(APPEND precompiled <asio/io_context.hpp> <asio/ip/tcp.hpp> <asio/post.hpp>
+                          <asio/steady_timer.hpp> <nlohmann/json.hpp> <spdlog/spdlog.h>)
+  set(precompiled_libraries Asio::Asio spdlog::spdlog)
+  # Asio's headers define variables that need its library.
+  target_link_libraries(ticketd_options INTERFACE $<LINK_ONLY:Asio::Asio>)
+endif()
+if(TICKETD_UNITY_BUILD AND NOT TICKETD_CCACHE)
+  file(CONFIGURE OUTPUT third_party/headers.cpp CONTENT "")
+  foreach(level hot cold test)
+    add_library(${level}_headers OBJECT EXCLUDE_FROM_ALL ${PROJECT_BINARY_DIR}/third_party/headers.cpp)
+    target_compile_options(${level}_headers PRIVATE ${ticketd_${level}_options})
+    target_link_libraries(${level}_headers PRIVATE ticketd_options ${precompiled_libraries})
+    target_precompile_headers(${level}_headers PRIVATE ${precompiled})
+  endforeach()
+endif()
+
+function(ticketd_compile_as level target)
+  target_compile_options(${target} PRIVATE ${ticketd_${level}_options})
+  set_target_properties(${target} PROPERTIES UNITY_BUILD ${TICKETD_UNITY_BUILD}
+                                             UNITY_BUILD_BATCH_SIZE 0)
+  foreach(source IN LISTS TICKETD_SEPARATE_SOURCES)
+    set_property(SOURCE ${PROJECT_SOURCE_DIR}/${source} PROPERTY SKIP_UNITY_BUILD_INCLUSION ON)
+  endforeach()
+  if(TARGET ${level}_headers)
+    target_precompile_headers(${target} REUSE_FROM ${level}_headers)
+  endif()
+endfunction()
+
+ticketd_compile_as(hot third_party_asio)
+target_link_libraries(third_party_asio PRIVATE ticketd_options)
+
 function(ticketd_library name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "SOURCES;LINKS")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "COLD" "" "SOURCES;LINKS")
   add_library(${name} STATIC ${arg_SOURCES})
-  set_target_properties(${name} PROPERTIES ${ticketd_properties})
+  if(arg_COLD)
+    ticketd_compile_as(cold ${name})
+  else()
+    ticketd_compile_as(hot ${name})
+  endif()
   target_link_libraries(${name} PRIVATE ticketd_options PUBLIC ${arg_LINKS})
 endfunction()
 
@@ -108,10 +157,8 @@ function(ticketd_test folder)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "TIMEOUT" "SOURCES;LINKS;LABELS")
   set(name test_${folder})
   add_executable(${name} ${arg_SOURCES})
-  set_target_properties(${name} PROPERTIES ${ticketd_properties})
+  ticketd_compile_as(test ${name})
   target_link_libraries(${name} PRIVATE ticketd_options test_main doctest::doctest ${arg_LINKS})
-  # Optimizing the code of the tests themselves would take far longer than running it.
-  target_compile_options(${name} PRIVATE $<$<CONFIG:RelWithDebInfo>:-Og>)
   add_test(NAME ${folder} COMMAND ${name})
   ticketd_test_properties(${folder} "${folder};${arg_LABELS}" "${arg_TIMEOUT}" "${name}")
 endfunction()

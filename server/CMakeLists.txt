@@ -1,9 +1,9 @@
 # Where a node listens, and what others are told of it. The options need it.
-ticketd_library(hosts
+ticketd_library(hosts COLD
   SOURCES join/advertised.cpp join/host_advice.cpp
   LINKS raft base Asio::Asio)
 
-ticketd_library(server
+ticketd_library(server COLD
   SOURCES asio_loop.cpp front_ends.cpp join/admission.cpp join/join_progress.cpp join/list_entry.cpp
           join/list_watch.cpp join/member_disk.cpp join/prober.cpp loop_writer.cpp
           member_options.cpp redis_operations.cpp run.cpp security/certificate_expiry.cpp

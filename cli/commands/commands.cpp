@@ -9,6 +9,7 @@
 
 #include "base/text_file.h"
 #include "base/version.h"
+#include "cli/commands/command_line.h"
 #include "cli/console.h"
 #include "cli/options/installed_service.h"
 #include "cli/options/option_table.h"

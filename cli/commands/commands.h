@@ -42,7 +42,4 @@ int unlock(const UnlockCommand& command, const net::Security& security,
 int bench(const BenchCommand& command);
 int copy_tree(const CopyTreeCommand& command);
 
-/// Parses the command line and runs the command. Returns the exit code. Does not throw.
-int run_command_line(int argument_count, const char* const* arguments);
-
 }  // namespace ticketd::cli

@@ -149,6 +149,13 @@ class Configuration(InDirectory):
         self.assertTrue("test_redis" in self.rules())
         self.assertEqual(before.splitlines(), self.commands("ticketd").splitlines())
 
+    def test_installing_ccache_later_changes_no_command(self) -> None:
+        self.configure("-DCCACHE=")
+        before = self.commands("ticketd")
+        self.configure("-DCCACHE=/usr/bin/ccache")
+        self.assertNotIn("ccache", before)
+        self.assertEqual(before.splitlines(), self.commands("ticketd").splitlines())
+
     def test_no_source_of_the_product_is_compiled_for_two_targets(self) -> None:
         self.configure()
         sources = re.findall(r' -c "?(.+?)"?$', self.commands("all"), re.MULTILINE)
