@@ -27,12 +27,13 @@ def run(command, **options):
 class Builder:
     """Builds programs without bugs in a directory, and then variants of them."""
 
-    def __init__(self, build: Path, targets: list[str], unity: bool):
-        """A unity build is faster at first, but each bug then recompiles a whole library."""
+    def __init__(self, build: Path, targets: list[str], bugs):
+        """Compiles the sources that `bugs` edit separately, so that a bug recompiles little."""
         self.build = build
         os.environ.update(CCACHE_BASEDIR=str(ROOT), CCACHE_NOHASHDIR="1")
+        edited = sorted({edit.path for bug in bugs for edit in bug.edits})
         run(["cmake", "--preset", "release", "-B", build,
-             f"-DTICKETD_UNITY_BUILD={'ON' if unity else 'OFF'}"], cwd=ROOT)
+             f"-DTICKETD_SEPARATE_SOURCES={';'.join(edited)}"], cwd=ROOT)
         run(["cmake", "--build", build, "--parallel", str(os.cpu_count()), "--target", *targets])
         self.link_commands = {target: self.link_command(target) for target in targets}
         entries = json.loads((build / "compile_commands.json").read_text(encoding="utf-8"))
@@ -75,13 +76,14 @@ class Builder:
             includes = source.read_text(encoding="utf-8").replace(f"{ROOT}/", "")
             source = compiled.with_suffix("")
             source.write_text(includes, encoding="utf-8")
+            words.append("-Og")  # a header is in many libraries, which take long to optimize
         elif (copy := copies / source.relative_to(ROOT)).exists():
             source = copy
         words[words.index("-o") + 1] = str(compiled)
         words[words.index("-c") + 1] = str(source)
         # Turn off warnings, because a planted bug may leave code unused.
         words[1:1] = [f"-I{copies}"]
-        words += ["-w", f"-fmacro-prefix-map={copies}/="]
+        words += ["-w", "-g0", f"-fmacro-prefix-map={copies}/="]
         # ccache's direct mode would not notice that a changed copy now hides an included file.
         run(["ccache", *words] if shutil.which("ccache") else words, cwd=self.build,
             env={**os.environ, "CCACHE_NODIRECT": "1"})
