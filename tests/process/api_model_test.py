@@ -70,7 +70,7 @@ class RepliesMatchModels(ProcessTest):  # pylint: disable=too-many-instance-attr
         self.cluster = self.new_cluster()
         permissions = {"root": "admin", "ann": "read", "bob": "read"}
         self.access = Users(self.cluster.directory / "access", **permissions)
-        self.cluster.options += [
+        self.cluster.options = [
             "--access", self.access.file, "--allow-delete",
             "--redis-counters", "n*",  # Redis keys that begin with n are counters, others are locks
             "--redirect", "proxy", "--redis-forward",  # the follower answers, and never redirects
