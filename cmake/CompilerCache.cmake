@@ -10,7 +10,7 @@ else()
   option(TICKETD_CCACHE "Compile with ccache" OFF)
 endif()
 
-if(TICKETD_CCACHE)
+if(TICKETD_CCACHE AND CCACHE)
   # The settings of GCC's garbage collector do not change an object.
   set(launcher ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1
                CCACHE_IGNOREOPTIONS=--param=ggc-* ${CCACHE})

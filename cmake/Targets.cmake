@@ -131,8 +131,10 @@ function(ticketd_compile_as level target)
   endif()
 endfunction()
 
-ticketd_compile_as(hot third_party_asio)
-target_link_libraries(third_party_asio PRIVATE ticketd_options)
+if(NOT Asio::Asio IN_LIST precompiled_libraries)  # it cannot depend on itself
+  ticketd_compile_as(hot third_party_asio)
+  target_link_libraries(third_party_asio PRIVATE ticketd_options)
+endif()
 
 function(ticketd_library name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "COLD" "" "SOURCES;LINKS")
