@@ -157,7 +157,7 @@ class Configuration(InDirectory):
         self.assertEqual(before.splitlines(), self.commands("ticketd").splitlines())
 
     def test_no_source_of_the_product_is_compiled_for_two_targets(self) -> None:
-        self.configure()
+        self.configure("-DTICKETD_CCACHE=OFF")  # as after the demo
         sources = re.findall(r' -c "?(.+?)"?$', self.commands("all"), re.MULTILINE)
         for unity in [Path(source) for source in sources if "/Unity/" in source]:
             sources += re.findall(r'#include "(.*)"', unity.read_text("utf-8"))
