@@ -2,6 +2,7 @@
 #include <doctest/doctest.h>
 
 #include "net/access/file.h"
+#include "net/access/principal.h"
 #include "net/access/token.h"
 #include "tests/redis/server_fixture.h"
 

@@ -55,8 +55,10 @@ ProbeResult probe_result(const Finding& found, std::uint64_t process, const net:
 /// Returns the node's decision if its probes find this at the addresses of its list.
 Verdict decide(const ListedNode& node, const std::vector<Finding>& list) {
   std::vector<ProbeResult> results;
-  for (const Finding& each : list)
+  results.reserve(list.size());
+  for (const Finding& each : list) {
     results.push_back(probe_result(each, results.size() + 1, node.self));
+  }
   return decide_by_list(node, results);
 }
 
