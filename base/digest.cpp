@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/check.h"
+
 namespace ticketd {
 
 namespace {
@@ -26,6 +28,20 @@ std::string sha1(std::string_view bytes) {
 std::string sha256(std::string_view bytes) {
   std::string digest(SHA256_DIGEST_LENGTH, '\0');
   SHA256(in(bytes), bytes.size(), out(digest));
+  return digest;
+}
+
+Sha256::Sha256() : context_(EVP_MD_CTX_new(), EVP_MD_CTX_free) {
+  ENSURE(context_ != nullptr && EVP_DigestInit_ex(context_.get(), EVP_sha256(), nullptr) == 1);
+}
+
+void Sha256::add(std::string_view bytes) {
+  ENSURE(EVP_DigestUpdate(context_.get(), bytes.data(), bytes.size()) == 1);
+}
+
+std::string Sha256::finish() {
+  std::string digest(SHA256_DIGEST_LENGTH, '\0');
+  ENSURE(EVP_DigestFinal_ex(context_.get(), out(digest), nullptr) == 1);
   return digest;
 }
 

@@ -22,6 +22,14 @@ std::string utc(std::uint64_t unix_s) {
   return text.data();
 }
 
+std::optional<std::uint64_t> from_utc(const std::string& text) {
+  std::tm parts{};
+  if (::strptime(text.c_str(), "%Y-%m-%dT%H:%M:%SZ", &parts) == nullptr) return std::nullopt;
+  const std::time_t time = ::timegm(&parts);
+  if (time < 0 || utc(static_cast<std::uint64_t>(time)) != text) return std::nullopt;
+  return static_cast<std::uint64_t>(time);
+}
+
 std::string span(std::uint64_t seconds) {
   constexpr std::uint64_t kMinute = 60, kHour = 60 * kMinute, kDay = 24 * kHour;
   if (seconds < 2 * kMinute) return std::to_string(seconds) + " s";

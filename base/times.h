@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 namespace ticketd {
@@ -10,6 +11,8 @@ namespace ticketd {
 std::uint64_t now_s();
 /// Returns a time like "2026-12-20T07:12:03Z".
 std::string utc(std::uint64_t unix_s);
+/// Reverses utc().
+std::optional<std::uint64_t> from_utc(const std::string& text);
 /// Formats a duration as "90 s", "5 min", "3 h" or "2 d". Uses the largest unit in which the value
 /// is at least 2.
 std::string span(std::uint64_t seconds);

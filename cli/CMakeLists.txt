@@ -24,9 +24,10 @@ ticketd_library(cli COLD
           options/installed_service.cpp
           rpc/rpc_client.cpp rpc/credentials.cpp rpc/local_node.cpp rpc/member_snapshot.cpp
           rpc/membership.cpp
-          series/commands_check.cpp series/commands_resume.cpp series/commands_series.cpp
-          series/comparison.cpp series/document_list.cpp series/list_cells.cpp
-          series/list_columns.cpp series/resume_plan.cpp series/series_client.cpp
+          series/commands_check.cpp series/commands_close.cpp series/commands_resume.cpp
+          series/commands_series.cpp series/comparison.cpp series/document_list.cpp
+          series/insertion_plan.cpp series/line_sender.cpp series/list_cells.cpp
+          series/list_columns.cpp series/register_file.cpp series/series_client.cpp
   LINKS cli_options copy load server status net tls store raft services ticket lock series base spdlog::spdlog)
 
 # Each build asks git for the version. The program's own version() goes before that of base, so that a new

@@ -76,6 +76,8 @@ bool agrees(const std::string& question) {
   return answer == "y" || answer == "Y" || answer == "yes" || answer == "Yes";
 }
 
+int fail_unchanged(const Error& error) { return fail("nothing was changed: " + error.message); }
+
 Status ask_to_go_ahead(bool yes) {
   if (yes) return {};
   if (::isatty(STDIN_FILENO) == 0) return Error{"nothing was changed: add --yes to confirm"};

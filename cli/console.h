@@ -30,6 +30,9 @@ int print(std::string_view result);
 int fail(const std::string& message);
 int fail(const Error& error);
 
+/// Like fail(), and says that nothing was changed.
+int fail_unchanged(const Error& error);
+
 /// Asks the question on the terminal. Returns true if the answer is y or yes.
 bool agrees(const std::string& question);
 /// Asks for confirmation on the terminal before a change that cannot be undone. If `yes` is true,

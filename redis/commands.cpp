@@ -22,6 +22,7 @@ constexpr std::nullopt_t kNothing = std::nullopt;
 constexpr access::Permission kTake = access::Permission::kTake;
 constexpr access::Permission kRead = access::Permission::kRead;
 constexpr access::Permission kLock = access::Permission::kLock;
+constexpr access::Permission kAdvance = access::Permission::kAdvance;
 constexpr access::Permission kObserve = access::Permission::kObserve;
 constexpr access::Permission kAdmin = access::Permission::kAdmin;
 
@@ -31,14 +32,26 @@ constexpr auto kCommands = std::to_array<Command>({
     {CommandId::kOfCounters, "INCRBY", kTake, 3, 3, "write denyoom fast", increment, Keys::kFirst},
     {CommandId::kTicketGet, "TICKET.GET", kRead, 2, 2, "readonly fast", read_last, Keys::kFirst},
     {CommandId::kTicketMget, "TICKET.MGET", kRead, 2, kAny, "readonly fast", read_each, Keys::kAll},
-    {CommandId::kOfSeries, "SERIES.TAKE", kTake, 3, 5, "write denyoom fast", nullptr, Keys::kFirst,
+    {CommandId::kOfSeries, "SERIES.TAKE", kTake, 3, 9, "write denyoom fast", nullptr, Keys::kFirst,
      series_take, &series::kTakeOperation},
     {CommandId::kOfSeries, "SERIES.GET", kRead, 3, 3, "readonly fast", nullptr, Keys::kFirst,
      series_get, &series::kReadOperation},
-    {CommandId::kOfSeries, "SERIES.VOID", kTake, 4, 5, "write denyoom fast", nullptr, Keys::kFirst,
+    {CommandId::kOfSeries, "SERIES.VOID", kTake, 4, 7, "write denyoom fast", nullptr, Keys::kFirst,
      series_void, &series::kChangeOperation},
-    {CommandId::kOfSeries, "SERIES.CREATE", kTake, 2, 8, "write denyoom", nullptr, Keys::kFirst,
+    {CommandId::kOfSeries, "SERIES.CREATE", kTake, 2, 12, "write denyoom", nullptr, Keys::kFirst,
      series_create, &series::kChangeOperation},
+    {CommandId::kOfSeries, "SERIES.GETNUMBER", kRead, 3, 3, "readonly fast", nullptr, Keys::kFirst,
+     series_get_number, &series::kReadOperation},
+    {CommandId::kOfSeries, "SERIES.VOIDNUMBER", kTake, 4, 5, "write denyoom fast", nullptr,
+     Keys::kFirst, series_void_number, &series::kChangeOperation},
+    {CommandId::kOfSeries, "SERIES.REFORMAT", kAdvance, 4, 8, "write denyoom", nullptr, Keys::kFirst,
+     series_reformat, &series::kChangeOperation},
+    {CommandId::kOfSeries, "SERIES.CLOSE", kAdvance, 2, 6, "write denyoom", nullptr, Keys::kFirst,
+     series_close, &series::kChangeOperation},
+    {CommandId::kOfSeries, "SERIES.PAUSE", kAdvance, 2, 2, "write", nullptr, Keys::kFirst,
+     series_pause, &series::kChangeOperation},
+    {CommandId::kOfSeries, "SERIES.RESUME", kAdvance, 2, 2, "write", nullptr, Keys::kFirst,
+     series_resume, &series::kChangeOperation},
     {CommandId::kSet, "SET", kLock, 3, kAny, "write denyoom", nullptr, Keys::kFirst},
     {CommandId::kSetNx, "SETNX", kLock, 3, 3, "write denyoom fast", nullptr, Keys::kFirst},
     {CommandId::kGet, "GET", kLock, 2, 2, "readonly fast", nullptr, Keys::kFirst},

@@ -111,7 +111,14 @@ bool Applier::cache_first() {
   if (next_ == nullptr || rounds_ == kRoundsMax || bytes_ > kWaitingBytesMax) return false;
   std::vector<std::string> keys;
   next_->missing(state_store_, keys);
-  if (keys.empty()) return false;
+  if (keys.empty()) {
+    // The range comes last, because it may depend on the other records.
+    std::optional<services::Range> range = next_->range(state_store_);
+    if (!range) return false;
+    rounds_ = kRoundsMax;
+    owner_.cache(*std::move(range), begin_caching());
+    return true;
+  }
   for (std::size_t i = 1; i < entries_.size() && keys.size() < kCachedAhead && may_decode_ > 0;
        ++i) {
     --may_decode_;
@@ -121,16 +128,21 @@ bool Applier::cache_first() {
     }
   }
   ++rounds_;
+  owner_.cache(std::move(keys), begin_caching());
+  return true;
+}
+
+/// Returns the callback that continues with the first entry.
+std::function<void()> Applier::begin_caching() {
   stage_ = Stage::kCaching;
   caching_since_ = loop_.now();
-  owner_.cache(std::move(keys), [this, number = ++asked_] {
+  return [this, number = ++asked_] {
     // Ignore an outdated callback: a snapshot may have been installed during the read.
     if (stage_ != Stage::kCaching || number != asked_) return;
     stage_ = Stage::kReady;
     run();
     owner_.on_resumed();
-  });
-  return true;
+  };
 }
 
 void Applier::apply_next() {

@@ -52,6 +52,7 @@ class Applier {
     /// Loads records into the cache and then calls `done`. The records stay cached until `done`
     /// returns. `done` is not called after the replica has been closed.
     virtual void cache(std::vector<std::string> keys, std::function<void()> done) = 0;
+    virtual void cache(services::Range range, std::function<void()> done) = 0;
     /// Called when an entry cannot be applied. The Applier has stopped.
     virtual void on_failed(const std::string& message) = 0;
 
@@ -84,6 +85,7 @@ class Applier {
   bool may_apply() const;
   bool decode_next();
   bool cache_first();
+  std::function<void()> begin_caching();
   void apply_next();
   void forget_next();
 

@@ -26,7 +26,9 @@ void Services::describe(net::StatusReply& status) const {
   for (const services::Service* service : all) {
     std::string bytes = service->status();
     ENSURE_LE(bytes.size(), services::kMaxStatusBytes);
-    if (!bytes.empty()) status.services.push_back({service->machine().number(), std::move(bytes)});
+    if (bytes.empty()) continue;
+    status.services.push_back(
+        {service->machine().number(), std::move(bytes), service->added_status()});
   }
 }
 

@@ -37,6 +37,18 @@ inline constexpr std::uint64_t kFieldNumberMax = std::numeric_limits<std::int64_
 template <class T, class Type>
 concept Is = std::same_as<std::remove_const_t<T>, Type>;
 
+/// Writes or reads a field of added(), whose bit has already said that it is true or has a value.
+template <class Field>
+void added_field(auto& io, Field& field) {
+  if constexpr (Is<Field, std::uint64_t>) {
+    io.number(field);
+  } else if constexpr (requires { field.has_value(); }) {
+    added_field(io, *field);
+  } else if constexpr (!Is<Field, bool>) {
+    io.nested(field);
+  }
+}
+
 struct FieldWriter {
   /// UTF-8.
   void text(const std::string& text, std::size_t /*most*/ = 0) { out.string(text); }
@@ -60,10 +72,19 @@ struct FieldWriter {
     for (const bool* each : all) bits |= (*each ? 1U : 0U) << position++;
     out.u8(static_cast<std::uint8_t>(bits));
   }
-  /// A number that a later release has added at the very end of a record or a reply. It is left out
-  /// if it is 0, so that earlier releases can read the rest.
-  void appended(std::uint64_t number) {
-    if (number != 0) out.varint(number);
+  /// Up to seven fields that a later release has added at the end of a type. Fields with their
+  /// default value are left out. If all are, nothing is written, so earlier releases can read it.
+  ///
+  /// Otherwise two bytes come first: 0x80 plus a bit for each field that follows, and a zero. No
+  /// other field begins like that, because it is not the shortest form of a varint.
+  template <class... Fields>
+  requires(sizeof...(Fields) < 8) void added(const Fields&... all) {
+    unsigned bits = 0, position = 0;
+    ((bits |= (all == Fields{} ? 0U : 1U) << position++), ...);
+    if (bits == 0) return;
+    out.u8(static_cast<std::uint8_t>(0x80 | bits));
+    out.u8(0);
+    ((all == Fields{} ? void() : added_field(*this, all)), ...);
   }
   /// Returns true if there is a value, which the caller must list next.
   template <class T>
@@ -126,8 +147,22 @@ struct FieldReader {
     for (bool* each : all) *each = std::exchange(bits, bits / 2) % 2 == 1;
     require(bits == 0);
   }
-  void appended(std::uint64_t& value) {
-    if (in.remaining() > 0) number(value, 1);
+  template <class... Fields>
+  void added(Fields&... all) {
+    ByteReader ahead = in;
+    unsigned bits = ahead.u8();
+    if (bits <= 0x80 || ahead.u8() != 0 || !ahead.ok()) return;
+    in = ahead;
+    bits -= 0x80;
+    const auto read = [&]<class Field>(Field& field) {
+      if (std::exchange(bits, bits / 2) % 2 == 0) return;
+      if constexpr (std::is_same_v<Field, bool>) field = true;
+      if constexpr (requires { field.emplace(); }) field.emplace();
+      added_field(*this, field);
+      require(field != Field{});
+    };
+    (read(all), ...);
+    require(bits == 0);
   }
   template <class T>
   bool present(std::optional<T>& value) {

@@ -85,7 +85,7 @@ class LeaderService : public Proposer<Request, Outcome> {
     };
     if (auto refusal = this->closed()) {
       done(Answers(asked.size(), *refusal));
-    } else if (!adapt_to_log_format(asked.front())) {
+    } else if (!adapt_all(asked)) {
       done(Answers(asked.size(), Refusal{Reason::kBusy, std::string(kNeedsNewerFormat)}));
     } else if (is_read(effect_of(asked.front()))) {
       serve_reads(std::move(asked), timeout, std::move(done));
@@ -124,7 +124,7 @@ class LeaderService : public Proposer<Request, Outcome> {
   /// Should use only records that are cached, or that needs_of() names.
   virtual Answer read(const Request& request) = 0;
   /// Rewrites a request that the active log format does not allow, or returns false if that is not
-  /// possible. Sees only the first change of a group.
+  /// possible. A whole group is refused then.
   virtual bool adapt_to_log_format(Request& /*request*/) const { return true; }
   /// Called before read(), and again after the keys have been loaded.
   virtual Needs needs_of(const Request& /*read*/) const { return {}; }
@@ -203,6 +203,10 @@ class LeaderService : public Proposer<Request, Outcome> {
     }
     return sum;
   }
+  bool adapt_all(std::vector<Request>& requests) const {
+    return std::ranges::all_of(requests,
+                               [this](Request& each) { return adapt_to_log_format(each); });
+  }
   raft::Micros time_left(const Call& call) const {
     const raft::Time now = host().now();
     return call.deadline > now ? call.deadline - now : 0;
@@ -217,17 +221,19 @@ class LeaderService : public Proposer<Request, Outcome> {
     // Until it has applied an entry, a member does not know the log format. In that case, only the
     // leader checks that the format allows the service. The same holds for a retry: a member that
     // is catching up may see an old format by then, and its refusal would deny the first attempt.
-    if (host().state().position().index != raft::Index(0)) {
-      const std::string old = adapt_to_log_format(requests.front())
-                                  ? this->machine().obstacle(host().log_format())
-                                  : std::string(kNeedsNewerFormat);
+    const bool knows_format = host().state().position().index != raft::Index(0);
+    if (knows_format) {
+      const std::string old = adapt_all(requests) ? this->machine().obstacle(host().log_format())
+                                                  : std::string(kNeedsNewerFormat);
       if (!old.empty()) return done(Answers(requests.size(), Refusal{Reason::kBusy, old}));
     }
     const Effect effect = effect_of(requests.front());
     const auto call =
         std::make_shared<Call>(Call{std::move(requests), effect, deadline, std::move(done)});
     const std::optional<std::size_t> bytes = size_of_group(call->requests);
-    if (!bytes || !host().leads() || lifetime_.has_ended() || this->closed()) return attempt(call);
+    if (!bytes || !knows_format || !host().leads() || lifetime_.has_ended() || this->closed()) {
+      return attempt(call);
+    }
     // This member leads, so nothing needs to be encoded. The call keeps its requests for a retry.
     serve_changes(call->requests, *bytes, time_left(*call), [this, call](Answers answers) {
       if (std::ranges::any_of(answers, lacks_leader) && may_repeat(*call)) return attempt(call);

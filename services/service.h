@@ -160,6 +160,8 @@ class Service {
   /// Returns the service's part of the status, in its own encoding, for its status::ServicePart. At
   /// most kMaxStatusBytes. Other releases read it too.
   virtual std::string status() const { return {}; }
+  /// Returns the bytes that follow status() for readers with peer protocol 6 or later.
+  virtual std::string added_status() const { return {}; }
   /// For tests: aborts if an invariant is broken.
   virtual void check_invariants() const {}
   /// For tests: returns true if the service counts no client and no request toward any limit.

@@ -225,27 +225,33 @@ the document as its reference: the ids of rows repeat in another service, and af
   create NAME            declare a series, or raise its --max
   take NAME REFERENCE    print the number of the reference, and issue one if it has none
   get NAME REFERENCE     print its number; exit with 1 if it has none or is void
-  get NAME               print the definition, and the last number of each period
-  void NAME REFERENCE    void its number for ever, with a --reason
+  get NAME               print the definition and the periods; with --number, that document
+  void NAME REFERENCE    void its number for ever, with a --reason; or name it with --number
   list                   print all series
   list NAME              print the register; with --csv, for a spreadsheet
   check NAME FILE        compare the register with FILE; exit with 1 if they differ
   check --all FILE       the same for all series
+  reformat NAME          print the next numbers in a new --format
+  close NAME             make a --period or the whole series final, and print its SHA-256
+  close NAME FILE        after a recovery: restore a closed period from its CSV, and close it again
+  pause NAME             stop new numbers
+  resume NAME            end such a pause
   resume NAME FILE       after a recovery: add the numbers and voids in FILE, and end the pause
   resume --all [FILE]    the same for all series, including new ones
   continue NAME LAST     continue after the numbers of another system
+  import NAME FILE       add the documents of another system
   delete NAME            delete a series that has issued nothing
 
 FILE is your application's list of documents, such as a CSV file. Its header names the columns
-reference and number, and optionally state (issued, void or draft), reason and series. Use - for
-standard input. Before you export it for `resume`, let the application store every number that it
-has received.
+reference and number, and optionally state (issued, void or draft), reason, date, fingerprint and
+series. Use - for standard input. Before you export it for `resume`, let the application store every
+number that it has received.
 
-  ticketd series create invoices --format 'INV-{period}-{number:5}'
-  ticketd series take invoices 6f1c2a7e-5b0d-4c3e-9a41-2d8e7f60b1c9 --period 2026
+  ticketd series create invoices --format 'INV-{year}-{number:5}'
+  ticketd series take invoices 6f1c2a7e-5b0d-4c3e-9a41-2d8e7f60b1c9 --date 2026-03-31
   ticketd series list invoices --period 2026 --csv > invoices-2026.csv
 )",
-     "create take get void list check resume continue delete"},
+     "create take get void list check reformat close pause resume continue import delete"},
     {CommandName::kToken, "token", "NAME", "create a token for a user of the access file",
      R"(Prints a new token, and the line for it in the --access file. Give the token to the user: it
 is not shown again. Add the line to the file, which must be the same on all nodes, and set the

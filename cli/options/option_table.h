@@ -49,6 +49,8 @@ inline constexpr load::Nanos kDay = 86'400 * load::kSecond;
 /// For options whose text the command parses itself.
 inline constexpr Accepted kNoField;
 inline constexpr Accepted kSeriesNumber{.most = series::kNumberMax};
+inline constexpr Accepted kRestarts{.choices = "never yearly monthly daily"};
+inline constexpr Accepted kDateOrders{.choices = "any ordered"};
 inline constexpr Accepted kSeparators{.choices = "comma semicolon"};
 #define FIELD(name, ...)                                               \
   {                                                                    \
@@ -243,17 +245,32 @@ inline constexpr OptionRow kOptions[] = {
      "check only that the node responds, like GET /livez, and exit with 1 if not. Works without "
      "the cluster key"},
     {kOfSeries, "format", 0, "FORMAT", "{number}", kNoField,
-     "create: how numbers are printed, with {number} or {number:5}, and optionally {period}"},
+     "create, reformat: how numbers are printed, with {number} or {number:5}, and optionally "
+     "{year}, "
+     "{yy}, {month}, {day} or {period}"},
     {kOfSeries, "start", 0, "N", "1", kSeriesNumber, "create: the first number of each period"},
     {kOfSeries, "max", 0, "N", nullptr, kSeriesNumber,
-     "create: the last number of each period [no limit]"},
+     "create, reformat: the last number of each period [no limit]"},
+    {kOfSeries, "restart", 0, "WHEN", nullptr, kRestarts,
+     "create: when the counter begins again: never, yearly, monthly or daily [yearly if the format "
+     "prints only the year]"},
+    {kOfSeries, "dates", 0, "ORDER", nullptr, kDateOrders,
+     "create: with ordered, a later number never has an earlier date [any]"},
+    {kOfSeries, "date", 0, "YYYY-MM-DD", nullptr, kNoField, "take: the date of the document"},
+    {kOfSeries, "fingerprint", 0, "TEXT", nullptr, kNoField,
+     "take, void: what tells this document from another one, such as its SHA-256"},
     {kOfSeries, "period", 0, "LABEL", nullptr, kNoField,
-     "take, continue: the period, such as 2026, if the format has {period}. list, check: only "
+     "take: the period, such as 2026, if the format has {period}. continue, close, list, check: "
+     "only "
      "this period"},
+    {kOfSeries, "last", 0, "N", nullptr, kSeriesNumber,
+     "close: the last number of the period, as your application knows it"},
     {kOfSeries, "instead_of", 0, "N", nullptr, kSeriesNumber,
      "continue: correct this mistyped number, in a period that has issued nothing"},
     {kOfSeries, "reason", 0, "TEXT", nullptr, kNoField, "void: the reason, for the register"},
     {kOfSeries, "csv", 0, nullptr, nullptr, kNoField, "list: print the register for a spreadsheet"},
+    {kOfSeries, "nearly_full", 0, nullptr, nullptr, kNoField,
+     "list: print the open periods that have used nine tenths of their numbers"},
     {kOfSeries, "separator", 0, "WHICH", "comma", kSeparators,
      "with --csv: comma, or semicolon for spreadsheets that use a decimal comma"},
     {kOfSeries, "ignore_last", 0, "TIME", "10m", kNoField,
@@ -276,8 +293,9 @@ inline constexpr OptionRow kOptions[] = {
      "text that others see while the lock is held, such as an address"},
     {kLocking, "quiet", 0, nullptr, nullptr, FIELD(lock.quiet),
      "print nothing if somebody else holds the lock"},
-    {client(only(kUnlock)), "number", 0, "N", nullptr, kNoField,
-     "release the lock only if its holder has this number, which `ticketd status` shows"},
+    {client(only(kUnlock, kSeries)), "number", 0, "N", nullptr, kNoField,
+     "unlock: release the lock only if its holder has this number, which `ticketd status` shows. "
+     "series get, void: the whole text of a number, instead of a reference"},
     {kBenchmark, "http", 0, "ADDRESS", nullptr, FIELD(bench.load.nodes, .repeats = true),
      "HTTP address of a node, HOST:PORT or unix:PATH; may be repeated, or a list separated by "
      "commas [127.0.0.1:8000]"},

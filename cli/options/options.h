@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "base/result.h"
-#include "cli/load/options.h"
 #include "cli/copy/options.h"
+#include "cli/load/options.h"
 #include "cli/options/log_options.h"
 #include "cli/options/suggested_commands.h"
 #include "raft/types.h"
@@ -141,9 +141,10 @@ struct SeriesCommand {
   /// For `list NAME` and `check` this is a series::Numbers, which stands for all pages. For
   /// `check --all` it is a series::List.
   series::Request request{};
-  /// The list for `check` and `resume`. "-" means standard input.
+  /// The list for `check`, `resume` and `import`, or the CSV for `close`. "-" means standard input.
   std::string file{};
   std::chrono::seconds ignore_last{};
+  bool nearly_full = false;
   bool json = false;
   /// Set for CSV.
   std::optional<char> csv_separator{};
@@ -275,8 +276,8 @@ using Command =
                  BackupCommand, VerifyBackupCommand, RestoreCommand, ExportCommand, ImportCommand,
                  NextCommand, GetCommand, ListCommand, StatusCommand, LiveCommand, RemoveCommand,
                  TransferCommand, UpgradeCommand, BenchCommand, CopyTreeCommand, TokenCommand,
-                 HelpCommand, VersionCommand, ConfigCommand, KeyCommand, LockCommand,
-                 UnlockCommand, SeriesCommand>;
+                 HelpCommand, VersionCommand, ConfigCommand, KeyCommand, LockCommand, UnlockCommand,
+                 SeriesCommand>;
 
 /// The token with which the user of a client command authenticates, instead of a cluster key.
 struct TokenOptions {

@@ -24,20 +24,20 @@ class SeriesCheck {
   Status compare(const std::string& name, const SeriesList& list) {
     const Result<series::Outcome> shown = client_.show(name);
     if (!shown) return shown.error();
-    const series::Definition& definition = rules_.definitions.at(name);
-    const series::Format format = series::Format::parse(definition.format).value();
+    if (Status readable = list.check_details(*shown); !readable) return readable;
+    const series::Numbering& numbering = rules_.numberings.at(name);
     const std::string prefix = rules_.is_for_all ? escaped(name) + ": " : "";
     if (began_s_ == 0) began_s_ = shown->now_s;
-    RegisterComparison comparison(list.documents, definition.start, [&](const Difference& found) {
+    RegisterComparison comparison(list.documents, numbering, [&](const Difference& found) {
       const bool is_ignored = is_too_recent(found);
       ++(is_ignored ? ignored_ : found_);
-      if (!is_ignored) lines_ += prefix + found.text(format) + "\n";
+      if (!is_ignored) lines_ += prefix + found.text(numbering) + "\n";
     });
     Status read = client_.for_register(*shown, rules_.period, [&](const auto& page) {
       now_s_ = page.now_s;
       for (const series::Document& document : page.documents) {
         comparison.add(document);
-        registered_ += document.state == series::State::kBefore ? 0 : 1;
+        registered_ += document.state < series::State::kBefore ? 1 : 0;
       }
       return Status();
     });
@@ -97,7 +97,7 @@ int check_series(const SeriesCommand& command, SeriesClient& client) {
   const auto summaries = client.summaries(one != nullptr ? one->series : "");
   if (!summaries) return fail(summaries.error());
   ListRules rules{.is_for_all = one == nullptr, .period = one != nullptr ? one->period : ""};
-  for (const series::Summary& each : *summaries) rules.definitions[each.name] = each.definition;
+  rules.add(*summaries);
   const Result<DocumentList> list = read_documents(command.file, rules);
   if (!list) return fail(list.error());
   SeriesCheck check(command, rules, client);

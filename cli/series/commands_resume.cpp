@@ -1,4 +1,5 @@
 // series resume: brings back the numbers that a recovery has lost, and ends the pause.
+// series import: adds the documents of another system in the same way.
 #include <unistd.h>
 
 #include <algorithm>
@@ -12,7 +13,7 @@
 #include "base/times.h"
 #include "cli/console.h"
 #include "cli/series/commands_series.h"
-#include "cli/series/resume_plan.h"
+#include "cli/series/insertion_plan.h"
 #include "services/series/series_formats.h"
 #include "services/series/words.h"
 
@@ -23,8 +24,6 @@ namespace {
 constexpr std::uint64_t kRecoveryTakesS = 60;
 /// Maximum age of a list if the time of the recovery is unknown.
 constexpr std::uint64_t kFreshListS = 600;
-
-int fail_unchanged(const Error& error) { return fail("nothing was changed: " + error.message); }
 
 /// Nothing shows whether a whole series was lost, so --all also asks a person who is at a terminal.
 /// A script goes on, unless there is a reason for doubt.
@@ -55,11 +54,16 @@ class Resumption {
     for (const series::Summary& summary : summaries) {
       const SeriesList& list = list_.series.at(summary.name);
       if (summary.is_paused && list.documents.empty()) unlisted.insert(summary.name);
-      ResumePlan& plan = plans_.emplace_back(summary, list, list_.has_states, client_);
+      InsertionPlan& plan =
+          plans_.emplace_back(summary, list, list_.has_states, series::Source::kList, client_);
       const Status made = plan.make();
+      if (made && list.bad_details) {
+        print_note(prefix(plan) +
+                   "ignored the columns date and fingerprint: " + list.bad_details->message);
+      }
       if (!made) return Error{prefix(plan) + made.error().message};
       for (const std::string& doubt : plan.doubts()) doubts_.push_back(prefix(plan) + doubt);
-      const ResumeCounts counts = plan.counts();
+      const InsertionCounts counts = plan.counts();
       counts_.added += counts.added;
       counts_.lost += counts.lost;
       counts_.voids += counts.voids;
@@ -103,7 +107,7 @@ class Resumption {
     if (counts_.voids > 0) {
       text += "voids added from the list: " + std::to_string(counts_.voids) + "\n";
     }
-    for (const ResumePlan& plan : plans_) {
+    for (const InsertionPlan& plan : plans_) {
       for (const std::string& last : plan.last_numbers(!is_for_all_)) {
         text += prefix(plan) + "last number: " + last + "\n";
       }
@@ -119,7 +123,7 @@ class Resumption {
     const std::string paused = is_for_all_ ? "no series is resumed" : "the series is not resumed";
     Progress progress;
     std::uint64_t done = 0;
-    for (ResumePlan& plan : plans_) {
+    for (InsertionPlan& plan : plans_) {
       const Status added = plan.carry_out(progress);
       if (!added) return stopped(paused, added.error());
       progress.show("completed", ++done, plans_.size(), "series");
@@ -127,7 +131,7 @@ class Resumption {
     if (const auto resumed = client_.ask(command_.request); !resumed) {
       return stopped(paused, resumed.error());
     }
-    for (ResumePlan& plan : plans_) {
+    for (InsertionPlan& plan : plans_) {
       const Status voided = plan.void_unnumbered();
       if (!voided) return stopped("the pause has ended, but voids are missing", voided.error());
     }
@@ -135,7 +139,7 @@ class Resumption {
   }
 
  private:
-  std::string prefix(const ResumePlan& plan) const {
+  std::string prefix(const InsertionPlan& plan) const {
     return is_for_all_ ? escaped(plan.name()) + ": " : "";
   }
 
@@ -177,10 +181,21 @@ class Resumption {
   const DocumentList& list_;
   SeriesClient& client_;
   const bool is_for_all_;
-  std::deque<ResumePlan> plans_;
+  std::deque<InsertionPlan> plans_;
   std::deque<std::string> doubts_;
-  ResumeCounts counts_;
+  InsertionCounts counts_;
 };
+
+Status end_pauses_of_operators(const std::vector<series::Summary>& summaries,
+                               SeriesClient& client) {
+  for (const series::Summary& each : summaries) {
+    if (!each.is_paused_by_operator) continue;
+    const Result<series::Outcome> ended = client.ask(series::SetPause{each.name, false});
+    if (!ended) return ended.error();
+    print_note("ended an operator's pause of " + escaped(each.name));
+  }
+  return {};
+}
 
 int resume_without_list(const SeriesCommand& command, const std::vector<series::Summary>& summaries,
                         SeriesClient& client) {
@@ -196,7 +211,8 @@ int resume_without_list(const SeriesCommand& command, const std::vector<series::
   if (command.dry_run) return print("dry run, nothing was changed\n");
   if (Status agreed = confirm(command, paused > 0); !agreed) return fail(agreed.error());
   const Result<series::Outcome> resumed = client.ask(command.request);
-  return resumed ? print("no series is paused\n") : fail(resumed.error());
+  const Status ended = resumed ? end_pauses_of_operators(summaries, client) : resumed.error();
+  return ended ? print("no series is paused\n") : fail(ended.error());
 }
 
 }  // namespace
@@ -207,18 +223,54 @@ int resume_series(const SeriesCommand& command, SeriesClient& client) {
   if (!summaries) return fail_unchanged(summaries.error());
   if (command.file.empty()) return resume_without_list(command, *summaries, client);
   ListRules rules{.is_for_all = one == nullptr, .must_be_complete = true};
-  for (const series::Summary& each : *summaries) rules.definitions[each.name] = each.definition;
+  rules.add(*summaries);
   const Result<DocumentList> list = read_documents(command.file, rules);
-  if (!list) return fail_unchanged(list.error());
+  if (!list) {
+    if (list.error().message.find(kNotInFormat) != std::string::npos &&
+        std::ranges::any_of(*summaries, &series::Summary::is_paused)) {
+      print_note("If the recovery has lost a new format, first repeat `ticketd series reformat`.");
+    }
+    return fail_unchanged(list.error());
+  }
   Resumption resumption(command, *list, client);
   if (Status made = resumption.plan(*summaries); !made) return fail_unchanged(made.error());
   const bool is_in_doubt = resumption.print_doubts();
   if (command.dry_run) return print("dry run, nothing was changed\n" + resumption.text());
   if (Status agreed = confirm(command, is_in_doubt); !agreed) return fail(agreed.error());
   if (Status done = resumption.carry_out(); !done) return fail(done.error());
+  if (Status ended = end_pauses_of_operators(*summaries, client); !ended)
+    return fail(ended.error());
   return print(resumption.text() + (one != nullptr
                                         ? escaped(one->series) + " issues numbers again\n"
                                         : "no series is paused\n"));
+}
+
+int import_series(const SeriesCommand& command, SeriesClient& client) {
+  const auto summaries = client.summaries(series_of(command.request));
+  if (!summaries) return fail_unchanged(summaries.error());
+  ListRules rules{.must_be_complete = true};
+  rules.add(*summaries);
+  const Result<DocumentList> list = read_documents(command.file, rules);
+  if (!list) return fail_unchanged(list.error());
+  InsertionPlan plan(summaries->front(), list->series.begin()->second, list->has_states,
+                     series::Source::kImport, client);
+  if (Status made = plan.make(); !made) return fail_unchanged(made.error());
+  const std::vector<std::string> doubts = plan.doubts();
+  for (const std::string& doubt : doubts) print_note(doubt);
+  const InsertionCounts counts = plan.counts();
+  std::string text = "documents imported: " + std::to_string(counts.added) +
+                     "\nvoids: " + std::to_string(counts.voids) +
+                     "\ngaps: " + std::to_string(counts.lost) + "\n";
+  for (const std::string& last : plan.last_numbers(true)) text += "last number: " + last + "\n";
+  if (command.dry_run) return print("dry run, nothing was changed\n" + text);
+  if (Status agreed = ask_to_go_ahead(command.yes || doubts.empty()); !agreed)
+    return fail(agreed.error());
+  Progress progress;
+  Status done = plan.carry_out(progress);
+  if (done) done = plan.void_unnumbered();
+  if (done) return print(text);
+  return fail("the import is incomplete: " + done.error().message +
+              ". When that is solved, the same command continues");
 }
 
 std::string series_preview(const replica::RecoveryPlan& plan) {

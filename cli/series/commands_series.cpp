@@ -10,6 +10,7 @@
 #include "cli/rpc/local_node.h"
 #include "server/run.h"
 #include "services/series/checks.h"
+#include "services/series/numbering.h"
 #include "services/series/series.h"
 #include "services/series/series_formats.h"
 #include "services/series/words.h"
@@ -47,12 +48,46 @@ int list_series(const SeriesCommand& command, SeriesClient& client) {
   return listed ? print(command.json ? json.end() : "") : fail(listed.error());
 }
 
+/// A past period of a series that restarts by itself gets no more numbers, as a rule.
+int list_nearly_full(const SeriesCommand& command, SeriesClient& client) {
+  const auto summaries = client.summaries("");
+  if (!summaries) return fail(summaries.error());
+  Json all = Json::array();
+  std::string text;
+  for (const series::Summary& summary : *summaries) {
+    const series::Definition& definition = summary.definition;
+    if (definition.max == series::kNumberMax) continue;
+    const Result<series::Outcome> shown = client.show(summary.name);
+    if (!shown) return fail(shown.error());
+    for (const series::Period& period : shown->periods) {
+      const bool is_past =
+          definition.restart != series::Restart::kNever && period.label < summary.last_period;
+      if (period.closed || is_past || !is_nearly_full(definition, period.last)) continue;
+      Json json = json_for(period);
+      json.add("series", summary.name);
+      json.add("max", std::to_string(definition.max));
+      all.push_back(json);
+      text += escaped(summary.name) + ": last " + period.last_text + ", max " +
+              std::to_string(definition.max) + "\n";
+    }
+  }
+  if (command.json) return print_json({{"periods", all}});
+  const int printed = print(text);
+  if (!text.empty())
+    print_note("Raise the --max with `create` or `reformat`, or close a period that has ended.");
+  return printed;
+}
+
 int list_register(const SeriesCommand& command, SeriesClient& client) {
   const auto& numbers = std::get<series::Numbers>(command.request);
   const Result<series::Outcome> shown = client.show(numbers.series);
   if (!shown) return fail(shown.error());
   JsonList json("numbers");
-  const series::RegisterCsv csv{command.csv_separator.value_or(',')};
+  std::vector<series::Period> periods = shown->periods;
+  std::erase_if(periods, [&numbers](const series::Period& each) {
+    return !numbers.period.empty() && each.label != numbers.period;
+  });
+  const series::RegisterCsv csv(periods, command.csv_separator.value_or(','));
   std::string text = command.csv_separator ? csv.header() : "";
   const auto print_page = [&](const series::Outcome& page) {
     for (const series::Document& each : page.documents) {
@@ -73,20 +108,25 @@ void note_if_number(const std::string& name, const std::string& reference, Serie
   if (!has_digit(reference)) return;
   const auto shown = client.summaries(name);
   if (!shown) return;
-  const series::Definition& definition = shown->front().definition;
-  const auto place = series::Format::parse(definition.format)->place_of(reference, definition.max);
-  if (!place || (!place->period.empty() && !series::check_period(place->period))) return;
-  const auto found = client.ask(series::Numbers{name, place->period, place->number, 1});
+  const auto printed =
+      series::Numbering(shown->front().definition, shown->front().earlier).read(reference);
+  if (!printed) return;
+  const series::Place& place = printed->place;
+  if (!place.period.empty() && !series::check_period(place.period)) return;
+  const auto found = client.ask(series::Numbers{name, place.period, place.number, 1});
   if (!found || found->documents.empty()) return;
   const series::Document& document = found->documents.front();
-  if (document.number != place->number || document.reference.empty()) return;
-  const std::string words = " " + series::shell_word(document.reference);
+  if (document.text != reference || document.reference.empty()) return;
+  // A void by reference would have to repeat the fingerprint.
+  const bool needs_number = !document.fingerprint.empty();
+  const std::string words = needs_number ? "" : " " + series::shell_word(document.reference);
+  const std::string options = needs_number ? " --number=" + series::shell_word(document.text) : "";
   print_note("The number " + document.text + " belongs to the reference " +
              series::in_single_quotes(document.reference) +
              (document.state == series::State::kVoid
                   ? ", which is void."
                   : ", and is still issued. To void it, run " +
-                        series::command_for("void", name, words, " --reason TEXT")));
+                        series::command_for("void", name, words, options + " --reason TEXT")));
 }
 
 /// Returns true if the request is a void that may have missed a document.
@@ -101,13 +141,17 @@ int get_document(const SeriesCommand& command, SeriesClient& client) {
   const Result<series::Outcome> answer = client.ask(command.request);
   if (!answer) return fail(answer.error());
   const series::Outcome found = as_lookup(*answer);
+  const auto* by_number = std::get_if<series::FindNumber>(&command.request);
   int printed = server::kExitOk;
   if (!found.documents.empty() && (command.json || !found.is_refused())) {
     const series::Document& document = found.documents.front();
-    printed = command.json ? print_json(series::json_for(document)) : print(document.text + "\n");
+    printed = command.json
+                  ? print_json(series::json_for(document))
+                  : print(by_number != nullptr ? line_for(document) : document.text + "\n");
   }
   if (found.is_refused()) return fail(found.message);
   if (!found.documents.empty()) return printed;
+  if (by_number != nullptr) return fail(no_number_text(by_number->text, found.series.front()));
   const std::string& reference = std::get<series::Find>(command.request).references.front();
   return fail(series::without_number(reference, found.series.front()));
 }
@@ -137,7 +181,7 @@ int ask_series(const SeriesCommand& command, SeriesClient& client) {
   }
   const series::Summary& summary = outcome->series.front();
   if (command.json) return print_json(series::json_for(summary));
-  const bool declares = std::holds_alternative<series::Declare>(request);
+  const bool declares = is_one_of<series::Declare, series::Reformat>(request);
   return print(declares ? series::definition_line(summary) : series::line_for(summary));
 }
 
@@ -149,9 +193,13 @@ int run_series(const SeriesCommand& command, RpcClient& rpc) {
   SeriesClient client(rpc, *std::move(contacts), command.target.timeout);
   const series::Request& request = command.request;
   if (is_one_of<series::Resume, series::ResumeAll>(request)) return resume_series(command, client);
+  if (std::holds_alternative<series::Insert>(request)) return import_series(command, client);
+  if (std::holds_alternative<series::Close>(request)) return close_series(command, client);
   if (!command.file.empty()) return check_series(command, client);
+  if (command.nearly_full) return list_nearly_full(command, client);
+  if (command.dry_run) return print("dry run, nothing was changed\n");
   if (std::holds_alternative<series::List>(request)) return list_series(command, client);
-  if (std::holds_alternative<series::Find>(request)) return get_document(command, client);
+  if (is_one_of<series::Find, series::FindNumber>(request)) return get_document(command, client);
   if (std::holds_alternative<series::Numbers>(request)) return list_register(command, client);
   return ask_series(command, client);
 }

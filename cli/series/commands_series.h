@@ -16,7 +16,11 @@ int run_series(const SeriesCommand& command, RpcClient& rpc);
 // Defined in commands_check.cpp.
 int check_series(const SeriesCommand& command, SeriesClient& client);
 
+// Defined in commands_close.cpp.
+int close_series(const SeriesCommand& command, SeriesClient& client);
+
 // Defined in commands_resume.cpp.
+int import_series(const SeriesCommand& command, SeriesClient& client);
 int resume_series(const SeriesCommand& command, SeriesClient& client);
 /// Returns the text about series that `recover` and `restore` print before they ask.
 std::string series_preview(const replica::RecoveryPlan& plan);

@@ -15,17 +15,33 @@ bool is_document(const Listed& listed) {
   return listed.state == series::State::kIssued || listed.state == series::State::kVoid;
 }
 
+/// Says how the line differs from the register's document. Returns an empty string if it does not.
+std::string change_of(const Listed& listed, const series::Document& document,
+                      const series::Numbering& numbering) {
+  if (listed.date && document.date.is_set() && listed.date != document.date) {
+    return (listed.date->is_set() ? " has the date " + listed.date->text() : " has no date") +
+           ", but the register has " + document.date.text();
+  }
+  if (listed.fingerprint && !document.fingerprint.empty() &&
+      listed.fingerprint != document.fingerprint) {
+    return std::string(listed.fingerprint->empty() ? " has no" : " has another") +
+           " fingerprint: the register has " + series::in_single_quotes(document.fingerprint);
+  }
+  const bool has_other_texts = numbering.current_format() > 0 || numbering.format().has_date();
+  if (listed.is_bare || !has_other_texts || listed.text(numbering) == document.text) return {};
+  return " was issued as " + document.text;
+}
+
 }  // namespace
 
-std::string Difference::text(const series::Format& format) const {
+std::string Difference::text(const series::Numbering& numbering) const {
   using series::in_single_quotes;
   if (kind == Kind::kUnused) {
     return "issued but unused: " + document->text + " went to " +
            in_single_quotes(document->reference) + " at " + utc(document->recorded.time_s);
   }
-  const std::string used = format.text(listed->place.period, listed->place.number) + " of " +
-                           in_single_quotes(listed->reference) + " (line " +
-                           std::to_string(listed->line) + ")";
+  const std::string used = listed->text(numbering) + " of " + in_single_quotes(listed->reference) +
+                           " (line " + std::to_string(listed->line) + ")";
   if (kind == Kind::kOtherReference) {
     return "used for another reference: " + used + " went to " +
            in_single_quotes(document->reference);
@@ -39,8 +55,11 @@ std::string Difference::text(const series::Format& format) const {
   if (kind == Kind::kVoidButUsed) {
     return "void but used: " + used + " is void: " + escaped(document->reason);
   }
+  if (kind == Kind::kChanged) return "changed: " + used + change_of(*listed, *document, numbering);
   return "used but unknown: " + used +
-         (document == nullptr ? " is not in the register" : " is recorded as lost");
+         (document == nullptr                       ? " is not in the register"
+          : document->state == series::State::kLost ? " is recorded as lost"
+                                                    : " was not imported");
 }
 
 bool RegisterComparison::compare_next(const series::Document* document) {
@@ -50,7 +69,8 @@ bool RegisterComparison::compare_next(const series::Document* document) {
   rest_ = rest_.subspan(1);
   const Listed* previous = std::exchange(previous_, &listed);
   const bool is_in_period = document != nullptr && listed.place.period == document->period;
-  if (listed.place.number < start_ || (is_in_period && document->state == State::kBefore)) {
+  if (listed.place.number < numbering_.definition().start ||
+      (is_in_period && document->state == State::kBefore)) {
     ++from_before_;
     return false;
   }
@@ -67,10 +87,12 @@ bool RegisterComparison::compare_next(const series::Document* document) {
   }
   if (listed.reference.empty()) return false;
   if (is_repeated) return true;
-  if (document->state == State::kLost) {
+  if (document->reference.empty()) {
     report_({kUnknown, &listed, document});
   } else if (listed.reference != document->reference) {
     report_({kOtherReference, &listed, document});
+  } else if (!change_of(listed, *document, numbering_).empty()) {
+    report_({kChanged, &listed, document});
   } else if (listed.state != document->state) {
     report_({listed.state == State::kVoid ? kVoidOnlyInList : kVoidButUsed, &listed, document});
   }

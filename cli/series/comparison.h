@@ -21,10 +21,12 @@ struct Difference {
     kVoidButUsed,
     kVoidOnlyInList,
     kListedTwice,
+    /// Another date, fingerprint or text.
+    kChanged,
   };
 
   /// Returns a line for users, without a newline.
-  std::string text(const series::Format& format) const;
+  std::string text(const series::Numbering& numbering) const;
 
   Kind kind = Kind::kUnused;
   /// Null for kUnused. For kListedTwice, the element before it is the other line.
@@ -38,9 +40,10 @@ class RegisterComparison {
  public:
   using Report = std::function<void(const Difference&)>;
 
-  /// `list` must be in the order of the register, and outlive this object.
-  RegisterComparison(std::span<const Listed> list, std::uint64_t start, Report report)
-      : rest_(list), start_(start), report_(std::move(report)) {}
+  /// `list` must be in the order of the register. It and `numbering` must outlive this object.
+  RegisterComparison(std::span<const Listed> list, const series::Numbering& numbering,
+                     Report report)
+      : rest_(list), numbering_(numbering), report_(std::move(report)) {}
 
   void add(const series::Document& document);
   void finish();
@@ -56,7 +59,7 @@ class RegisterComparison {
   bool compare_next(const series::Document* document);
 
   std::span<const Listed> rest_;
-  const std::uint64_t start_;
+  const series::Numbering& numbering_;
   const Report report_;
   const Listed* previous_ = nullptr;
   std::uint64_t from_before_ = 0;

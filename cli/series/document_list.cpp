@@ -18,16 +18,14 @@
 namespace ticketd::cli {
 namespace {
 
-/// Maximum size of a list, enough for tens of millions of documents.
-constexpr std::size_t kDocumentListBytesMax = std::size_t{2} << 30;
 /// Number of lines that decide the layout of a list.
 constexpr int kSampleLines = 200;
 
 class DocumentReader {
  public:
   DocumentReader(std::string_view text, const ListRules& rules) : text_(text), rules_(rules) {
-    for (const auto& [name, definition] : rules.definitions) {
-      series_.emplace(name, OneSeries{list_.series[name], NumberReader(definition)});
+    for (const auto& [name, numbering] : rules.numberings) {
+      series_.emplace(name, OneSeries{list_.series[name], NumberReader(numbering)});
     }
   }
 
@@ -219,7 +217,8 @@ class DocumentReader {
   Result<OneSeries*> series_of(const ListRow& row) {
     if (!columns_.has_series() && !rules_.is_for_all) return &series_.begin()->second;
     const Result<std::string> name =
-        reference_in({row.series, {}, {}, {}, {}, {}, row.is_padded}, columns_.is_register());
+        reference_in({.reference = row.series, .number = {}, .is_padded = row.is_padded},
+                     columns_.is_register());
     if (!name) return Error{"in the column series: " + name.error().message};
     if (name->empty()) return Error{"this line does not name its series"};
     const auto found = series_.find(*name);
@@ -236,36 +235,44 @@ class DocumentReader {
   }
 
   Status add(const ListRow& row, series::State state, bool has_number, OneSeries& one) {
-    std::optional<series::Place> place;
+    std::optional<Listed> listed;
     if (has_number) {
       const std::string number = text_in(row.number, columns_.is_register());
-      Result<series::Place> read = one.numbers.read(number, period_of(row));
+      Result<Listed> read = one.numbers.read(number, period_of(row));
       if ((!read || may_be_swapped_) && columns_.is_plain() && is_number(row.reference)) {
         return Error{
             "the number seems to come first: swap the columns, or name them reference and number"};
       }
       if (!read) return read.error();
-      if (is_digits(number) && !read->period.empty() && !row.period.is_blank() &&
-          read->period != period_of(row)) {
-        return Error{in_quotes(number) + " is a number of period " + read->period +
+      const std::string& period = read->place.period;
+      if (is_digits(number) && !period.empty() && !row.period.is_blank() &&
+          period != period_of(row)) {
+        return Error{in_quotes(number) + " is a number of period " + period +
                      ", but the column period has " + in_quotes(period_of(row)) +
                      ": write the whole text of the number, and leave that column out"};
       }
-      if (!rules_.period.empty() && read->period != rules_.period) return {};
-      place = *std::move(read);
+      if (!rules_.period.empty() && period != rules_.period) return {};
+      listed = *std::move(read);
     }
     Result<std::string> reference = reference_in(row, columns_.is_register());
     if (!reference) return reference.error();
     // Without its reference, a number cannot be voided.
     if (reference->empty() && state == series::State::kVoid) state = series::State::kIssued;
-    if (reference->empty() && state == series::State::kIssued && place) ++unnamed_;
+    if (reference->empty() && state == series::State::kIssued && listed) ++unnamed_;
     if (state == series::State::kVoid) {
       Result<std::string> reason = reason_in(row, columns_.is_register());
       if (!reason) return reason.error();
       one.list.reasons.emplace(*reference, *std::move(reason));
-      if (!place) one.list.unnumbered_voids.insert(*reference);
+      if (!listed) one.list.unnumbered_voids.insert(*reference);
     }
-    if (place) one.list.documents.push_back({*place, *std::move(reference), line_number_, state});
+    if (!listed) return {};
+    listed->reference = *std::move(reference);
+    listed->line = line_number_;
+    listed->state = state;
+    if (const Status read = read_details(row, columns_, *listed); !read && !one.list.bad_details) {
+      one.list.bad_details = Error{at_line(read.error().message)};
+    }
+    one.list.documents.push_back(*std::move(listed));
     return {};
   }
 
@@ -344,6 +351,22 @@ class DocumentReader {
 };
 
 }  // namespace
+
+Status SeriesList::check_details(const series::Outcome& shown) const {
+  const series::Summary& summary = shown.series.front();
+  const auto has_details = [](const series::Period& period) {
+    return period.contents.has_details();
+  };
+  const bool uses_them = series::Numbering(summary.definition).needs_date() ||
+                         std::ranges::any_of(shown.periods, has_details);
+  return bad_details && uses_them ? *bad_details : Status();
+}
+
+void ListRules::add(const std::vector<series::Summary>& summaries) {
+  for (const series::Summary& each : summaries) {
+    numberings.try_emplace(each.name, each.definition, each.earlier);
+  }
+}
 
 Result<DocumentList> parse_documents(std::string_view saved, const ListRules& rules) {
   const Result<std::string> text = table_text(saved);

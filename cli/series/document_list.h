@@ -13,17 +13,34 @@
 #include <vector>
 
 #include "base/result.h"
-#include "services/series/format.h"
+#include "services/series/numbering.h"
 #include "services/series/request.h"
 
 namespace ticketd::cli {
 
+/// Maximum size of a list, enough for tens of millions of documents.
+inline constexpr std::size_t kDocumentListBytesMax = std::size_t{2} << 30;
+/// Part of the error for a number that no format of its series prints.
+inline constexpr std::string_view kNotInFormat = " is not a number in the format ";
+
 struct Listed {
   series::Place place;
   /// Empty if the line has only a number.
-  std::string reference;
+  std::string reference{};
   std::size_t line = 0;
   series::State state = series::State::kIssued;
+  /// True if the number was written without its format. `imprint` is a guess then.
+  bool is_bare = false;
+  series::Imprint imprint{};
+  /// Unset if the list lacks the column.
+  std::optional<series::Date> date{};
+  std::optional<std::string> fingerprint{};
+
+  /// Returns the text of the number, as far as the line tells it.
+  std::string text(const series::Numbering& numbering) const {
+    return numbering.text(place.period, place.number,
+                          {is_bare && date ? *date : imprint.date, imprint.format});
+  }
 };
 
 /// The lines of one series.
@@ -34,16 +51,22 @@ struct SeriesList {
   std::set<std::string> unnumbered_voids;
   /// The reason of each void, by its reference.
   std::map<std::string, std::string> reasons;
+  /// Why the first bad date or fingerprint cannot be read. A list from before these columns may
+  /// have others with the same names, so this is an error only if the series uses them.
+  std::optional<Error> bad_details;
+
+  /// Fails if there is such an error, and the series of this Show has dates or fingerprints.
+  Status check_details(const series::Outcome& shown) const;
 };
 
 struct DocumentList {
-  /// Has an element for each of ListRules::definitions.
+  /// Has an element for each of ListRules::numberings.
   std::map<std::string, SeriesList, std::less<>> series;
   /// False if a part of the list has no column `state`, and so cannot say what is void.
   bool has_states = true;
   /// True if all documents come from the CSV of a register.
   bool is_register = true;
-  /// The names in the column `series` that ListRules::definitions lacks.
+  /// The names in the column `series` that ListRules::numberings lacks.
   std::set<std::string> other_series;
   /// The time at which the file was written. Unset for a pipe.
   std::optional<std::uint64_t> written_s;
@@ -53,7 +76,7 @@ struct DocumentList {
 
 struct ListRules {
   /// The series to read, by name.
-  std::map<std::string, series::Definition, std::less<>> definitions{};
+  std::map<std::string, series::Numbering, std::less<>> numberings{};
   /// If true, each line must name one of these series. Otherwise there is one, and lines that name
   /// another series are left out.
   bool is_for_all = false;
@@ -61,6 +84,8 @@ struct ListRules {
   std::string period{};
   /// If true, a missing final newline is an error, not a warning.
   bool must_be_complete = false;
+
+  void add(const std::vector<series::Summary>& summaries);
 };
 
 /// A number is its text, or bare digits if its period is clear. Fails, and names the line, if it

@@ -87,8 +87,34 @@ Result<std::optional<series::State>> state_in(const ListRow& row) {
   // Only the register has these, and never with a reference.
   if (word == "lost" && row.reference.is_blank()) return std::optional(State::kLost);
   if (word == "before" && row.reference.is_blank()) return std::optional(State::kBefore);
+  if (word == "gap" && row.reference.is_blank()) return std::optional(State::kGap);
   return Error{"the state " + in_quotes(written) +
                " is unknown: write issued, void or draft, or give the column another name"};
+}
+
+Status read_details(const ListRow& row, const ListColumns& columns, Listed& listed) {
+  if (columns.has_details_twice()) {
+    return Error{"two columns have the name date, or the name fingerprint: rename one of them"};
+  }
+  const auto value_in = [&columns](const Cell& cell) {
+    std::string text = text_in(cell, columns.is_register());
+    return is_null(cell, text) && !columns.is_register() ? std::string() : text;
+  };
+  if (row.date) {
+    std::string text = value_in(*row.date);
+    // Some programs write every date as a time. Any other time may belong to another time zone.
+    if (text.ends_with(" 00:00:00") || text.ends_with("T00:00:00")) text.resize(text.size() - 9);
+    const Result<series::Date> date = text.empty() ? series::Date{} : series::Date::parse(text);
+    if (!date) return date.error();
+    listed.date = *date;
+  }
+  if (!row.fingerprint) return {};
+  const std::string& fingerprint = listed.fingerprint.emplace(value_in(*row.fingerprint));
+  if (is_converted_number(fingerprint) && !columns.is_register()) {
+    return Error{"the fingerprint " + in_quotes(fingerprint) +
+                 " looks like a number that a spreadsheet has changed"};
+  }
+  return fingerprint.empty() ? Status() : series::check_fingerprint(fingerprint);
 }
 
 std::string_view content_of(const Cell& cell) { return without_padding(cell.text); }
@@ -103,49 +129,54 @@ std::string text_in(const Cell& cell, bool is_register) {
   return exact ? *std::move(exact) : std::string(text);
 }
 
-NumberReader::NumberReader(const series::Definition& definition)
-    : definition_(definition), format_(series::Format::parse(definition.format).value()) {}
-
 bool NumberReader::is_number(std::string_view cell, std::string_view period) const {
   return as_text(cell) || as_digits(cell, period);
 }
 
-Result<series::Place> NumberReader::read(std::string_view cell, std::string_view period) {
-  const std::optional<series::Place> text = as_text(cell), digits = as_digits(cell, period);
+Result<Listed> NumberReader::read(std::string_view cell, std::string_view period) {
+  const std::optional<series::PrintedNumber> text = as_text(cell);
+  const std::optional<series::Place> digits = as_digits(cell, period);
   if (!text && !digits) return not_a_number(cell);
   // With a format such as 1{number:3}, the cell 1005 may be number 5, or number 1005.
-  has_two_meanings_ = has_two_meanings_ || (text && digits && *text != *digits);
+  has_two_meanings_ = has_two_meanings_ || (text && digits && text->place != *digits);
   has_bare_digits_ = has_bare_digits_ || !text;
   if (has_two_meanings_ && has_bare_digits_) {
-    return Error{"only some numbers have the format " + definition_.format +
+    return Error{"only some numbers have the format " + numbering_.definition().format +
                  ": write all of them in that format"};
   }
-  return text ? *text : *digits;
+  if (text) return Listed{.place = text->place, .imprint = text->imprint};
+  return Listed{
+      .place = *digits, .is_bare = true, .imprint = {.format = numbering_.current_format()}};
 }
 
-std::optional<series::Place> NumberReader::as_text(std::string_view cell) const {
-  auto place = format_.place_of(cell, definition_.max);
-  const bool is_valid = place && (!format_.has_period() || series::check_period(place->period));
-  return is_valid ? place : std::nullopt;
+std::optional<series::PrintedNumber> NumberReader::as_text(std::string_view cell) const {
+  std::optional<series::PrintedNumber> printed = numbering_.read(cell);
+  const bool is_valid = printed && printed->place.number <= numbering_.definition().max &&
+                        (!numbering_.has_periods() || series::check_period(printed->place.period));
+  return is_valid ? printed : std::nullopt;
 }
 
 std::optional<series::Place> NumberReader::as_digits(std::string_view cell,
                                                      std::string_view period) const {
-  if (!format_.has_period()) period = {};
-  if (format_.has_period() && (period.empty() || !series::check_period(period)))
+  if (!numbering_.has_periods()) period = {};
+  if (!numbering_.is_period(period) || (!period.empty() && !series::check_period(period))) {
     return std::nullopt;
-  const auto number = parse_number(without_zero_places(cell), 0, definition_.max);
+  }
+  const auto number = parse_number(without_zero_places(cell), 0, numbering_.definition().max);
   return number ? std::optional(series::Place{std::string(period), *number}) : std::nullopt;
 }
 
 Error NumberReader::not_a_number(std::string_view cell) const {
-  if (const auto place = format_.place_of(cell, series::kNumberMax);
-      place && place->number > definition_.max) {
-    return Error{in_quotes(cell) + " is above the max of " + std::to_string(definition_.max) +
+  const series::Definition& definition = numbering_.definition();
+  if (const auto printed = numbering_.read(cell);
+      printed && printed->place.number > definition.max) {
+    return Error{in_quotes(cell) + " is above the max of " + std::to_string(definition.max) +
                  ": if the max was raised, declare the series with the higher one"};
   }
-  std::string text = in_quotes(cell) + " is not a number in the format " + definition_.format;
-  if (is_digits(cell) && format_.has_period()) text += ": write the whole text, with its period";
+  std::string text = in_quotes(cell) + std::string(kNotInFormat) + definition.format;
+  if (numbering_.current_format() > 0) text += ", or in an earlier one";
+  if (is_digits(cell) && numbering_.has_periods())
+    text += ": write the whole text, with its period";
   return Error{text};
 }
 

@@ -55,6 +55,10 @@ Result<std::optional<ListColumns>> ListColumns::of_header(std::string_view line)
     columns.reason_ = position_of("reason", names);
     columns.series_ = position_of("series", names);
     if (!columns.is_register_) columns.period_ = position_of("period", names);
+    columns.date_ = position_of("date", names);
+    columns.fingerprint_ = position_of("fingerprint", names);
+    columns.has_details_twice_ =
+        std::ranges::count(names, "date") > 1 || std::ranges::count(names, "fingerprint") > 1;
     columns.is_padded_ = cells->back().text.starts_with(' ');
     columns.has_single_quotes_ = names.size() == 2 || line.starts_with('\'');
     return std::optional(columns);
@@ -115,8 +119,12 @@ std::optional<ListRow> ListColumns::pick(std::vector<Cell> cells) const {
   const auto take = [&cells](std::optional<std::size_t> position) {
     return position ? std::move(cells[*position]) : Cell{};
   };
-  return ListRow{take(reference_), take(number_), take(state_), take(reason_),
-                 take(series_),    take(period_), is_padded};
+  const auto take_if_named = [&take](std::optional<std::size_t> position) {
+    return position ? std::optional(take(position)) : std::nullopt;
+  };
+  return ListRow{take(reference_), take(number_), take(state_),         take(reason_),
+                 take(series_),    take(period_), take_if_named(date_), take_if_named(fingerprint_),
+                 is_padded};
 }
 
 }  // namespace ticketd::cli

@@ -22,6 +22,8 @@ struct ListRow {
   Cell reason{};
   Cell series{};
   Cell period{};
+  std::optional<Cell> date{};
+  std::optional<Cell> fingerprint{};
   /// True if the spaces around the cells only align them.
   bool is_padded = false;
 };
@@ -54,6 +56,8 @@ class ListColumns {
   bool is_drawn() const { return separator_ == "|" || separator_ == "\u2502"; }
   bool has_state() const { return state_.has_value(); }
   bool has_series() const { return series_.has_value(); }
+  /// Returns true if two columns have the name `date`, or two the name `fingerprint`.
+  bool has_details_twice() const { return has_details_twice_; }
 
  private:
   bool has_borders(std::string_view line) const;
@@ -62,7 +66,8 @@ class ListColumns {
   std::size_t size_ = 2;
   std::size_t reference_ = 0;
   std::size_t number_ = 1;
-  std::optional<std::size_t> state_, reason_, series_, period_;
+  std::optional<std::size_t> state_, reason_, series_, period_, date_, fingerprint_;
+  bool has_details_twice_ = false;
   bool is_register_ = false;
   // A pair shows these on each line. With more columns, only the header is beyond doubt.
   bool has_borders_ = false;

@@ -19,11 +19,7 @@ namespace {
 /// Tells the user what to do if the outcome of the change is unknown.
 std::string advice_for(const series::Request& change) {
   if (effect_of(change) == services::Effect::kIdempotent) return "Run the same command again";
-  const auto name_in = [](const auto& typed) {
-    if constexpr (requires { typed.series; }) return typed.series;
-    return std::string();
-  };
-  return "Run " + series::command_for("get", std::visit(name_in, change), "") +
+  return "Run " + series::command_for("get", series_of(change), "") +
          " before you repeat the command";
 }
 
@@ -46,7 +42,7 @@ series::Answer SeriesClient::attempt(series::Request& request) {
   const auto timeout_us = static_cast<std::uint64_t>(timeout_.count()) * 1'000;
   const bool is_new = needs_second_version(request);
   net::ServiceCall call{series::kServiceNumber, encode(request), timeout_us};
-  if (is_new) call.oldest_version = net::kOldestVersionOfSeriesCorrections;
+  if (is_new) call.oldest_version = net::kOldestVersionOfSeriesDates;
   series::Answer answer = services::decode_answer(service_answer(rpc_.call_leader(contacts_, call)),
                                                   series::kOutcomeCodec);
   auto* refusal = std::get_if<services::Refusal>(&answer);
@@ -103,7 +99,7 @@ Status SeriesClient::for_register(const series::Outcome& shown, const std::strin
   for (const series::Period& each : shown.periods) {
     if (!period.empty() && each.label != period) continue;
     labels.push_back(each.label);
-    all += each.counts.issued + each.counts.voids + each.counts.lost;
+    all += each.counts.issued + each.counts.voids + each.counts.lost + each.contents.gaps;
   }
   // Ask for an unknown period too, so that the leader says if the series has no periods.
   if (labels.empty() && !period.empty()) labels.push_back(period);

@@ -47,10 +47,11 @@ Status status_for(Verdict verdict) {
     case Verdict::kRepeated:
       return Status::kOk;
     case Verdict::kNoSeries:
+    case Verdict::kNoNumber:
       return Status::kNotFound;
-    case Verdict::kWrongPeriod:
+    case Verdict::kUnfit:
       return Status::kBadRequest;
-    case Verdict::kOtherPeriod:
+    case Verdict::kOtherDocument:
       return Status::kUnprocessableContent;
     case Verdict::kVoid:
       return Status::kGone;
@@ -83,9 +84,16 @@ Response defined(const Outcome& outcome, bool wants_json) {
   return wants_json ? as_json(json_for(summary)) : as_text(definition_line(summary));
 }
 
-Response continued(const Outcome& outcome, bool wants_json) {
+Response summarized(const Outcome& outcome, bool wants_json) {
   const series::Summary& summary = outcome.series.front();
   return wants_json ? as_json(json_for(summary)) : as_text(line_for(summary));
+}
+
+Response closed(const Outcome& outcome, bool wants_json) {
+  const series::Summary& summary = outcome.series.front();
+  const series::Period* period = outcome.periods.empty() ? nullptr : &outcome.periods.front();
+  if (!wants_json) return as_text(line(closing_text(summary, period)));
+  return as_json(period != nullptr ? json_for(*period) : json_for(summary));
 }
 
 Response deleted(const Outcome& /*outcome*/, bool wants_json) {
@@ -151,6 +159,10 @@ struct CsvDownload {
   void operator()(const series::Answer& answer) {
     const auto* page = std::get_if<Outcome>(&answer);
     if (page == nullptr || page->is_refused()) return respond(reply, answer, nullptr, false);
+    if (body->empty()) {
+      csv = series::RegisterCsv(page->periods, separator);
+      *body = csv.header();
+    }
     for (const series::Document& document : page->documents) *body += csv.row(document);
     if (body->size() > kRegisterBytesMax) {
       const std::string command = series::command_for("list", numbers.series, "", " --csv");
@@ -171,9 +183,11 @@ struct CsvDownload {
   Reply reply;
   series::Numbers numbers;
   bool has_limit;
-  series::RegisterCsv csv;
+  char separator;
+  /// The first page decides the columns.
+  series::RegisterCsv csv{{}};
   /// Shared, because the service copies this object.
-  std::shared_ptr<std::string> body = std::make_shared<std::string>(csv.header());
+  std::shared_ptr<std::string> body = std::make_shared<std::string>();
 };
 
 // --- Requests ------------------------------------------------------------------------------------
@@ -191,6 +205,32 @@ class Call : public StrictParameters {
     if (!label) return {};
     require(series::check_period(*label));
     return *std::move(label);
+  }
+  std::string number_text() { return segment(exchange_.key(1), "the number"); }
+  series::Date date() {
+    const std::optional<std::string> written = text("date");
+    return written ? value_of(series::Date::parse(*written)) : series::Date{};
+  }
+  std::string fingerprint() {
+    std::optional<std::string> given = text("fingerprint");
+    if (!given) return {};
+    require(series::check_fingerprint(*given));
+    return *std::move(given);
+  }
+  std::string reason() {
+    std::string given = text("reason").value_or("");
+    if (given.empty()) fail("reason is missing: add reason=TEXT, for the register");
+    return given;
+  }
+  series::NamedParts parts() {
+    return {text("format"), number("start", 0, series::kNumberMax),
+            number("max", 0, series::kNumberMax), text("restart"), text("dates")};
+  }
+  /// Records the error of a result, and returns a default value then.
+  template <class Value>
+  Value value_of(Result<Value> result) {
+    if (!result) require(result.error());
+    return result ? *std::move(result) : Value{};
   }
   std::uint64_t limit() { return number("limit", 1, series::kPageMax).value_or(kPageDefault); }
   std::string user() const { return exchange_.principal().user_name(); }
@@ -223,13 +263,9 @@ class Call : public StrictParameters {
 };
 
 void declare(const Exchange& exchange, series::Series& service) {
-  Call call(exchange, {"format", "start", "max"});
-  series::Declare request{.series = call.name()};
-  request.omit({!call.text("format"), !call.text("start"), !call.text("max")});
-  auto& [format, start, max] = request.definition;
-  format = call.text("format").value_or(format);
-  start = call.number("start", 0, series::kNumberMax).value_or(start);
-  max = call.number("max", 0, series::kNumberMax).value_or(max);
+  Call call(exchange, {"format", "start", "max", "restart", "dates"});
+  const std::string name = call.name();
+  series::Declare request = call.value_of(series::declaration(name, call.parts()));
   request.may_take = exchange.may(Permission::kTake, {request.series});
   request.may_advance = exchange.may(Permission::kAdvance, {request.series});
   call.ask(service, request, defined);
@@ -240,18 +276,51 @@ void remove(const Exchange& exchange, series::Series& service) {
   call.ask(service, series::Delete{call.name()}, deleted);
 }
 
+void reformat(const Exchange& exchange, series::Series& service) {
+  Call call(exchange, {"format", "max", "restart"});
+  const std::string name = call.name();
+  call.ask(service, call.value_of(series::reformatting(name, call.parts())), defined);
+}
+
 void take(const Exchange& exchange, series::Series& service) {
-  Call call(exchange, {"period"});
-  call.ask(service, series::Take{call.name(), call.reference(), call.period(), call.user()},
+  Call call(exchange, {"period", "date", "fingerprint"});
+  call.ask(service,
+           series::Take{call.name(), call.reference(), call.period(), call.user(), call.date(),
+                        call.fingerprint()},
            numbered);
 }
 
 void make_void(const Exchange& exchange, series::Series& service) {
+  Call call(exchange, {"reason", "fingerprint"});
+  call.ask(
+      service,
+      series::Void{call.name(), call.reference(), call.reason(), call.user(), call.fingerprint()},
+      voided);
+}
+
+void void_number(const Exchange& exchange, series::Series& service) {
   Call call(exchange, {"reason"});
-  const series::Void request{call.name(), call.reference(), call.text("reason").value_or(""),
-                             call.user()};
-  if (request.reason.empty()) call.fail("reason is missing: add reason=TEXT, for the register");
-  call.ask(service, request, voided);
+  call.ask(service, series::VoidNumber{call.name(), call.number_text(), call.reason(), call.user()},
+           voided);
+}
+
+template <bool kIsPaused>
+void set_pause(const Exchange& exchange, series::Series& service) {
+  Call call(exchange, {});
+  call.ask(service, series::SetPause{call.name(), kIsPaused}, summarized);
+}
+
+template <bool kHasPeriod>
+void close(const Exchange& exchange, series::Series& service) {
+  Call call(exchange, {"last"});
+  series::Close request{.series = call.name(),
+                        .last = call.number("last", 0, series::kNumberMax),
+                        .user = call.user()};
+  if (kHasPeriod) {
+    request.period = call.segment(exchange.key(1), "the period");
+    call.require(series::check_period(request.period));
+  }
+  call.ask(service, request, closed);
 }
 
 void continue_period(const Exchange& exchange, series::Series& service) {
@@ -262,10 +331,10 @@ void continue_period(const Exchange& exchange, series::Series& service) {
   const std::string name = call.name(), period = call.segment(exchange.key(1), "the period");
   if (!instead_of) {
     return call.ask(service, series::Continue{name, period, last.value_or(0), call.user()},
-                    continued);
+                    summarized);
   }
   call.ask(service, series::Correct{name, period, last.value_or(0), *instead_of, call.user()},
-           continued);
+           summarized);
 }
 
 void look_up(const Exchange& exchange, series::Series& service) {
@@ -277,6 +346,20 @@ void look_up(const Exchange& exchange, series::Series& service) {
     if (lookup.is_refused()) return not_done(lookup, wants_json);
     if (!lookup.documents.empty()) return numbered(lookup, wants_json);
     return as_text(line(without_number(reference, lookup.series.front())), Status::kNotFound);
+  };
+  call.ask(service, request, found);
+}
+
+void look_up_number(const Exchange& exchange, series::Series& service) {
+  Call call(exchange, {});
+  const series::FindNumber request{call.name(), call.number_text()};
+  const auto found = [text = request.text](const Outcome& outcome, bool wants_json) {
+    const Outcome lookup = series::as_lookup(outcome);
+    if (lookup.is_refused()) return not_done(lookup, wants_json);
+    if (lookup.documents.empty()) {
+      return as_text(line(no_number_text(text, lookup.series.front())), Status::kNotFound);
+    }
+    return wants_json ? numbered(lookup, true) : as_text(line_for(lookup.documents.front()));
   };
   call.ask(service, request, found);
 }
@@ -296,7 +379,7 @@ void read_register(const Exchange& exchange, series::Series& service) {
   const bool has_limit = call.text("limit").has_value();
   if (!has_limit) request.limit = series::kPageMax;
   CsvDownload{&service, exchange.later(&series::kReadOperation, kRegisterBytesMax), request,
-              has_limit, series::RegisterCsv{separator == "comma" ? ',' : ';'}}
+              has_limit, separator == "comma" ? ',' : ';'}
       .ask();
 }
 
@@ -349,6 +432,17 @@ std::vector<Route> series_routes(series::Series& series) {
       route(Method::kPut, "/series/{name}/refs/{reference}/void", Permission::kTake,
             handlers::make_void),
       route(Method::kGet, "/series/{name}/numbers", Permission::kRead, handlers::read_register),
+      route(Method::kGet, "/series/{name}/numbers/{number}", Permission::kRead,
+            handlers::look_up_number),
+      route(Method::kPut, "/series/{name}/numbers/{number}/void", Permission::kTake,
+            handlers::void_number),
+      route(Method::kPut, "/series/{name}/format", Permission::kAdvance, handlers::reformat),
+      route(Method::kPut, "/series/{name}/pause", Permission::kAdvance, handlers::set_pause<true>),
+      route(Method::kDelete, "/series/{name}/pause", Permission::kAdvance,
+            handlers::set_pause<false>),
+      route(Method::kPut, "/series/{name}/close", Permission::kAdvance, handlers::close<false>),
+      route(Method::kPut, "/series/{name}/periods/{period}/close", Permission::kAdvance,
+            handlers::close<true>),
       route(Method::kPut, "/series/{name}/periods/{period}", Permission::kAdvance,
             handlers::continue_period),
       std::move(declare),

@@ -370,6 +370,7 @@ template <class A, Like<ServiceStatus> M>
 void fields(A& wire, M& m) {
   wire("service", m.service);
   wire.text("bytes", m.bytes, services::kMaxStatusBytes);
+  if (wire.since(6)) wire.text("added", m.added, services::kMaxStatusBytes);
 }
 
 template <class A, Like<StatusReply> M>

@@ -21,6 +21,6 @@ inline constexpr std::uint8_t kOldestVersionOfAcknowledgments = 5;
 /// The first version that carries the changes of Redis counters.
 inline constexpr std::uint8_t kOldestVersionOfCounters = 5;
 /// The first version that carries the series requests of log format 7.
-inline constexpr std::uint8_t kOldestVersionOfSeriesCorrections = 6;
+inline constexpr std::uint8_t kOldestVersionOfSeriesDates = 6;
 
 }  // namespace ticketd::net

@@ -116,6 +116,8 @@ inline constexpr std::size_t kLocksShownMax = 20;
 struct ServiceStatus {
   std::uint8_t service = 0;
   std::string bytes;
+  /// Service::added_status(). Since protocol version 6.
+  std::string added{};
 
   bool operator==(const ServiceStatus&) const = default;
 };
@@ -174,7 +176,7 @@ struct StatusReply {
   /// Returns an empty string if the service reports nothing, or if the node's release lacks it.
   std::string status_of(std::uint8_t service) const {
     const auto found = std::ranges::find(services, service, &ServiceStatus::service);
-    return found == services.end() ? "" : found->bytes;
+    return found == services.end() ? "" : found->bytes + found->added;
   }
   bool operator==(const StatusReply&) const = default;
 };

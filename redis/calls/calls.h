@@ -36,10 +36,9 @@ ParsedCall script_call(LockUser user, const Command& command, Arguments argument
                        Scripts& scripts);
 
 // --- series_calls.cpp ----------------------------------------------------------------------------
-ParseCall series_create;  // SERIES.CREATE NAME [FORMAT format] [START n] [MAX n]
-ParseCall series_take;    // SERIES.TAKE NAME REFERENCE [PERIOD period]
-ParseCall series_get;     // SERIES.GET NAME REFERENCE
-ParseCall series_void;    // SERIES.VOID NAME REFERENCE [REASON] reason
+// docs/redis-api.md has their arguments.
+ParseCall series_create, series_reformat, series_take, series_get, series_get_number, series_void,
+    series_void_number, series_close, series_pause, series_resume;
 
 // --- cluster_calls.cpp ---------------------------------------------------------------------------
 std::unique_ptr<Call> cluster_view_call(ClusterView view);

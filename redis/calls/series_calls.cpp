@@ -1,6 +1,7 @@
 // The commands for series. Every node serves them, and none redirects.
 #include <algorithm>
-#include <map>
+#include <array>
+#include <optional>
 #include <string>
 #include <utility>
 #include <variant>
@@ -20,30 +21,67 @@ namespace {
 /// Upper bound for a request and its reply, with all texts escaped.
 constexpr std::size_t kSeriesCallBytes = 4 << 10;
 
-using Keywords = std::map<std::string_view, std::string>;
+Error invalid(const Error& error) { return Error{"ERR " + error.message}; }
 
-/// Parses pairs such as PERIOD 2026, in any order.
-Result<Keywords> keywords_of(Arguments pairs, std::initializer_list<std::string_view> known) {
-  Keywords given;
+/// The values of pairs such as PERIOD 2026, in the order of their keywords.
+template <std::size_t kCount>
+using Keywords = std::array<std::optional<std::string_view>, kCount>;
+
+/// The pairs may come in any order.
+template <std::size_t kCount>
+Result<Keywords<kCount>> keywords_of(Arguments pairs, const std::string_view (&known)[kCount]) {
+  Keywords<kCount> given;
   for (; !pairs.empty(); pairs = pairs.subspan(2)) {
     const auto* keyword = std::ranges::find_if(
         known, [&](std::string_view each) { return equals_ignoring_case(pairs[0], each); });
-    if (pairs.size() < 2 || keyword == known.end() || !given.emplace(*keyword, pairs[1]).second) {
-      return Error{"ERR syntax error"};
-    }
+    const auto position = static_cast<std::size_t>(keyword - known);
+    if (pairs.size() < 2 || position == kCount || given[position]) return Error{"ERR syntax error"};
+    given[position] = pairs[1];
   }
   return given;
+}
+
+Result<std::optional<std::uint64_t>> number_after(std::string_view keyword,
+                                                  std::optional<std::string_view> value) {
+  if (!value) return std::optional<std::uint64_t>();
+  const std::int64_t number = parse_integer(*value).value_or(-1);
+  if (number >= 0) return std::optional(static_cast<std::uint64_t>(number));
+  return Error{"ERR " + std::string(keyword) + " must be a whole number from 0 to " +
+               std::to_string(series::kNumberMax)};
+}
+
+/// Stores a text that may be missing, but not empty.
+Status store_checked(std::optional<std::string_view> value, Status (*check)(std::string_view),
+                     std::string& field) {
+  if (!value) return {};
+  field = *value;
+  return check(field);
+}
+
+/// Reads the arguments of a void, and returns its fingerprint. The reason comes first, or follows
+/// the keyword REASON.
+Result<std::optional<std::string_view>> read_reason(Arguments arguments, std::string& reason) {
+  const bool is_first = arguments.size() % 2 == 1;
+  const auto given = keywords_of(arguments.subspan(is_first ? 1 : 0), {"REASON", "FINGERPRINT"});
+  if (!given || given->front().has_value() == is_first ||
+      (is_first && equals_ignoring_case(arguments[0], "REASON"))) {
+    return Error{"ERR syntax error: the reason must be one argument"};
+  }
+  reason = is_first ? arguments[0] : *given->front();
+  return given->back();
 }
 
 std::string error_code(series::Verdict verdict) {
   switch (verdict) {
     case series::Verdict::kNoSeries:
       return "NOSERIES ";
+    case series::Verdict::kNoNumber:
+      return "NONUMBER ";
     case series::Verdict::kVoid:
       return "VOID ";
     case series::Verdict::kPaused:
       return "PAUSED ";
-    case series::Verdict::kOtherPeriod:
+    case series::Verdict::kOtherDocument:
     case series::Verdict::kConflict:
       return "CONFLICT ";
     case series::Verdict::kForbidden:
@@ -59,10 +97,17 @@ void reply_number(const series::Outcome& outcome, ReplyWriter& reply) {
   document.number ? reply.bulk(document.text) : reply.null();
 }
 
-void reply_declared(const series::Outcome& /*outcome*/, ReplyWriter& reply) { reply.ok(); }
+void reply_done(const series::Outcome& /*outcome*/, ReplyWriter& reply) { reply.ok(); }
 
 void reply_refused(const series::Outcome& outcome, ReplyWriter& reply) {
   reply.error(error_code(outcome.verdict) + outcome.message);
+}
+
+void reply_reference(const series::Outcome& found, ReplyWriter& reply) {
+  const series::Outcome outcome = as_lookup(found);
+  if (outcome.is_refused()) return reply_refused(outcome, reply);
+  const bool has_reference = !outcome.documents.empty() && !outcome.documents[0].reference.empty();
+  has_reference ? reply.bulk(outcome.documents[0].reference) : reply.null();
 }
 
 void reply_lookup(const series::Outcome& found, ReplyWriter& reply) {
@@ -127,48 +172,53 @@ struct TakeCall final : SeriesCall {
 /// Checks the request, and returns its call.
 template <class Kind = SeriesCall>
 ParsedCall series_call(series::Request&& request, ReplyOutcome* write) {
-  if (const Status valid = series::check(request); !valid) {
-    return Error{"ERR " + valid.error().message};
-  }
+  if (const Status valid = series::check(request); !valid) return invalid(valid.error());
   return {std::make_unique<Kind>(std::move(request), write)};
 }
 
 }  // namespace
 
 ParsedCall series_create(Arguments arguments, access::Principal& principal) {
-  const Result<Keywords> given = keywords_of(arguments.subspan(2), {"FORMAT", "START", "MAX"});
+  const auto given =
+      keywords_of(arguments.subspan(2), {"FORMAT", "START", "MAX", "RESTART", "DATES"});
   if (!given) return given.error();
-  series::Declare declare{.series = std::string(arguments[1])};
-  declare.omit({!given->contains("FORMAT"), !given->contains("START"), !given->contains("MAX")});
-  declare.may_advance = principal.may(access::Permission::kAdvance, {declare.series});
-  for (const auto& [keyword, value] : *given) {
-    if (keyword == "FORMAT") {
-      declare.definition.format = value;
-      continue;
-    }
-    const std::int64_t number = parse_integer(value).value_or(-1);
-    if (number < 0) {
-      return Error{"ERR " + std::string(keyword) + " must be a whole number from 0 to " +
-                   std::to_string(series::kNumberMax)};
-    }
-    (keyword == "START" ? declare.definition.start : declare.definition.max) =
-        static_cast<std::uint64_t>(number);
-  }
-  return series_call(std::move(declare), reply_declared);
+  const auto& [format, start_text, max_text, restart, dates] = *given;
+  const auto start = number_after("START", start_text), max = number_after("MAX", max_text);
+  if (!max || !start) return max ? start.error() : max.error();
+  using Text = std::optional<std::string>;
+  Result<series::Declare> declare = series::declaration(
+      std::string(arguments[1]), {Text(format), *start, *max, Text(restart), Text(dates)});
+  if (!declare) return invalid(declare.error());
+  declare->may_advance = principal.may(access::Permission::kAdvance, {declare->series});
+  return series_call(*std::move(declare), reply_done);
+}
+
+ParsedCall series_reformat(Arguments arguments, access::Principal& /*principal*/) {
+  const auto given = keywords_of(arguments.subspan(2), {"FORMAT", "MAX", "RESTART"});
+  if (!given) return given.error();
+  const auto& [format, max_text, restart] = *given;
+  const auto max = number_after("MAX", max_text);
+  if (!max) return max.error();
+  using Text = std::optional<std::string>;
+  Result<series::Reformat> reformat = series::reformatting(
+      std::string(arguments[1]), {.format = Text(format), .max = *max, .restart = Text(restart)});
+  return reformat ? series_call(*std::move(reformat), reply_done) : invalid(reformat.error());
 }
 
 ParsedCall series_take(Arguments arguments, access::Principal& principal) {
+  const auto given = keywords_of(arguments.subspan(3), {"PERIOD", "DATE", "FINGERPRINT"});
+  if (!given) return given.error();
+  const auto& [period, date_text, fingerprint] = *given;
   // Fill in the request in place, because moving its strings is not free.
   series::Request request(std::in_place_type<series::Take>);
   auto& take = std::get<series::Take>(request);
-  if (arguments.size() > 3) {
-    if (arguments.size() != 5 || !equals_ignoring_case(arguments[3], "PERIOD")) {
-      return Error{"ERR syntax error"};
-    }
-    take.period = arguments[4];
-    if (const Status valid = series::check_period(take.period); !valid) {
-      return Error{"ERR " + valid.error().message};
-    }
+  Status valid = store_checked(period, series::check_period, take.period);
+  if (valid) valid = store_checked(fingerprint, series::check_fingerprint, take.fingerprint);
+  if (!valid) return invalid(valid.error());
+  if (date_text) {
+    const Result<series::Date> date = series::Date::parse(*date_text);
+    if (!date) return invalid(date.error());
+    take.date = *date;
   }
   take.series = arguments[1];
   take.reference = arguments[2];
@@ -181,14 +231,44 @@ ParsedCall series_get(Arguments arguments, access::Principal& /*principal*/) {
                      reply_lookup);
 }
 
-/// The reason may follow the keyword REASON, as a period follows PERIOD.
+ParsedCall series_get_number(Arguments arguments, access::Principal& /*principal*/) {
+  return series_call(series::FindNumber{std::string(arguments[1]), std::string(arguments[2])},
+                     reply_reference);
+}
+
 ParsedCall series_void(Arguments arguments, access::Principal& principal) {
-  if (equals_ignoring_case(arguments[3], "REASON") != (arguments.size() == 5)) {
-    return Error{"ERR syntax error: the reason must be one argument"};
-  }
-  return series_call(series::Void{std::string(arguments[1]), std::string(arguments[2]),
-                                  std::string(arguments.back()), principal.user_name()},
-                     reply_number);
+  series::Void request{std::string(arguments[1]), std::string(arguments[2]), "",
+                       principal.user_name()};
+  const auto fingerprint = read_reason(arguments.subspan(3), request.reason);
+  if (!fingerprint) return fingerprint.error();
+  const Status valid = store_checked(*fingerprint, series::check_fingerprint, request.fingerprint);
+  return valid ? series_call(std::move(request), reply_number) : invalid(valid.error());
+}
+
+ParsedCall series_void_number(Arguments arguments, access::Principal& principal) {
+  series::VoidNumber request{std::string(arguments[1]), std::string(arguments[2]), "",
+                             principal.user_name()};
+  const auto read = read_reason(arguments.subspan(3), request.reason);
+  return read ? series_call(std::move(request), reply_number) : read.error();
+}
+
+ParsedCall series_close(Arguments arguments, access::Principal& principal) {
+  const auto given = keywords_of(arguments.subspan(2), {"PERIOD", "LAST"});
+  if (!given) return given.error();
+  const auto& [period, last_text] = *given;
+  const auto last = number_after("LAST", last_text);
+  if (!last) return last.error();
+  series::Close close{std::string(arguments[1]), "", *last, principal.user_name()};
+  const Status valid = store_checked(period, series::check_period, close.period);
+  return valid ? series_call(std::move(close), reply_done) : invalid(valid.error());
+}
+
+ParsedCall series_pause(Arguments arguments, access::Principal& /*principal*/) {
+  return series_call(series::SetPause{std::string(arguments[1]), true}, reply_done);
+}
+
+ParsedCall series_resume(Arguments arguments, access::Principal& /*principal*/) {
+  return series_call(series::SetPause{std::string(arguments[1]), false}, reply_done);
 }
 
 }  // namespace ticketd::redis

@@ -45,10 +45,13 @@ constexpr bool kIsOneOf = (std::is_same_v<Request, Kinds> || ...);
 
 template <class Request>
 constexpr Permission kSeriesPermission =
-    kIsOneOf<Request, series::Take, series::Void>          ? Permission::kTake
-    : kIsOneOf<Request, series::Continue, series::Correct> ? Permission::kAdvance
-    : kIsOneOf<Request, series::Delete>                    ? Permission::kDelete
-    : kIsOneOf<Request, series::Find, series::Numbers, series::Show, series::ShowPause>
+    kIsOneOf<Request, series::Take, series::Void, series::VoidNumber> ? Permission::kTake
+    : kIsOneOf<Request, series::Continue, series::Correct, series::Reformat, series::SetPause,
+               series::Close, series::Insert>
+        ? Permission::kAdvance
+    : kIsOneOf<Request, series::Delete> ? Permission::kDelete
+    : kIsOneOf<Request, series::Find, series::FindNumber, series::Numbers, series::Show,
+               series::ShowPause>
         ? Permission::kRead
         : Permission::kAdmin;
 
@@ -184,6 +187,12 @@ class PrincipalRights final : public net::CallerRights {
   template <class Request>
   Refused authorize_series(Request& request) {
     if constexpr (requires { request.user; }) request.user = principal_.user_name();
+    // Only an administrator may bring back what a recovery has lost.
+    if constexpr (std::is_same_v<Request, series::Insert>) {
+      if (request.source != series::Source::kImport) return needs(Permission::kAdmin);
+    } else if constexpr (std::is_same_v<Request, series::Close>) {
+      if (request.is_restored) return needs(Permission::kAdmin);
+    }
     if constexpr (kSeriesPermission<Request> == Permission::kAdmin) {
       return needs(Permission::kAdmin);
     } else {

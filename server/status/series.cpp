@@ -45,9 +45,13 @@ std::optional<std::uint64_t> full_at_s(const net::StatusReply& node, std::uint64
 Json series_json(const net::StatusReply& node) {
   const series::Totals totals = series_totals(node);
   const std::optional<std::uint64_t> full_s = full_at_s(node, now_s());
-  return {{"declared", totals.series},      {"paused", totals.paused_series},
-          {"issued", totals.counts.issued}, {"void", totals.counts.voids},
-          {"lost", totals.counts.lost},     {"full_at", full_s ? Json(utc(*full_s)) : Json()}};
+  return {{"declared", totals.series},
+          {"paused", totals.paused_series},
+          {"issued", totals.counts.issued},
+          {"void", totals.counts.voids},
+          {"lost", totals.counts.lost},
+          {"full_at", full_s ? Json(utc(*full_s)) : Json()},
+          {"nearly_full", totals.nearly_full_series}};
 }
 
 std::string series_summary(const net::StatusReply& node) {
@@ -55,7 +59,7 @@ std::string series_summary(const net::StatusReply& node) {
   if (totals.series == 0) return "";
   std::string text = number(totals.series) + " declared, " + text_of(totals.counts);
   for (const std::string& note :
-       {pause_note(node), open_pause_note(node), growth_note(node, now_s())}) {
+       {pause_note(node), open_pause_note(node), range_note(node), growth_note(node, now_s())}) {
     if (!note.empty()) text += "; " + note;
   }
   return text;
@@ -69,7 +73,8 @@ Html text_cell(const char* label, std::string_view text) {
 Html series_row(const series::Summary& summary) {
   Html out;
   out << "<tr><th scope=\"row\"><bdi>" << visible(summary.name) << "</bdi>";
-  if (summary.is_paused) out << " <mark>paused</mark>";
+  if (summary.is_paused || summary.is_paused_by_operator) out << " <mark>paused</mark>";
+  if (summary.closed) out << " <span class=\"soft\">closed</span>";
   out << "</th>" << text_cell("Format", summary.definition.format)
       << text_cell("Last number", summary.last_text.empty() ? "none yet" : summary.last_text)
       << "<td class=\"n\" data-is=\"Issued\">" << summary.counts.issued
@@ -81,6 +86,8 @@ Html series_row(const series::Summary& summary) {
 std::string state_text(const series::Document& document) {
   if (document.state == series::State::kVoid) return "void: " + document.reason;
   if (document.state == series::State::kLost) return "lost in a recovery";
+  if (document.state == series::State::kGap) return "missing among the imported documents";
+  if (document.is_imported) return "imported";
   return document.state == series::State::kBefore ? "this and all lower ones: before ticketd"
                                                   : "issued";
 }
@@ -124,10 +131,20 @@ Html document_form(const SeriesView& view) {
 ServicePart series_part() { return {"series", series_json, series_summary}; }
 
 std::string pause_note(const net::StatusReply& node) {
-  const std::uint64_t paused = series_totals(node).paused_series;
+  const series::Totals totals = series_totals(node);
+  const std::uint64_t paused = totals.paused_series;
   if (paused == 0) return "";
   return number(paused) + (paused == 1 ? " series is" : " series are") +
-         " paused since a recovery or a restore: run `ticketd series resume NAME FILE`";
+         (paused == totals.series_paused_by_operator
+              ? " paused by an operator: to end that, run `ticketd series resume NAME`"
+              : " paused since a recovery or a restore: run `ticketd series resume NAME FILE`");
+}
+
+std::string range_note(const net::StatusReply& node) {
+  const std::uint64_t full = series_totals(node).nearly_full_series;
+  if (full == 0) return "";
+  return number(full) + (full == 1 ? " series has" : " series have") +
+         " used nine tenths of the numbers of a period: see `ticketd series list --nearly-full`";
 }
 
 /// A cluster without series gets no note, although every recovery pauses them.

@@ -18,6 +18,8 @@ ServicePart series_part();
 std::string pause_note(const net::StatusReply& node);
 /// Returns a sentence if only series that are declared later would be paused, or an empty string.
 std::string open_pause_note(const net::StatusReply& node);
+/// Returns a sentence about series that will soon reach their max, or an empty string.
+std::string range_note(const net::StatusReply& node);
 /// Returns a sentence with the date if the series will soon have filled the node's database.
 /// Otherwise returns an empty string.
 std::string growth_note(const net::StatusReply& node, std::uint64_t now_s);

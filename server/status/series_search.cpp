@@ -12,7 +12,7 @@
 #include "http/target.h"
 #include "server/status/series.h"
 #include "services/series/checks.h"
-#include "services/series/format.h"
+#include "services/series/numbering.h"
 
 namespace ticketd::server {
 
@@ -32,12 +32,11 @@ std::vector<series::Request> reads_for(const std::string& typed, const series::S
   }
   reads.emplace_back(std::move(find));
   const series::Definition& definition = summary.definition;
-  auto place = series::Format::parse(definition.format)->place_of(text, definition.max);
-  if (const auto digits = http::number(text); !place && digits) {
-    place = {summary.last_period, *digits};
-  }
-  if (place && place->number >= definition.start && place->number <= definition.max) {
-    reads.emplace_back(series::Numbers{summary.name, place->period, place->number, 1});
+  const auto digits = http::number(text);
+  if (series::Numbering(definition, summary.earlier).read(text)) {
+    reads.emplace_back(series::FindNumber{summary.name, text});
+  } else if (digits && *digits >= definition.start && *digits <= definition.max) {
+    reads.emplace_back(series::Numbers{summary.name, summary.last_period, *digits, 1});
   }
   return reads;
 }

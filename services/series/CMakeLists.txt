@@ -1,4 +1,5 @@
 ticketd_library(series
-  SOURCES changes.cpp checks.cpp encoding.cpp format.cpp reads.cpp records.cpp refusals.cpp
+  SOURCES changes.cpp checks.cpp collisions.cpp date.cpp edits.cpp encoding.cpp format.cpp
+          insertion.cpp numbering.cpp open_series.cpp reads.cpp records.cpp refusals.cpp
           series.cpp series_formats.cpp state_machine.cpp words.cpp
   LINKS services raft metrics base)

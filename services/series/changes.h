@@ -3,26 +3,29 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <map>
-#include <string_view>
 #include <variant>
 #include <vector>
 
+#include "services/series/edits.h"
 #include "services/series/encoding.h"
-#include "services/series/format.h"
 #include "services/state_store.h"
 
 namespace ticketd::series {
 
+struct NewNumber {
+  std::uint64_t number = 0;
+  /// See Imprint::format.
+  std::uint64_t format = 0;
+};
+
 /// The new number of a take, or the outcome of any other request. Only the member with the client
 /// needs the document of a new number, so outcome_of() builds it on demand.
-using Decision = std::variant<std::uint64_t, Outcome>;
+using Decision = std::variant<NewNumber, Outcome>;
 
 struct Effects {
   /// One decision for each request.
   std::vector<Decision> decisions;
-  /// The formats of the batch's series. The keys point into the batch.
-  std::map<std::string_view, Format> formats;
+  Edits::SeriesByName series;
   Totals totals;
   /// Number of takes that got a new number.
   std::uint64_t taken = 0;

@@ -1,12 +1,14 @@
 #include "services/series/checks.h"
 
+#include <algorithm>
 #include <string>
 #include <variant>
 
 #include "base/escaped.h"
 #include "base/text_file.h"
 #include "base/utf8.h"
-#include "services/series/format.h"
+#include "services/series/numbering.h"
+#include "services/series/words.h"
 
 namespace ticketd::series {
 
@@ -34,25 +36,65 @@ Status check_visible(std::string_view what, std::string_view text) {
                "' has an invisible character: remove it"};
 }
 
-Status check_own(const Declare& declare) {
-  const auto& [text, start, max] = declare.definition;
-  if (Status valid = check_text("the format", text, kFormatBytesMax); !valid) return valid;
-  if (Status valid = check_visible("the format", text); !valid) return valid;
+Result<Format> checked_format(std::string_view text) {
+  if (Status valid = check_text("the format", text, kFormatBytesMax); !valid) return valid.error();
+  if (Status valid = check_visible("the format", text); !valid) return valid.error();
   if (text.starts_with(' ') || text.ends_with(' ')) {
     return Error{"the format must not begin or end with a space"};
   }
-  const Result<Format> format = Format::parse(text);
-  if (!format) return format.error();
-  if (max > kNumberMax) return Error{"max must be at most " + std::to_string(kNumberMax)};
-  if (start > max) return Error{"start must be at most " + std::to_string(max)};
-  if (format->is_unambiguous(max)) return {};
-  return Error{
-      "two numbers could print alike in this format: put a character such as - between {period} "
-      "and {number}, or pad the number and set a max that fits, such as {number:5} with 99999"};
+  return Format::parse(text);
 }
 
-Status check_own(const Void& request) {
-  return check_text("the reason", request.reason, kTextBytesMax);
+Status check_date(Date date) {
+  if (!date.is_set() || (date.is_complete() && date.exists())) return {};
+  return Error{"the date " + date.text() + " does not exist"};
+}
+
+Status check_own(const Declare& declare) {
+  const Definition& definition = declare.definition;
+  const Result<Format> format = checked_format(definition.format);
+  if (!format) return format.error();
+  const std::uint64_t max = definition.max;
+  if (max > kNumberMax) return Error{"max must be at most " + std::to_string(kNumberMax)};
+  if (definition.start > max) return Error{"start must be at most " + std::to_string(max)};
+  if (max > format->highest_max()) return Error{std::string(kNumberRunsIntoPeriod)};
+  if (declare.omitted.format) return {};
+  if (format->has_period()) {
+    return declare.names_restart ? Status(Error{std::string(kPeriodExcludesRestart)}) : Status();
+  }
+  if (declare.names_restart) return check_restart(*format, definition.restart);
+  if (!format->has_month_or_day()) return {};
+  return Error{
+      "a format with {month} or {day} must say when its counter restarts: set restart to never, "
+      "yearly, monthly or daily"};
+}
+
+Status check_own(const Reformat& reformat) {
+  const Result<Format> format = checked_format(reformat.format);
+  if (!format) return format.error();
+  if (reformat.max <= kNumberMax) return {};
+  return Error{"max must be at most " + std::to_string(kNumberMax)};
+}
+
+Status check_own(const Take& take) { return check_date(take.date); }
+
+Status check_own(const Close& close) {
+  if (close.last > kNumberMax) return Error{"last must be at most " + std::to_string(kNumberMax)};
+  if (close.last || close.period.empty()) return {};
+  return Error{"last is missing: give the last number of the period"};
+}
+
+Status check_own(const Insert& insert) {
+  for (const Document& line : insert.documents) {
+    Status valid = check_date(line.date);
+    if (valid && !line.reference.empty()) valid = check_reference(line.reference);
+    if (valid && !line.fingerprint.empty()) valid = check_fingerprint(line.fingerprint);
+    for (const Stamp* stamp : {&line.recorded, &line.voided}) {
+      if (valid && !stamp->user.empty()) valid = check_text("the user", stamp->user, kUserBytesMax);
+    }
+    if (!valid) return valid;
+  }
+  return {};
 }
 
 Status check_own(const Continue& request) {
@@ -101,6 +143,15 @@ Status check_typed(const Typed& request) {
   if constexpr (requires { request.user; }) {
     if (valid && !request.user.empty()) valid = check_text("the user", request.user, kUserBytesMax);
   }
+  if constexpr (requires { request.text; }) {
+    if (valid) valid = check_text("a number", request.text, kTextBytesMax);
+  }
+  if constexpr (requires { request.reason; }) {
+    if (valid) valid = check_text("the reason", request.reason, kTextBytesMax);
+  }
+  if constexpr (requires { request.fingerprint; }) {
+    if (valid && !request.fingerprint.empty()) valid = check_fingerprint(request.fingerprint);
+  }
   if constexpr (requires { request.prefix; }) {
     if (valid && !request.prefix.empty()) {
       valid = check_text("prefix", request.prefix, kTextBytesMax);
@@ -110,6 +161,12 @@ Status check_typed(const Typed& request) {
     if (valid && !request.after.empty()) valid = check_text("after", request.after, kTextBytesMax);
   }
   return valid ? check_own(request) : valid;
+}
+
+Result<Restart> parse_restart(std::string_view word) {
+  const auto* found = std::ranges::find(kRestartWords, word);
+  if (found != kRestartWords.end()) return static_cast<Restart>(found - kRestartWords.begin());
+  return Error{"restart must be never, yearly, monthly or daily"};
 }
 
 }  // namespace
@@ -125,8 +182,38 @@ Status check_period(std::string_view label) {
   return check_visible("the period", label);
 }
 
+Status check_fingerprint(std::string_view fingerprint) {
+  if (is_utf8(fingerprint)) return check_text("a fingerprint", fingerprint, kFingerprintBytesMax);
+  return Error{"a fingerprint must be UTF-8: write a hash in hexadecimal digits"};
+}
+
 Status check(const Request& request) {
   return std::visit([](const auto& typed) { return check_typed(typed); }, request);
+}
+
+Result<Declare> declaration(std::string name, const NamedParts& parts) {
+  Declare declare{.series = std::move(name),
+                  .names_restart = parts.restart.has_value(),
+                  .names_dates = parts.dates.has_value()};
+  declare.omit({!parts.format, !parts.start, !parts.max});
+  const Result<Restart> restart = parse_restart(parts.restart.value_or("never"));
+  if (!restart) return restart.error();
+  const std::string dates = parts.dates.value_or("any");
+  if (dates != "any" && dates != "ordered") return Error{"dates must be ordered or any"};
+  const Definition usual;
+  declare.definition = {parts.format.value_or(usual.format), parts.start.value_or(usual.start),
+                        parts.max.value_or(usual.max), *restart, dates == "ordered"};
+  return declare;
+}
+
+Result<Reformat> reformatting(std::string name, const NamedParts& parts) {
+  if (!parts.format) return Error{"the new format is missing"};
+  Reformat reformat{std::move(name), *parts.format, parts.max};
+  if (!parts.restart) return reformat;
+  const Result<Restart> restart = parse_restart(*parts.restart);
+  if (!restart) return restart.error();
+  reformat.restart = *restart;
+  return reformat;
 }
 
 }  // namespace ticketd::series

@@ -7,7 +7,7 @@
 #include "services/fields.h"
 #include "services/request_queue.h"
 #include "services/series/checks.h"
-#include "services/series/format.h"
+#include "services/series/numbering.h"
 
 namespace ticketd::series {
 
@@ -23,20 +23,43 @@ constexpr std::uint8_t kVersion = 2;
 constexpr std::size_t kMessageBytesMax = 8 << 10;
 static_assert(kTextBytesMax == services::kFieldBytesMax && kNumberMax == services::kFieldNumberMax);
 
+/// Returns true if the numbers ascend, and no two have the same reference.
+bool are_distinct(const auto& lines) {
+  std::set<std::string_view> references;
+  std::optional<std::uint64_t> previous;
+  return std::ranges::all_of(lines, [&](const auto& line) {
+    return std::exchange(previous, line.number) < line.number &&
+           (line.reference.empty() || references.insert(line.reference).second);
+  });
+}
+
 /// Returns true if the state machine can apply the request. Unlike check(), this must never become
 /// stricter, because it judges old log entries.
 bool is_applicable(const Request& request) {
   if (const auto* declare = std::get_if<Declare>(&request)) {
     return Format::parse(declare->definition.format).ok();
   }
-  const auto* add = std::get_if<Add>(&request);
-  if (add == nullptr) return true;
-  std::set<std::string_view> references;
-  std::optional<std::uint64_t> previous;
-  return std::ranges::all_of(add->numbers, [&](const Used& used) {
-    return std::exchange(previous, used.number) < used.number &&
-           (used.reference.empty() || references.insert(used.reference).second);
-  });
+  if (const auto* reformat = std::get_if<Reformat>(&request)) {
+    return Format::parse(reformat->format).ok();
+  }
+  if (const auto* add = std::get_if<Add>(&request)) return are_distinct(add->numbers);
+  const auto* insert = std::get_if<Insert>(&request);
+  if (insert == nullptr) return true;
+  const auto fits_state = [insert](const Document& line) {
+    return line.reference.empty() == (line.state > State::kVoid) &&
+           (line.state != State::kBefore ||
+            (insert->source == Source::kRegister && insert->documents.size() == 1));
+  };
+  return are_distinct(insert->documents) && std::ranges::all_of(insert->documents, fits_state);
+}
+
+/// Returns the Add that does the same in a series of an earlier release, which has neither dates
+/// nor fingerprints.
+Add as_add(const Insert& insert) {
+  Add add{insert.series, insert.period, {}, insert.user};
+  for (const Document& line : insert.documents)
+    add.numbers.push_back({*line.number, line.reference});
+  return add;
 }
 
 void optional_number(auto& io, auto& number) {
@@ -47,19 +70,38 @@ void optional_number(auto& io, auto& number) {
 
 // --- Requests ------------------------------------------------------------------------------------
 
+void fields(auto& io, Is<Date> auto& date) {
+  io.number(date.packed, 0, Date::of(Date::kYearMax, 12, 31).packed);
+}
+
+void fields(auto& io, Is<Restart> auto& restart) { io.choice(restart, Restart::kDaily); }
+
 void fields(auto& io, Is<Definition> auto& definition) {
   io.name(definition.format);
   io.number(definition.start);
   io.number(definition.max);
+  io.added(definition.restart, definition.has_ordered_dates);
+}
+
+void fields(auto& io, Is<std::vector<Definition>> auto& earlier) {
+  io.list(earlier, kReformatsMax);
 }
 
 void fields(auto& io, Is<Declare> auto& declare) {
   io.name(declare.series);
   io.nested(declare.definition);
   auto& [format, start, max] = declare.omitted;
-  io.flags({&declare.is_explicit, &format, &start, &max});
+  io.flags(
+      {&declare.is_explicit, &format, &start, &max, &declare.names_restart, &declare.names_dates});
   io.flag(declare.may_take);
   io.flag(declare.may_advance);
+}
+
+void fields(auto& io, Is<Reformat> auto& reformat) {
+  io.name(reformat.series);
+  io.name(reformat.format);
+  optional_number(io, reformat.max);
+  if (io.present(reformat.restart)) io.nested(*reformat.restart);
 }
 
 void fields(auto& io, Is<Delete> auto& request) { io.name(request.series); }
@@ -69,11 +111,20 @@ void fields(auto& io, Is<Take> auto& take) {
   io.name(take.reference);
   io.text(take.period);
   io.text(take.user);
+  io.added(take.date, take.fingerprint);
 }
 
 void fields(auto& io, Is<Void> auto& request) {
   io.name(request.series);
   io.name(request.reference);
+  io.name(request.reason);
+  io.text(request.user);
+  io.added(request.fingerprint);
+}
+
+void fields(auto& io, Is<VoidNumber> auto& request) {
+  io.name(request.series);
+  io.name(request.text);
   io.name(request.reason);
   io.text(request.user);
 }
@@ -105,6 +156,27 @@ void fields(auto& io, Is<Add> auto& add) {
   io.text(add.user);
 }
 
+void fields(auto& io, Is<Insert> auto& insert) {
+  io.name(insert.series);
+  io.text(insert.period);
+  io.choice(insert.source, Source::kRegister);
+  io.list(insert.documents, kPageMax);
+  io.text(insert.user);
+}
+
+void fields(auto& io, Is<Close> auto& close) {
+  io.name(close.series);
+  io.text(close.period);
+  optional_number(io, close.last);
+  io.text(close.user);
+  io.flag(close.is_restored);
+}
+
+void fields(auto& io, Is<SetPause> auto& request) {
+  io.name(request.series);
+  io.flag(request.is_paused);
+}
+
 void fields(auto& io, Is<Resume> auto& resume) { io.name(resume.series); }
 void fields(auto& /*io*/, Is<ResumeAll> auto& /*resume*/) {}
 void fields(auto& /*io*/, Is<Pause> auto& /*pause*/) {}
@@ -112,6 +184,11 @@ void fields(auto& /*io*/, Is<Pause> auto& /*pause*/) {}
 void fields(auto& io, Is<Find> auto& find) {
   io.name(find.series);
   io.list(find.references, kPageMax);
+}
+
+void fields(auto& io, Is<FindNumber> auto& find) {
+  io.name(find.series);
+  io.name(find.text);
 }
 
 void fields(auto& io, Is<Numbers> auto& numbers) {
@@ -155,16 +232,25 @@ void fields(auto& io, Is<Counts> auto& counts) {
 }
 
 void fields(auto& io, Is<Document> auto& document) {
-  io.choice(document.state, State::kBefore);
+  io.choice(document.state, State::kGap);
   io.text(document.reference);
   io.text(document.period);
   optional_number(io, document.number);
   io.text(document.text);
   io.nested(document.recorded);
   io.flag(document.is_recovered);
-  if (document.state != State::kVoid) return;
-  io.name(document.reason);
-  io.nested(document.voided);
+  if (document.state == State::kVoid) {
+    io.name(document.reason);
+    io.nested(document.voided);
+  }
+  io.added(document.date, document.fingerprint, document.is_imported);
+}
+
+void fields(auto& io, Is<Contents> auto& contents) {
+  io.number(contents.imported);
+  io.number(contents.gaps);
+  io.flag(contents.has_fingerprints);
+  io.nested(contents.latest_date);
 }
 
 void fields(auto& io, Is<Period> auto& period) {
@@ -172,6 +258,7 @@ void fields(auto& io, Is<Period> auto& period) {
   io.number(period.last);
   io.text(period.last_text);
   io.nested(period.counts);
+  io.added(period.contents, period.closed);
 }
 
 void fields(auto& io, Is<Summary> auto& summary) {
@@ -181,17 +268,18 @@ void fields(auto& io, Is<Summary> auto& summary) {
   io.text(summary.last_period);
   io.text(summary.last_text);
   io.flag(summary.is_paused);
+  io.added(summary.is_paused_by_operator, summary.earlier, summary.closed);
 }
 
 void fields(auto& io, Is<Outcome> auto& outcome) {
-  io.choice(outcome.verdict, Verdict::kForbidden);
+  io.choice(outcome.verdict, Verdict::kNoNumber);
   io.text(outcome.message, kMessageBytesMax);
   io.list(outcome.series, kPageMax);
   io.list(outcome.periods, kPageMax);
   io.list(outcome.documents, kPageMax);
   io.flag(outcome.more);
   io.number(outcome.now_s);
-  io.appended(outcome.paused_s);
+  io.added(outcome.paused_s);
 }
 
 // --- Records -------------------------------------------------------------------------------------
@@ -211,8 +299,20 @@ void fields(auto& io, Is<Totals> auto& totals) {
   io.number(totals.bytes);
   io.nested(totals.older);
   io.nested(totals.newer);
-  io.appended(totals.paused_s);
+  io.added(totals.paused_s, totals.series_paused_by_operator, totals.nearly_full_series);
 }
+
+void fields(auto& io, Is<Place> auto& place) {
+  io.text(place.period);
+  io.number(place.number);
+}
+
+void fields(auto& io, Is<Imprint> auto& imprint) {
+  io.nested(imprint.date);
+  io.number(imprint.format, 0, kReformatsMax);
+}
+
+void fields(auto& io, Is<PackedFingerprint> auto& fingerprint) { io.bytes(fingerprint.bytes); }
 
 void fields(auto& io, Is<StoredSeries> auto& series) {
   io.number(series.id);
@@ -222,6 +322,8 @@ void fields(auto& io, Is<StoredSeries> auto& series) {
   io.text(series.last_period);
   io.number(series.last);
   io.number(series.resumed);
+  io.added(series.earlier, series.last_imprint, series.is_paused_by_operator, series.closed,
+           series.has_closed, series.nearly_full);
 }
 
 void fields(auto& io, Is<StoredPeriod> auto& period) {
@@ -229,6 +331,7 @@ void fields(auto& io, Is<StoredPeriod> auto& period) {
   io.nested(period.counts);
   optional_number(io, period.before);
   if (period.before) io.nested(period.continued);
+  io.added(period.before_format, period.last_imprint, period.contents, period.closed);
 }
 
 void fields(auto& io, Is<Link> auto& link) {
@@ -239,24 +342,36 @@ void fields(auto& io, Is<Link> auto& link) {
 }
 
 void fields(auto& io, Is<Line> auto& line) {
-  io.choice(line.state, State::kLost);
-  if (line.state != State::kLost) io.bytes(line.packed_reference);
+  io.choice(line.state, State::kGap);
+  if (line.state <= State::kVoid) io.bytes(line.packed_reference);
   io.nested(line.recorded);
   io.flag(line.is_recovered);
-  if (line.state != State::kVoid) return;
-  io.name(line.reason);
-  io.nested(line.voided);
+  if (line.state == State::kVoid) {
+    io.name(line.reason);
+    io.nested(line.voided);
+  }
+  io.added(line.imprint.date, line.imprint.format, line.fingerprint, line.is_imported);
 }
 
 bool needs_second_version(const Request& request) {
-  const auto* declare = std::get_if<Declare>(&request);
-  return declare != nullptr ? declare->omitted != Omitted{}
-                            : is_one_of<Correct, ShowPause>(request);
+  if (const auto* take = std::get_if<Take>(&request)) {
+    return take->date.is_set() || !take->fingerprint.empty();
+  }
+  if (const auto* voided = std::get_if<Void>(&request)) return !voided->fingerprint.empty();
+  if (const auto* declare = std::get_if<Declare>(&request)) {
+    const Definition& definition = declare->definition;
+    return declare->omitted != Omitted{} || declare->names_restart || declare->names_dates ||
+           definition != Definition{definition.format, definition.start, definition.max} ||
+           Format::parse(definition.format)->has_date();
+  }
+  return request.index() > Request(List{}).index();
 }
 
 bool rewrite_for_first_version(Request& request) {
   if (auto* declare = std::get_if<Declare>(&request)) declare->omitted = {};
   if (const auto* show = std::get_if<ShowPause>(&request)) request = Show{show->series, "", 1};
+  const auto* insert = std::get_if<Insert>(&request);
+  if (insert != nullptr && insert->source == Source::kList) request = as_add(*insert);
   return !needs_second_version(request);
 }
 

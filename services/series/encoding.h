@@ -28,8 +28,9 @@ struct Batch {
   std::uint64_t wall_clock_s = 0;
   /// Contains only changes (see is_change()).
   std::vector<Request> requests;
-  /// An entry is always applied by the rules of its version. Version 2 adds Correct and
-  /// Declare::omitted, refuses a Void that names a number, and records the time of a Pause.
+  /// An entry is always applied by the rules of its version. Version 2 allows the requests and
+  /// fields of needs_second_version(). It also refuses a Void that names a number, and records the
+  /// time of a Pause and the periods that are nearly full.
   std::uint8_t version = 2;
 };
 

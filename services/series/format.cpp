@@ -1,17 +1,23 @@
 #include "services/series/format.h"
 
 #include <algorithm>
+#include <array>
 #include <charconv>
-#include <vector>
 
 #include "base/escaped.h"
+#include "services/series/register.h"
 
 namespace ticketd::series {
 
 namespace {
 
-/// The number of digits of kNumberMax.
-constexpr std::size_t kWidthMax = 19;
+using Part = Format::Part;
+
+/// Indexed by Part.
+constexpr std::array<std::string_view, 7> kPlaceholders{"",   "number", "period", "year",
+                                                        "yy", "month",  "day"};
+/// Where Date::text() has each part of a date. Indexed by Part.
+constexpr std::array<std::size_t, 7> kPositionsInDate{0, 0, 0, 0, 2, 5, 8};
 
 std::optional<std::uint64_t> whole_number(std::string_view digits) {
   std::uint64_t number = 0;
@@ -20,24 +26,24 @@ std::optional<std::uint64_t> whole_number(std::string_view digits) {
   return number;
 }
 
-/// Returns the width of "number" or "number:5", or nullopt for any other placeholder.
+/// Returns the width of "number:5", or nullopt for any other placeholder.
 std::optional<std::uint64_t> width_of(std::string_view placeholder) {
   constexpr std::string_view kPadded = "number:";
-  if (placeholder == "number") return 1;
   if (!placeholder.starts_with(kPadded)) return std::nullopt;
   const auto width = whole_number(placeholder.substr(kPadded.size()));
-  return width >= 1U && width <= kWidthMax ? width : std::nullopt;
+  return width >= 1U && width <= Format::kWidthMax ? width : std::nullopt;
 }
 
 }  // namespace
 
 Result<Format> Format::parse(std::string_view format) {
   Format parsed;
-  std::vector<std::string_view> texts;
-  bool has_number = false;
   while (true) {
     const std::size_t open = format.find_first_of("{}");
-    texts.push_back(format.substr(0, open));
+    if (const std::string_view text = format.substr(0, open); !text.empty()) {
+      parsed.pieces_.push_back({Part::kText, std::string(text)});
+      parsed.fixed_bytes_ += text.size();
+    }
     if (open == std::string_view::npos) break;
     const std::size_t close = format.find_first_of("{}", open + 1);
     if (format[open] != '{' || close == std::string_view::npos || format[close] != '}') {
@@ -45,64 +51,100 @@ Result<Format> Format::parse(std::string_view format) {
     }
     const std::string_view name = format.substr(open + 1, close - open - 1);
     const auto width = width_of(name);
-    if (!width && name != "period") {
+    const auto* known =
+        std::find(kPlaceholders.begin() + 1, kPlaceholders.end(), width ? "number" : name);
+    if (known == kPlaceholders.end()) {
       return Error{"the format has the unknown placeholder {" + escaped(name) +
                    "}: use {number}, {number:5} with a width from 1 to " +
-                   std::to_string(kWidthMax) + ", or {period}"};
+                   std::to_string(kWidthMax) +
+                   ", or {period}. For the date, use {year}, {yy}, {month} and {day}"};
     }
-    if (width ? has_number : parsed.has_period()) {
-      return Error{"the format may have {number} and {period} only once each"};
+    const auto part = static_cast<Part>(known - kPlaceholders.begin());
+    if (parsed.has(part)) {
+      return Error{digits_of(part) == 0
+                       ? "the format may have {number} and {period} only once each"
+                       : "the format may have {" + std::string(name) + "} only once"};
     }
-    if (!width) parsed.order_ = has_number ? Order::kNumberFirst : Order::kPeriodFirst;
+    parsed.pieces_.push_back({part});
+    parsed.parts_ |= 1U << static_cast<unsigned>(part);
+    parsed.fixed_bytes_ += digits_of(part);
     parsed.width_ = width.value_or(parsed.width_);
-    has_number = has_number || width;
     format.remove_prefix(close + 1);
   }
-  if (!has_number) return Error{"the format must contain {number}, as in INV-{number:5}"};
-  parsed.prefix_ = texts.front();
-  if (parsed.has_period()) parsed.middle_ = texts[1];
-  parsed.suffix_ = texts.back();
+  if (!parsed.has(Part::kNumber)) {
+    return Error{"the format must contain {number}, as in INV-{number:5}"};
+  }
   return parsed;
 }
 
-/// A period may have any characters. So the end of the number must be recognizable: by a
-/// non-digit, or because all numbers have the same length.
-bool Format::is_unambiguous(std::uint64_t max) const {
-  return !has_period() || middle_.find_first_not_of("0123456789") != std::string::npos ||
-         padded(max).size() == width_;
+/// A period may have any characters. So the end of the number must be recognizable: by a non-digit
+/// between the two, or because all numbers have the same length.
+std::uint64_t Format::highest_max() const {
+  if (!has_period() || width_ == kWidthMax) return kNumberMax;
+  bool is_between = false;
+  for (const auto& [part, text] : pieces_) {
+    if (part == Part::kNumber || part == Part::kPeriod) is_between = !is_between;
+    if (is_between && text.find_first_not_of("0123456789") != std::string::npos) return kNumberMax;
+  }
+  return whole_number(std::string(width_, '9')).value();
 }
 
-std::string Format::padded(std::uint64_t number) const {
-  std::string digits = std::to_string(number);
-  return digits.insert(0, width_ - std::min(width_, digits.size()), '0');
+std::string Format::text(std::string_view period, std::uint64_t number, Date date) const {
+  const std::string whole_date = has_date() ? date.text() : "";
+  std::string text;
+  for (const Piece& piece : pieces_) {
+    if (piece.part == Part::kText) {
+      text += piece.text;
+    } else if (piece.part == Part::kPeriod) {
+      text += period;
+    } else if (piece.part == Part::kNumber) {
+      const std::string digits = std::to_string(number);
+      text.append(width_ - std::min(width_, digits.size()), '0').append(digits);
+    } else {
+      text.append(whole_date, kPositionsInDate[static_cast<std::size_t>(piece.part)],
+                  digits_of(piece.part));
+    }
+  }
+  return text;
 }
 
-std::string Format::text(std::string_view period, std::uint64_t number) const {
-  std::string text = prefix_;
-  if (order_ == Order::kPeriodFirst) text.append(period).append(middle_);
-  text += padded(number);
-  if (order_ == Order::kNumberFirst) text.append(middle_).append(period);
-  return text += suffix_;
-}
-
-std::optional<Place> Format::place_of(std::string_view text, std::uint64_t max) const {
-  const std::size_t fixed = prefix_.size() + middle_.size() + suffix_.size();
-  const std::size_t period_min = has_period() ? 1 : 0;
+std::optional<Format::Values> Format::read(std::string_view text) const {
   // Try each length of the number. At most one of them prints as `text`.
-  for (std::size_t digits = width_;
-       digits <= kWidthMax && fixed + digits + period_min <= text.size(); ++digits) {
-    const std::size_t period_bytes = has_period() ? text.size() - fixed - digits : 0;
-    const bool is_last = order_ == Order::kPeriodFirst;
-    const std::size_t number_at = prefix_.size() + (is_last ? period_bytes + middle_.size() : 0);
-    const std::size_t period_at = prefix_.size() + (is_last ? 0 : digits + middle_.size());
-    const std::optional<std::uint64_t> number = whole_number(text.substr(number_at, digits));
-    if (!number) break;
-    const std::string_view period = text.substr(period_at, period_bytes);
-    if (*number <= max && this->text(period, *number) == text) {
-      return Place{std::string(period), *number};
+  for (std::size_t digits = width_; digits <= kWidthMax && fixed_bytes_ + digits <= text.size();
+       ++digits) {
+    const std::size_t period_bytes = text.size() - fixed_bytes_ - digits;
+    if ((period_bytes > 0) != has_period() || period_bytes > kPeriodBytesMax) continue;
+    std::optional<Values> values = values_in(text, digits, period_bytes);
+    if (values && this->text(values->period, values->number, values->date) == text &&
+        values->number <= highest_max()) {
+      return values;
     }
   }
   return std::nullopt;
+}
+
+std::optional<Format::Values> Format::values_in(std::string_view text, std::size_t digits,
+                                                std::size_t period_bytes) const {
+  Values values;
+  unsigned year = 0, month = 0, day = 0;
+  for (const auto& [part, fixed] : pieces_) {
+    const std::string_view cut =
+        text.substr(0, part == Part::kNumber   ? digits
+                       : part == Part::kPeriod ? period_bytes
+                                               : fixed.size() + digits_of(part));
+    text.remove_prefix(cut.size());
+    if (part == Part::kPeriod) values.period = cut;
+    const std::optional<std::uint64_t> number = whole_number(cut);
+    if (!number) continue;
+    if (part == Part::kNumber) values.number = *number;
+    if (part == Part::kYear) year = static_cast<unsigned>(*number);
+    if (part == Part::kShortYear) year = kCentury + static_cast<unsigned>(*number);
+    if (part == Part::kMonth) month = static_cast<unsigned>(*number);
+    if (part == Part::kDay) day = static_cast<unsigned>(*number);
+  }
+  values.date = Date::of(year, month, day);
+  if (month > 12 || day > 31 || !values.date.exists()) return std::nullopt;
+  return values;
 }
 
 }  // namespace ticketd::series

@@ -27,23 +27,34 @@ class MissingRecords {
     if constexpr (requires { request.series; }) {
       if (!open(request.series)) return;
     }
-    if constexpr (requires { request.period; }) {
-      if (period_ != request.period) is_cached(period_key(*id_, request.period));
-      period_ = request.period;
+    if constexpr (std::is_same_v<Typed, Take>) {
+      add_period(restart_ == Restart::kNever ? request.period : period_of(request.date, restart_));
+    } else if constexpr (requires { request.period; }) {
+      add_period(request.period);
     }
     if constexpr (requires { request.reference; }) add_reference(request.reference);
+    if constexpr (std::is_same_v<Typed, Declare> || std::is_same_v<Typed, Reformat>) {
+      add_period(opened().stored.last_period);
+    }
     if constexpr (std::is_same_v<Typed, Void>) {
-      const OpenSeries series(name_, cached<StoredSeries>(series_key(name_)).value());
-      const std::optional<Place> place = series.number_like(request.reference);
-      if (place) is_cached(period_key(*id_, place->period));
+      if (const auto place = opened().number_like(request.reference)) add_period(place->period);
+    }
+    if constexpr (requires { request.text; }) {
+      if (const auto printed = opened().numbering.read(request.text)) {
+        add_period(printed->place.period);
+        is_cached(line_key(*id_, printed->place.period, printed->place.number));
+      }
     }
     if constexpr (requires { request.references; }) {
       for (const std::string& reference : request.references) add_reference(reference);
     }
     if constexpr (requires { request.numbers; }) {
-      for (const Used& used : request.numbers) {
-        is_cached(line_key(*id_, request.period, used.number));
-        if (!used.reference.empty()) add_reference(used.reference);
+      for (const Used& used : request.numbers)
+        add_line(request.period, used.number, used.reference);
+    }
+    if constexpr (requires { request.documents; }) {
+      for (const Document& line : request.documents) {
+        add_line(request.period, *line.number, line.reference);
       }
     }
   }
@@ -63,9 +74,22 @@ class MissingRecords {
     if (std::exchange(name_, name) != name) {
       const auto series = cached<StoredSeries>(series_key(name));
       id_ = series ? std::optional(series->id) : std::nullopt;
+      restart_ = series ? series->definition.restart : Restart::kNever;
       period_.reset();
     }
     return id_.has_value();
+  }
+  OpenSeries opened() { return {name_, cached<StoredSeries>(series_key(name_)).value()}; }
+
+  void add_period(const std::string& label) {
+    if (period_ == label) return;
+    is_cached(period_key(*id_, label));
+    period_ = label;
+  }
+
+  void add_line(std::string_view period, std::uint64_t number, std::string_view reference) {
+    is_cached(line_key(*id_, period, number));
+    if (!reference.empty()) add_reference(reference);
   }
 
   void add_reference(std::string_view reference) {
@@ -80,7 +104,8 @@ class MissingRecords {
   /// The series and the period of the previous request.
   std::string_view name_;
   std::optional<std::uint64_t> id_;
-  std::optional<std::string_view> period_;
+  Restart restart_ = Restart::kNever;
+  std::optional<std::string> period_;
 };
 
 // Each range has one record more than its page, to find out whether another page follows.
@@ -114,14 +139,27 @@ Outcome answer_with(const services::StateStore& state, const OpenSeries& series,
 }
 
 Outcome answer_with(const services::StateStore& state, const OpenSeries& series,
+                    const FindNumber& find) {
+  const std::optional<PrintedNumber> printed = series.numbering.read(find.text);
+  if (!printed) return {};
+  const auto period =
+      find_record<StoredPeriod>(state, period_key(series.stored.id, printed->place.period));
+  std::optional<Document> found = series.find_number(state, period, printed->place, find.text);
+  return found ? with_document(Verdict::kDone, *std::move(found)) : Outcome{};
+}
+
+Outcome answer_with(const services::StateStore& state, const OpenSeries& series,
                     const Numbers& numbers) {
   if (auto refusal = series.refuse_period(numbers.period)) return *std::move(refusal);
   Outcome outcome;
   const auto period =
       find_record<StoredPeriod>(state, period_key(series.stored.id, numbers.period));
   if (period && period->before >= numbers.from) {
-    outcome.documents.push_back(series.document(
-        numbers.period, *period->before, {.state = State::kBefore, .recorded = period->continued}));
+    outcome.documents.push_back(
+        series.document(numbers.period, *period->before, period->line_before()));
+  }
+  if (period && period->contents != Contents{}) {
+    outcome.periods.push_back(series.period(numbers.period, *period));
   }
   const services::Range range = page_of(numbers, series.stored.id);
   for (const auto& [key, value] : state.list(range)) {
@@ -137,10 +175,8 @@ Outcome answer_with(const services::StateStore& state, const OpenSeries& series,
   Outcome outcome;
   const services::Range range = page_of(show, series.stored.id);
   for (const auto& [key, value] : state.list(range)) {
-    const std::string label = key.substr(range.prefix.size());
-    const StoredPeriod period = decode_record<StoredPeriod>(value).value();
     outcome.periods.push_back(
-        {label, period.last, series.format.text(label, period.last), period.counts});
+        series.period(key.substr(range.prefix.size()), decode_record<StoredPeriod>(value).value()));
   }
   end_page(outcome.periods, show.limit, outcome);
   return outcome;
@@ -178,7 +214,13 @@ void add_missing(const services::StateStore& state, std::span<const Request> req
   }
 }
 
+services::Range periods_for_reformat(std::uint64_t id) { return page_of(Show{}, id); }
+
 std::optional<services::Range> range_of(const services::StateStore& state, const Request& read) {
+  if (const auto* reformat = std::get_if<Reformat>(&read)) {
+    const auto series = find_record<StoredSeries>(state, series_key(reformat->series));
+    return series ? std::optional(periods_for_reformat(series->id)) : std::nullopt;
+  }
   if (const auto* list = std::get_if<List>(&read)) return page_of(*list);
   if (const auto* show = std::get_if<Show>(&read)) return range_in_series(state, *show);
   if (const auto* numbers = std::get_if<Numbers>(&read)) return range_in_series(state, *numbers);
@@ -187,13 +229,19 @@ std::optional<services::Range> range_of(const services::StateStore& state, const
 
 Outcome answer_read(const services::StateStore& state, const Request& read) {
   if (const auto* find = std::get_if<Find>(&read)) return answer_in_series(state, *find);
+  if (const auto* find = std::get_if<FindNumber>(&read)) return answer_in_series(state, *find);
   if (const auto* show = std::get_if<Show>(&read)) return answer_in_series(state, *show);
   if (const auto* numbers = std::get_if<Numbers>(&read)) return answer_in_series(state, *numbers);
   if (const auto* show = std::get_if<ShowPause>(&read)) return answer_in_series(state, *show);
   const auto& list = std::get<List>(read);
   const Totals totals = totals_of(state);
   Outcome outcome;
+  std::size_t bytes = 0;
   for (const auto& [key, value] : state.list(page_of(list))) {
+    // Earlier formats can make a page too large for a reply.
+    bytes += key.size() + value.size() + kTextBytesMax;
+    if (bytes > services::kMaxValueBytes)
+      return {.series = std::move(outcome.series), .more = true};
     const OpenSeries series(std::string_view(key).substr(1),
                             decode_record<StoredSeries>(value).value());
     outcome.series.push_back(series.summary(totals));
@@ -203,26 +251,23 @@ Outcome answer_read(const services::StateStore& state, const Request& read) {
 }
 
 std::optional<Outcome> answer_repetition(const services::StateStore& state, const Request& change) {
-  const auto* declare = std::get_if<Declare>(&change);
-  const auto* take = std::get_if<Take>(&change);
-  const std::string& name = declare != nullptr ? declare->series
-                            : take != nullptr  ? take->series
-                                               : std::get<Void>(change).series;
+  const std::string name = series_of(change);
   auto stored = find_record<StoredSeries>(state, series_key(name));
   if (!stored) return std::nullopt;
   const OpenSeries series(name, *std::move(stored));
-  if (take != nullptr) {
-    auto refusal = series.refuse_period(take->period);
+  if (const auto* take = std::get_if<Take>(&change)) {
+    auto refusal = series.refuse_period(*take);
     return refusal ? refusal : series.repeat(state, *take);
   }
-  if (declare != nullptr) {
-    const Definition& current = series.stored.definition;
-    if (declare->applied_to(current) != current) return std::nullopt;
+  if (const auto* declare = std::get_if<Declare>(&change)) {
+    if (!series.has_had(*declare)) return std::nullopt;
     return Outcome{.verdict = Verdict::kRepeated, .series = {series.summary(totals_of(state))}};
   }
-  auto known = series.find(state, std::get<Void>(change).reference);
-  if (!known || known->state != State::kVoid) return std::nullopt;
-  return with_document(Verdict::kRepeated, *std::move(known));
+  if (const auto* voided = std::get_if<Void>(&change)) return series.repeat(state, *voided);
+  Outcome found = answer_with(state, series, FindNumber{name, std::get<VoidNumber>(change).text});
+  if (found.documents.empty() || found.documents.front().state != State::kVoid) return std::nullopt;
+  found.verdict = Verdict::kRepeated;
+  return found;
 }
 
 /// A recovery cannot write a Pause if its data has an older log format, although series may have
@@ -231,88 +276,6 @@ Totals totals_of(const services::StateStore& state) {
   if (auto stored = find_record<Totals>(state, kTotalsKey)) return *stored;
   const bool was_recovered = state.position().counters[kBeginningCounter] != 0;
   return {.pauses = was_recovered ? 1U : 0U, .is_paused = was_recovered};
-}
-
-OpenSeries::OpenSeries(std::string_view its_name, StoredSeries record)
-    : name(its_name),
-      stored(std::move(record)),
-      format(Format::parse(stored.definition.format).value()) {}
-
-Summary OpenSeries::summary(const Totals& totals) const {
-  const bool has_last = stored.highest && stored.last_period.empty() != format.has_period();
-  return {std::string(name),
-          stored.definition,
-          stored.counts,
-          stored.last_period,
-          has_last ? format.text(stored.last_period, stored.last) : "",
-          stored.is_paused(totals)};
-}
-
-Document OpenSeries::document(std::string_view period, std::uint64_t number, Line line) const {
-  return {.state = line.state,
-          .reference = unpacked(line.packed_reference),
-          .period = std::string(period),
-          .number = number,
-          .text = format.text(period, number),
-          .recorded = std::move(line.recorded),
-          .is_recovered = line.is_recovered,
-          .reason = std::move(line.reason),
-          .voided = std::move(line.voided)};
-}
-
-std::optional<Document> OpenSeries::find(const services::StateStore& state,
-                                         std::string_view reference) const {
-  const auto link = find_record<Link>(state, link_key(stored.id, reference));
-  if (!link) return std::nullopt;
-  if (!link->number) {
-    return Document{.state = State::kVoid,
-                    .reference = std::string(reference),
-                    .recorded = link->voided,
-                    .reason = link->reason,
-                    .voided = link->voided};
-  }
-  auto line = find_record<Line>(state, line_key(stored.id, link->period, *link->number));
-  ENSURE(line.has_value());
-  return document(link->period, *link->number, *std::move(line));
-}
-
-std::optional<Place> OpenSeries::number_like(std::string_view reference) const {
-  if (reference.find_first_not_of("0123456789") == std::string_view::npos) return std::nullopt;
-  std::optional<Place> place = format.place_of(reference, stored.definition.max);
-  return place && place->period.size() <= kPeriodBytesMax ? place : std::nullopt;
-}
-
-std::optional<Outcome> OpenSeries::repeat(const services::StateStore& state,
-                                          const Take& take) const {
-  std::optional<Document> known = find(state, take.reference);
-  if (!known) return std::nullopt;
-  if (known->state == State::kVoid) return with_document(Verdict::kVoid, *known, void_text(*known));
-  if (known->period == take.period) return with_document(Verdict::kRepeated, *std::move(known));
-  return with_document(Verdict::kOtherPeriod, *known,
-                       in_single_quotes(take.reference) + " has the number " + known->text +
-                           " in period " + known->period + ", so it gets none in period " +
-                           take.period);
-}
-
-std::optional<Outcome> OpenSeries::refuse_period(std::string_view period) const {
-  if (period.empty() != format.has_period()) return std::nullopt;
-  return Outcome{Verdict::kWrongPeriod,
-                 "series " + in_single_quotes(name) + " has the format " +
-                     stored.definition.format +
-                     (period.empty() ? ", so the request needs a period, such as 2026"
-                                     : ", so the request must not have a period")};
-}
-
-Outcome with_document(Verdict verdict, Document document, std::string message) {
-  Outcome outcome{verdict, std::move(message)};
-  outcome.documents.push_back(std::move(document));
-  return outcome;
-}
-
-Outcome no_series(std::string_view name) {
-  return {Verdict::kNoSeries, "there is no series " + in_single_quotes(name) +
-                                  ": check the name, or declare it with " +
-                                  command_for("create", name, "")};
 }
 
 }  // namespace ticketd::series

@@ -4,6 +4,7 @@
 #include <array>
 #include <bit>
 #include <cstddef>
+#include <utility>
 
 #include "base/check.h"
 
@@ -19,8 +20,9 @@ constexpr std::array<std::uint8_t, 16> kUuidPairs{0,  2,  4,  6,  9,  11, 14, 16
 /// Too large for a byte, even as the lower digit.
 constexpr std::uint16_t kNoDigit = 0x100;
 
-struct UuidCase {
-  constexpr UuidCase(char its_tag, std::string_view its_digits) : tag(its_tag), digits(its_digits) {
+struct DigitCase {
+  constexpr DigitCase(char its_tag, std::string_view its_digits)
+      : tag(its_tag), digits(its_digits) {
     values.fill(kNoDigit);
     std::uint16_t value = 0;
     for (const char digit : digits) values[static_cast<unsigned char>(digit)] = value++;
@@ -31,7 +33,7 @@ struct UuidCase {
   std::string_view digits;
   std::array<std::uint16_t, 256> values{};
 };
-constexpr UuidCase kUuidCases[] = {{'\xff', "0123456789abcdef"}, {'\xfe', "0123456789ABCDEF"}};
+constexpr DigitCase kDigitCases[] = {{'\xff', "0123456789abcdef"}, {'\xfe', "0123456789ABCDEF"}};
 
 using PackedUuid = std::array<char, kPackedUuidBytes>;
 
@@ -41,7 +43,7 @@ std::string_view pack_into(PackedUuid& room, std::string_view text) {
       text[23] != '-') {
     return text;
   }
-  for (const UuidCase& spelling : kUuidCases) {
+  for (const DigitCase& spelling : kDigitCases) {
     room[0] = spelling.tag;
     unsigned all_bits = 0;
 #pragma GCC unroll 16
@@ -118,7 +120,7 @@ std::string packed(std::string_view reference) {
 }
 
 std::string unpacked(std::string_view bytes) {
-  for (const UuidCase& spelling : kUuidCases) {
+  for (const DigitCase& spelling : kDigitCases) {
     if (bytes.size() != kPackedUuidBytes || bytes[0] != spelling.tag) continue;
     std::string text(kUuidShape);
     std::size_t nibbles = 0;
@@ -130,6 +132,35 @@ std::string unpacked(std::string_view bytes) {
     return text;
   }
   return std::string(bytes);
+}
+
+PackedFingerprint PackedFingerprint::of(std::string_view fingerprint) {
+  if (fingerprint.empty()) return {};
+  for (const DigitCase& spelling : kDigitCases) {
+    std::string bytes(1 + fingerprint.size() / 2, spelling.tag);
+    unsigned all_bits = fingerprint.size() % 2 == 0 ? 0 : kNoDigit;
+    for (std::size_t i = 1; i < bytes.size(); ++i) {
+      const unsigned byte = spelling.value_of(fingerprint[2 * i - 2]) << 4 |
+                            spelling.value_of(fingerprint[2 * i - 1]);
+      all_bits |= byte;
+      bytes[i] = static_cast<char>(byte);
+    }
+    if (all_bits < kNoDigit) return {std::move(bytes)};
+  }
+  return {std::string(fingerprint)};
+}
+
+std::string PackedFingerprint::text() const {
+  for (const DigitCase& spelling : kDigitCases) {
+    if (!bytes.starts_with(spelling.tag)) continue;
+    std::string digits;
+    for (const char each : std::string_view(bytes).substr(1)) {
+      const unsigned byte = static_cast<unsigned char>(each);
+      digits += {spelling.digits[byte >> 4], spelling.digits[byte & 15]};
+    }
+    return digits;
+  }
+  return bytes;
 }
 
 }  // namespace ticketd::series

@@ -16,9 +16,10 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "services/limits.h"
-#include "services/series/request.h"
+#include "services/series/numbering.h"
 
 namespace ticketd::series {
 
@@ -40,6 +41,7 @@ struct Totals {
   /// StoredSeries::resumed has this value.
   std::uint64_t pauses = 0;
   bool is_paused = false;
+  /// Includes the series that an operator has paused.
   std::uint64_t paused_series = 0;
   /// Estimated size of all links and lines in the database.
   std::uint64_t bytes = 0;
@@ -49,6 +51,9 @@ struct Totals {
   /// The time of the last pause, by the wall clock of the recovering machine. Before log format 7,
   /// it is not recorded, and is 0.
   std::uint64_t paused_s = 0;
+  std::uint64_t series_paused_by_operator = 0;
+  /// Number of series that have StoredSeries::nearly_full.
+  std::uint64_t nearly_full_series = 0;
 };
 
 struct StoredSeries {
@@ -64,19 +69,20 @@ struct StoredSeries {
   std::uint64_t last = 0;
   /// See Totals::pauses.
   std::uint64_t resumed = 0;
+  /// See Summary::earlier.
+  std::vector<Definition> earlier{};
+  Imprint last_imprint{};
+  bool is_paused_by_operator = false;
+  std::optional<Stamp> closed{};
+  /// True if the series or one of its periods is closed.
+  bool has_closed = false;
+  /// The latest number in the last tenth of the range. Unset once its period is closed, or the
+  /// counter has restarted.
+  std::optional<Place> nearly_full{};
 
   bool is_paused(const Totals& totals) const {
     return totals.is_paused && resumed != totals.pauses;
   }
-};
-
-/// Exists once the period has a number.
-struct StoredPeriod {
-  std::uint64_t last = 0;
-  Counts counts{};
-  /// The last number from before ticketd. The numbers up to it have no lines.
-  std::optional<std::uint64_t> before{};
-  Stamp continued{};
 };
 
 struct Link {
@@ -88,15 +94,49 @@ struct Link {
   Stamp voided{};
 };
 
+/// A fingerprint in hexadecimal digits takes half of its length, and a tag.
+struct PackedFingerprint {
+  static PackedFingerprint of(std::string_view fingerprint);
+  std::string text() const;
+  bool operator==(const PackedFingerprint&) const = default;
+
+  std::string bytes{};
+};
+
 /// The fields of a Document that its key does not have.
 struct Line {
   State state = State::kIssued;
-  /// See packed(). Empty for State::kLost.
+  /// See packed(). Empty for State::kLost and State::kGap.
   std::string packed_reference{};
   Stamp recorded{};
   bool is_recovered = false;
   std::string reason{};
   Stamp voided{};
+  /// The date is incomplete if it is known only from the text of the number.
+  Imprint imprint{};
+  PackedFingerprint fingerprint{};
+  bool is_imported = false;
+
+  Date date() const { return imprint.date.is_complete() ? imprint.date : Date{}; }
+};
+
+/// Exists once the period has a number.
+struct StoredPeriod {
+  std::uint64_t last = 0;
+  Counts counts{};
+  /// The last number from before ticketd. The numbers up to it have no lines.
+  std::optional<std::uint64_t> before{};
+  Stamp continued{};
+  /// The Imprint::format of `before`.
+  std::uint64_t before_format = 0;
+  Imprint last_imprint{};
+  Contents contents{};
+  std::optional<Stamp> closed{};
+
+  /// Returns the line that stands for the numbers up to `before`. It has no record of its own.
+  Line line_before() const {
+    return {.state = State::kBefore, .recorded = continued, .imprint = {.format = before_format}};
+  }
 };
 
 /// The key of a record that belongs to a series. Each take needs several, so it does not allocate.

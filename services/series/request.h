@@ -4,7 +4,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <limits>
 #include <optional>
 #include <string>
 #include <variant>
@@ -12,16 +11,10 @@
 
 #include "base/metrics/requests.h"
 #include "services/answer.h"
+#include "services/series/register.h"
 
 namespace ticketd::series {
 
-/// The highest number of a series. It fits into an integer of SQL and of the Redis protocol.
-inline constexpr std::uint64_t kNumberMax = std::numeric_limits<std::int64_t>::max();
-/// Maximum length of the name of a series, of a reference and of a reason.
-inline constexpr std::size_t kTextBytesMax = 255;
-inline constexpr std::size_t kFormatBytesMax = 100;
-inline constexpr std::size_t kPeriodBytesMax = 64;
-inline constexpr std::size_t kUserBytesMax = 64;
 /// Maximum number of elements in a list of a request or an outcome.
 inline constexpr std::size_t kPageMax = 1'000;
 
@@ -32,19 +25,8 @@ inline constexpr metrics::Operation kChangeOperation{"series_change",
                                                      metrics::Operation::Type::kChange};
 inline constexpr metrics::Operation kReadOperation{"series_read"};
 
-struct Definition {
-  /// See Format.
-  std::string format = "{number}";
-  /// The first number of each period.
-  std::uint64_t start = 1;
-  /// The last number of each period. kNumberMax counts as no limit.
-  std::uint64_t max = kNumberMax;
-
-  bool operator==(const Definition&) const = default;
-};
-
 // --- Changes -------------------------------------------------------------------------------------
-// `period` is empty for a series whose format has none. `user` is empty without an access file.
+// `period` is empty for a series without periods. `user` is empty without an access file.
 
 /// The parts of a definition that a client has left out.
 struct Omitted {
@@ -67,18 +49,25 @@ struct Declare {
   bool may_advance = true;
   /// An existing series keeps these parts. They have their default values in `definition`.
   Omitted omitted{};
+  /// These parts of `definition` count only if they are named, because earlier releases lack them.
+  bool names_restart = false;
+  bool names_dates = false;
 
-  /// Sets `is_explicit` and `omitted`.
+  /// Sets `is_explicit` and `omitted`. Call it after setting the two flags above.
   void omit(Omitted parts) {
-    is_explicit = parts != Omitted{true, true, true};
+    is_explicit = parts != Omitted{true, true, true} || names_restart || names_dates;
     omitted = is_explicit ? parts : Omitted{};
   }
-  /// Returns the definition that the request wants for a series that has `current`.
-  Definition applied_to(const Definition& current) const {
-    return {omitted.format ? current.format : definition.format,
-            omitted.start ? current.start : definition.start,
-            omitted.max ? current.max : definition.max};
-  }
+};
+
+/// Gives the series a new format from its next number on.
+struct Reformat {
+  std::string series;
+  std::string format;
+  /// Unset to keep the max.
+  std::optional<std::uint64_t> max{};
+  /// Only confirms the series' own value, which cannot change.
+  std::optional<Restart> restart{};
 };
 
 /// Deletes a series that has issued nothing.
@@ -90,14 +79,27 @@ struct Delete {
 struct Take {
   std::string series;
   std::string reference;
+  /// Empty if the series derives it from the date.
   std::string period{};
   std::string user{};
+  Date date{};
+  std::string fingerprint{};
 };
 
 /// Voids the number of the reference. If it has none, makes sure that it never gets one.
 struct Void {
   std::string series;
   std::string reference;
+  std::string reason;
+  std::string user{};
+  /// Required if the document has one.
+  std::string fingerprint{};
+};
+
+/// Voids the number that has this text.
+struct VoidNumber {
+  std::string series;
+  std::string text;
   std::string reason;
   std::string user{};
 };
@@ -127,8 +129,7 @@ struct Used {
   std::string reference{};
 };
 
-/// Adds numbers to the register, and skips known numbers. Changes nothing if one of
-/// them contradicts the register, or would leave a hole.
+/// The form of an Insert from Source::kList that earlier releases know.
 struct Add {
   std::string series;
   std::string period;
@@ -137,12 +138,52 @@ struct Add {
   std::string user{};
 };
 
-/// Ends the pause of one series.
+enum class Source : std::uint8_t {
+  /// The application's list, after a recovery. The lines are marked as recovered.
+  kList,
+  /// Another system's documents. They may also end at the period's last number from before ticketd,
+  /// which then moves down.
+  kImport,
+  /// The CSV of a period whose closing a recovery has lost. Like kImport, but the lines keep their
+  /// times and users, and replace known lines. Allowed only during the pause after the recovery.
+  kRegister,
+};
+
+/// Adds lines to the register, and skips known ones. A line without a reference can get one.
+/// Changes nothing if a line contradicts the register, or would leave a hole.
+struct Insert {
+  std::string series;
+  std::string period;
+  Source source = Source::kList;
+  /// With numbers in ascending order, and distinct references. The text decides the format. A line
+  /// with State::kBefore must be the only one, and come from Source::kRegister.
+  std::vector<Document> documents;
+  std::string user{};
+};
+
+/// Makes a period final, or all periods, including future ones, if `period` is empty.
+struct Close {
+  std::string series;
+  std::string period{};
+  /// The period's last number. Unset for a whole series that has periods.
+  std::optional<std::uint64_t> last{};
+  std::string user{};
+  /// True if the period was restored from its CSV, so that it can be closed during the pause.
+  bool is_restored = false;
+};
+
+/// Begins or ends an operator's pause of one series. It is independent of a recovery's pause.
+struct SetPause {
+  std::string series;
+  bool is_paused = true;
+};
+
+/// Ends a recovery's pause of one series.
 struct Resume {
   std::string series;
 };
 
-/// Ends the pause of all series, including future ones.
+/// Ends a recovery's pause of all series, including future ones.
 struct ResumeAll {};
 
 /// Keeps all series from issuing numbers. Written by a recovery or a restore.
@@ -156,7 +197,14 @@ struct Find {
   std::vector<std::string> references;
 };
 
-/// Reads the register of a period. The outcome has the series, and a document for each number.
+/// Looks up the text of a number. The outcome has the series, and the document if it exists.
+struct FindNumber {
+  std::string series;
+  std::string text;
+};
+
+/// Reads the register of a period. The outcome has the series, and a document for each number. It
+/// also has the period if that has dates, fingerprints or imported numbers.
 struct Numbers {
   std::string series;
   std::string period{};
@@ -185,86 +233,28 @@ struct ShowPause {
 
 /// The position of a type in this list is its code in the log, so add new types at the end.
 using Request = std::variant<Declare, Delete, Take, Void, Continue, Add, Resume, ResumeAll, Pause,
-                             Find, Numbers, Show, List, Correct, ShowPause>;
+                             Find, Numbers, Show, List, Correct, ShowPause, Reformat, VoidNumber,
+                             Insert, Close, SetPause, FindNumber>;
 
 template <class... Kinds>
 bool is_one_of(const Request& request) {
   return (std::holds_alternative<Kinds>(request) || ...);
 }
 
+/// Returns the name of the request's series, or an empty string if it has none.
+inline std::string series_of(const Request& request) {
+  const auto name_in = [](const auto& typed) {
+    if constexpr (requires { typed.series; }) return typed.series;
+    return std::string();
+  };
+  return std::visit(name_in, request);
+}
+
 inline bool is_change(const Request& request) {
-  return !is_one_of<Find, Numbers, Show, List, ShowPause>(request);
+  return !is_one_of<Find, FindNumber, Numbers, Show, List, ShowPause>(request);
 }
 
 // --- Outcomes ------------------------------------------------------------------------------------
-
-/// The time of a change by the leader's wall clock, and the user who made it.
-struct Stamp {
-  std::uint64_t time_s = 0;
-  std::string user{};
-
-  bool operator==(const Stamp&) const = default;
-};
-
-enum class State : std::uint8_t {
-  kIssued,
-  kVoid,
-  /// Issued in the time that a recovery has lost, to an unknown reference.
-  kLost,
-  /// Stands for all numbers from Definition::start to this one, which another system has issued.
-  kBefore,
-};
-
-/// A line of the register, or a reference that was voided before it had a number.
-struct Document {
-  State state = State::kIssued;
-  /// Empty for kLost and kBefore.
-  std::string reference{};
-  std::string period{};
-  std::optional<std::uint64_t> number{};
-  /// The number in the format of the series.
-  std::string text{};
-  Stamp recorded{};
-  /// True if Add has recorded the number, so that it was issued before `recorded`.
-  bool is_recovered = false;
-  /// Set only for kVoid.
-  std::string reason{};
-  Stamp voided{};
-
-  bool operator==(const Document&) const = default;
-};
-
-/// How many numbers have each state.
-struct Counts {
-  std::uint64_t issued = 0;
-  std::uint64_t voids = 0;
-  std::uint64_t lost = 0;
-
-  bool is_empty() const { return issued == 0 && voids == 0 && lost == 0; }
-  bool operator==(const Counts&) const = default;
-};
-
-/// A period that has at least one number.
-struct Period {
-  std::string label;
-  std::uint64_t last = 0;
-  std::string last_text{};
-  Counts counts{};
-
-  bool operator==(const Period&) const = default;
-};
-
-struct Summary {
-  std::string name;
-  Definition definition{};
-  Counts counts{};
-  /// The period of the last take, or a later one, and the text of its last number. May be empty.
-  std::string last_period{};
-  std::string last_text{};
-  bool is_paused = false;
-
-  bool operator==(const Summary&) const = default;
-};
 
 enum class Verdict : std::uint8_t {
   kDone,
@@ -272,26 +262,29 @@ enum class Verdict : std::uint8_t {
   kRepeated,
   // All others are refusals. Nothing was changed.
   kNoSeries,
-  /// The request has a period and the format has none, or the other way around.
-  kWrongPeriod,
-  /// The reference has a number in another period.
-  kOtherPeriod,
+  /// The period or the date is missing, or is not one that the series can have.
+  kUnfit,
+  /// The reference has a number with another period, date or fingerprint.
+  kOtherDocument,
   kVoid,
   kPaused,
   /// The period has no number left, or the request contradicts what is recorded.
   kConflict,
   kForbidden,
+  /// No number has the text of a VoidNumber.
+  kNoNumber,
 };
 
 struct Outcome {
   Verdict verdict = Verdict::kDone;
   /// The reason for a refusal, in one line with users' text escaped.
   std::string message{};
-  /// The series of a Declare or a read. For a Continue or a Correct, the series with the last
-  /// number of the request's period.
+  /// The series of a Declare, a Reformat, a Close, a SetPause or a read. For a Continue or a
+  /// Correct, the series with the last number of the request's period.
   std::vector<Summary> series{};
+  /// For a Close with a last number, its period.
   std::vector<Period> periods{};
-  /// For a Take or a Void, the document of the reference, if it has one.
+  /// For a Take, a Void or a VoidNumber, the document, if there is one.
   std::vector<Document> documents{};
   /// True if another page follows.
   bool more = false;

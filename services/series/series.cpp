@@ -19,8 +19,8 @@ namespace ticketd::series {
 
 namespace {
 
-/// The code of a Take, and the lengths of its four texts.
-constexpr std::size_t kTakeFramingBytesMax = 7;
+/// The code of a Take, its date, and the lengths of its five texts.
+constexpr std::size_t kTakeFramingBytesMax = 15;
 
 }  // namespace
 
@@ -42,11 +42,14 @@ void Series::load_totals() {
                [this] { totals_ = totals_of(host().state()); });
 }
 
-/// Numbers and voids are final. Only a recovery undoes a Resume, and it makes a new cluster, which
-/// no copy reaches. A delayed copy of any other change could undo a later one.
+/// Numbers, voids and closings are final. Only a recovery undoes a Resume, and it makes a new
+/// cluster, which no copy reaches. A delayed copy of any other change could undo a later one.
 services::Effect effect_of(const Request& request) {
-  if (is_one_of<Take, Void, Add, Resume, ResumeAll>(request)) return services::Effect::kIdempotent;
+  if (is_one_of<Take, Void, VoidNumber, Add, Insert, Close, Resume, ResumeAll>(request)) {
+    return services::Effect::kIdempotent;
+  }
   if (is_change(request)) return services::Effect::kNotIdempotent;
+  if (is_one_of<FindNumber>(request)) return services::Effect::kRead;
   const auto* find = std::get_if<Find>(&request);
   return find != nullptr && find->references.size() <= 1 ? services::Effect::kRead
                                                          : services::Effect::kLongRead;
@@ -62,7 +65,7 @@ std::optional<std::size_t> Series::size_in_group(const Request& request) const {
   const auto* take = std::get_if<Take>(&request);
   if (take == nullptr) return std::nullopt;
   return kTakeFramingBytesMax + take->series.size() + take->reference.size() + take->period.size() +
-         take->user.size();
+         take->user.size() + take->fingerprint.size();
 }
 
 bool Series::adapt_to_log_format(Request& request) const {
@@ -80,13 +83,13 @@ bool Series::hides_first_attempt(const Request& /*change*/, const Outcome& outco
 }
 
 std::optional<services::Refusal> Series::refuse(const Request& change) const {
-  return full(1, !is_one_of<Delete, Resume, ResumeAll>(change));
+  return full(1, !is_one_of<Delete, SetPause, Resume, ResumeAll>(change));
 }
 
 /// A client that has lost its reply must get its number even if the database is full, and an
 /// application must be able to start.
 bool Series::may_be_repetition(const Request& change) const {
-  return is_one_of<Declare, Take, Void>(change);
+  return is_one_of<Declare, Take, Void, VoidNumber>(change);
 }
 
 services::Needs Series::needs_of(const Request& read) const {
@@ -127,6 +130,9 @@ void Series::write_metrics(metrics::Page& page) const {
   page.only("ticketd_series", Kind::kGauge, "Declared series.", totals_.series);
   page.only("ticketd_series_paused", Kind::kGauge,
             "Series that issue no numbers until they are resumed.", totals_.paused_series);
+  page.only("ticketd_series_nearly_full", Kind::kGauge,
+            "Series with a period that has used nine tenths of its range.",
+            totals_.nearly_full_series);
   page.family("ticketd_series_numbers", Kind::kGauge, "Numbers in the registers of all series.");
   page.value({{"state", "issued"}}, totals_.counts.issued);
   page.value({{"state", "void"}}, totals_.counts.voids);
@@ -137,18 +143,27 @@ void Series::write_metrics(metrics::Page& page) const {
 
 std::string Series::status() const {
   Totals shown = totals_;
-  shown.paused_s = 0;  // earlier releases cannot read it
+  // Earlier releases cannot read these.
+  shown.paused_s = shown.series_paused_by_operator = shown.nearly_full_series = 0;
   return shown.series == 0 && !shown.is_paused ? "" : encode(shown);
 }
 
+std::string Series::added_status() const { return encode(totals_).substr(status().size()); }
+
 bool has_promised_parts(const Request& request, const Outcome& outcome) {
   if (outcome.is_refused()) return true;
-  if (is_one_of<Take, Void>(request)) return outcome.documents.size() == 1;
+  if (is_one_of<Take, Void, VoidNumber>(request)) return outcome.documents.size() == 1;
+  const auto is_valid = [](const Summary& summary) {
+    return has_valid_formats(summary.definition, summary.earlier);
+  };
+  if (!std::ranges::all_of(outcome.series, is_valid)) return false;
   if (is_one_of<List>(request)) return !outcome.more || !outcome.series.empty();
-  if (is_one_of<Delete, Add, Resume, ResumeAll, Pause>(request)) return true;
+  const auto* close = std::get_if<Close>(&request);
+  if (close != nullptr && close->last && outcome.periods.size() != 1) return false;
+  if (is_one_of<Delete, Add, Insert, Resume, ResumeAll, Pause>(request)) return true;
   const auto has_number = [](const Document& document) { return document.number.has_value(); };
   const bool is_register = is_one_of<Numbers>(request);
-  return outcome.series.size() == 1 && Format::parse(outcome.series[0].definition.format) &&
+  return outcome.series.size() == 1 &&
          (!is_register || std::ranges::all_of(outcome.documents, has_number)) &&
          (!outcome.more || !(is_register ? outcome.documents.empty() : outcome.periods.empty()));
 }

@@ -46,6 +46,7 @@ class Series final : public services::LeaderService<Request, Outcome> {
   void write_metrics(metrics::Page& page) const override;
   /// Returns the encoded Totals, or nothing if there is neither a series nor a pause.
   std::string status() const override;
+  std::string added_status() const override;
 
  private:
   services::Effect effect_of(const Request& request) const override;
@@ -72,8 +73,8 @@ class Series final : public services::LeaderService<Request, Outcome> {
 /// from the network must check this.
 bool has_promised_parts(const Request& request, const Outcome& outcome);
 
-/// Turns the outcome of a Find of one reference into a refusal, if the reference is void, or if a
-/// recovery may have lost its number. A client must not take either for a valid answer.
+/// Turns the outcome of a FindNumber, or of a Find of one reference, into a refusal if the document
+/// is void, or if a recovery may have lost it. A client must not take either for a valid answer.
 Outcome as_lookup(Outcome found);
 
 /// Returns the operation under which the metrics count the request.

@@ -6,7 +6,6 @@
 #include <string_view>
 #include <utility>
 
-#include "base/check.h"
 #include "base/escaped.h"
 #include "base/times.h"
 #include "services/series/words.h"
@@ -30,17 +29,7 @@ constexpr std::string_view kWeekdayNames =
     " mo di mi do fr sa so montag dienstag mittwoch donnerstag freitag samstag sonntag ";
 
 std::string state_name(State state) {
-  switch (state) {
-    case State::kIssued:
-      return "issued";
-    case State::kVoid:
-      return "void";
-    case State::kLost:
-      return "lost";
-    case State::kBefore:
-      return "before";
-  }
-  UNREACHABLE("unknown state");
+  return std::string(kStateWords.at(static_cast<std::size_t>(state)));
 }
 
 /// Returns what an auditor must know about the number. May be empty.
@@ -48,7 +37,9 @@ std::string explanation(const Document& document) {
   if (document.state == State::kVoid) return document.reason;
   if (document.state == State::kBefore) return "all numbers up to this one are from before ticketd";
   if (document.state == State::kLost) return "lost in a recovery";
-  return document.is_recovered ? "added after a recovery" : "";
+  if (document.state == State::kGap) return "missing among the imported documents";
+  if (document.is_imported) return "imported";
+  return document.is_recovered ? std::string(kRecoveredReason) : "";
 }
 
 Json or_null(const std::string& text) { return text.empty() ? Json() : Json(text); }
@@ -62,6 +53,31 @@ Json with_counts(Json json, const Counts& counts) {
   json.add("void", counts.voids);
   json.add("lost", counts.lost);
   return json;
+}
+
+Json with_closing(Json json, const std::optional<Stamp>& closed) {
+  if (!closed) return json;
+  json.add("closed", true);
+  json.add("close_time", utc(closed->time_s));
+  json.add("close_user", or_null(closed->user));
+  return json;
+}
+
+std::string state_text(const Summary& summary) {
+  return std::string(summary.is_paused || summary.is_paused_by_operator ? ", paused" : "") +
+         (summary.closed ? ", closed\n" : "\n");
+}
+
+std::string grouped(std::uint64_t count) {
+  std::string text = std::to_string(count);
+  for (std::size_t at = text.size(); at > 3;) text.insert(at -= 3, ",");
+  return text;
+}
+
+/// Returns text such as ", 12 imported, 1 missing", or an empty string.
+std::string imports_text(const Contents& contents) {
+  return (contents.imported == 0 ? "" : ", " + std::to_string(contents.imported) + " imported") +
+         (contents.gaps == 0 ? "" : ", " + std::to_string(contents.gaps) + " missing");
 }
 
 /// Returns true if `word` is in `list`, whose words have a space on both sides.
@@ -159,7 +175,7 @@ std::string csv_row(std::initializer_list<std::string_view> cells, char separato
   std::string row;
   for (const std::string_view cell : cells) row += csv_cell(cell, separator) + separator;
   row.pop_back();
-  return row + "\r\n";
+  return row;
 }
 
 }  // namespace
@@ -169,7 +185,10 @@ Json json_for(const Document& document) {
             {"period", or_null(document.period)},     {"reference", or_null(document.reference)},
             {"time", utc(document.recorded.time_s)},  {"user", or_null(document.recorded.user)},
             {"state", state_name(document.state)}};
+  if (document.date.is_set()) json.add("date", document.date.text());
+  if (!document.fingerprint.empty()) json.add("fingerprint", document.fingerprint);
   if (document.is_recovered) json.add("recovered", true);
+  if (document.is_imported) json.add("imported", true);
   if (document.state != State::kVoid) return json;
   json.add("reason", document.reason);
   json.add("void_time", utc(document.voided.time_s));
@@ -178,21 +197,34 @@ Json json_for(const Document& document) {
 }
 
 Json json_for(const Period& period) {
-  return with_counts({{"period", or_null(period.label)},
-                      {"last", std::to_string(period.last)},
-                      {"last_text", period.last_text}},
-                     period.counts);
+  Json json = with_counts({{"period", or_null(period.label)},
+                           {"last", std::to_string(period.last)},
+                           {"last_text", period.last_text}},
+                          period.counts);
+  const Contents& contents = period.contents;
+  if (contents.imported > 0) json.add("imported", contents.imported);
+  if (contents.gaps > 0) json.add("gaps", contents.gaps);
+  if (contents.latest_date.is_set()) json.add("latest_date", contents.latest_date.text());
+  return with_closing(std::move(json), period.closed);
 }
 
 Json json_for(const Summary& summary) {
-  const auto& [format, start, max] = summary.definition;
-  return with_counts({{"name", summary.name},
-                      {"format", format},
-                      {"start", std::to_string(start)},
-                      {"max", or_null(max == kNumberMax ? "" : std::to_string(max))},
-                      {"paused", summary.is_paused},
-                      {"last_text", or_null(summary.last_text)}},
-                     summary.counts);
+  const auto& [format, start, max, restart, has_ordered_dates] = summary.definition;
+  Json json = with_counts({{"name", summary.name},
+                           {"format", format},
+                           {"start", std::to_string(start)},
+                           {"max", or_null(max == kNumberMax ? "" : std::to_string(max))},
+                           {"paused", summary.is_paused || summary.is_paused_by_operator},
+                           {"last_text", or_null(summary.last_text)}},
+                          summary.counts);
+  if (shows_restart(summary.definition)) json.add("restart", std::string(word_for(restart)));
+  if (has_ordered_dates) json.add("dates", "ordered");
+  if (!summary.earlier.empty()) {
+    Json formats = Json::array();
+    for (const Definition& earlier : summary.earlier) formats.push_back(earlier.format);
+    json.add("earlier_formats", formats);
+  }
+  return with_closing(std::move(json), summary.closed);
 }
 
 Json shown_json(const Outcome& shown) {
@@ -205,7 +237,8 @@ Json shown_json(const Outcome& shown) {
 }
 
 std::string line_for(const Document& document) {
-  const std::string why = explanation(document);
+  std::string why = explanation(document);
+  if (document.is_imported && document.state == State::kVoid) why += " (imported)";
   return document.text + "\t" + state_name(document.state) + "\t" + utc(document.recorded.time_s) +
          "\t" + escaped(document.reference) + (why.empty() ? "" : "\t" + escaped(why)) + "\n";
 }
@@ -215,40 +248,73 @@ std::string line_for(const Summary& summary) {
   return escaped(summary.name) + ": " +
          (last.empty() && summary.counts.is_empty() ? "no number yet"
                                                     : last + text_of(summary.counts)) +
-         (summary.is_paused ? ", paused\n" : "\n");
+         state_text(summary);
 }
 
 std::string definition_line(const Summary& summary) {
-  return escaped(summary.name) + ": " + text_of(summary.definition) +
-         (summary.is_paused ? ", paused\n" : "\n");
+  return escaped(summary.name) + ": " + text_of(summary.definition) + state_text(summary);
 }
 
 std::string shown_text(const Outcome& shown) {
   std::string text = definition_line(shown.series.front());
-  for (const Period& period : shown.periods) {
-    text += (period.label.empty() ? "" : "period " + period.label + ": ") + "last " +
-            period.last_text + ", " + text_of(period.counts) + "\n";
+  for (const Definition& earlier : shown.series.front().earlier) {
+    text += "earlier format " + earlier.format + "\n";
   }
+  for (const Period& period : shown.periods) text += line_for(period);
   return text;
+}
+
+std::string line_for(const Period& period) {
+  return (period.label.empty() ? "" : "period " + period.label + ": ") + "last " +
+         period.last_text + ", " + text_of(period.counts) + imports_text(period.contents) +
+         (period.closed ? ", closed\n" : "\n");
+}
+
+std::string closing_text(const Summary& summary, const Period* period) {
+  const Counts& counts = period != nullptr ? period->counts : summary.counts;
+  const bool has_label = period != nullptr && !period->label.empty();
+  return escaped(summary.name) + (has_label ? " " + period->label : "") +
+         " is closed: " + grouped(counts.issued) + " issued, " + grouped(counts.voids) + " void" +
+         (counts.lost == 0 ? "" : ", " + grouped(counts.lost) + " lost");
 }
 
 std::string without_number(const std::string& reference, const Summary& summary) {
   return in_single_quotes(reference) + " has no number in series " + in_single_quotes(summary.name);
 }
 
+RegisterCsv::RegisterCsv(std::span<const Period> periods, char separator) : separator_(separator) {
+  for (const Period& period : periods) {
+    has_details_ = has_details_ || period.contents.has_details();
+    has_imports_ = has_imports_ || period.contents.imported > 0;
+  }
+}
+
 std::string RegisterCsv::header() const {
-  return "\ufeff" + csv_row({"number", "text", "period", "state", "reference", "time", "user",
-                             "reason", "void_time", "void_user"},
-                            separator);
+  return "\ufeff" +
+         csv_row({"number", "text", "period", "state", "reference", "time", "user", "reason",
+                  "void_time", "void_user"},
+                 separator_) +
+         end_of_row("date", "fingerprint", "imported");
 }
 
 std::string RegisterCsv::row(const Document& document) const {
   const bool is_void = document.state == State::kVoid;
-  return csv_row(
-      {number_of(document), document.text, document.period, state_name(document.state),
-       document.reference, utc(document.recorded.time_s), document.recorded.user,
-       explanation(document), is_void ? utc(document.voided.time_s) : "", document.voided.user},
-      separator);
+  return csv_row({number_of(document), document.text, document.period, state_name(document.state),
+                  document.reference, utc(document.recorded.time_s), document.recorded.user,
+                  explanation(document), is_void ? utc(document.voided.time_s) : "",
+                  document.voided.user},
+                 separator_) +
+         end_of_row(document.date.is_set() ? document.date.text() : "", document.fingerprint,
+                    document.is_imported ? "yes" : "");
+}
+
+/// The date has no mark, because a spreadsheet should take it for a date.
+std::string RegisterCsv::end_of_row(const std::string& date, std::string_view fingerprint,
+                                    std::string_view imported) const {
+  std::string end;
+  if (has_details_) end = separator_ + date + separator_ + csv_cell(fingerprint, separator_);
+  if (has_imports_) (end += separator_) += imported;
+  return end + "\r\n";
 }
 
 }  // namespace ticketd::series

@@ -1,6 +1,8 @@
 #include "services/series/state_machine.h"
 
-#include "services/series/format.h"
+#include <algorithm>
+
+#include "services/series/numbering.h"
 #include "services/series/reads.h"
 
 namespace ticketd::series {
@@ -8,6 +10,11 @@ namespace ticketd::series {
 void BatchCommand::missing(const services::StateStore& state,
                            std::vector<std::string>& keys) const {
   add_missing(state, batch_.requests, keys);
+}
+
+std::optional<services::Range> BatchCommand::range(const services::StateStore& state) const {
+  const auto reformat = std::ranges::find_if(batch_.requests, is_one_of<Reformat>);
+  return reformat == batch_.requests.end() ? std::nullopt : range_of(state, *reformat);
 }
 
 Result<std::unique_ptr<services::Command>> StateMachine::decode(std::string_view entry) const {
@@ -22,14 +29,17 @@ bool StateMachine::accepts(std::string_view key, std::string_view value) const {
   switch (key.front()) {
     case kSeriesTag: {
       const auto series = decode_record<StoredSeries>(value);
-      return series && Format::parse(series->definition.format);
+      return series && has_valid_formats(series->definition, series->earlier) &&
+             series->last_imprint.format <= series->earlier.size();
     }
     case kPeriodTag:
       return decode_record<StoredPeriod>(value).has_value();
     case kLinkTag:
       return decode_record<Link>(value).has_value();
-    case kLineTag:
-      return decode_record<Line>(value).has_value();
+    case kLineTag: {
+      const auto line = decode_record<Line>(value);
+      return line && line->state != State::kBefore;
+    }
     default:
       return false;
   }

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -24,6 +25,7 @@ class BatchCommand final : public services::Command {
 
   std::uint64_t time_us() const override { return batch_.time_us; }
   void missing(const services::StateStore& state, std::vector<std::string>& keys) const override;
+  std::optional<services::Range> range(const services::StateStore& state) const override;
   void apply(services::StateStore& state) override { effects_ = apply_batch(state, batch_); }
   /// Empty until the command is applied.
   const Effects& effects() const { return effects_; }

@@ -1,6 +1,7 @@
 #include "services/series/words.h"
 
 #include "base/escaped.h"
+#include "services/series/format.h"
 
 namespace ticketd::series {
 
@@ -39,9 +40,17 @@ std::string command_for(std::string_view action, std::string_view series,
   return "`ticketd series " + std::string(action) + words + "`";
 }
 
+bool shows_restart(const Definition& definition) {
+  const Format format = Format::parse(definition.format).value();
+  return format.has_date() && !format.has_period();
+}
+
 std::string text_of(const Definition& definition) {
-  return "format " + definition.format + ", start " + std::to_string(definition.start) +
-         (definition.max == kNumberMax ? ", no max" : ", max " + std::to_string(definition.max));
+  std::string text =
+      "format " + definition.format + ", start " + std::to_string(definition.start) +
+      (definition.max == kNumberMax ? ", no max" : ", max " + std::to_string(definition.max));
+  if (shows_restart(definition)) text.append(", restart ").append(word_for(definition.restart));
+  return text + (definition.has_ordered_dates ? ", dates ordered" : "");
 }
 
 std::string text_of(const Counts& counts) {
@@ -50,11 +59,20 @@ std::string text_of(const Counts& counts) {
 }
 
 std::string pause_text(const Summary& series) {
+  if (!series.is_paused) {
+    return "series " + in_single_quotes(series.name) + " is paused by an operator, until " +
+           command_for("resume", series.name, "");
+  }
   return "series " + in_single_quotes(series.name) +
          " is paused, because a recovery or a restore may have lost its last numbers: an "
          "administrator must run " +
          command_for("resume", series.name, " FILE") +
          (series.counts.is_empty() ? ", or `ticketd series resume --all` if it is new" : "");
+}
+
+std::string no_number_text(std::string_view text, const Summary& series) {
+  return "series " + in_single_quotes(series.name) + " has no number " + in_single_quotes(text) +
+         (series.last_text.empty() ? "" : ": give the whole text, as in " + series.last_text);
 }
 
 std::string void_text(const Document& document) {

@@ -2,6 +2,7 @@
 // escaped.
 #pragma once
 
+#include <array>
 #include <set>
 #include <string>
 #include <string_view>
@@ -13,6 +14,24 @@ namespace ticketd::series {
 /// Part of the refusal of a void that names a number.
 inline constexpr std::string_view kVoidNeedsReference =
     "a void needs the reference of the document";
+
+inline constexpr std::string_view kNumberRunsIntoPeriod =
+    "two numbers could print alike in this format: put a character such as - between {period} and "
+    "{number}, or pad the number and set a max that fits, such as {number:5} with 99999";
+inline constexpr std::string_view kPeriodExcludesRestart =
+    "a format with {period} cannot have a restart: the client sends the period";
+
+/// What the register says about an issued number that `resume` has added.
+inline constexpr std::string_view kRecoveredReason = "added after a recovery";
+/// Indexed by State.
+inline constexpr std::array<std::string_view, 5> kStateWords{"issued", "void", "lost", "before",
+                                                             "gap"};
+/// The values of `restart`, indexed by Restart.
+inline constexpr std::array<std::string_view, 4> kRestartWords{"never", "yearly", "monthly",
+                                                               "daily"};
+inline std::string_view word_for(Restart restart) {
+  return kRestartWords.at(static_cast<std::size_t>(restart));
+}
 
 /// Returns the text in single quotes.
 std::string in_single_quotes(std::string_view text);
@@ -27,12 +46,16 @@ std::string period_option(const std::string& period);
 std::string command_for(std::string_view action, std::string_view series,
                         std::string_view arguments, std::string_view options = "");
 
+/// Returns true if the format allows a restart, so that users need to know it.
+bool shows_restart(const Definition& definition);
 /// Returns text such as "format INV-{number}, start 1, max 999".
 std::string text_of(const Definition& definition);
 /// Returns text such as "12 issued, 1 void". Mentions lost numbers only if there are any.
 std::string text_of(const Counts& counts);
 /// Says that the series is paused, and how to resume it.
 std::string pause_text(const Summary& series);
+/// Explains why no document has the number with this text.
+std::string no_number_text(std::string_view text, const Summary& series);
 /// Returns text such as "INV-00042 of '6f1c...' is void: payment failed".
 std::string void_text(const Document& document);
 

@@ -26,7 +26,7 @@ TEST_CASE("a reference gets one number, whenever it asks") {
   const Outcome again = series.ask(Take{"s", "a", "26", "someone-else"});
   CHECK(again.verdict == kRepeated);
   CHECK(again.documents.at(0).recorded == Stamp{1'000, ""});
-  CHECK(series.verdict(Take{"s", "a", "27"}) == kOtherPeriod);
+  CHECK(series.verdict(Take{"s", "a", "27"}) == kOtherDocument);
   CHECK(series.take("a", "27").find("I-26-001") != std::string::npos);
   CHECK(series.take("c", "27") == "I-27-002");
 }
@@ -34,9 +34,9 @@ TEST_CASE("a reference gets one number, whenever it asks") {
 TEST_CASE("a take without a series or with the wrong kind of period takes nothing") {
   Declared plain, yearly(kYearly);
   CHECK(plain.verdict(Take{"t", "a"}) == kNoSeries);
-  CHECK(plain.verdict(Take{"s", "a", "26"}) == kWrongPeriod);
-  CHECK(yearly.verdict(Take{"s", "a"}) == kWrongPeriod);
-  CHECK(yearly.verdict(Numbers{"s"}) == kWrongPeriod);
+  CHECK(plain.verdict(Take{"s", "a", "26"}) == kUnfit);
+  CHECK(yearly.verdict(Take{"s", "a"}) == kUnfit);
+  CHECK(yearly.verdict(Numbers{"s"}) == kUnfit);
 }
 
 TEST_CASE("references that differ only in how a UUID is spelled are different") {

@@ -101,7 +101,7 @@ TEST_CASE("after a lost reply, a take is never reported as not done unless that 
   for (const Verdict verdict : {Verdict::kPaused, Verdict::kNoSeries, Verdict::kConflict}) {
     CHECK(is_unknown(take, {verdict, "no"}));
   }
-  for (const Verdict verdict : {Verdict::kRepeated, Verdict::kVoid, Verdict::kOtherPeriod}) {
+  for (const Verdict verdict : {Verdict::kRepeated, Verdict::kVoid, Verdict::kOtherDocument}) {
     CHECK_FALSE(is_unknown(take, {.verdict = verdict, .documents = {{}}}));
   }
   CHECK(is_unknown(Delete{"s"}, {}));

@@ -112,11 +112,11 @@ series::Outcome OneSeriesModel::change(const series::Declare& request,
 
 std::optional<series::Outcome> OneSeriesModel::decided(const series::Take& take) const {
   using enum series::Verdict;
-  if (!fits_period(take.period)) return series::Outcome{kWrongPeriod};
+  if (!fits_period(take.period)) return series::Outcome{kUnfit};
   const Document* known = document_of(*this, take.reference);
   if (known == nullptr) return std::nullopt;
   series::Outcome outcome{.verdict = kRepeated, .documents = {*known}};
-  if (known->period != take.period) outcome.verdict = kOtherPeriod;
+  if (known->period != take.period) outcome.verdict = kOtherDocument;
   if (known->state == series::State::kVoid) outcome.verdict = kVoid;
   return outcome;
 }
@@ -266,7 +266,7 @@ series::Outcome OneSeriesModel::read(const series::Find& find) const {
 
 series::Outcome OneSeriesModel::read(const series::Numbers& request) const {
   series::Outcome outcome{.series = {summary()}};
-  if (!fits_period(request.period)) outcome.verdict = series::Verdict::kWrongPeriod;
+  if (!fits_period(request.period)) outcome.verdict = series::Verdict::kUnfit;
   if (!periods.contains(request.period)) return outcome;
   const auto add = [&](const Document& line) {
     if (line.number < request.from) return;

@@ -32,7 +32,7 @@ series::Outcome SeriesModel::change(const series::Request& request, const series
       if (!series_.contains(typed.series)) return {kNoSeries};
       OneSeriesModel& one = series_.at(typed.series);
       if constexpr (requires { typed.period; }) {
-        if (!one.fits_period(typed.period)) return {kWrongPeriod};
+        if (!one.fits_period(typed.period)) return {kUnfit};
       }
       return one.change(typed, entry);
     }

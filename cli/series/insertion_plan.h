@@ -1,4 +1,4 @@
-// Decides what `series resume` does to one series, and does it.
+// Decides what `series resume` or `series import` does to one series, and does it.
 #pragma once
 
 #include <cstddef>
@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include "cli/progress.h"
@@ -19,8 +20,9 @@ namespace ticketd::cli {
 inline constexpr std::size_t kNamedMax = 20;
 
 /// How many changes a plan has. The plans of several series add up.
-struct ResumeCounts {
+struct InsertionCounts {
   std::uint64_t added = 0;
+  /// For an import, these are gaps.
   std::uint64_t lost = 0;
   std::uint64_t voids = 0;
   /// Differences that do not keep the series from continuing.
@@ -28,19 +30,19 @@ struct ResumeCounts {
 };
 
 /// Call make() first, which changes nothing. If it succeeds and the user accepts the doubts(), call
-/// carry_out(), end the pause, and call void_unnumbered(). After an interruption, a new plan has
-/// what is left.
-class ResumePlan {
+/// carry_out(), end the pause if there is one, and call void_unnumbered(). After an interruption, a
+/// new plan has what is left.
+class InsertionPlan {
  public:
   /// The arguments must outlive this object. `has_states` is DocumentList::has_states.
-  ResumePlan(const series::Summary& summary, const SeriesList& list, bool has_states,
-             SeriesClient& client);
+  InsertionPlan(const series::Summary& summary, const SeriesList& list, bool has_states,
+                series::Source source, SeriesClient& client);
 
   /// Fails if the list contradicts the register or itself.
   Status make();
   /// Returns the reasons to ask for confirmation, as sentences.
   std::vector<std::string> doubts() const;
-  ResumeCounts counts() const;
+  InsertionCounts counts() const;
   /// Returns the last numbers of the periods that change. `adds_current` adds the series'
   /// current period.
   std::vector<std::string> last_numbers(bool adds_current) const;
@@ -52,35 +54,53 @@ class ResumePlan {
   Status void_unnumbered();
 
  private:
-  void find_continuations(const series::Outcome& shown);
+  /// A reference, and the fingerprint that its void must repeat.
+  using Voided = std::pair<std::string, std::string>;
+
+  bool is_import() const { return source_ == series::Source::kImport; }
+  Status compare();
+  void find_continuations();
   void note(const Difference& difference);
   void add(const Listed& listed);
+  void count_gaps_below_before();
+  void check_addition(const Listed& listed);
   Status check_additions();
+  void plan_void(const series::Document& known);
   Status find_unnumbered_voids();
   void contradict(const std::string& text);
   std::string incomplete_list() const;
+  void add_doubts_of_resume(std::vector<std::string>& all) const;
   Status add_numbers(Progress& progress);
-  Status void_all(const std::vector<std::string>& references);
+  Status void_all(const std::vector<Voided>& voids);
+  series::Document line_for(const Listed& listed, std::uint64_t number) const;
+  const series::Period* period_named(const std::string& label) const;
+  /// Returns true if an import adds the line among the numbers from before ticketd.
+  bool is_below_before(const Listed& listed) const;
   std::uint64_t first_free(const std::string& period) const;
   std::string on_line(const Listed& listed) const;
 
   const series::Summary& summary_;
   const SeriesList& list_;
   const bool has_states_;
+  const series::Source source_;
   SeriesClient& client_;
-  const series::Format format_;
+  const series::Numbering numbering_;
+  series::Outcome shown_;
   /// The first number that the register lacks, for each period that it has.
   std::map<std::string, std::uint64_t> next_;
 
-  /// The last number from before ticketd, for each period whose Continue was lost.
+  /// The last number from before ticketd, for each period that will have one.
+  std::map<std::string, std::uint64_t> before_;
+  /// The same for the periods that need a Continue.
   std::map<std::string, std::uint64_t> continuations_;
   /// In the order of the register.
   std::vector<const Listed*> additions_;
   std::unordered_map<std::string_view, const Listed*> references_;
   std::uint64_t lost_ = 0;
   /// The references to void. `voids_` have a number once the additions are made.
-  std::vector<std::string> voids_;
-  std::vector<std::string> unnumbered_voids_;
+  std::vector<Voided> voids_;
+  std::vector<Voided> unnumbered_voids_;
+  std::uint64_t imported_voids_ = 0;
 
   /// Numbers that the register has and the list should have, and the text of the first one.
   std::uint64_t unlisted_ = 0;
@@ -89,6 +109,8 @@ class ResumePlan {
   std::map<std::string, std::string> unlisted_last_;
   std::uint64_t listed_twice_ = 0;
   std::string first_listed_twice_;
+  std::uint64_t changed_ = 0;
+  std::string first_changed_;
   std::uint64_t other_differences_ = 0;
   std::uint64_t contradictions_ = 0;
   std::string named_contradictions_;

@@ -1,0 +1,218 @@
+// series close: makes a period or a whole series final, and prints the SHA-256 of each register.
+#include <algorithm>
+#include <ranges>
+#include <variant>
+#include <vector>
+
+#include "base/digest.h"
+#include "base/json.h"
+#include "base/text_file.h"
+#include "cli/console.h"
+#include "cli/series/commands_series.h"
+#include "cli/series/document_list.h"
+#include "cli/series/line_sender.h"
+#include "cli/series/register_file.h"
+#include "services/series/checks.h"
+#include "services/series/numbering.h"
+#include "services/series/series_formats.h"
+#include "services/series/words.h"
+
+namespace ticketd::cli {
+namespace {
+
+/// Returns the series with only the periods that the request closes.
+Result<series::Outcome> show_closed(SeriesClient& client, const series::Close& close) {
+  Result<series::Outcome> shown = client.show(close.series);
+  if (!shown || close.period.empty()) return shown;
+  std::erase_if(shown->periods,
+                [&close](const series::Period& each) { return each.label != close.period; });
+  return shown;
+}
+
+/// Returns what sha256sum prints for the period's CSV.
+Result<std::string> digest_of(SeriesClient& client, const series::Summary& summary,
+                              const series::Period& period) {
+  const series::RegisterCsv csv({&period, 1});
+  Sha256 hash;
+  hash.add(csv.header());
+  const Status read = client.for_register({.series = {summary}, .periods = {period}}, "",
+                                          [&](const series::Outcome& page) {
+                                            for (const series::Document& each : page.documents)
+                                              hash.add(csv.row(each));
+                                            return Status();
+                                          });
+  if (!read) return read.error();
+  return hexadecimal(hash.finish());
+}
+
+Status confirm_closing(const SeriesCommand& command, const series::Outcome& shown) {
+  const auto& close = std::get<series::Close>(command.request);
+  const bool is_closed = shown.series.front().closed ||
+                         (close.last && !shown.periods.empty() && shown.periods.front().closed);
+  if (is_closed || command.yes) return {};
+  print_note(
+      "This closes " +
+      (close.period.empty() ? "the whole series " : "period " + close.period + " of series ") +
+      series::in_single_quotes(close.series) +
+      " for ever: none of its numbers can be issued, voided or added again.");
+  return ask_to_go_ahead(false);
+}
+
+/// Brings a period whose closing a recovery has lost back to what its CSV says.
+class Restoration {
+ public:
+  /// `shown` is the result of show_closed().
+  Restoration(SeriesClient& client, const series::Close& close, const series::Outcome& shown)
+      : client_(client), close_(close), shown_(shown), summary_(shown.series.front()) {}
+
+  /// Reads the file, and compares it with the register. Changes nothing.
+  Status prepare(const std::string& path) {
+    const Result<std::string> file =
+        read_text_file(path == "-" ? "/dev/stdin" : path, kDocumentListBytesMax);
+    if (!file) return file.error();
+    Result<std::vector<series::Document>> read = parse_register(*file);
+    if (!read) return Error{"'" + path + "': " + read.error().message};
+    lines_ = *std::move(read);
+    digest_ = hexadecimal(sha256(*file));
+    if (lines_.empty() || lines_.back().period != close_.period ||
+        lines_.back().number != close_.last) {
+      return Error{"'" + path + "' does not end with the number that --period and --last name"};
+    }
+    const series::Numbering numbering(summary_.definition, summary_.earlier);
+    for (const series::Document& line : lines_) {
+      if (numbering.read(line.text)) continue;
+      return Error{
+          series::in_single_quotes(line.text) + std::string(kNotInFormat) +
+          summary_.definition.format +
+          ": if the recovery has lost a new format, first repeat `ticketd series reformat`"};
+    }
+    return client_.for_register(shown_, close_.period, [this](const series::Outcome& page) {
+      for (const series::Document& known : page.documents) {
+        if (Status fits = compare(known); !fits) return fits;
+      }
+      return Status();
+    });
+  }
+
+  Status carry_out() {
+    const Result<bool> is_equal = has_same_digest();
+    if (!is_equal || *is_equal) return is_equal ? Status() : is_equal.error();
+    if (!summary_.is_paused) {
+      return Error{
+          "the register differs from the file, and can be restored only while a recovery "
+          "has paused the series"};
+    }
+    if (Status sent = send_lines(); !sent) return sent;
+    const Result<bool> is_restored = has_same_digest();
+    if (!is_restored) return is_restored.error();
+    return *is_restored ? Status() : Error{"the register still differs from the file"};
+  }
+
+ private:
+  Status compare(const series::Document& known) {
+    const std::uint64_t first = *lines_.front().number, number = *known.number;
+    if (known.state == series::State::kBefore) before_ = number;
+    const bool is_in_file = number >= first && number <= close_.last;
+    if (known.reference.empty()
+            ? number <= close_.last
+            : is_in_file && lines_[number - first].reference == known.reference &&
+                  lines_[number - first].state >= known.state) {
+      return {};
+    }
+    return Error{"the file contradicts the register at " + known.text + ": is it the right file?"};
+  }
+
+  Status send_lines() {
+    const series::Document& first = lines_.front();
+    const bool has_before = first.state == series::State::kBefore;
+    if (has_before && before_ < first.number) {
+      const auto continued =
+          client_.ask(series::Continue{close_.series, close_.period, *first.number});
+      if (!continued) return continued.error();
+    }
+    Progress progress;
+    LineSender sender(client_, close_.series, series::Source::kRegister, progress, lines_.size());
+    const auto send = [&sender](const auto& lines) {
+      for (const series::Document& line : lines) {
+        if (Status sent = sender.add(line); !sent) return sent;
+      }
+      return sender.flush();
+    };
+    const auto begin = lines_.begin() + (has_before ? 1 : 0);
+    const auto above_before = std::partition_point(
+        begin, lines_.end(),
+        [this](const series::Document& line) { return line.number <= before_; });
+    Status sent = send(std::ranges::subrange(begin, above_before) | std::views::reverse);
+    if (sent) sent = send(std::ranges::subrange(above_before, lines_.end()));
+    return sent ? send(std::ranges::subrange(lines_.begin(), begin)) : sent;
+  }
+
+  Result<bool> has_same_digest() {
+    const Result<series::Outcome> shown = show_closed(client_, close_);
+    if (!shown) return shown.error();
+    if (shown->periods.empty()) return false;
+    const Result<std::string> digest = digest_of(client_, summary_, shown->periods.front());
+    if (!digest) return digest.error();
+    return *digest == digest_;
+  }
+
+  SeriesClient& client_;
+  const series::Close& close_;
+  const series::Outcome& shown_;
+  const series::Summary& summary_;
+  std::vector<series::Document> lines_;
+  std::string digest_;
+  /// The register's last number from before ticketd.
+  std::optional<std::uint64_t> before_;
+};
+
+int print_digests(const SeriesCommand& command, SeriesClient& client) {
+  const auto unread = [](const Error& error) {
+    return fail("it is closed, but its register could not be read: " + error.message +
+                ". Run the same command again");
+  };
+  const auto& close = std::get<series::Close>(command.request);
+  const Result<series::Outcome> shown = show_closed(client, close);
+  if (!shown) return unread(shown.error());
+  const series::Summary& summary = shown->series.front();
+  Json periods = Json::array();
+  std::string text;
+  for (const series::Period& period : shown->periods) {
+    const Result<std::string> digest = digest_of(client, summary, period);
+    if (!digest) return unread(digest.error());
+    Json json = json_for(period);
+    json.add("sha256", *digest);
+    periods.push_back(json);
+    text += closing_text(summary, &period) + ". SHA-256 of its register: " + *digest + "\n";
+  }
+  if (!close.last) text += closing_text(summary, nullptr) + "\n";
+  return print(command.json ? Json{{"periods", periods}}.text() + "\n" : text);
+}
+
+}  // namespace
+
+int close_series(const SeriesCommand& command, SeriesClient& client) {
+  const auto& close = std::get<series::Close>(command.request);
+  const Result<series::Outcome> shown = show_closed(client, close);
+  if (!shown) return fail_unchanged(shown.error());
+  const bool has_periods = series::Numbering(shown->series.front().definition).has_periods();
+  if (close.period.empty() && close.last.has_value() == has_periods) {
+    return fail_unchanged(Error{has_periods
+                                    ? "the series has periods: add --period LABEL. To close all "
+                                      "of them and all future ones, leave out --last"
+                                    : "add --last N, the last number of the series"});
+  }
+  Restoration restoration(client, close, *shown);
+  if (close.is_restored) {
+    if (Status fits = restoration.prepare(command.file); !fits) return fail_unchanged(fits.error());
+  }
+  if (Status agreed = confirm_closing(command, *shown); !agreed) return fail(agreed.error());
+  if (close.is_restored) {
+    if (Status done = restoration.carry_out(); !done)
+      return fail("not closed: " + done.error().message);
+  }
+  const Result<series::Outcome> closed = client.ask(close);
+  return closed ? print_digests(command, client) : fail(closed.error());
+}
+
+}  // namespace ticketd::cli

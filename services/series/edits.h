@@ -1,0 +1,72 @@
+// The changes that one log entry makes to the records of series.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "services/series/open_series.h"
+#include "services/state_store.h"
+
+namespace ticketd::series {
+
+/// Keeps the lines, the links and all counts consistent. Links and lines are written at once. Many
+/// requests share the totals, a series and a period, so these are decoded once, and written by
+/// finish(). Lives while one batch is applied.
+class Edits {
+ public:
+  /// The keys point into the batch. A value is unset if the series does not exist.
+  using SeriesByName = std::map<std::string_view, std::optional<OpenSeries>>;
+
+  Edits(services::StateStore& state, const Batch& batch);
+  /// Writes the shared records, and returns the series that the batch has named.
+  SeriesByName finish();
+
+  const services::StateStore& state() const { return state_; }
+  const Batch& batch() const { return batch_; }
+  Totals& totals() { return totals_; }
+  Stamp stamp(const std::string& user) const { return {batch_.wall_clock_s, user}; }
+
+  /// `name` must be part of the batch.
+  std::optional<OpenSeries>& series_named(const std::string& name);
+  std::optional<StoredPeriod>& period_of(const OpenSeries& series, std::string_view label);
+  std::uint64_t next_number(const OpenSeries& series, std::string_view label);
+  bool is_closed(const OpenSeries& series, std::string_view label);
+  /// Returns the last number of each period, or nullopt if there are more than kPageMax.
+  std::optional<std::vector<Place>> last_numbers(const OpenSeries& series);
+
+  /// `is_current` is false for numbers that were issued earlier, perhaps in a past period.
+  StoredPeriod& set_last(OpenSeries& series, const Place& place, Imprint imprint, bool is_current);
+  void set_nearly_full(OpenSeries& series, std::optional<Place> place);
+  /// Writes a line in an existing period, and the link for a new reference. `known` is the line
+  /// that it replaces.
+  void put_line(OpenSeries& series, const Place& place, const Line& line,
+                const std::optional<Line>& known = std::nullopt);
+  void insert_link(std::string_view key, const Link& link);
+
+ private:
+  void write(std::string_view key, std::optional<std::string> value);
+  void write_periods();
+  /// Writes a record that is known not to exist.
+  void insert(std::string_view key, std::string value, std::uint64_t page_percent = 100);
+  void count(OpenSeries& series, StoredPeriod& period, const Line& line, bool is_added);
+  void take_sample();
+
+  services::StateStore& state_;
+  const Batch& batch_;
+  Totals totals_;
+  const std::uint64_t bytes_before_;
+  SeriesByName series_;
+  std::map<std::string, std::optional<StoredPeriod>> periods_;
+  /// The last result of period_of(), which a take calls several times.
+  struct {
+    std::uint64_t id = 0;
+    std::string label;
+    std::optional<StoredPeriod>* period = nullptr;
+  } recent_;
+};
+
+}  // namespace ticketd::series

@@ -1,0 +1,179 @@
+#include "services/series/open_series.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "services/series/words.h"
+
+namespace ticketd::series {
+
+namespace {
+
+/// Refuses a request whose reference belongs to another document. `difference` continues a sentence
+/// about the stored one.
+Outcome other_document(const Document& known, const std::string& difference) {
+  return with_document(
+      Verdict::kOtherDocument, known,
+      in_single_quotes(known.reference) + " has the number " + known.text + difference);
+}
+
+std::optional<Outcome> refuse_fingerprint(const Document& known, std::string_view fingerprint) {
+  if (known.fingerprint.empty() || known.fingerprint == fingerprint) return std::nullopt;
+  return other_document(
+      known, fingerprint.empty()
+                 ? " with a fingerprint, which the request must repeat"
+                 : " with another fingerprint: the document has changed, or its reference was "
+                   "used again. Give a new document a new reference");
+}
+
+}  // namespace
+
+OpenSeries::OpenSeries(std::string_view its_name, StoredSeries record)
+    : name(its_name), stored(std::move(record)), numbering(stored.definition, stored.earlier) {}
+
+Summary OpenSeries::summary(const Totals& totals) const {
+  const bool has_last = stored.highest && stored.last_period.empty() != numbering.has_periods();
+  return {.name = std::string(name),
+          .definition = stored.definition,
+          .counts = stored.counts,
+          .last_period = stored.last_period,
+          .last_text =
+              has_last ? numbering.text(stored.last_period, stored.last, stored.last_imprint) : "",
+          .is_paused = stored.is_paused(totals),
+          .is_paused_by_operator = stored.is_paused_by_operator,
+          .earlier = stored.earlier,
+          .closed = stored.closed};
+}
+
+Period OpenSeries::period(std::string label, const StoredPeriod& record) const {
+  std::string last_text = numbering.text(label, record.last, record.last_imprint);
+  return {std::move(label), record.last,     std::move(last_text),
+          record.counts,    record.contents, record.closed ? record.closed : stored.closed};
+}
+
+Document OpenSeries::document(std::string_view period, std::uint64_t number, Line line) const {
+  return {.state = line.state,
+          .reference = unpacked(line.packed_reference),
+          .period = std::string(period),
+          .number = number,
+          .text = numbering.text(period, number, line.imprint),
+          .recorded = std::move(line.recorded),
+          .is_recovered = line.is_recovered,
+          .reason = std::move(line.reason),
+          .voided = std::move(line.voided),
+          .date = line.date(),
+          .fingerprint = line.fingerprint.text(),
+          .is_imported = line.is_imported};
+}
+
+std::optional<Document> OpenSeries::find(const services::StateStore& state,
+                                         std::string_view reference) const {
+  const auto link = find_record<Link>(state, link_key(stored.id, reference));
+  if (!link) return std::nullopt;
+  if (!link->number) {
+    return Document{.state = State::kVoid,
+                    .reference = std::string(reference),
+                    .recorded = link->voided,
+                    .reason = link->reason,
+                    .voided = link->voided};
+  }
+  auto line = find_record<Line>(state, line_key(stored.id, link->period, *link->number));
+  ENSURE(line.has_value());
+  return document(link->period, *link->number, *std::move(line));
+}
+
+std::optional<Document> OpenSeries::find_number(const services::StateStore& state,
+                                                const std::optional<StoredPeriod>& period,
+                                                const Place& place, std::string_view text) const {
+  if (!period || place.number < stored.definition.start) return std::nullopt;
+  std::optional<Line> line =
+      period->before >= place.number
+          ? period->line_before()
+          : find_record<Line>(state, line_key(stored.id, place.period, place.number));
+  if (!line) return std::nullopt;
+  Document found = document(place.period, place.number, *std::move(line));
+  // Without a document, nobody knows in which format and with which date it was printed.
+  return found.text == text || found.reference.empty() ? std::optional(std::move(found))
+                                                       : std::nullopt;
+}
+
+std::optional<Place> OpenSeries::number_like(std::string_view reference) const {
+  if (reference.find_first_not_of("0123456789") == std::string_view::npos) return std::nullopt;
+  std::optional<PrintedNumber> printed = numbering.read(reference);
+  return printed ? std::optional(std::move(printed->place)) : std::nullopt;
+}
+
+std::string OpenSeries::period_of(const Take& take) const {
+  return numbering.restarts() ? series::period_of(take.date, stored.definition.restart)
+                              : take.period;
+}
+
+bool OpenSeries::has_had(const Declare& declare) const {
+  const auto is_declared = [&declare](const Definition& definition) {
+    return applied_to(definition, declare) == definition;
+  };
+  return is_declared(stored.definition) ||
+         (!declare.omitted.format && std::ranges::any_of(stored.earlier, is_declared));
+}
+
+std::optional<Outcome> OpenSeries::repeat(const services::StateStore& state,
+                                          const Take& take) const {
+  std::optional<Document> known = find(state, take.reference);
+  if (!known) return std::nullopt;
+  if (auto refusal = refuse_fingerprint(*known, take.fingerprint)) return refusal;
+  if (!known->date.agrees_with(take.date)) {
+    return other_document(*known, " with the date " + known->date.text() +
+                                      ", so it gets none with the date " + take.date.text());
+  }
+  if (known->state == State::kVoid) return with_document(Verdict::kVoid, *known, void_text(*known));
+  const std::string period = period_of(take);
+  if (known->period == period || (numbering.restarts() && !take.date.is_set())) {
+    return with_document(Verdict::kRepeated, *std::move(known));
+  }
+  return other_document(*known,
+                        " in period " + known->period + ", so it gets none in period " + period);
+}
+
+std::optional<Outcome> OpenSeries::repeat(const services::StateStore& state,
+                                          const Void& request) const {
+  std::optional<Document> known = find(state, request.reference);
+  if (!known) return std::nullopt;
+  if (auto refusal = refuse_fingerprint(*known, request.fingerprint)) return refusal;
+  if (known->state != State::kVoid) return std::nullopt;
+  return with_document(Verdict::kRepeated, *std::move(known));
+}
+
+std::optional<Outcome> OpenSeries::refuse_period(std::string_view period) const {
+  if (numbering.is_period(period)) return std::nullopt;
+  const Restart restart = stored.definition.restart;
+  const std::string why =
+      numbering.restarts() ? " restarts " + std::string(word_for(restart)) +
+                                 ", so the request needs a period such as " +
+                                 series::period_of(Date::of(2026, 3, 31), restart)
+                           : " has the format " + stored.definition.format +
+                                 (period.empty() ? ", so the request needs a period, such as 2026"
+                                                 : ", so the request must not have a period");
+  return Outcome{Verdict::kUnfit, "series " + in_single_quotes(name) + why};
+}
+
+std::optional<Outcome> OpenSeries::refuse_period(const Take& take) const {
+  if (!numbering.restarts()) return refuse_period(take.period);
+  if (take.period.empty()) return std::nullopt;
+  return Outcome{Verdict::kUnfit, "series " + in_single_quotes(name) +
+                                      " derives the period from the date, so the request must "
+                                      "have a date instead of a period"};
+}
+
+Outcome with_document(Verdict verdict, Document document, std::string message) {
+  Outcome outcome{verdict, std::move(message)};
+  outcome.documents.push_back(std::move(document));
+  return outcome;
+}
+
+Outcome no_series(std::string_view name) {
+  return {Verdict::kNoSeries, "there is no series " + in_single_quotes(name) +
+                                  ": check the name, or declare it with " +
+                                  command_for("create", name, "")};
+}
+
+}  // namespace ticketd::series
