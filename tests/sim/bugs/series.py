@@ -7,21 +7,25 @@ CHANGES = "services/series/changes.cpp"
 
 BUGS = (
     Bug("series-link-forgotten", "a repeated take gets a second number", (
-        Edit(CHANGES, "if (!is_lost) insert_link(", "if (false) insert_link("),), SERIES_CLIENTS),
+        Edit("services/series/edits.cpp", "    insert_link(link,",
+             "    if (false) insert_link(link,"),), SERIES_CLIENTS),
     Bug("series-early-void-forgotten", "a void of a reference without a number is not recorded", (
-        Edit(CHANGES, "      insert_link(link_key(series.stored.id, request.reference),\n"
-             "                  {.reason = request.reason, .voided = stamp(request.user)});\n",
+        Edit(CHANGES, "    edits_.insert_link(link_key(series.stored.id, request.reference),\n"
+             "                       {.reason = request.reason, "
+             ".voided = edits_.stamp(request.user)});\n",
              "      return with_document(Verdict::kDone,\n"
              "          {.state = State::kVoid, .reference = request.reference,\n"
-             "           .recorded = stamp(request.user), .reason = request.reason,\n"
-             "           .voided = stamp(request.user)});\n"),), SERIES_CLIENTS,
+             "           .recorded = edits_.stamp(request.user), .reason = request.reason,\n"
+             "           .voided = edits_.stamp(request.user)});\n"),), SERIES_CLIENTS,
         harness=("--nemesis", "cut-clients", "--workload", "series")),
     Bug("series-refusal-uses-a-number",
         "a take that is refused for its other period leaves a hole in that period", (
         Edit(CHANGES, "    if (state_.find(link))",
              "    if (auto known = series.find(state_, take.reference);\n"
-             "        known && known->state == State::kIssued && known->period != take.period) {\n"
-             "      set_last(series, take.period, next_number(series, take.period), false);\n"
+             "        known && known->state == State::kIssued && known->period != take.period &&\n"
+             "        !series.numbering.restarts()) {\n"
+             "      const Place next{take.period, edits_.next_number(series, take.period)};\n"
+             "      edits_.set_last(series, next, {}, false);\n"
              "    }\n"
              "    if (state_.find(link))"),), SERIES_CLIENTS,
         harness=("--nemesis", "cut-clients", "--workload", "series")),
@@ -38,8 +42,8 @@ BUGS = (
         Edit("services/series/series.cpp", "  return outcome.documents.empty();\n",
              "  return false;\n"),), SERIES_CLIENTS),
     Bug("repeated-void-needs-space", "a repeated void is refused while space is low", (
-        Edit("services/series/series.cpp", "is_one_of<Declare, Take, Void>(change)",
-             "is_one_of<Declare, Take>(change)"),), LOW_SPACE),
+        Edit("services/series/series.cpp", "<Declare, Take, Void, VoidNumber>(change)",
+             "<Declare, Take, VoidNumber>(change)"),), LOW_SPACE),
     Bug("series-totals-stale-after-snapshot",
         "a snapshot leaves the totals of series in memory unchanged", (
             Edit("services/series/series.cpp",
@@ -49,8 +53,8 @@ BUGS = (
     Bug("deleting-resumed-series-lowers-paused-count",
         "deleting a resumed series lowers the count of paused ones", (
             Edit("services/series/changes.cpp",
-                 "if (series.stored.is_paused(totals_)) --totals_",
-                 "if (totals_.is_paused) --totals_"),),
+                 "if (!issues_numbers(series.stored)) --totals_",
+                 "if (totals_.is_paused || !issues_numbers(series.stored)) --totals_"),),
         test="test_series"),
     Bug("second-pause-spares-resumed-series",
         "a recovery during a pause does not pause the series that were resumed", (
@@ -69,10 +73,16 @@ BUGS = (
         test="tests/process/series_check_and_resume_test.py"),
     Bug("first-void-taken-for-a-repetition",
         "while space is low, the void of an issued number succeeds, but changes nothing", (
-            Edit("services/series/reads.cpp", "if (!known || known->state != State::kVoid)",
-                 "if (!known)"),), test="tests/process/degraded_cluster_test.py"),
+            Edit("services/series/reads.cpp", "return series.repeat(state, *voided);",
+                 "{\n"
+                 "    if (auto known = series.find(state, voided->reference)) {\n"
+                 "      return with_document(Verdict::kRepeated, *known);\n"
+                 "    }\n"
+                 "    return std::nullopt;\n"
+                 "  }"),), test="tests/process/degraded_cluster_test.py"),
     Bug("redis-declaration-resets-omitted-parts",
         "SERIES.CREATE resets the parts of a definition that it does not name", (
-            Edit("redis/calls/series_calls.cpp", "  declare.omit({", "  if (false) declare.omit({"),
+            Edit("redis/calls/series_calls.cpp", "  declare->may_advance =",
+                 "  declare->omitted = {};\n  declare->may_advance ="),
         ), test="tests/process/api_model_test.py"),
 )
