@@ -21,6 +21,7 @@
 #       +---------+--> abandoned -> void
 
 import datetime
+import hashlib
 import sqlite3
 import sys
 import uuid
@@ -49,7 +50,7 @@ def init(sql: sqlite3.Connection) -> None:
                      number    TEXT UNIQUE,
                      created   REAL NOT NULL DEFAULT (julianday()),
                      restores  INTEGER NOT NULL DEFAULT 0)""")
-    put(["series", SERIES], {"name": SERIES}, format="INV-{period}-{number:5}")
+    put(["series", SERIES], {"name": SERIES}, format="INV-{year}-{number:5}")
 
 
 def draft(sql: sqlite3.Connection, order: int, date: datetime.date, customer: str) -> None:
@@ -64,7 +65,8 @@ def draft(sql: sqlite3.Connection, order: int, date: datetime.date, customer: st
 
 def enter(sql: sqlite3.Connection, order: int, date: datetime.date, customer: str,
           reference: uuid.UUID) -> None:
-    """Enters an invoice that this database has lost. Its old reference gets its old number."""
+    """Enters an invoice that this database has lost. With its old reference, date and customer, it
+    gets its old number."""
     sql.execute("""INSERT INTO invoices (id, reference, date, customer, state)
                    VALUES (?, ?, ?, ?, 'final')""",
                 (order, str(reference), date.isoformat(), customer))
@@ -85,26 +87,33 @@ def cancel(sql: sqlite3.Connection, order: int) -> None:
 
 def finish(sql: sqlite3.Connection, order: int) -> None:
     """Takes the number of a final invoice, or voids an abandoned one, and stores the answer."""
-    while row := sql.execute("""SELECT reference, state, date, restores FROM invoices WHERE id = ?
-                                AND state IN ('final', 'abandoned')""", (order,)).fetchone():
-        reference, state, date, restores = row
-        document = tell_ticketd(reference, state, date)
+    query = """SELECT reference, state, date, customer, restores FROM invoices
+               WHERE id = ? AND state IN ('final', 'abandoned')"""
+    while row := sql.execute(query, (order,)).fetchone():
+        reference, state, date, customer, restores = row
+        document = tell_ticketd(reference, state, date, customer)
         # If cancel() or restored() changed the row meanwhile, drop the answer and ask again.
         sql.execute("""UPDATE invoices SET state = ?, number = ?
                        WHERE id = ? AND state = ? AND restores = ?""",
                     (document["state"], document["text"], order, state, restores))
 
 
-def tell_ticketd(reference: str, state: str, date: str) -> Any:
+def fingerprint(reference: str, date: str, customer: str) -> str:
+    """Returns the SHA-256 of all that must not change once the invoice has a number."""
+    return hashlib.sha256(f"{reference} {date} {customer}".encode()).hexdigest()
+
+
+def tell_ticketd(reference: str, state: str, date: str, customer: str) -> Any:
     """Returns ticketd's record of the reference, which is either issued or void."""
     path = ["series", SERIES, "refs", reference]
     void = {"reference": reference, "state": "void"}
+    digest = fingerprint(reference, date, customer)
     if state == "abandoned":
         # A take may have succeeded or still be on its way, so void even without a stored number.
-        return put([*path, "void"], void, reason=REASON)
+        return put([*path, "void"], void, reason=REASON, fingerprint=digest)
     try:
-        # The year comes from the invoice, not from the clock, so a retry in January agrees.
-        return put(path, {"reference": reference, "state": "issued"}, period=date[:4])
+        # The date comes from the invoice, not from the clock, so a retry after midnight agrees.
+        return put(path, {"reference": reference, "state": "issued"}, date=date, fingerprint=digest)
     except HTTPError as error:
         if error.code != 410:
             raise
@@ -127,10 +136,14 @@ def job(sql: sqlite3.Connection, days: float = 30) -> list[str]:
 
 
 def export(sql: sqlite3.Connection) -> str:
-    """Returns the issued and the void invoices as CSV. No cell needs quotes."""
-    rows = sql.execute("""SELECT reference, ifnull(number, ''), state, iif(state = 'void', ?, '')
+    """Returns the issued and the void invoices as CSV. No cell needs quotes.
+    The fingerprints are computed again, so that `check` finds an invoice that was changed."""
+    sql.create_function("fingerprint", 3, fingerprint)
+    rows = sql.execute("""SELECT reference, ifnull(number, ''), state, iif(state = 'void', ?, ''),
+                                 date, fingerprint(reference, date, customer)
                           FROM invoices WHERE state IN ('issued', 'void')""", (REASON,))
-    return "reference,number,state,reason\n" + "".join(",".join(row) + "\n" for row in rows)
+    header = "reference,number,state,reason,date,fingerprint\n"
+    return header + "".join(",".join(row) + "\n" for row in rows)
 
 
 def restored(sql: sqlite3.Connection) -> str:

@@ -149,12 +149,20 @@ class Races(InvoicesTest):
         invoices.cancel(self.sql, 3)
         self.assert_outcome((1, "void", None), (2, "void", 1), (3, "issued", 2))
 
-    def test_a_final_invoice_keeps_its_year(self):
+    def test_a_final_invoice_keeps_its_date_and_its_customer(self):
         with self.assertRaises(Killed), self.during_request(after=die):
             invoices.issue(self.sql, 1)
-        invoices.draft(self.sql, 1, DATE.replace(year=2027), "Ada")
+        invoices.draft(self.sql, 1, DATE.replace(year=2025), "Charles")
         invoices.issue(self.sql, 1)
         self.assert_outcome((1, "issued", 1))
+
+    def test_check_finds_an_invoice_that_was_changed_after_it_got_its_number(self):
+        for order in (1, 2, 3):
+            invoices.issue(self.sql, order)
+        self.sql.execute("UPDATE invoices SET customer = 'Charles' WHERE id = 1")
+        self.sql.execute("UPDATE invoices SET date = '2026-04-01' WHERE id = 3")
+        report = self.series("check", invoices.export(self.sql), code=1)
+        self.assertEqual([text(1), text(3)], re.findall(r"^changed: .*?(INV[-\d]+)", report, re.M))
 
     def test_a_restore_brings_back_voids_and_invalidates_numbers_that_workers_hold(self):
         def restore_and_go_on():
@@ -227,9 +235,9 @@ class TwoServices(InvoicesTest):
         invoices.issue(self.shop, 301)
         for order, (_, reference) in enumerate(unused[1::2], start=1000):
             invoices.enter(self.shop, order, DATE, "Ada", uuid.UUID(reference))
-        for _, reference in unused[2::2]:
-            self.assert_exit(0, self.cluster[1].ticketd("series", "void", "invoices", reference,
-                                                        "--reason", "lost in a restore"))
+        for number, _ in unused[2::2]:
+            self.assert_exit(0, self.cluster[1].ticketd("series", "void", "invoices", "--number",
+                                                        number, "--reason", "lost in a restore"))
         self.series("check", self.joined_lists(), "--ignore-last", 0)
         self.assertEqual(self.sent,
                          [(number, reference) for number, _, reference in self.register()])
@@ -291,7 +299,7 @@ class Commands(ProcessTest):
         self.assert_exit(0, self.run_example("init"))
         sql = self.save("final", "final", "abandoned")
         self.assert_exit(0, node.ticketd("series", "take", "invoices", reference_of(sql, 1),
-                                         "--period", 2025))
+                                         "--date", "2025-12-31"))
         self.assert_exit(1, self.run_example("job"), "^order 1: 422 .*\n$")
         self.assertEqual([("final", None), ("issued", text(1)), ("void", None)],
                          sql.execute("SELECT state, number FROM invoices").fetchall())
@@ -301,10 +309,13 @@ class Commands(ProcessTest):
         self.settings.update(NODES=f"http://{node.http}")
         self.assert_exit(0, self.run_example("init"))
         lost = str(uuid.uuid4())
-        self.assert_exit(0, node.ticketd("series", "take", "invoices", lost, "--period", 2026))
-        self.save("draft")
+        take.NODES = [f"http://{node.http}"]
+        invoices.tell_ticketd(lost, "final", str(DATE), "Ada")
+        sql = self.save("draft")
         self.assert_exit(1, self.run_example("enter", 1, DATE, "Ada", lost), "invoices.id")
         self.assert_exit(1, self.run_example("enter", 2, DATE, "Ada", lost[:-1]), "UUID")
+        self.assert_exit(1, self.run_example("enter", 2, DATE, "Charles", lost), "^422 ")
+        sql.execute("DELETE FROM invoices WHERE id = 2")
         self.assertEqual(f"order 2: issued, {text(1)}\n",
                          self.assert_exit(0, self.run_example("enter", 2, DATE, "Ada", lost)).out)
 

@@ -14,7 +14,7 @@ sys.path.append(str(EXAMPLES))
 invoices = importlib.import_module("invoices")
 take = importlib.import_module("take")
 
-DATE = datetime.date(2026, 12, 31)
+DATE = datetime.date(2026, 3, 31)
 # All orders in the queue have this length, so that each read gets exactly one.
 ORDER_BYTES = 8
 
@@ -42,7 +42,7 @@ def work(sql):
         if is_canceled(order):
             # Like issue(), if the customer cancels before the number is stored.
             sql.execute("UPDATE invoices SET state = 'final' WHERE id = ?", (order,))
-            take.take(invoices.SERIES, reference_of(sql, order), str(DATE.year))
+            invoices.tell_ticketd(reference_of(sql, order), "final", str(DATE), "Ada")
             os.write(1, b".")
             invoices.cancel(sql, order)
         else:
