@@ -1,4 +1,4 @@
-// Checks docs/http-api.md, docs/locks.md and docs/series.md against the program.
+// Checks docs/http-api.md, docs/locks.md and the pages of series against the program.
 #include <doctest/doctest.h>
 
 #include <nlohmann/json.hpp>
@@ -11,6 +11,8 @@
 #include "http/options.h"
 #include "http/routes/series.h"
 #include "http/status.h"
+#include "services/series/date.h"
+#include "services/series/register.h"
 #include "services/series/request.h"
 #include "tests/difference.h"
 #include "tests/http/routes.h"
@@ -114,7 +116,10 @@ TEST_CASE("docs/series.md lists every limit with its value") {
   const std::string text = markdown::section(page("series.md"), "## Limits");
   CHECK(limit(text, "a name, a reference, a reason") == bytes(series::kTextBytesMax));
   CHECK(limit(text, "a format") == bytes(series::kFormatBytesMax));
+  CHECK(limit(text, "new formats of a series") == std::to_string(series::kReformatsMax));
   CHECK(limit(text, "a period") == bytes(series::kPeriodBytesMax));
+  CHECK(limit(text, "a date") == "from " + std::to_string(series::Date::kYearMin) + " on");
+  CHECK(limit(text, "a fingerprint") == bytes(series::kFingerprintBytesMax));
   CHECK(limit(text, "a number") == std::to_string(series::kNumberMax));
   CHECK(limit(text, "numbers, periods or series on a page") == std::to_string(series::kPageMax));
   CHECK(limit(text, "a CSV file over HTTP") == bytes(kRegisterBytesMax));
@@ -136,7 +141,7 @@ TEST_CASE("the overview in docs/http-api.md lists exactly the program's routes")
 }
 
 TEST_CASE("the docs mention every parameter and header in the OpenAPI document") {
-  const std::string text = page() + page("locks.md") + page("series.md");
+  const std::string text = page() + page("locks.md") + page("series-api.md");
   const auto json = nlohmann::json::parse(openapi_json());
   for (const auto& parameter : json["components"]["parameters"]) {
     CAPTURE(parameter["name"]);

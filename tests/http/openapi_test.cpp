@@ -9,6 +9,7 @@
 #include <set>
 #include <string>
 
+#include "services/series/register.h"
 #include "services/series/request.h"
 #include "services/ticket/change.h"
 #include "services/ticket/query.h"
@@ -123,8 +124,15 @@ void check_series_operation(const Route& route, const Json& operation) {
       {"DELETE /series/{name}", {"404", "409", "504"}},
       {"PUT /series/{name}/refs/{reference}", {"404", "409", "410", "422", "504", "507"}},
       {"GET /series/{name}/refs/{reference}", {"404", "410"}},
-      {"PUT /series/{name}/refs/{reference}/void", {"404", "504", "507"}},
+      {"PUT /series/{name}/refs/{reference}/void", {"404", "409", "422", "504", "507"}},
       {"GET /series/{name}/numbers", {"404"}},
+      {"GET /series/{name}/numbers/{number}", {"404", "410"}},
+      {"PUT /series/{name}/numbers/{number}/void", {"404", "409", "504", "507"}},
+      {"PUT /series/{name}/format", {"404", "409", "504", "507"}},
+      {"PUT /series/{name}/pause", {"404", "504"}},
+      {"DELETE /series/{name}/pause", {"404", "409", "504"}},
+      {"PUT /series/{name}/close", {"404", "409", "504", "507"}},
+      {"PUT /series/{name}/periods/{period}/close", {"404", "409", "504", "507"}},
       {"PUT /series/{name}/periods/{period}", {"404", "409", "504", "507"}},
       {"GET /series", {}}};
   std::set<std::string> expected =
@@ -205,10 +213,12 @@ TEST_CASE("the parameters of series in the OpenAPI document have the program's l
   CHECK(length_max("path", "name") == series::kTextBytesMax);
   CHECK(length_max("path", "reference") == series::kTextBytesMax);
   CHECK(length_max("query", "period") == series::kPeriodBytesMax);
+  CHECK(length_max("query", "fingerprint") == series::kFingerprintBytesMax);
+  CHECK(body_fields("/series/{name}/format")["format"]["maxLength"] == series::kFormatBytesMax);
   const Json& definition = body_fields("/series/{name}");
   CHECK(definition["format"]["maxLength"] == series::kFormatBytesMax);
   // A generated client would send a default, and so replace what an administrator has set.
-  for (const Json& part : definition) CHECK_FALSE(part.contains("default"));
+  for (const Json& part : definition) CHECK_FALSE(resolved(part).contains("default"));
   CHECK(definition["max"]["maximum"] == series::kNumberMax);
   CHECK(body_fields("/series/{name}/refs/{reference}/void")["reason"]["maxLength"] ==
         series::kTextBytesMax);

@@ -18,12 +18,17 @@ VALUES = {"key": ["a", "b%20c", "%C3%A4%2F", "n" * 255], "prefix": ["-", "", "b"
           "name": ["a", "b%20c", "n" * 255], "reference": ["r", "%C3%A4%2F", "r" * 255],
           "period": ["2026", "-", "p" * 64], "reason": ["paid twice", "r" * 255],
           "format": ["{period}-{number}", "-", "f" * 92 + "{number}"],
-          "series": ["-", "a"], "document": ["-", "r"]}
+          "series": ["-", "a"], "document": ["-", "r"], "date": ["-", "2024-02-29"],
+          "fingerprint": ["-", "f" * 128], "number": ["2026-0", "2026-1", "n" * 255]}
 REFUSED = {"key": ["%FF", "%2", "n" * 256], "prefix": ["p" * 256], "after": ["%80"],
            "Idempotency-Key": ["k" * 65, "a b"], "verbose": [], "owner": ["-", "", "o" * 256],
            "text": ["t" * 256, "%FF"], "name": ["%FF", "n" * 256], "reference": ["%2", "r" * 256],
            "period": ["a%20b", "p" * 65], "reason": ["-", "", "r" * 256],
-           "format": ["", "f" * 93 + "{number}"], "series": [], "document": []}
+           "format": ["", "f" * 93 + "{number}"], "series": [], "document": [],
+           "date": ["", "2025-02-29", "2025-1-1"], "fingerprint": ["", "f" * 129],
+           "number": ["%FF", "n" * 256]}
+# These paths would spoil the series "a" for other tests, so they get the series "spare" instead.
+SPOILING_PATHS = ("/numbers/{number}/void", "/format", "/pause", "/close")
 INTEGER_BITS = {"int32": 32, "int64": 64}
 # The document describes the values of a lookup in words, because generators stumble over oneOf.
 LOOKUP_VALUE = {"oneOf": [{"type": "integer", "minimum": -1, "maximum": 2 ** 64 - 1},
@@ -124,8 +129,9 @@ class OpenApi(ProcessTest):
         cls.as_served, cls.document = json.loads(response.body), json.loads(response.body)
         cls.document["components"]["schemas"]["Lookup"]["additionalProperties"] = LOOKUP_VALUE
         # Once a series has a number, the tests can neither redefine nor delete it.
-        for target in ("series/a?format={period}-{number}", "series/a/refs/first?period=2026"):
-            assert curl("-X", "PUT", cls.leader.url + target).status == 200
+        for target in ("a?format={period}-{number}", "a/refs/first?period=2026",
+                       "spare?format={period}-{number}&start=0", "spare/refs/first?period=2026"):
+            assert curl("-X", "PUT", cls.leader.url + "series/" + target).status == 200
 
     def operations(self):
         for path, operations in self.document["paths"].items():
@@ -148,6 +154,7 @@ class OpenApi(ProcessTest):
     def send(self, node, path, method, values, body, accept="*/*"):
         """Sends a request with these (parameter, value) pairs. Returns its URL and the response."""
         query, fields = [], {}
+        spoils = path.endswith(SPOILING_PATHS)
         options = ["--head"] if method == "head" else ["-X", method.upper()]
         options += ["-H", f"Accept: {accept}"]
         for parameter, value in values:
@@ -163,6 +170,8 @@ class OpenApi(ProcessTest):
             options += ["-H", "Content-Type: application/json", "-d", json.dumps(fields)]
         if body is not None:
             options += ["-d", body]
+        if spoils:
+            path = path.replace("/series/a/", "/series/spare/")
         url = node.url.rstrip("/") + path + ("?" + "&".join(query) if query else "")
         return url, curl(*options, url)
 
@@ -213,6 +222,18 @@ class OpenApi(ProcessTest):
             if method != "delete" and (method, path) != ("put", "/lock/{key}"):
                 self.assertIn(200, seen, (method, path))
 
+    def assert_steps(self, name, steps):
+        """Takes the steps in two series: NAME-json asks for JSON, and NAME-plain for any type."""
+        for suffix, accept in (("-json", "application/json"), ("-plain", "*/*")):
+            for status, method, path, given in steps:
+                operation = self.document["paths"][path][method]
+                named = {"name": name + suffix, **given}
+                sent = [(each, named[each["name"]]) for each in self.parameters(operation)
+                        if each["name"] in named]
+                url, response = self.send(self.follower, path, method, sent, None, accept)
+                self.assertEqual(status, response.status, (method, url, response))
+                self.assert_described(operation, method, url, response)
+
     def test_series_respond_as_described_in_every_state(self):
         series, document = "/series/{name}", "/series/{name}/refs/{reference}"
         steps = [(404, "put", document, {"reference": "r", "period": "x"}),
@@ -237,14 +258,38 @@ class OpenApi(ProcessTest):
                  (409, "put", series, {"start": "5"}),
                  (409, "put", series + "/periods/{period}", {"period": "y", "last": "5"}),
                  (409, "delete", series, {})]
-        for name, accept in (("json", "application/json"), ("plain", "*/*")):
-            for status, method, path, given in steps:
-                operation, named = self.document["paths"][path][method], {"name": name, **given}
-                sent = [(each, named[each["name"]]) for each in self.parameters(operation)
-                        if each["name"] in named]
-                url, response = self.send(self.follower, path, method, sent, None, accept)
-                self.assertEqual(status, response.status, (method, url, response))
-                self.assert_described(operation, method, url, response)
+        self.assert_steps("labeled", steps)
+
+    def test_a_series_with_dates_responds_as_described_from_its_import_to_its_closing(self):
+        series, document = "/series/{name}", "/series/{name}/refs/{reference}"
+        number, closing = series + "/numbers/{number}", series + "/periods/{period}/close"
+        self.assert_steps("dated", [
+            (200, "put", series, {"format": "A{year}-{number}", "dates": "ordered"})])
+        file = self.cluster.directory / "old.csv"
+        file.write_text("reference,number,date\np,A2025-1,2025-01-01\nq,A2025-3,\n", "utf-8")
+        for name in ("dated-json", "dated-plain"):
+            self.assert_exit(0, self.leader.ticketd("series", "import", name, file, "--yes"))
+        self.assert_steps("dated", [
+            (200, "put", document, {"reference": "r", "date": "2025-03-31", "fingerprint": "f"}),
+            (422, "put", document, {"reference": "r", "date": "2025-03-31"}),
+            (409, "put", document, {"reference": "s", "date": "2025-03-30"}),
+            (422, "put", document + "/void", {"reference": "r", "reason": "canceled"}),
+            (409, "put", document + "/void", {"reference": "A2025-4", "reason": "canceled"}),
+            (200, "get", number, {"number": "A2025-4"}),
+            (404, "get", number, {"number": "A2025-5"}),
+            (409, "put", number + "/void", {"number": "A2025-2", "reason": "a gap"}),
+            (200, "put", number + "/void", {"number": "A2025-4", "reason": "canceled"}),
+            (410, "get", number, {"number": "A2025-4"}),
+            (409, "put", series + "/format", {"format": "B{number}"}),
+            (200, "put", series + "/format", {"format": "B{year}-{number}", "restart": "yearly"}),
+            (200, "put", series + "/pause", {}),
+            (503, "put", document, {"reference": "s", "date": "2025-03-31"}),
+            (200, "delete", series + "/pause", {}),
+            (409, "put", closing, {"period": "2025", "last": "3"}),
+            (200, "put", closing, {"period": "2025", "last": "4"}),
+            (200, "put", series + "/close", {}),
+            (200, "get", series + "/numbers", {"period": "2025"}),
+            (200, "get", series, {})])
 
     def test_a_generated_client_gets_the_media_type_that_it_expects(self):
         # OpenAPI Generator decodes a response as its first media type. Depending on the language,
