@@ -64,6 +64,9 @@ ROWS: dict[str, list[Panel]] = {
                "refused: {{reason}}": rate("ticketd_connections_refused_total", "reason")}),
         Panel("Numbers of series", "none",
               {"{{state}}": f"max by (state) ({gauge('ticketd_series_numbers')})"}),
+        Panel("Series that need attention", "none",
+              {"paused": f"max({gauge('ticketd_series_paused')})",
+               "nearly full": f"max({gauge('ticketd_series_nearly_full')})"}),
     ],
     "Cluster": [
         Panel("Replication lag in entries", "none",

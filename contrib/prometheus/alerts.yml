@@ -37,7 +37,12 @@ groups:
         expr: max by (job) (ticketd_series_paused) > 0
         for: 5m
         labels: {severity: critical}
-        annotations: {summary: "Series issue no numbers since a recovery or a restore: run `ticketd series resume`"}
+        annotations: {summary: "Series are paused by an operator or since a recovery: `ticketd status` says how to resume them"}
+      - alert: TicketdSeriesNearlyFull
+        expr: max by (job) (ticketd_series_nearly_full) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "A period has used nine tenths of its numbers: run `ticketd series list --nearly-full`, and raise the max"}
       - alert: TicketdSeriesFillDatabase
         # The growth of a whole day, so that a short burst does not dominate it. Requests are
         # refused once less than a tenth of the database is free.

@@ -143,8 +143,19 @@ tests:
       - {eval_time: 4m, alertname: TicketdSeriesPaused, exp_alerts: []}
       - eval_time: 15m
         alertname: TicketdSeriesPaused
-        exp_alerts: [{exp_labels: {job: t, severity: critical}, exp_annotations: {summary: "Series issue no numbers since a recovery or a restore: run `ticketd series resume`"}}]
+        exp_alerts: [{exp_labels: {job: t, severity: critical}, exp_annotations: {summary: "Series are paused by an operator or since a recovery: `ticketd status` says how to resume them"}}]
       - {eval_time: 25m, alertname: TicketdSeriesPaused, exp_alerts: []}
+  # A series is nearly full, until its max is raised. Both nodes report it, but only one alert fires.
+  - interval: 1m
+    input_series:
+      - {series: 'ticketd_series_nearly_full{job="t",instance="a"}', values: '1x20 0x10'}
+      - {series: 'ticketd_series_nearly_full{job="t",instance="b"}', values: '1x20 0x10'}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: TicketdSeriesNearlyFull, exp_alerts: []}
+      - eval_time: 15m
+        alertname: TicketdSeriesNearlyFull
+        exp_alerts: [{exp_labels: {job: t, severity: warning}, exp_annotations: {summary: "A period has used nine tenths of its numbers: run `ticketd series list --nearly-full`, and raise the max"}}]
+      - {eval_time: 25m, alertname: TicketdSeriesNearlyFull, exp_alerts: []}
   # Series grow by 288 bytes a day. Node a has room for 89 days, and node b for 91. Node c belongs to
   # a cluster that is short of space, but has no series.
   - interval: 5m
