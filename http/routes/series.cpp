@@ -93,7 +93,9 @@ Response closed(const Outcome& outcome, bool wants_json) {
   const series::Summary& summary = outcome.series.front();
   const series::Period* period = outcome.periods.empty() ? nullptr : &outcome.periods.front();
   if (!wants_json) return as_text(line(closing_text(summary, period)));
-  return as_json(period != nullptr ? json_for(*period) : json_for(summary));
+  // Each route has one type of response, also for a series without periods.
+  const bool is_whole_series = period == nullptr || period->label.empty();
+  return as_json(is_whole_series ? json_for(summary) : json_for(*period));
 }
 
 Response deleted(const Outcome& /*outcome*/, bool wants_json) {

@@ -291,6 +291,12 @@ class OpenApi(ProcessTest):
             (200, "get", series + "/numbers", {"period": "2025"}),
             (200, "get", series, {})])
 
+    def test_closing_a_series_without_periods_returns_the_series(self):
+        series = "/series/{name}"
+        self.assert_steps("single", [(200, "put", series, {}),
+                                     (200, "put", series + "/refs/{reference}", {"reference": "r"}),
+                                     (200, "put", series + "/close", {"last": "1"})])
+
     def test_a_generated_client_gets_the_media_type_that_it_expects(self):
         # OpenAPI Generator decodes a response as its first media type. Depending on the language,
         # the client accepts only JSON if that is among them, or all of them.
