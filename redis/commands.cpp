@@ -129,7 +129,7 @@ std::optional<access::Permission> needed(const Command& command, Arguments argum
   // A script that declares no keys needs no permission to start. Each lock that it uses is checked
   // when the script accesses it.
   if (command.keys == Keys::kCounted && keys_of(command, arguments).empty()) return std::nullopt;
-  if (command.needs == access::Permission::kAdvance) {
+  if (command.needs == access::Permission::kAdvance && command.parse != nullptr) {
     if (const auto asked = command.parse(arguments)) {
       return permission_of(std::get<ticket::Request>(asked->what));
     }

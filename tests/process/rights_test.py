@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Checks which permission each route and command requires, with a user for each permission."""
 
+import itertools
 import json
 import re
 
@@ -28,9 +29,13 @@ ROUTES = {
     "PUT /series/{name}": "take", "DELETE /series/{name}": "delete",
     "PUT /series/{name}/refs/{reference}": "take",
     "PUT /series/{name}/refs/{reference}/void": "take",
-    "PUT /series/{name}/periods/{period}": "advance",
+    "PUT /series/{name}/numbers/{number}/void": "take",
+    "PUT /series/{name}/periods/{period}": "advance", "PUT /series/{name}/format": "advance",
+    "PUT /series/{name}/periods/{period}/close": "advance", "PUT /series/{name}/close": "advance",
+    "PUT /series/{name}/pause": "advance", "DELETE /series/{name}/pause": "advance",
     **{f"{method} /series{path}": "read" for method in ("GET", "HEAD")
-       for path in ("", "/{name}", "/{name}/numbers", "/{name}/refs/{reference}")},
+       for path in ("", "/{name}", "/{name}/numbers", "/{name}/numbers/{number}",
+                    "/{name}/refs/{reference}")},
     "GET /openapi.json": None, "HEAD /openapi.json": None,
     "GET /metrics": "observe", "HEAD /metrics": "observe",
     "GET /status": "observe", "HEAD /status": "observe",
@@ -39,7 +44,9 @@ ROUTES = {
 COMMANDS = {
     "TICKET": "take", "TICKET a": "take", "TICKET.GET a": "read", "TICKET.MGET a b": "read",
     "SERIES.CREATE a": "take", "SERIES.TAKE a b": "take", "SERIES.GET a b": "read",
-    "SERIES.VOID a b c": "take",
+    "SERIES.VOID a b c": "take", "SERIES.GETNUMBER a 1": "read", "SERIES.VOIDNUMBER a 1 c": "take",
+    "SERIES.REFORMAT a FORMAT A{number}": "advance", "SERIES.CLOSE a LAST 9": "advance",
+    "SERIES.PAUSE a": "advance", "SERIES.RESUME a": "advance",
     "SET a b": "lock", "SETNX a b": "lock", "GET a": "lock", "EXISTS a": "lock", "DEL a": "lock",
     "PEXPIRE a 1": "lock", "EXPIRE a 1": "lock", "PTTL a": "lock", "TTL a": "lock",
     "LOCK.NUMBER a b": "lock", "SREM a b": "lock", "EVAL return 1 a": "lock",
@@ -70,6 +77,15 @@ COMMANDS = {
     "RAFT.CONFIGURATION": "observe", "RAFT.ADDVOTER 9 127.0.0.1:1": "admin",
     "RAFT.REMOVESERVER 9": "admin", "RAFT.SNAPSHOT": "admin",
 }
+# Actions of `ticketd series`, with all permissions that each needs. The series has issued the
+# number 1 to "a". api_model_test.py checks the permissions of the other actions.
+SERIES_ACTIONS = {
+    "import NAME adding.csv": {"read", "advance"},
+    "import NAME voiding.csv": {"read", "take"},
+    "close NAME --last 1": {"read", "advance"},
+    "close NAME register.csv --last 1": {"read", "admin"},
+    "resume NAME register.csv": {"read", "admin"},
+}
 TREE = {
     "Create": "tree", "Delete": "tree", "Exists": "tree", "GetData": "tree", "SetData": "tree",
     "GetAcl": "tree", "SetAcl": "tree", "GetChildren": "tree", "Sync": "tree", "Ping": None,
@@ -93,7 +109,9 @@ class EveryRequest(ProcessTest):
         cls.cluster = Cluster()
         cls.addClassCleanup(close_cleanly, cls.cluster)
         cls.users = Users(cls.cluster.directory / "access", jobs="lock:job*",
-                          **{name: name for name in PERMISSIONS})
+                          **{name: name for name in PERMISSIONS},
+                          **{f"no-{name}": " ".join(set(PERMISSIONS) - {name, "admin"})
+                             for name in PERMISSIONS})
         cls.node = cls.cluster.add(1, "--access", cls.users.file, "--allow-delete",
                                    "--redis-counters", "n", redis=True, zookeeper=True).start()
 
@@ -119,7 +137,9 @@ class EveryRequest(ProcessTest):
             query = {"/seq/": "?key=a", "/lock/a": "?owner=ann&number=1"}.get(path, "")
             body = b"7" if method == "PUT" else b""
             if path.startswith("/series"):
-                body = b"reason=a" if "/void" in path else b"last=1" if "/periods" in path else b""
+                body = {"void": b"reason=a", "format": b"format=A{number}", "close": b"last=9"}.get(
+                    path.rpartition("/")[2], b"last=1" if "/periods" in path else b"")
+                path = path.replace("/of-", "/unknown-") if "/periods" in path else path
             status = connection.request(method, path + query, self.users.bearer(user), body).status
             self.assertIn(status, (200, 403 if user else 401, 404, 409), (route, user))
             return status not in (401, 403)
@@ -176,6 +196,27 @@ class EveryRequest(ProcessTest):
                           ("EVAL", take, 1, "job2", "job2", "other")):
                 self.assertEqual("NOPERM user jobs may not lock other", str(connection.ask(*words)))
             self.assertEqual([b"x", None], [connection.ask("GET", f"job{i}") for i in (1, 2)])
+
+    def test_actions_that_close_or_fill_a_register_change_nothing_without_each_permission(self):
+        directory, admin = self.cluster.directory, ("-H", *self.users.bearer("admin"))
+        (directory / "adding.csv").write_text("reference,number\nb,2\n", "ascii")
+        (directory / "voiding.csv").write_text("reference,number,state\na,1,void\n", "ascii")
+        cases = itertools.product(SERIES_ACTIONS.items(), ("take", "read", "advance", "admin", ""))
+        for number, ((action, needed), lacking) in enumerate(cases):
+            url = f"{self.node.url}series/action-{number}"
+            curl(*admin, "-X", "PUT", url, f"{url}/refs/a")
+            (directory / "register.csv").write_bytes(curl(*admin, f"{url}/numbers").body)
+            before = curl(*admin, url).text
+            words = [directory / word if word.endswith(".csv") else word
+                     for word in action.replace("NAME", f"action-{number}").split()]
+            answer = self.node.ticketd("series", *words, "--yes", env={
+                "TICKETD_TOKEN": self.users.secrets[f"no-{lacking}" if lacking else "admin"]})
+            with self.noting(f"{action} without {lacking}"):
+                if lacking and needed & {lacking, "admin"}:
+                    self.assert_exit(1, answer, "may not|permission")
+                    self.assertEqual(before, curl(*admin, url).text)
+                else:
+                    self.assert_exit(0, answer)
 
     def test_each_zookeeper_request_requires_the_right_permission(self):
         source = (ROOT / "zookeeper/jute/op.h").read_text("utf-8")
