@@ -1,4 +1,4 @@
-// Takes a number of a series: java Take.java SERIES REFERENCE [PERIOD]
+// Takes a number of a series: java Take.java SERIES REFERENCE [YYYY-MM-DD]
 // The reference is a random UUID that you have stored with the document.
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.SECONDS;
@@ -31,10 +31,10 @@ public class Take {
   static final HttpClient CLIENT = newClient();
 
   /** Asks one node after the other until one decides. After an error, it is safe to call again. */
-  static String take(String series, String reference, String period)
+  static String take(String series, String reference, String date)
       throws IOException, InterruptedException {
     String path = "/series/" + encode(series) + "/refs/" + encode(reference)
-        + (period.isEmpty() ? "" : "?period=" + encode(period));
+        + (date.isEmpty() ? "" : "?date=" + encode(date));
     long deadline = System.nanoTime() + SECONDS.toNanos(RETRY_SECONDS);
     for (int attempt = 0; ; attempt++) {
       String node = NODES[attempt % NODES.length];

@@ -1,4 +1,4 @@
-// Takes a number of a series: go run take.go SERIES REFERENCE [PERIOD]
+// Takes a number of a series: go run take.go SERIES REFERENCE [YYYY-MM-DD]
 // The reference is a random UUID that you have stored with the document.
 package main
 
@@ -27,10 +27,10 @@ var client = http.Client{
 }
 
 // take asks one node after the other until one decides. After an error, it is safe to call again.
-func take(nodes []string, retry time.Duration, series, reference, period string) (string, error) {
+func take(nodes []string, retry time.Duration, series, reference, date string) (string, error) {
 	path := "/series/" + url.PathEscape(series) + "/refs/" + url.PathEscape(reference)
-	if period != "" {
-		path += "?period=" + url.QueryEscape(period)
+	if date != "" {
+		path += "?date=" + url.QueryEscape(date)
 	}
 	deadline := time.Now().Add(retry)
 	for attempt := 0; ; attempt++ {
@@ -96,7 +96,7 @@ func setting(name, fallback string) string {
 
 func main() {
 	if len(os.Args) < 3 {
-		log.Fatal("usage: take SERIES REFERENCE [PERIOD]")
+		log.Fatal("usage: take SERIES REFERENCE [YYYY-MM-DD]")
 	}
 	nodes := strings.Split(setting("NODES", "http://127.0.0.1:8000"), ",")
 	seconds, _ := strconv.Atoi(setting("RETRY_SECONDS", "15"))

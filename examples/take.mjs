@@ -1,4 +1,4 @@
-// Takes a number of a series: node take.mjs SERIES REFERENCE [PERIOD]
+// Takes a number of a series: node take.mjs SERIES REFERENCE [YYYY-MM-DD]
 // The reference is a random UUID that you have stored with the document.
 import { readFileSync } from "node:fs";
 import http from "node:http";
@@ -19,10 +19,10 @@ function put(url) {
 }
 
 // Asks one node after the other until one decides. After an error, it is safe to call this again.
-async function take(series, reference, period) {
+async function take(series, reference, date) {
   if (!reference) throw new Error("the reference is missing"); // or "undefined" would get a number
   const path = `/series/${encodeURIComponent(series)}/refs/${encodeURIComponent(reference)}`;
-  const query = period ? `?period=${encodeURIComponent(period)}` : "";
+  const query = date ? `?date=${encodeURIComponent(date)}` : "";
   const deadline = performance.now() + retrySeconds * 1000;
   for (let attempt = 0; ; attempt++) {
     const node = nodes[attempt % nodes.length];

@@ -1,5 +1,5 @@
 <?php
-// Takes a number of a series: php take.php SERIES REFERENCE [PERIOD]
+// Takes a number of a series: php take.php SERIES REFERENCE [YYYY-MM-DD]
 // The reference is a random UUID that you have stored with the document.
 define('NODES', explode(',', getenv()['NODES'] ?? 'http://127.0.0.1:8000'));
 define('RETRY_SECONDS', (int) (getenv()['RETRY_SECONDS'] ?? 15));
@@ -7,10 +7,10 @@ define('TOKEN', trim(getenv()['TICKETD_TOKEN'] ?? ''));
 define('TLS_CA', getenv()['TICKETD_TLS_CA'] ?? '');
 
 // Asks one node after the other until one decides. After an error, it is safe to call this again.
-function take(string $series, string $reference, string $period = ''): string
+function take(string $series, string $reference, string $date = ''): string
 {
     $path = '/series/' . rawurlencode($series) . '/refs/' . rawurlencode($reference)
-        . ($period === '' ? '' : '?period=' . rawurlencode($period));
+        . ($date === '' ? '' : '?date=' . rawurlencode($date));
     $headers = ['Accept: application/json', ...(TOKEN ? ['Authorization: Bearer ' . TOKEN] : [])];
     $deadline = microtime(true) + RETRY_SECONDS;
     for ($attempt = 0; ; $attempt++) {

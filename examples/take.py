@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Takes a number of a series: python3 take.py SERIES REFERENCE [PERIOD]
+"""Takes a number of a series: python3 take.py SERIES REFERENCE [YYYY-MM-DD]
 The reference is a random UUID that you have stored with the document."""
 
 import http.client
@@ -24,18 +24,20 @@ TLS = ssl.create_default_context(cafile=os.environ.get("TICKETD_TLS_CA"))
 OPENER = build_opener(HTTPSHandler(context=TLS), ProxyHandler({}))
 
 
-def put(segments: list[str], expected: dict[str, str], **parameters: str) -> Any:
+def put(segments: list[str], expected: dict[str, str], seconds: float | None = None, /,
+        **parameters: str) -> Any:
     """Sends a PUT to one node after the other until one returns JSON with the expected fields.
-    Raises HTTPError for a refusal. After a TimeoutError, it is safe to call this again."""
+    Raises HTTPError for a refusal. After a TimeoutError, it is safe to call this again.
+    A caller that cannot wait for RETRY_SECONDS passes `seconds`, which three nodes share."""
     path = "".join("/" + quote(each, safe="") for each in segments)
     query = "?" + urlencode(parameters) if parameters else ""
-    deadline = time.monotonic() + RETRY_SECONDS
+    deadline = time.monotonic() + (seconds or RETRY_SECONDS)
     nodes = itertools.cycle(NODES)
     while True:
         node = next(nodes)
         request = Request(node + path + query, b"", HEADERS, method="PUT")
         try:
-            with OPENER.open(request, timeout=3) as response:
+            with OPENER.open(request, timeout=seconds / 3 if seconds else 3) as response:
                 return parse(response.read(), expected)
         except (OSError, http.client.HTTPException, ValueError) as error:
             if getattr(error, "code", None) not in (None, 502, 503, 504):
@@ -60,8 +62,8 @@ def explain(error: Exception) -> str:
     return str(error)
 
 
-def take(series: str, reference: str, period: str = "") -> str:
-    parameters = {"period": period} if period else {}
+def take(series: str, reference: str, date: str = "") -> str:
+    parameters = {"date": date} if date else {}
     document = put(["series", series, "refs", reference], {"reference": reference}, **parameters)
     return str(document["text"])
 

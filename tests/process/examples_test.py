@@ -54,9 +54,9 @@ class Python(ProcessTest):
                               timeout=90, check=False)
         return Answer(done.returncode, done.stdout, done.stderr)
 
-    def register(self, node, series, period=None):
+    def register(self, node, series, period=""):
         """Returns the reference and the text of each number."""
-        query = f"?period={quote(period, safe='')}" if period else ""
+        query = f"?period={period}" if period else ""
         page = curl("-H", "Accept: application/json",
                     f"{node.url}series/{quote(series, safe='')}/numbers{query}")
         return [(each["reference"], each["text"]) for each in json.loads(page.body)["numbers"]]
@@ -84,14 +84,15 @@ class Python(ProcessTest):
 
     def test_any_text_reaches_the_node_unchanged_and_dots_take_no_number(self):
         node = self.new_cluster(1)[1]
-        series, period = "a/b #1", '26&a=+#/"\\'
+        series, prefix, date = "a/b #1", '&a=+#/"\\', "2026-03-31"
         reference = 'x/../void?y=%2F#+ Büro 東京\t\x01\\u0041$1 "text":"7"'
         self.assert_exit(0, node.ticketd("series", "create", series, "--format",
-                                         "{period}:{number}"))
-        self.assert_exit(1, self.take([node.http], series, "..", period), r"\b40\d ")
-        answer = self.assert_exit(0, self.take([node.http], series, reference, period))
-        self.assertEqual(f"{period}:1\n", answer.out)
-        self.assertEqual([(reference, f"{period}:1")], self.register(node, series, period))
+                                         prefix + "{year}:{number}"))
+        self.assert_exit(1, self.take([node.http], series, "..", date), r"\b40\d ")
+        self.assert_exit(1, self.take([node.http], series, reference, date + "#"), r"\b400 ")
+        answer = self.assert_exit(0, self.take([node.http], series, reference, date))
+        self.assertEqual(f"{prefix}2026:1\n", answer.out)
+        self.assertEqual([(reference, f"{prefix}2026:1")], self.register(node, series, "2026"))
 
     def test_a_node_with_tls_and_permissions_needs_the_token_and_the_authority(self):
         cluster = self.new_cluster()

@@ -21,8 +21,8 @@ from support.certificates import Authority
 from support.harness import TICKETD, ProcessTest, main, seeded_random, wait_until
 from support.http_client import curl
 from support.invoicing import (DATE, EXAMPLES, Shop, connect, invoices, is_canceled, reference_of,
-                               take)
-from support.node import ROOT, Answer, ticketd
+                               session, take)
+from support.node import Answer, ticketd
 from support.scripted_server import ScriptedServer, response
 from support.users import Users
 
@@ -342,13 +342,9 @@ class Commands(ProcessTest):
         cluster = self.cluster
         node = cluster.add(1, directory=cluster.directory / "store").start()
         (cluster.directory / "examples").symlink_to(EXAMPLES)
-        page = (ROOT / "docs/examples.md").read_text("utf-8")
-        session = "".join(re.findall(r"^```shell-session\n(.*?)^```$", page, re.M | re.S))
-        steps = re.findall(r"^\$ (.*)\n((?:[^$].*\n)*)", session, re.M)
-        self.assertGreater(len(steps), 5)
         settings = {"NODES": f"http://{node.http}", "PYTHONDONTWRITEBYTECODE": "1",
                     "PATH": f"{TICKETD.parent}:{Path(sys.executable).parent}:{os.environ['PATH']}"}
-        for command, expected in steps:
+        for command, expected in session("An invoicing program"):
             done = subprocess.run(["bash", "-c", command], cwd=cluster.directory, check=False,
                                   env={**os.environ, **settings}, text=True, timeout=60,
                                   stdout=subprocess.PIPE, stderr=subprocess.STDOUT)

@@ -4,6 +4,7 @@ one of those processes: python3 -m support.invoicing work|job DATABASE"""
 import datetime
 import importlib
 import os
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -17,6 +18,16 @@ take = importlib.import_module("take")
 DATE = datetime.date(2026, 3, 31)
 # All orders in the queue have this length, so that each read gets exactly one.
 ORDER_BYTES = 8
+
+
+def session(heading):
+    """Returns each command below this heading of docs/examples.md, with its output."""
+    page = (EXAMPLES.parent / "docs/examples.md").read_text("utf-8")
+    section = re.search(rf"^(#+) {heading}\n(.*?)^(##|\1) ", page, re.M | re.S)[2]
+    blocks = "".join(re.findall(r"^```shell-session\n(.*?)^```$", section, re.M | re.S))
+    steps = re.findall(r"^\$ (.*)\n((?:[^$].*\n)*)", blocks, re.M)
+    assert len(steps) > 4, steps
+    return steps
 
 
 def connect(path):
