@@ -15,7 +15,7 @@ namespace ticketd::cli {
 namespace {
 
 ListRules rules_for(const series::Definition& definition, const std::string& period = "") {
-  return {.definitions = {{"invoices", definition}}, .period = period};
+  return {.numberings = {{"invoices", series::Numbering(definition)}}, .period = period};
 }
 
 const series::Definition kYearly{"I-{period}-{number:3}"};
@@ -172,7 +172,8 @@ TEST_CASE("a header picks the columns by their names, in any order, and others a
 }
 
 TEST_CASE("a list for all series names the series of each line") {
-  const ListRules all{{{"credits", {"C-{number}"}}, {"invoices", kYearly}, {"new", {}}}, true};
+  ListRules all{.is_for_all = true};
+  all.add({{"credits", {"C-{number}"}}, {"invoices", kYearly}, {"new"}});
   CHECK(documents_in("number;series;reference\nI-26-001;invoices;a\nC-1;credits;a\n", all) ==
         "credits: /1=a invoices: 26/1=a new:");
   check_refused({{"reference,number\na,C-1\n", "--all needs a header"},
@@ -196,7 +197,7 @@ TEST_CASE("the register's own CSV is a list, whatever its cells contain") {
   };
   for (int round = 0; round < 2'000; ++round) {
     using series::State;
-    const series::RegisterCsv csv{round % 2 == 0 ? ',' : ';'};
+    const series::RegisterCsv csv({}, round % 2 == 0 ? ',' : ';');
     const series::Definition definition{round % 3 == 0 ? "{period}-{number:2}"
                                                        : "'{period};=\\{number}\""};
     const series::Format format = series::Format::parse(definition.format).value();
@@ -224,11 +225,11 @@ TEST_CASE("the comparison reports each kind of difference, and nothing else") {
           "reference,number,state\ni,I-26-011,void\nj,I-26-012,void\n",
           kInvoices)
           .value();
-  const series::Format format = series::Format::parse(kYearly.format).value();
+  const series::Numbering numbering(kYearly);
   std::string report;
-  RegisterComparison comparison(list.series.at("invoices").documents, 1,
+  RegisterComparison comparison(list.series.at("invoices").documents, numbering,
                                 [&](const Difference& difference) {
-                                  const std::string text = difference.text(format);
+                                  const std::string text = difference.text(numbering);
                                   report += text.substr(0, text.find(": ") + 10) + "\n";
                                 });
   std::uint64_t number = 3;
@@ -243,7 +244,7 @@ TEST_CASE("the comparison reports each kind of difference, and nothing else") {
                                                   {State::kLost, ""},
                                                   {State::kIssued, "i"},
                                                   {State::kVoid, "j"}}) {
-    comparison.add({state, reference, "26", number, format.text("26", number)});
+    comparison.add({state, reference, "26", number, numbering.text("26", number, {})});
     ++number;
   }
   comparison.finish();

@@ -74,7 +74,9 @@ TEST_CASE("the help of a command lists only its own options, and refers to --hel
       CHECK(is_listed == is_own);
     }
     CHECK(text.ends_with("see `ticketd --help-all`.\n"));
-    CHECK(std::count(text.begin(), text.end(), '\n') <= 60);
+    // The help of series covers all its actions.
+    const int lines_max = row.name == CommandName::kSeries ? 85 : 60;
+    CHECK(std::count(text.begin(), text.end(), '\n') <= lines_max);
   }
 }
 

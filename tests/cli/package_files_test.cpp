@@ -58,7 +58,8 @@ TEST_CASE("an option accepts exactly the choices that the option table lists for
                                 : row == Option("peer_tls")   ? "--cluster-key k "
                                 : row == Option("client_tls") ? "--tls-cert c "
                                 : row == Option("separator")  ? "series list s --csv "
-                                                              : "";
+                                : row.commands == only(CommandName::kSeries) ? "series create s "
+                                                                             : "";
     const std::string option = command + spelled(row) + " ";
     for (const std::string& choice : split(row.accepts.choices)) {
       CHECK(parse(option + choice).ok());

@@ -47,7 +47,7 @@ TEST_CASE("a wrong use of series says what is wrong, and no option is ignored") 
       {"get s a --period 26", "get does not take --period"},
       {"take s a --dry-run", "take does not take --dry-run"},
       {"check s file -o json", "check does not take --output"},
-      {"resume s", "wrong number of arguments"},
+      {"resume", "wrong number of arguments"},
       {"resume s file --all", "wrong number of arguments"},
       {"check --all", "wrong number of arguments"},
       {"check file", "wrong number of arguments"},

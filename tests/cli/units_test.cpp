@@ -96,7 +96,7 @@ TEST_CASE("every numeric option accepts units, unless it is listed here as a pla
                                     "clients", "pipeline",    "requests",
                                     "rate",    "keys",        "locks",
                                     "forward", "number",      "start",
-                                    "max",     "instead_of"};
+                                    "max",     "instead_of",  "last"};
   struct Same {
     const char* form;
     const char* bare;

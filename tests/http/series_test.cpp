@@ -58,7 +58,7 @@ TEST_CASE("without a list of names, only the parameters that are read are checke
 }
 
 std::string cell_for(const std::string& reference, char separator = ',') {
-  const std::string row = series::RegisterCsv{separator}.row({.reference = reference});
+  const std::string row = series::RegisterCsv({}, separator).row({.reference = reference});
   const std::size_t begin = row.find("issued") + 7;
   return row.substr(begin, row.rfind("1970-") - 1 - begin);
 }
@@ -87,7 +87,7 @@ TEST_CASE("a cell of the register never becomes a formula, and keeps its digits"
       {"1234567890123456", "'1234567890123456"}};
   for (const auto& each : cases) CHECK(cell_for(each.first) == each.second);
   CHECK(cell_for("a,=A1", ';') == "a\\x2c=A1");
-  CHECK(series::RegisterCsv{';'}.header().starts_with("\ufeffnumber;text;"));
+  CHECK(series::RegisterCsv({}, ';').header().starts_with("\ufeffnumber;text;"));
 }
 
 // LibreOffice Calc 7.4 changes these with "detect special numbers", in en-US, en-GB or de-DE.

@@ -80,7 +80,7 @@ StatusReply status_reply() {
   m.locks = {{"backup", "host-1", "10.0.0.1:80", 1'700'000'000'000'001, 1'700'000'000'000, 2}};
   m.locks[0].expires_in_ms = 8'210;
   m.locks[0].never_expires = true;
-  m.services = {{200, "\x2a"}};
+  m.services = {{200, "\x2a", "\x2b"}};
   return m;
 }
 

@@ -22,10 +22,9 @@ TEST_CASE("a number is padded to its width, and may grow beyond it") {
   CHECK(format.text("2026", 7) == "R007/2026.");
   CHECK(format.text("2026", 12345) == "R12345/2026.");
   for (const char* other : {"R7/2026.", "R0007/2026.", "R007/.", "R007/2026", "R+07/2026.", ""}) {
-    CHECK_FALSE(format.place_of(other, kNumberMax));
+    CHECK_FALSE(format.read(other));
   }
-  CHECK_FALSE(format.place_of("R100/2026.", 99));
-  CHECK(format.place_of(format.text("x", kNumberMax), kNumberMax) == Place{"x", kNumberMax});
+  CHECK(format.read(format.text("x", kNumberMax)) == Format::Values{"x", kNumberMax});
 }
 
 TEST_CASE("a format is accepted exactly if no two numbers print alike, and can then be read back") {
@@ -42,14 +41,14 @@ TEST_CASE("a format is accepted exactly if no two numbers print alike, and can t
           CAPTURE(text);
           CAPTURE(max);
           const Format format = Format::parse(text).value();
-          std::map<std::string, Place> printed;
+          std::map<std::string, Format::Values> printed;
           for (const std::string& period : periods) {
             for (std::uint64_t n = 0; n <= max; ++n) printed[format.text(period, n)] = {period, n};
           }
           const bool all_differ = printed.size() == periods.size() * (max + 1);
           REQUIRE(fault_of(Declare{"s", {text, 0, max}}).empty() == all_differ);
           if (!all_differ) continue;
-          for (const auto& each : printed) REQUIRE(format.place_of(each.first, max) == each.second);
+          for (const auto& each : printed) REQUIRE(format.read(each.first) == each.second);
         }
       }
     }
@@ -60,7 +59,7 @@ TEST_CASE("a bad request gets a message that names its cause") {
   const auto with = [](const std::string& format) { return Declare{"s", {format}}; };
   const std::vector<std::pair<Request, std::string>> cases{
       {with("INV"), "must contain {number}"},
-      {with("{year}-{number}"), "unknown placeholder {year}"},
+      {with("{week}-{number}"), "unknown placeholder {week}"},
       {with("{number:0}"), "width from 1 to 19"},
       {with("{number:20}"), "width from 1 to 19"},
       {with("{number"), "brace"},
