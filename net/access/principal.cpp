@@ -140,7 +140,8 @@ std::string Principal::reason(Permission permission, const Subject& subject) {
                                                              : "";
     return (only_here ? "only clients on this machine may " : "nobody may ") + action + ": " +
            command + "start the node with --access or --open-access to change that" +
-           (permission == Permission::kAdvance ? ". For a series, use `ticketd series continue`"
+           (permission == Permission::kAdvance ? ". For a series, use `ticketd series continue`, "
+                                                 "`reformat`, `close`, `pause` or `resume`"
                                                : "");
   }
   const User* known = user();

@@ -160,6 +160,10 @@ class Suggestions(ProcessTest):
         action = self.suggestion(r"`ticketd series (\w+)`", "PUT /series/a/periods/1?last=5",
                                  node=node)
         self.assert_exit(0, node.ticketd("series", action, "a", 5))
+        for line, action in (("PUT /series/a/format", "reformat"), ("PUT /series/a/close", "close"),
+                             ("PUT /series/a/pause", "pause"),
+                             ("DELETE /series/a/pause", "resume")):
+            self.assertIn(f"`{action}`", self.ask(line, node=node).text)
 
     def test_the_commands_and_examples_of_the_openapi_document_work(self):
         text = self.assert_done("GET /openapi.json")

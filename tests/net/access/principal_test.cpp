@@ -134,7 +134,8 @@ TEST_CASE("without an access file, permissions depend on the address, and tokens
     CHECK(here.may(Permission::kRead));
     CHECK(answer(here.authorize(Permission::kAdvance, {"a"})) ==
           "nobody may advance a: use `ticketd import`, or start the node with --access or "
-          "--open-access to change that. For a series, use `ticketd series continue`");
+          "--open-access to change that. For a series, use `ticketd series continue`, "
+          "`reformat`, `close`, `pause` or `resume`");
   }
   for (const char* address : {"10.0.0.1", "::2", "::ffff:10.0.0.1", "0.0.0.0", "1127.0.0.1"}) {
     Principal there(guard, address);
