@@ -101,12 +101,16 @@ class RepliesMatchModels(ProcessTest):  # pylint: disable=too-many-instance-attr
         self.access.write(root="admin", **{user.name: user.grants() for user in self.users[1:]})
         reload(self.access.file, *self.clients)
 
+    def random_operation(self, model, protocol):
+        """Returns a method that has @operation, and one of its requests."""
+        offers = [(method, request) for method in vars(type(model)).values()
+                  for request in getattr(method, "requests", ()) if isinstance(request, protocol)]
+        return self.random.choices(offers, [method.weight for method, _ in offers])[0]
+
     def random_call(self, model, protocol, user):
         """Returns a random Call. The model offers values for each argument, depending on those
         before it. Sometimes, one of root's arguments is invalid."""
-        operation, request = self.random.choice([  # among the methods that have @operation
-            (method, request) for method in vars(type(model)).values()
-            for request in getattr(method, "requests", ()) if isinstance(request, protocol)])
+        operation, request = self.random_operation(model, protocol)
         _model, _user, *names = inspect.signature(operation).parameters
         arguments, invalid_arguments = dict.fromkeys(names), {}
         for name in filter(request.uses, names):
@@ -129,7 +133,7 @@ class RepliesMatchModels(ProcessTest):  # pylint: disable=too-many-instance-attr
         client = self.random.choice(list(self.clients.values()))
         user = self.random.choice([ROOT, *self.users])
         protocol, = self.random.choices((Http, Redis, Cli), weights=(65, 28, 7))
-        models = (self.sequences, self.series, self.series, self.locks)
+        models = (self.sequences, self.series, self.series, self.series, self.locks)
         call = self.random_call(self.random.choice(models), protocol, user)
         steps = [predict(user, call)]
         # A pipeline ends when the model grants a lock to a waiter. Otherwise the next command could
@@ -181,7 +185,8 @@ class RepliesMatchModels(ProcessTest):  # pylint: disable=too-many-instance-attr
             "locks": {"held": totals["locks_held"], "waiting": totals["lock_waiters"], "first": [
                 {**self.locks.as_json(name), "since": ANYTHING}  # the status rounds it to seconds
                 for name in sorted(self.locks.holders)[:20]]},  # it lists only the first 20
-            "series": {"declared": totals["series"], "paused": 0,
+            "series": {"declared": totals["series"], "paused": totals["series_paused"],
+                       "nearly_full": self.series.nearly_full_count(),
                        "full_at": ANYTHING,  # an estimate of when the database is full
                        **{state: totals[f'series_numbers{{state="{state}"}}']
                           for state in ("issued", "void", "lost")}}}

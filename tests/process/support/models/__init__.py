@@ -70,12 +70,14 @@ class Http(Request):
         return f"{{{argument}}}" in self.template.partition("?")[2] + self.form + self.header
 
 
-def operation(*, permission, operation_label, requests):
+def operation(*, permission, operation_label, requests, weight=1):
     """Marks a method of a model as an operation. The user needs `permission` for each name in the
     request; pass None if the method checks that itself. `operation_label` is None if there are
-    only Cli requests, which ticketd_requests_total does not count."""
+    only Cli requests, which ticketd_requests_total does not count. A higher `weight` makes the test
+    choose the operation more often."""
     def mark(method):
         method.permission, method.operation_label = permission, operation_label
+        method.weight = weight
         method.requests = [
             dataclasses.replace(request, expect=key) for request in requests
             for key in (request.expect if isinstance(request.expect, tuple) else [request.expect])]
