@@ -2,11 +2,17 @@
 """Compatibility with earlier releases: their data opens, and clusters are upgraded node by node
 under load."""
 
+import contextlib
+import hashlib
 import itertools
+import threading
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
 
 import releases
+from support import redis_client
 from support.harness import TICKETD, TIMING, ProcessTest, main, scaled, wait_until
-from support.http_client import curl, ticket
+from support.http_client import Connection, NoAnswer, NotConnected, curl, ticket
 from support.node import Node, ticketd
 from support.peer_client import Pump
 from support.load import Load
@@ -17,6 +23,48 @@ def put(node, path):
     """Sends a PUT for a series. Returns the status and the text of the response."""
     response = curl("-X", "PUT", f"{node.url}series/{path}")
     return f"{response.status} {response.text}"
+
+
+class Takes:
+    """Takes numbers of the period 26 of "invoices" at each node in turn, and repeats a take until
+    it succeeds. The reference of the nth take is n, so it must get the number n."""
+
+    def __init__(self, nodes):
+        self.nodes, self.count, self.errors = itertools.cycle(nodes), 0, Counter()
+
+    @contextlib.contextmanager
+    def running(self):
+        ended = threading.Event()
+        with ThreadPoolExecutor(1) as pool:
+            taking = pool.submit(self._take_until, ended)
+            try:
+                yield self
+            finally:
+                ended.set()
+                taking.result()
+
+    def _take_until(self, ended):
+        while not ended.is_set():
+            response = wait_until(self._try_take, "a number")
+            assert response.text == f"I-26-{self.count + 1}", response
+            self.count += 1
+
+    def _try_take(self):
+        try:
+            with Connection(next(self.nodes).http_endpoint) as connection:
+                response = connection.request(
+                    "PUT", f"/series/invoices/refs/{self.count + 1}?period=26")
+        except (NotConnected, NoAnswer) as error:
+            self.errors[type(error).__name__] += 1
+            return None
+        if response.status not in (503, 504):
+            return response
+        self.errors[response.status] += 1
+        return None
+
+    def wait_done(self, count):
+        goal = self.count + count
+        wait_until(lambda: self.count >= goal, f"{goal} takes", 60)
 
 
 class Data(ProcessTest):
@@ -63,12 +111,12 @@ class Data(ProcessTest):
 
 
 class Cluster(ProcessTest):
-    def old_cluster(self, *options, release=releases.NAMES[0]):
+    def old_cluster(self, *options, release=releases.NAMES[0], redis=False):
         """Starts three nodes of a release. Returns the cluster and the binary."""
         cluster = self.new_cluster(0, *options)
         program = releases.unpack_program(release, cluster.directory)
         for node_id in (1, 2, 3):
-            cluster.add(node_id).program = program
+            cluster.add(node_id, redis=redis).program = program
         cluster[1].start()
         cluster[2].join(cluster[1])
         cluster[3].join(cluster[1])
@@ -217,6 +265,67 @@ class Cluster(ProcessTest):
         self.assert_exit(0, series(correct))
         self.assertEqual("48\n", series("take continued a", released).out)
         self.assertIn("48\tissued", series("list continued", released).out)
+
+    def test_a_cluster_with_series_is_upgraded_under_load_and_then_closes_an_old_period(self):
+        cluster, old = self.old_cluster(release="a9af12c", redis=True)
+        node, nodes = cluster[1], list(cluster.nodes.values())
+        for path in ("?format=I-%7Bperiod%7D-%7Bnumber%7D", "/periods/25?last=4710",
+                     "/refs/=a?period=25", "/refs/007?period=25", "/refs/007/void?reason=a,b"):
+            self.assertRegex(put(node, "invoices" + path), "^200 ")
+        register = curl(node.url + "series/invoices/numbers?period=25").body
+        with Takes(nodes).running() as takes:
+            for each in nodes:
+                self.change(each, TICKETD, takes)
+                cluster.lead(cluster[3])  # which has the old release until the last turn
+                self.assert_new_series_features_are_refused(node)
+            wait_until(lambda: node.ticketd("upgrade").code == 0, "the upgrade")
+            closed = node.ticketd("series", "close", "invoices", "--period", 25, "--last", 4712,
+                                  "--yes")
+            takes.wait_done(20)
+        print(f"{takes.count} takes, repeated after {dict(takes.errors)}\n{closed.out}", flush=True)
+        self.assertEqual("invoices 25 is closed: 1 issued, 1 void. SHA-256 of its register: "
+                         f"{hashlib.sha256(register).hexdigest()}\n", closed.out, closed)
+
+        for words in ("create plain", "take plain a", "void plain a --reason r", "get plain",
+                      "list plain --csv", "list"):
+            self.assert_exit(0, ticketd("series", *words.split(), "--peer", node.peer, program=old))
+        dated = "invoices/refs/new?period=26&date=2025-03-31&fingerprint="
+        for path, pattern in (("invoices/refs/new?period=25", "^409 .*closed"),
+                              ("invoices/format?format=R-%7Bperiod%7D-%7Bnumber%7D", "^200 "),
+                              ("invoices/pause", "^200 "), (dated + "f", "^503 .*paused")):
+            self.assertRegex(put(node, path), pattern)
+        self.assertIn("1 series is paused", ticketd("status", "--peer", node.peer, program=old).out)
+        self.assert_exit(0, node.ticketd("series", "resume", "invoices"))
+        self.assertEqual(f"200 R-26-{takes.count + 1}", put(cluster[2], dated + "f"))
+        self.assertRegex(put(cluster[3], dated + "g"), "^422 ")
+        self.assertEqual("200 I-26-1", put(node, "invoices/refs/1?period=26"))
+        for each in nodes:
+            self.assertEqual(register, curl(each.url + "series/invoices/numbers?period=25").body)
+
+    def assert_new_series_features_are_refused(self, node):
+        for path in ("new?format=%7Byear%7D-%7Bnumber%7D", "new?dates=ordered",
+                     "invoices/refs/new?period=25&date=2025-03-31",
+                     "invoices/refs/new?period=25&fingerprint=f",
+                     "invoices/refs/=a/void?reason=r&fingerprint=f",
+                     "invoices/numbers/I-25-4711/void?reason=r",
+                     "invoices/format?format=R-%7Bperiod%7D-%7Bnumber%7D",
+                     "invoices/periods/25/close?last=4712", "invoices/close", "invoices/pause"):
+            self.assertRegex(put(node, path), "^503 .*`ticketd upgrade`", path)
+        documents = node.directory.parent / "documents.csv"
+        documents.write_text("reference,number\nb,I-24-1\n", encoding="ascii")
+        for words in ("get invoices --number I-25-4711", "pause invoices", "resume invoices",
+                      "take invoices new --period 25 --date 2025-03-31",
+                      "close invoices --period 25 --last 4712 --yes",
+                      f"import invoices {documents} --yes"):
+            self.assert_exit(1, node.ticketd("series", *words.split()), "`ticketd upgrade`")
+        with redis_client.Connection((node.host, node.redis_port)) as redis:
+            take = ("SERIES.TAKE", "invoices", "=a", "PERIOD", 25)
+            dated = redis_client.request(*take, "DATE", "2025-03-31")
+            redis.send(redis_client.request(*take) + dated)
+            # Takes that arrive together are refused together.
+            self.assertRegex(str(redis.reply()), "I-25-4711|^TRYAGAIN .*`ticketd upgrade`")
+            self.assertRegex(str(redis.reply()), "^TRYAGAIN .*`ticketd upgrade`")
+            self.assertEqual(b"I-25-4711", redis.ask(*take))
 
     def wait_refused(self, node, reason):
         wait_until(lambda: reason in self.assert_exit(1, node.ticketd("upgrade")).err, reason, 20)
