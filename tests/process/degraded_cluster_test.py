@@ -63,7 +63,9 @@ class RequestTable(unittest.TestCase):
             for route in re.findall(r"`((?:GET|PUT|POST|DELETE) /\S*)`", row[0]):
                 pattern = re.sub(r"\\{\w+\\}", "[^/]+", re.escape(route))
                 self.assertTrue(any(re.fullmatch(pattern, each) for each in asked), route)
-        sent = {words[0] for request in REDIS_REQUESTS for words in request.commands()}
+        requests = [*REQUESTS, *(change.request for change in one_time_changes())]
+        sent = {words[0] for request in requests if isinstance(request, Redis)
+                for words in request.commands()}
         for heading in ("### Series", "### Tickets", "### Counters", "### Locks and scripts"):
             rows = markdown.rows("docs/redis-api.md", heading)
             documented = {name.split()[0] for row in rows for name in markdown.names(row[0])}

@@ -30,6 +30,7 @@ REPLY = "return (ARGV[2] .. ARGV[2] .. ARGV[2]):sub(1, ARGV[1] - #('$12345' .. '
 ALLOCATE = "for i = 1, ARGV[1] / 16000 do ARGV[2]:sub(1, 16000 + i) end"
 CREATE_SERIES = [("SERIES.CREATE", "plain"),
                  ("SERIES.CREATE", "periodic", "FORMAT", "{period}-{number}")]
+REFUSAL = "^(ERR|EXECABORT|4..) |^CONFLICT .*the limit"
 unique = itertools.count()
 
 
@@ -79,6 +80,11 @@ def http(line, body="", *headers):  # pylint: disable=keyword-arg-before-vararg
 def lookup_of_bytes(size):
     keys = [f"key={text(part)}" for part in split_size(size, 250)]
     return http("POST /seq/?" + "&".join(keys[:30]), "&".join(keys[30:]))
+
+
+def new_formats(series, count):
+    return [("SERIES.CREATE", series),
+            *(("SERIES.REFORMAT", series, "FORMAT", f"{n}-{{number}}") for n in range(count))]
 
 
 def documented(page, row, nth=0):
@@ -157,6 +163,11 @@ LIMITS = [
      lambda n: http(f"PUT /series/{text(9)}", f"format={text(n, '{number}')}")),
     (series_limit("a period"), lambda n: [("SERIES.TAKE", "periodic", text(9), "PERIOD", text(n))],
      lambda n: http(f"PUT /series/periodic/refs/{text(9)}?period={text(n)}")),
+    (series_limit("new formats"), lambda n: new_formats(text(9), n)),
+    (series_limit("a fingerprint"),
+     lambda n: [("SERIES.TAKE", "plain", text(9), "FINGERPRINT", text(n))],
+     lambda n: http(f"PUT /series/plain/refs/{text(9)}?fingerprint={'e' * n}"),
+     lambda n: http(f"PUT /series/plain/refs/{text(9)}/void?reason=r&fingerprint={text(n)}")),
     (series_limit("a number"), lambda n: [("SERIES.CREATE", text(9), "MAX", n)],
      lambda n: http(f"PUT /series/{text(9)}?start={n}")),
     (series_limit("numbers, periods or series on a page"), lambda n: http(f"GET /series?limit={n}"),
@@ -230,12 +241,32 @@ class DocumentedLimits(ProcessTest):
         for client, make, size, fits in cases:
             refusal = client.refusal(make(size))
             where = f"node {client.node.id}, line {make.__code__.co_firstlineno}, size {size}"
-            self.assertRegex(refusal or "done", "^done" if fits else "^(ERR|EXECABORT|4..) ", where)
+            self.assertRegex(refusal or "done", "^done" if fits else REFUSAL, where)
 
     def test_work_is_done_up_to_each_limit_and_refused_above_it(self):
         clients = self.clients(2)
         self.assertIsNone(clients[0].refusal(CREATE_SERIES))
         self.check(clients, LIMITS)
+
+    def test_dates_are_accepted_up_to_each_limit_and_refused_beyond_it(self):
+        client = self.clients(2)[1]
+        first_year = series_limit("a date")
+
+        def days_ahead(days):
+            return time.strftime("%Y-%m-%d", time.gmtime(time.time() + days * 86_400))
+
+        # The refused dates have a minute to spare, in case midnight passes during the test.
+        for options, accepted, refused, advice in (
+                ((), f"{first_year}-01-01", f"{first_year - 1}-12-31", str(first_year)),
+                (("FORMAT", "{yy}-{number}"), "2000-01-01", "1999-12-31", "2000 to 2099"),
+                ((), days_ahead(365), days_ahead(367 + 1 / 1440), "a year"),
+                (("DATES", "ordered"), days_ahead(2), days_ahead(3 + 1 / 1440), "two days")):
+            name = text(9)
+            _, refusal, number = client.ask([
+                ("SERIES.CREATE", name, *options),
+                *(("SERIES.TAKE", name, "a", "DATE", date) for date in (refused, accepted))])
+            self.assertRegex(str(refusal), f"^ERR .*{advice}")
+            self.assertIn(number, (b"1", b"00-1"))
 
     def test_each_list_comes_in_full_pages_of_any_permitted_size(self):
         clients = self.clients(2)

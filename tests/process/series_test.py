@@ -4,6 +4,7 @@
 import csv
 import io
 import json
+import re
 import threading
 import uuid
 from concurrent.futures import ThreadPoolExecutor
@@ -224,6 +225,32 @@ class OwnCluster(SeriesTest):
         for user, may_see in ((web, True), (guest, False)):
             page = curl(*HTML, *user, f"{node.url}status?document=a").text
             self.assertEqual(may_see, self.name in page)
+
+    def test_a_warning_begins_at_nine_tenths_and_ends_with_a_higher_max_or_a_closing(self):
+        cluster = self.new_cluster(2)
+        node, = cluster.followers()
+
+        def assert_nearly_full(*lasts):
+            cluster.wait_equal()
+            count = len(lasts[:1])  # of series
+            self.assertEqual(count, node.ticketd("status").out.count("nine tenths"))
+            self.assertEqual(count, node.status()["series"]["nearly_full"])
+            self.assertIn(f"ticketd_series_nearly_full {count}\n", curl(node.url + "metrics").text)
+            listed = node.ticketd("series", "list", "--nearly-full").out
+            self.assertEqual(list(lasts), re.findall("last (.*),", listed))
+
+        self.ask("PUT", node, format="{period}-{number}", start=101, max=200)
+        self.ask("PUT", node, "/periods/a", last=188)
+        self.take(node, "89th", period="a")
+        assert_nearly_full()
+        self.take(node, "90th", period="a")
+        assert_nearly_full("a-190")
+        self.ask("PUT", node, max=210)
+        assert_nearly_full()
+        self.ask("PUT", node, "/periods/b", last=200)
+        assert_nearly_full("b-200")
+        self.ask("PUT", node, "/periods/b/close", last=200)
+        assert_nearly_full()
 
     def takes_during(self, fault, node):
         """Keeps takes in one connection's pipeline while `fault` runs. Returns their replies."""

@@ -105,7 +105,8 @@ class Redis(Request):
             return self.send(node, expected, (moved[1], int(moved[2])))
         if str(reply).startswith("EXECABORT"):
             reply = next(each for each in replies if isinstance(each, ReplyError))
-        return _refusal_in(str(reply), {"^NOSPACE ": NO_SPACE, "^PAUSED ": PAUSED,
+        return _refusal_in(str(reply), {"^NOSPACE ": NO_SPACE,
+                                        "^PAUSED |^CONFLICT .*paused": PAUSED,
                                         "^CLUSTERDOWN ": UNAVAILABLE,
                                         "^TRYAGAIN .*idempotency keys": KEYS_FULL}, reply)
 
