@@ -143,11 +143,7 @@ class Resumption {
     return is_for_all_ ? escaped(plan.name()) + ": " : "";
   }
 
-  void distrust(const std::string& reason) {
-    doubts_.push_front(reason +
-                       ", so it may be outdated or incomplete. If later numbers were issued, they "
-                       "would be issued again.");
-  }
+  void distrust(const std::string& reason) { doubts_.push_front(reason + kMayBeOutdated); }
 
   /// Lines of a series that does not exist may be this one's, with a mistyped name.
   Status check_other_series() {

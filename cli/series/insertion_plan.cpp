@@ -1,42 +1,16 @@
 #include "cli/series/insertion_plan.h"
 
 #include <algorithm>
-#include <ranges>
 #include <set>
 #include <utility>
 
-#include "cli/series/line_sender.h"
-#include "net/wire/wire.h"
 #include "services/series/words.h"
 
 namespace ticketd::cli {
 namespace {
 
-/// Maximum number of references in one request.
-constexpr std::size_t kBatchMax = 400;
-static_assert((kBatchMax + 2) * (series::kTextBytesMax + 16) < net::kClientBytesMax);
-/// Many lost numbers suggest a typing error or a partial list, so the user must confirm them: if
-/// there are more than kLostUnaskedMax, or more than the added ones plus kLostMargin.
-constexpr std::uint64_t kLostUnaskedMax = 1'000;
-constexpr std::uint64_t kLostMargin = 20;
 /// Each lost number takes a line of the register, so more are refused.
 constexpr std::uint64_t kLostMax = 1'000'000;
-/// A complete list may lack the numbers of a few interrupted drafts.
-constexpr std::uint64_t kUnlistedUnaskedMax = 2;
-
-/// Calls `on_document` for each of the references that the register knows.
-Status find_all(SeriesClient& client, const std::string& name,
-                const std::vector<std::string_view>& references,
-                const std::function<void(const series::Document&)>& on_document) {
-  for (std::size_t first = 0; first < references.size(); first += kBatchMax) {
-    const auto batch =
-        std::span(references).subspan(first, std::min(kBatchMax, references.size() - first));
-    const auto found = client.ask(series::Find{name, {batch.begin(), batch.end()}});
-    if (!found) return found.error();
-    std::ranges::for_each(found->documents, on_document);
-  }
-  return {};
-}
 
 }  // namespace
 
@@ -48,8 +22,6 @@ InsertionPlan::InsertionPlan(const series::Summary& summary, const SeriesList& l
       source_(source),
       client_(client),
       numbering_(summary.definition, summary.earlier) {}
-
-// --- Making the plan -----------------------------------------------------------------------------
 
 Status InsertionPlan::make() {
   Result<series::Outcome> shown = client_.show(name());
@@ -231,7 +203,7 @@ Status InsertionPlan::check_additions() {
     check_addition(*listed);
     if (!listed->reference.empty()) references.push_back(listed->reference);
   }
-  return find_all(client_, name(), references, [this](const series::Document& known) {
+  return client_.find_all(name(), references, [this](const series::Document& known) {
     contradict(series::in_single_quotes(known.reference) + " has " +
                on_line(*references_.at(known.reference)) + ", but in the register it " +
                (known.number ? "has " + known.text : "is void"));
@@ -246,11 +218,11 @@ Status InsertionPlan::find_unnumbered_voids() {
     contradict(series::in_single_quotes(listed.reference) + " has " + on_line(listed) +
                ", but another line says that it is void");
   }
-  Status read = find_all(client_, name(), {unknown.begin(), unknown.end()},
-                         [&](const series::Document& known) {
-                           unknown.erase(known.reference);
-                           if (known.state != series::State::kVoid) plan_void(known);
-                         });
+  Status read = client_.find_all(name(), {unknown.begin(), unknown.end()},
+                                 [&](const series::Document& known) {
+                                   unknown.erase(known.reference);
+                                   if (known.state != series::State::kVoid) plan_void(known);
+                                 });
   for (const std::string_view reference : unknown) unnumbered_voids_.emplace_back(reference, "");
   return read;
 }
@@ -265,157 +237,6 @@ void InsertionPlan::plan_void(const series::Document& known) {
 
 void InsertionPlan::contradict(const std::string& text) {
   if (++contradictions_ <= kNamedMax) named_contradictions_ += "\n  " + text;
-}
-
-// --- Showing the plan ----------------------------------------------------------------------------
-
-std::vector<std::string> InsertionPlan::doubts() const {
-  std::vector<std::string> all;
-  if (lost_ > std::min<std::uint64_t>(kLostUnaskedMax, references_.size() + kLostMargin)) {
-    all.push_back(std::to_string(lost_) + " numbers would be recorded as " +
-                  (is_import() ? "gaps" : "lost") +
-                  ", which cannot be undone. Check that the list "
-                  "is complete, and that its highest numbers are right.");
-  }
-  if (changed_ > 0) {
-    all.push_back("Documents differ from the register (" + std::to_string(changed_) +
-                  "), which keeps what it has. The first one is " + first_changed_ + ".");
-  }
-  if (listed_twice_ > 0) {
-    all.push_back("Numbers are listed twice (" + std::to_string(listed_twice_) + "), such as " +
-                  first_listed_twice_ + ". Two documents may have the same number.");
-  }
-  if (!is_import()) {
-    add_doubts_of_resume(all);
-    return all;
-  }
-  const auto follows_own_numbers = [this](const Listed* added) {
-    const series::Period* period = period_named(added->place.period);
-    return period != nullptr && added->place.number > period->last &&
-           period->counts.issued + period->counts.voids > period->contents.imported;
-  };
-  if (const auto first = std::ranges::find_if(additions_, follows_own_numbers);
-      first != additions_.end()) {
-    all.push_back(on_line(**first) + " comes after numbers that ticketd has issued.");
-  }
-  if (!voids_.empty()) all.emplace_back("The list voids numbers of the register, which is final.");
-  return all;
-}
-
-void InsertionPlan::add_doubts_of_resume(std::vector<std::string>& all) const {
-  const auto lacks_date = [this](const Listed* added) {
-    return !added->reference.empty() && !line_for(*added, added->place.number).date.is_set() &&
-           !added->imprint.date.is_complete();
-  };
-  if (summary_.definition.has_ordered_dates && std::ranges::any_of(additions_, lacks_date)) {
-    all.emplace_back(
-        "The series has ordered dates, but the list lacks dates, so a later number could "
-        "get an earlier date. Add the column date.");
-  }
-  std::map<std::string, const Listed*> new_periods;
-  bool extends = false;
-  for (const Listed* added : additions_) {
-    const auto& [period, number] = added->place;
-    extends = extends || number >= first_free(period);
-    if (!period.empty() && !next_.contains(period)) new_periods.emplace(period, added);
-  }
-  for (const auto& [period, first] : new_periods) {
-    all.push_back(on_line(*first) + " would begin the period " + period +
-                  ", which cannot be undone. Leave out drafts, and the numbers of other series.");
-  }
-  for (const auto& [period, last] : continuations_) {
-    all.push_back("The series would continue after " +
-                  numbering_.text(period, last, {.format = numbering_.current_format()}) +
-                  ", because the list says that the numbers up to it are from before ticketd.");
-  }
-  if (summary_.is_paused) {
-    if (std::string why = incomplete_list(); !why.empty()) {
-      all.push_back(why +
-                    ", so it may be outdated or incomplete. If later numbers were issued, "
-                    "they would be issued again.");
-    }
-  } else if (extends) {
-    all.emplace_back("The series is not paused, but the list has numbers that it has not issued.");
-  } else if (counts().voids > 0) {
-    all.emplace_back("The series is not paused, but the list has new voids, which are final.");
-  }
-}
-
-/// Returns the sign that the list may lack numbers of the lost time, or an empty string.
-std::string InsertionPlan::incomplete_list() const {
-  if (!unlisted_last_.empty()) {
-    return "The list does not even have " + unlisted_last_.rbegin()->second;
-  }
-  const std::uint64_t known = summary_.counts.issued + summary_.counts.voids;
-  if (unlisted_ <= std::min(kUnlistedUnaskedMax, known / 3)) return "";
-  return "The list lacks " + std::to_string(unlisted_) + " of the " + std::to_string(known) +
-         " numbers that the register knows" +
-         (first_unlisted_.empty() ? ", which are void" : ", such as " + first_unlisted_);
-}
-
-InsertionCounts InsertionPlan::counts() const {
-  return {references_.size(), lost_, voids_.size() + unnumbered_voids_.size() + imported_voids_,
-          other_differences_};
-}
-
-std::vector<std::string> InsertionPlan::last_numbers(bool adds_current) const {
-  std::map<std::string, std::string> last;
-  for (const auto& [period, number] : continuations_) {
-    last[period] = numbering_.text(period, number, {.format = numbering_.current_format()});
-  }
-  for (const Listed* added : additions_) {
-    const auto& [period, number] = added->place;
-    if (number + (is_import() ? 1 : 0) >= first_free(period))
-      last[period] = added->text(numbering_);
-  }
-  const series::Period* current = period_named(summary_.last_period);
-  if (adds_current && current != nullptr) last.emplace(current->label, current->last_text);
-  std::vector<std::string> texts;
-  texts.reserve(last.size());
-  for (const auto& [period, text] : last) texts.push_back(text);
-  return texts;
-}
-
-// --- Carrying it out -----------------------------------------------------------------------------
-
-Status InsertionPlan::carry_out(Progress& progress) {
-  // An older log format has no imports, but would allow the continuations.
-  if (is_import() && !continuations_.empty()) {
-    const auto allowed =
-        client_.ask(series::Insert{name(), continuations_.begin()->first, source_, {}});
-    if (!allowed) return allowed.error();
-  }
-  for (const auto& [period, last] : continuations_) {
-    const auto continued = client_.ask(series::Continue{name(), period, last});
-    if (!continued) return continued.error();
-  }
-  if (Status added = add_numbers(progress); !added) return added;
-  return void_all(voids_);
-}
-
-Status InsertionPlan::add_numbers(Progress& progress) {
-  LineSender sender(client_, name(), source_, progress, references_.size() + lost_);
-  std::map<std::string, std::uint64_t> next_down = before_;
-  for (const Listed* listed : additions_ | std::views::reverse) {
-    if (!is_below_before(*listed)) continue;
-    std::uint64_t& next = next_down.at(listed->place.period);
-    for (std::uint64_t left = next + 1 - listed->place.number; left > 0; --left) {
-      if (Status sent = sender.add(line_for(*listed, next--)); !sent) return sent;
-    }
-  }
-  if (Status sent = sender.flush(); !sent) return sent;
-  std::map<std::string, std::uint64_t> next_up;
-  for (const Listed* listed : additions_) {
-    if (is_below_before(*listed)) continue;
-    const auto& [period, number] = listed->place;
-    std::uint64_t& next = next_up.try_emplace(period, first_free(period)).first->second;
-    // A number below `next` replaces one that an earlier run has recorded as lost.
-    for (std::uint64_t each = std::min(next, number); each <= number; ++each) {
-      if (Status sent = sender.add(line_for(*listed, each)); !sent) return sent;
-    }
-    next = std::max(next, number + 1);
-  }
-  return sender.flush();
 }
 
 /// Returns the line of the document, or that of a number next to it that the list lacks.
@@ -439,17 +260,6 @@ series::Document InsertionPlan::line_for(const Listed& listed, std::uint64_t num
   line.date = listed.date.value_or(line.date);
   line.fingerprint = listed.fingerprint.value_or("");
   return line;
-}
-
-Status InsertionPlan::void_unnumbered() { return void_all(unnumbered_voids_); }
-
-Status InsertionPlan::void_all(const std::vector<Voided>& voids) {
-  for (const auto& [reference, fingerprint] : voids) {
-    const auto voided =
-        client_.ask(series::Void{name(), reference, list_.reasons.at(reference), "", fingerprint});
-    if (!voided) return voided.error();
-  }
-  return {};
 }
 
 const series::Period* InsertionPlan::period_named(const std::string& label) const {

@@ -19,6 +19,11 @@ namespace ticketd::cli {
 /// Maximum number of contradictions, doubts, periods or series in a message.
 inline constexpr std::size_t kNamedMax = 20;
 
+/// Completes a reason to distrust a list.
+inline constexpr char kMayBeOutdated[] =
+    ", so it may be outdated or incomplete. If later numbers were issued, they would be issued "
+    "again.";
+
 /// How many changes a plan has. The plans of several series add up.
 struct InsertionCounts {
   std::uint64_t added = 0;
@@ -68,10 +73,16 @@ class InsertionPlan {
   void plan_void(const series::Document& known);
   Status find_unnumbered_voids();
   void contradict(const std::string& text);
-  std::string incomplete_list() const;
+
+  // insertion_report.cpp
+  void add_doubts_of_import(std::vector<std::string>& all) const;
   void add_doubts_of_resume(std::vector<std::string>& all) const;
+  std::string incomplete_list() const;
+
+  // insertion_steps.cpp
   Status add_numbers(Progress& progress);
   Status void_all(const std::vector<Voided>& voids);
+
   series::Document line_for(const Listed& listed, std::uint64_t number) const;
   const series::Period* period_named(const std::string& label) const;
   /// Returns true if an import adds the line among the numbers from before ticketd.

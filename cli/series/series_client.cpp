@@ -5,16 +5,22 @@
 #include <algorithm>
 #include <iterator>
 #include <optional>
+#include <span>
 #include <variant>
 
 #include "cli/progress.h"
 #include "cli/rpc/attempts.h"
 #include "net/wire/protocol_version.h"
+#include "net/wire/wire.h"
 #include "services/series/series.h"
 #include "services/series/words.h"
 
 namespace ticketd::cli {
 namespace {
+
+/// Maximum number of references in one request.
+constexpr std::size_t kReferencesMax = 400;
+static_assert((kReferencesMax + 2) * (series::kTextBytesMax + 16) < net::kClientBytesMax);
 
 /// Tells the user what to do if the outcome of the change is unknown.
 std::string advice_for(const series::Request& change) {
@@ -118,6 +124,19 @@ Status SeriesClient::for_register(const series::Outcome& shown, const std::strin
       if (progress) progress->show("read", done, std::max(all, done), "numbers");
       numbers.from = *page->documents.back().number + 1;
     }
+  }
+  return {};
+}
+
+Status SeriesClient::find_all(const std::string& name,
+                              const std::vector<std::string_view>& references,
+                              const std::function<void(const series::Document&)>& on_document) {
+  for (std::span rest(references); !rest.empty();) {
+    const auto batch = rest.first(std::min(kReferencesMax, rest.size()));
+    const auto found = ask(series::Find{name, {batch.begin(), batch.end()}});
+    if (!found) return found.error();
+    std::ranges::for_each(found->documents, on_document);
+    rest = rest.subspan(batch.size());
   }
   return {};
 }

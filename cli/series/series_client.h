@@ -4,6 +4,7 @@
 #include <chrono>
 #include <functional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -33,6 +34,9 @@ class SeriesClient {
   /// Reads the register of `period`, or of all periods in `shown` if it is empty. Shows progress.
   Status for_register(const series::Outcome& shown, const std::string& period,
                       const OnPage& on_page, bool prints_pages = false);
+  /// Calls `on_document` for each of the references that the series knows.
+  Status find_all(const std::string& name, const std::vector<std::string_view>& references,
+                  const std::function<void(const series::Document&)>& on_document);
 
  private:
   /// May rewrite the request for a leader of an earlier release.
