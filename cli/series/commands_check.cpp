@@ -24,7 +24,7 @@ class SeriesCheck {
   Status compare(const std::string& name, const SeriesList& list) {
     const Result<series::Outcome> shown = client_.show(name);
     if (!shown) return shown.error();
-    if (Status readable = list.check_details(*shown); !readable) return readable;
+    if (list.bad_details && uses_details(*shown)) return *list.bad_details;
     const series::Numbering& numbering = rules_.numberings.at(name);
     const std::string prefix = rules_.is_for_all ? escaped(name) + ": " : "";
     if (began_s_ == 0) began_s_ = shown->now_s;

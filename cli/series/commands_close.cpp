@@ -1,6 +1,8 @@
 // series close: makes a period or a whole series final, and prints the SHA-256 of each register.
 #include <algorithm>
+#include <optional>
 #include <ranges>
+#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -58,6 +60,23 @@ Status confirm_closing(const SeriesCommand& command, const series::Outcome& show
   return ask_to_go_ahead(false);
 }
 
+/// Returns true if `line` can be a later state of the register's document.
+bool can_become(const series::Document& known, const series::Document& line) {
+  // An import or `resume` records its own time, and may lack a date or a fingerprint.
+  const bool was_added = known.is_imported || known.is_recovered || line.is_recovered;
+  return line.reference == known.reference && line.text == known.text &&
+         line.state >= known.state && (was_added || line.recorded == known.recorded) &&
+         (line.voided != known.voided || line.reason == known.reason) &&
+         (line.date == known.date || (was_added && !known.date.is_set())) &&
+         (line.fingerprint == known.fingerprint || (was_added && known.fingerprint.empty()));
+}
+
+Error contradiction_at(const series::Document& known) {
+  return Error{"the file contradicts the register at " +
+               (known.number ? known.text : series::in_single_quotes(known.reference)) +
+               ": is it the right file?"};
+}
+
 /// Brings a period whose closing a recovery has lost back to what its CSV says.
 class Restoration {
  public:
@@ -78,14 +97,8 @@ class Restoration {
         lines_.back().number != close_.last) {
       return Error{"'" + path + "' does not end with the number that --period and --last name"};
     }
-    const series::Numbering numbering(summary_.definition, summary_.earlier);
-    for (const series::Document& line : lines_) {
-      if (numbering.read(line.text)) continue;
-      return Error{
-          series::in_single_quotes(line.text) + std::string(kNotInFormat) +
-          summary_.definition.format +
-          ": if the recovery has lost a new format, first repeat `ticketd series reformat`"};
-    }
+    if (Status fit = check_lines(); !fit) return fit;
+    if (Status free = check_references(); !free) return free;
     return client_.for_register(shown_, close_.period, [this](const series::Outcome& page) {
       for (const series::Document& known : page.documents) {
         if (Status fits = compare(known); !fits) return fits;
@@ -109,17 +122,44 @@ class Restoration {
   }
 
  private:
+  Status check_lines() const {
+    const series::Numbering numbering(summary_.definition, summary_.earlier);
+    for (const series::Document& line : lines_) {
+      if (!numbering.read(line.text)) {
+        return Error{series::in_single_quotes(line.text) + std::string(kNotInFormat) +
+                     summary_.definition.format + advice_for_lost_format(close_.series)};
+      }
+      const std::string misfit = misfit_of(line, numbering, shown_.now_s);
+      if (!misfit.empty()) return Error{line.text + misfit};
+    }
+    const series::Document& first = lines_.front();
+    if (first.state == series::State::kBefore || first.number == summary_.definition.start)
+      return {};
+    return Error{"the file begins at " + first.text + ", but the series has the start " +
+                 std::to_string(summary_.definition.start)};
+  }
+
+  /// Fails if the series has a reference of the file in another period, or without a number.
+  Status check_references() const {
+    std::vector<std::string_view> references;
+    for (const series::Document& line : lines_) {
+      if (!line.reference.empty()) references.push_back(line.reference);
+    }
+    Status are_free;
+    const Status read =
+        client_.find_all(close_.series, references, [&](const series::Document& known) {
+          if (!known.number || known.period != close_.period) are_free = contradiction_at(known);
+        });
+    return read ? are_free : read;
+  }
+
   Status compare(const series::Document& known) {
     const std::uint64_t first = *lines_.front().number, number = *known.number;
     if (known.state == series::State::kBefore) before_ = number;
-    const bool is_in_file = number >= first && number <= close_.last;
-    if (known.reference.empty()
-            ? number <= close_.last
-            : is_in_file && lines_[number - first].reference == known.reference &&
-                  lines_[number - first].state >= known.state) {
-      return {};
-    }
-    return Error{"the file contradicts the register at " + known.text + ": is it the right file?"};
+    const bool fits =
+        number <= close_.last &&
+        (known.reference.empty() || (number >= first && can_become(known, lines_[number - first])));
+    return fits ? Status() : contradiction_at(known);
   }
 
   Status send_lines() {

@@ -57,9 +57,8 @@ class Resumption {
       InsertionPlan& plan =
           plans_.emplace_back(summary, list, list_.has_states, series::Source::kList, client_);
       const Status made = plan.make();
-      if (made && list.bad_details) {
-        print_note(prefix(plan) +
-                   "ignored the columns date and fingerprint: " + list.bad_details->message);
+      if (const auto& bad = plan.bad_details(); made && bad) {
+        print_note(prefix(plan) + "ignored the columns date and fingerprint: " + bad->message);
       }
       if (!made) return Error{prefix(plan) + made.error().message};
       for (const std::string& doubt : plan.doubts()) doubts_.push_back(prefix(plan) + doubt);
@@ -224,7 +223,8 @@ int resume_series(const SeriesCommand& command, SeriesClient& client) {
   if (!list) {
     if (list.error().message.find(kNotInFormat) != std::string::npos &&
         std::ranges::any_of(*summaries, &series::Summary::is_paused)) {
-      print_note("If the recovery has lost a new format, first repeat `ticketd series reformat`.");
+      const std::string name = one != nullptr ? one->series : "NAME";
+      return fail_unchanged(Error{list.error().message + advice_for_lost_format(name)});
     }
     return fail_unchanged(list.error());
   }

@@ -91,10 +91,15 @@ bool RegisterComparison::compare_next(const series::Document* document) {
     report_({kUnknown, &listed, document});
   } else if (listed.reference != document->reference) {
     report_({kOtherReference, &listed, document});
-  } else if (!change_of(listed, *document, numbering_).empty()) {
-    report_({kChanged, &listed, document});
-  } else if (listed.state != document->state) {
-    report_({listed.state == State::kVoid ? kVoidOnlyInList : kVoidButUsed, &listed, document});
+  } else {
+    // Canceling a changed document settles that difference.
+    const bool is_canceled = listed.state == State::kVoid && document->state == State::kVoid;
+    if (!is_canceled && !change_of(listed, *document, numbering_).empty()) {
+      report_({kChanged, &listed, document});
+    }
+    if (listed.state != document->state) {
+      report_({listed.state == State::kVoid ? kVoidOnlyInList : kVoidButUsed, &listed, document});
+    }
   }
   return true;
 }

@@ -352,14 +352,18 @@ class DocumentReader {
 
 }  // namespace
 
-Status SeriesList::check_details(const series::Outcome& shown) const {
+bool uses_details(const series::Outcome& shown) {
   const series::Summary& summary = shown.series.front();
   const auto has_details = [](const series::Period& period) {
     return period.contents.has_details();
   };
-  const bool uses_them = series::Numbering(summary.definition).needs_date() ||
-                         std::ranges::any_of(shown.periods, has_details);
-  return bad_details && uses_them ? *bad_details : Status();
+  return series::Numbering(summary.definition).needs_date() ||
+         std::ranges::any_of(shown.periods, has_details);
+}
+
+std::string advice_for_lost_format(const std::string& name) {
+  return ". If the recovery has lost a new format, first run " +
+         series::command_for("reformat", name, "", " --format FORMAT");
 }
 
 void ListRules::add(const std::vector<series::Summary>& summaries) {

@@ -54,10 +54,12 @@ struct SeriesList {
   /// Why the first bad date or fingerprint cannot be read. A list from before these columns may
   /// have others with the same names, so this is an error only if the series uses them.
   std::optional<Error> bad_details;
-
-  /// Fails if there is such an error, and the series of this Show has dates or fingerprints.
-  Status check_details(const series::Outcome& shown) const;
 };
+
+/// Returns true if the series of this Show has dates or fingerprints.
+bool uses_details(const series::Outcome& shown);
+/// Returns a sentence to append to an error with kNotInFormat.
+std::string advice_for_lost_format(const std::string& name);
 
 struct DocumentList {
   /// Has an element for each of ListRules::numberings.

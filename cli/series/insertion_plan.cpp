@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "cli/series/line_sender.h"
 #include "services/series/words.h"
 
 namespace ticketd::cli {
@@ -27,14 +28,27 @@ Status InsertionPlan::make() {
   Result<series::Outcome> shown = client_.show(name());
   if (!shown) return shown.error();
   shown_ = *std::move(shown);
-  if (is_import() && list_.bad_details) return *list_.bad_details;
-  Status read = list_.check_details(shown_);
-  if (read) read = compare();
+  bad_details_ = list_.bad_details;
+  if (is_import() || uses_details(shown_)) {
+    if (bad_details_) return *bad_details_;
+  } else {
+    ignore_future_dates();
+  }
+  Status read = compare();
   if (read) read = check_additions();
   if (read) read = find_unnumbered_voids();
   if (!read || contradictions_ == 0) return read;
   return Error{"the list has contradictions (" + std::to_string(contradictions_) +
                "):" + named_contradictions_};
+}
+
+/// A column with such a date has another meaning, such as the day on which a payment is due.
+void InsertionPlan::ignore_future_dates() {
+  for (const Listed& listed : list_.documents) {
+    if (bad_details_ || !listed.date) continue;
+    const Status is_due = check_not_future(summary_.definition, *listed.date, shown_.now_s);
+    if (!is_due) bad_details_ = Error{on_line(listed) + " has a date in the future"};
+  }
 }
 
 Status InsertionPlan::compare() {
@@ -75,7 +89,8 @@ void InsertionPlan::find_continuations() {
   for (const Listed& listed : list_.documents) {
     const auto& [label, number] = listed.place;
     const series::Period* period = period_named(label);
-    const bool has_lines = period != nullptr && !period->counts.is_empty();
+    const bool has_lines =
+        period != nullptr && (!period->counts.is_empty() || period->contents.gaps > 0);
     const bool continues = is_import() ? !has_lines : listed.state == series::State::kBefore;
     if (!continues || number < first_free(label)) continue;
     if (has_lines) {
@@ -153,7 +168,7 @@ void InsertionPlan::add(const Listed& listed) {
   if (listed.state == series::State::kVoid && is_import()) {
     ++imported_voids_;
   } else if (listed.state == series::State::kVoid) {
-    voids_.emplace_back(listed.reference, line_for(listed, number).fingerprint);
+    voids_.push_back(listed.reference);
   }
   if (listed.reference.empty()) {
     ++lost_;
@@ -188,12 +203,8 @@ void InsertionPlan::check_addition(const Listed& listed) {
   if (listed.is_bare && (!summary_.earlier.empty() || line.text.find("??") != std::string::npos)) {
     return contradict(on_line(listed) + " could have had several texts: write its whole text");
   }
-  const std::optional<series::PrintedNumber> printed = numbering_.read(line.text);
-  if (!printed || printed->place != listed.place || !printed->imprint.date.agrees_with(line.date)) {
-    return contradict(on_line(listed) + " cannot have the date " + line.date.text());
-  }
-  const Status is_due = check_not_future(summary_.definition, line.date, shown_.now_s);
-  if (!is_due) contradict(on_line(listed) + ": " + is_due.error().message);
+  const std::string misfit = misfit_of(line, numbering_, shown_.now_s);
+  if (!misfit.empty()) contradict(on_line(listed) + misfit);
 }
 
 /// Also finds new references that already have a different number, or are void.
@@ -223,7 +234,7 @@ Status InsertionPlan::find_unnumbered_voids() {
                                    unknown.erase(known.reference);
                                    if (known.state != series::State::kVoid) plan_void(known);
                                  });
-  for (const std::string_view reference : unknown) unnumbered_voids_.emplace_back(reference, "");
+  unnumbered_voids_ = std::vector<std::string>(unknown.begin(), unknown.end());
   return read;
 }
 
@@ -232,7 +243,7 @@ void InsertionPlan::plan_void(const series::Document& known) {
   if (period != nullptr && period->closed) {
     contradict(known.text + " is void only in the list, but its period is closed");
   }
-  voids_.emplace_back(known.reference, known.fingerprint);
+  voids_.push_back(known.reference);
 }
 
 void InsertionPlan::contradict(const std::string& text) {
@@ -256,7 +267,7 @@ series::Document InsertionPlan::line_for(const Listed& listed, std::uint64_t num
     line.state = State::kVoid;
     line.reason = list_.reasons.at(listed.reference);
   }
-  if (list_.bad_details) return line;
+  if (bad_details_) return line;
   line.date = listed.date.value_or(line.date);
   line.fingerprint = listed.fingerprint.value_or("");
   return line;

@@ -4,10 +4,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
-#include <utility>
 #include <vector>
 
 #include "cli/progress.h"
@@ -52,6 +52,8 @@ class InsertionPlan {
   /// current period.
   std::vector<std::string> last_numbers(bool adds_current) const;
   const std::string& name() const { return summary_.name; }
+  /// Returns why the plan ignores the columns date and fingerprint, if it does.
+  const std::optional<Error>& bad_details() const { return bad_details_; }
 
   /// Adds the numbers in batches, each of which leaves the register without a hole. Then voids.
   Status carry_out(Progress& progress);
@@ -59,10 +61,8 @@ class InsertionPlan {
   Status void_unnumbered();
 
  private:
-  /// A reference, and the fingerprint that its void must repeat.
-  using Voided = std::pair<std::string, std::string>;
-
   bool is_import() const { return source_ == series::Source::kImport; }
+  void ignore_future_dates();
   Status compare();
   void find_continuations();
   void note(const Difference& difference);
@@ -81,7 +81,7 @@ class InsertionPlan {
 
   // insertion_steps.cpp
   Status add_numbers(Progress& progress);
-  Status void_all(const std::vector<Voided>& voids);
+  Status make_void(const std::string& reference, const std::string& fingerprint);
 
   series::Document line_for(const Listed& listed, std::uint64_t number) const;
   const series::Period* period_named(const std::string& label) const;
@@ -97,6 +97,7 @@ class InsertionPlan {
   SeriesClient& client_;
   const series::Numbering numbering_;
   series::Outcome shown_;
+  std::optional<Error> bad_details_;
   /// The first number that the register lacks, for each period that it has.
   std::map<std::string, std::uint64_t> next_;
 
@@ -109,8 +110,8 @@ class InsertionPlan {
   std::unordered_map<std::string_view, const Listed*> references_;
   std::uint64_t lost_ = 0;
   /// The references to void. `voids_` have a number once the additions are made.
-  std::vector<Voided> voids_;
-  std::vector<Voided> unnumbered_voids_;
+  std::vector<std::string> voids_;
+  std::vector<std::string> unnumbered_voids_;
   std::uint64_t imported_voids_ = 0;
 
   /// Numbers that the register has and the list should have, and the text of the first one.

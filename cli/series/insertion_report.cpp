@@ -31,6 +31,15 @@ std::vector<std::string> InsertionPlan::doubts() const {
     all.push_back("Numbers are listed twice (" + std::to_string(listed_twice_) + "), such as " +
                   first_listed_twice_ + ". Two documents may have the same number.");
   }
+  const auto is_before_previous = [](const Listed* previous, const Listed* added) {
+    return previous->place.period == added->place.period && added->date > series::Date{} &&
+           added->date < previous->date;
+  };
+  if (const auto previous = std::ranges::adjacent_find(additions_, is_before_previous);
+      summary_.definition.has_ordered_dates && previous != additions_.end()) {
+    all.push_back("The series has ordered dates, but " + on_line(**previous) +
+                  " has a later date than the next document.");
+  }
   is_import() ? add_doubts_of_import(all) : add_doubts_of_resume(all);
   return all;
 }

@@ -19,7 +19,13 @@ Status InsertionPlan::carry_out(Progress& progress) {
     if (!continued) return continued.error();
   }
   if (Status added = add_numbers(progress); !added) return added;
-  return void_all(voids_);
+  // A void must repeat the register's fingerprint. An older log format has dropped the list's.
+  Status voided;
+  const Status found =
+      client_.find_all(name(), {voids_.begin(), voids_.end()}, [&](const series::Document& known) {
+        if (voided) voided = make_void(known.reference, known.fingerprint);
+      });
+  return found ? voided : found;
 }
 
 Status InsertionPlan::add_numbers(Progress& progress) {
@@ -47,15 +53,17 @@ Status InsertionPlan::add_numbers(Progress& progress) {
   return sender.flush();
 }
 
-Status InsertionPlan::void_unnumbered() { return void_all(unnumbered_voids_); }
-
-Status InsertionPlan::void_all(const std::vector<Voided>& voids) {
-  for (const auto& [reference, fingerprint] : voids) {
-    const auto voided =
-        client_.ask(series::Void{name(), reference, list_.reasons.at(reference), "", fingerprint});
-    if (!voided) return voided.error();
+Status InsertionPlan::void_unnumbered() {
+  for (const std::string& reference : unnumbered_voids_) {
+    if (Status voided = make_void(reference, ""); !voided) return voided;
   }
   return {};
+}
+
+Status InsertionPlan::make_void(const std::string& reference, const std::string& fingerprint) {
+  const auto voided =
+      client_.ask(series::Void{name(), reference, list_.reasons.at(reference), "", fingerprint});
+  return voided ? Status() : voided.error();
 }
 
 }  // namespace ticketd::cli

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 #include <string>
+#include <unordered_set>
 
 #include "base/times.h"
 #include "cli/commands/table_line.h"
@@ -70,12 +71,20 @@ Result<std::vector<series::Document>> parse_register(std::string_view file) {
   }
 
   const series::RegisterCsv csv({&period, 1});
+  std::unordered_set<std::string_view> references;
+  const auto is_possible = [&](std::size_t index) {
+    const series::Document& read = documents[index];
+    const bool has_own_reference =
+        read.state > series::State::kVoid
+            ? read.reference.empty()
+            : !read.reference.empty() && references.insert(read.reference).second;
+    return has_own_reference && (index == 0 || (read.state != series::State::kBefore &&
+                                                read.period == documents[0].period &&
+                                                read.number == *documents[0].number + index));
+  };
   for (std::size_t line = 0; line <= documents.size(); ++line) {
     const std::string written = line == 0 ? csv.header() : csv.row(documents[line - 1]);
-    const bool follows =
-        line < 2 || (documents[line - 1].period == documents[0].period &&
-                     documents[line - 1].number == *documents[line - 2].number + 1);
-    if (!file.starts_with(written) || !follows) {
+    if (!file.starts_with(written) || (line > 0 && !is_possible(line - 1))) {
       return Error{
           "line " + std::to_string(line + 1) +
           " is not as ticketd wrote it: give the unchanged CSV of one period, with commas"};

@@ -165,7 +165,7 @@ std::optional<Outcome> refuse_continuation(const OpenSeries& series,
                                            std::optional<std::uint64_t> instead_of) {
   const Definition& definition = series.stored.definition;
   const std::string name = name_of(series, request.period);
-  if (period && !period->counts.is_empty()) {
+  if (period && (!period->counts.is_empty() || period->contents.gaps > 0)) {
     return conflict(name + " has issued numbers, up to " + std::to_string(period->last) +
                     ", so it cannot continue another system's numbers");
   }

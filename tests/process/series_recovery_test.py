@@ -15,7 +15,6 @@ from support import isolation
 from support.harness import main
 from support.http_client import curl
 from support.node import ticketd
-from support.pace import wait_until
 from support.series_case import SeriesTest
 from support.suggested_commands import follow
 
@@ -133,13 +132,8 @@ class AfterARestore(SeriesTest):
         self.assert_exit(0, run(old, "check --all --ignore-last 0", export))
         register = cluster.directory / "register.csv"
         register.write_text(run(old, "list credits --csv").out, "utf-8")
-        old.stop()
 
-        node = cluster.add(2, "--request-timeout", "15s")
-        self.assert_exit(0, ticketd(*node.command_line("restore", backup, "--id", 2, "--forward", 9,
-                                                       "--yes")))
-        node.rejoin()
-        wait_until(lambda: node.ticketd("next").code == 0, "the restored node to serve")
+        node = self.restore(cluster, backup)
         self.assert_exit(1, run(node, "resume invoices", last_night), "before the recovery")
         self.assert_exit(0, run(node, "resume credits --yes", register))
         self.assertRegex(run(node, "list credits").out, "^007-6\tbefore.*\n007-7\tissued.*\t=c\t")

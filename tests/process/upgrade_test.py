@@ -246,6 +246,8 @@ class Cluster(ProcessTest):
         def series(words, program=TICKETD):
             return ticketd("series", *words.split(), "--peer", new.peer, program=program)
 
+        listed = cluster.directory / "list"
+        listed.write_text("reference,number,state,fingerprint\nb,A2,void,dropped\n", "utf-8")
         correct = "continue continued 47 --instead-of 470"
         for words in ("create continued", "continue continued 470"):
             self.assert_exit(0, series(words))
@@ -257,6 +259,8 @@ class Cluster(ProcessTest):
             self.assertEqual("200 A1", put(new, f"{name}/refs/a"))
             self.assertIn("still issued", series(f"void {name} A1 --reason no").err)
             self.assert_exit(1, series(correct), "`ticketd upgrade`")
+            self.assert_exit(1, series(f"import {name} {listed} --yes"), "`ticketd upgrade`")
+            self.assert_exit(0, series(f"resume {name} {listed} --yes"))
             cluster.wait_equal()
         self.assertEqual(0, old.stop())
         old.program = TICKETD

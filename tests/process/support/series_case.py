@@ -6,6 +6,7 @@ from urllib.parse import quote, urlencode
 from support import redis_client
 from support.harness import ProcessTest
 from support.http_client import Connection, curl
+from support.node import ticketd
 from support.pace import wait_until
 
 
@@ -46,6 +47,17 @@ class SeriesTest(ProcessTest):
         file = node.directory.parent / f"{self.name}.csv"
         file.write_text(text, "utf-8")
         return file
+
+    def restore(self, cluster, backup):
+        """Stops node 1, and returns a node that is restored from the backup."""
+        cluster[1].stop()
+        # A restored node delays its first requests by 4 s, which must not use up their time.
+        node = cluster.add(2, "--request-timeout", "15s")
+        self.assert_exit(0, ticketd(*node.command_line("restore", backup, "--id", 2, "--forward", 9,
+                                                       "--yes")))
+        node.rejoin()
+        wait_until(lambda: node.ticketd("next").code == 0, "the restored node to serve")
+        return node
 
     def assert_answer(self, status, pattern, response):
         self.assertEqual(status, response.status, response)
