@@ -47,7 +47,7 @@ NOT_FOLLOWED = {
     "durability_test.py runs it after a power cut": {"admission": "recover"},
     "upgrade_test.py runs it": {"membership": "upgrade"},
     "the tests of series run it": {
-        "commands_series": "series void", "series": "series list",
+        "commands_series": "series void",
         "refusals": "series create, series continue, series list"},
     "the data is damaged or lost": {
         "founding": "drop", "lmdb_disk": "drop", "peers": "drop, join", "schema": "drop",
@@ -334,7 +334,7 @@ class SuggestedCommands(ProcessTest):
         self.assert_works(recovered.err, "import", node=self.node.rejoin(), FILE=self.file)
         self.assertEqual("4\n", self.node.ticketd("next", "low").out)
 
-    @follows(reads="series create", words="series resume", series="series resume",
+    @follows(open_series="series create", words="series resume", series="series resume",
              commands_resume="series check", options_series="series list")
     def test_series_with_names_that_need_care(self):
         names = ("two words", "it's $HOME; *", "-dash", "back\\slash", "new\nline")
@@ -380,6 +380,29 @@ class SuggestedCommands(ProcessTest):
         saved = self.assert_works(self.node.ticketd("export").err, "backup", node=self.node,
                                   FILE=self.cluster.directory / "backup")
         self.assertIn("1 series", saved.out)
+
+    @follows(words="series resume", series="series resume, series list",
+             document_list="series reformat")
+    def test_a_paused_series_a_full_one_and_a_lost_format(self):
+        self.node.start()
+        for words in ("create s --max 10", "continue s 9", "pause s"):
+            self.assert_exit(0, self.node.ticketd("series", *words.split()))
+        self.assert_works(self.refusal(self.node, "series", "take", "s", "a"), "series resume",
+                          node=self.node)
+        self.assert_exit(0, self.node.ticketd("series", "pause", "s"))
+        status = self.node.ticketd("status").out
+        self.assert_works(status, "series resume", node=self.node, NAME="s")
+        self.assertEqual("10\n", self.node.ticketd("series", "take", "s", "a").out)
+        self.assertRegex(self.assert_works(status, "series list", node=self.node).out, r"^s\b.*10")
+        self.assert_exit(0, self.node.ticketd("series", "create", "lost"))
+        self.node.stop()
+        self.assert_exit(0, ticketd(*self.node.command_line("recover", "--yes")))
+        self.node.rejoin()
+        self.file.write_text("reference,number\na,N1\n", encoding="utf-8")
+        resume = ("series", "resume", "lost", self.file)
+        self.assert_works(self.refusal(self.node, *resume), "series reformat", node=self.node,
+                          FORMAT="N{number}")
+        self.assert_exit(0, self.node.ticketd(*resume))
 
     @follows(options="token", credentials="token", file="token", cluster_key="key", run="key",
              list_entry="key")
