@@ -24,6 +24,9 @@ namespace {
 constexpr std::uint64_t kRecoveryTakesS = 60;
 /// Maximum age of a list if the time of the recovery is unknown.
 constexpr std::uint64_t kFreshListS = 600;
+constexpr const char* kRepeatBeforeResuming =
+    "Before you resume a series, repeat its lost formats and imports, and close its periods again\n"
+    "with their CSV files. Afterward, a period can no longer get its old SHA-256.\n";
 
 /// Nothing shows whether a whole series was lost, so --all also asks a person who is at a terminal.
 /// A script goes on, unless there is a reason for doubt.
@@ -315,7 +318,8 @@ std::string how_to_resume(const replica::RecoveryPlan& plan, const SuggestedComm
          "Series and definitions that are newer than this data are lost: declare them again,\n"
          "and resume those series too. Then end the pause:\n  " +
          all +
-         "\nIf one FILE has all series, and a column series, add FILE to that command instead.\n";
+         "\nIf one FILE has all series, and a column series, add FILE to that command instead.\n" +
+         (plan.log_format() < series::kSecondVersionSince ? "" : kRepeatBeforeResuming);
 }
 
 }  // namespace ticketd::cli

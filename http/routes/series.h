@@ -1,4 +1,5 @@
-// The routes of the series service (docs/series.md). Every node serves them, and none redirects.
+// The routes of the series service (docs/series-api.md). Every node serves them, and none
+// redirects.
 #pragma once
 
 #include <vector>
