@@ -9,7 +9,6 @@ import itertools
 import json
 import os
 import re
-import shutil
 import subprocess
 import sys
 import time
@@ -22,7 +21,7 @@ from support.harness import TICKETD, ProcessTest, main, seeded_random, wait_unti
 from support.http_client import curl
 from support.invoicing import (DATE, EXAMPLES, Shop, connect, invoices, is_canceled, reference_of,
                                session, take)
-from support.node import Answer, ticketd
+from support.node import Answer
 from support.scripted_server import ScriptedServer, response
 from support.users import Users
 
@@ -72,19 +71,6 @@ class InvoicesTest(ProcessTest):
         body = wait_until(lambda: (page := curl(url)).status == 200 and page.body, "the register")
         return [(row["text"], row["state"], row["reference"])
                 for row in csv.DictReader(body.decode("utf-8-sig").splitlines())]
-
-    def restore(self):
-        """Kills all nodes, deletes their data, and restores the backup at the same addresses."""
-        first, *others = self.cluster.nodes.values()
-        for node in (first, *others):
-            node.kill()
-        for node in (first, *others):
-            shutil.rmtree(node.directory)
-        self.assert_exit(0, ticketd(*first.command_line("restore", self.backup, "--id", first.id,
-                                                        "--forward", 1000, "--yes")))
-        first.rejoin()
-        for node in others:
-            node.join(first)
 
 
 class Races(InvoicesTest):
@@ -166,7 +152,7 @@ class Races(InvoicesTest):
 
     def test_a_restore_brings_back_voids_and_invalidates_numbers_that_workers_hold(self):
         def restore_and_go_on():
-            self.restore()
+            self.cluster.restore(self.backup)
             self.series("resume", invoices.restored(self.sql))
             invoices.issue(self.sql, 5)
 
@@ -250,7 +236,7 @@ class TwoServices(InvoicesTest):
         last_night.write_text(self.joined_lists(), "ascii")
         os.utime(last_night, (time.time() - 8 * 3600,) * 2)
         self.issue([12], self.shop, self.workshop)
-        self.restore()
+        self.cluster.restore(self.backup)
         only_shop = self.cluster.directory / "shop.csv"
         only_shop.write_text(invoices.restored(self.shop), "ascii")
 
@@ -422,7 +408,7 @@ class Promise(InvoicesTest):
     def restore_and_resume(self):
         """Restores the cluster while the workers keep running. Returns how many invoices may have
         got a number that they could not store."""
-        self.restore()
+        self.cluster.restore(self.backup)
         known = self.register()
         forgotten = self.count(f"number > '{known[-1][0]}'")
         voids = self.count("state = 'void' AND number IS NOT NULL") - sum(

@@ -14,7 +14,7 @@ import unittest
 from pathlib import Path
 
 from support import isolation
-from support.node import TICKETD, Node
+from support.node import TICKETD, Node, ticketd
 from support.pace import SLOWDOWN, SCALE, TIMING, scaled, wait_until
 from support.packages import absent
 
@@ -57,6 +57,20 @@ class Cluster:
                 links.add(node)
             node.start() if node_id == 1 else node.join(self[1])
         return self
+
+    def restore(self, backup):
+        """Kills all nodes, deletes their data, and restores the backup at the same addresses."""
+        first, *others = self.nodes.values()
+        for node in (first, *others):
+            node.kill()
+        for node in (first, *others):
+            shutil.rmtree(node.directory)
+        answer = ticketd(*first.command_line("restore", backup, "--id", first.id,
+                                             "--forward", 1000, "--yes"))
+        assert answer.code == 0, answer
+        first.rejoin()
+        for node in others:
+            node.join(first)
 
     @property
     def running(self):
