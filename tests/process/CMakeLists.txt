@@ -68,6 +68,7 @@ if(NOT TICKETD_SANITIZE)
 endif()
 # The longest come first, so that none is left to run alone at the end.
 process_test(disaster_recovery)
+process_test(ten_years long)
 process_test(zookeeper)
 process_test(membership)
 process_test(cluster)

@@ -1,5 +1,5 @@
 """Runs examples/invoices.py in several processes, which a test may kill. As a program, this file is
-one of those processes: python3 -m support.invoicing work|job DATABASE"""
+one of those processes: python3 -m support.invoicing work|job|catch_up DATABASE"""
 
 import datetime
 import importlib
@@ -7,7 +7,9 @@ import os
 import re
 import subprocess
 import sys
+import uuid
 from pathlib import Path
+from urllib.error import HTTPError
 
 TESTS = Path(__file__).resolve().parents[1]
 EXAMPLES = TESTS.parents[1] / "examples"
@@ -18,6 +20,7 @@ take = importlib.import_module("take")
 DATE = datetime.date(2026, 3, 31)
 # All orders in the queue have this length, so that each read gets exactly one.
 ORDER_BYTES = 8
+UNFINISHED = "SELECT id FROM invoices WHERE state IN ('draft', 'final') ORDER BY id"
 
 
 def session(heading):
@@ -66,6 +69,30 @@ def job(sql):
         invoices.job(sql)
 
 
+def catch_up(sql):
+    """Declares the series, which may have ordered dates, and issues all unfinished invoices."""
+    invoices.init(sql)
+    while row := sql.execute(UNFINISHED).fetchone():
+        try:
+            invoices.issue(sql, *row)
+        except HTTPError as error:
+            if error.code == 409:  # the message ends with the earliest possible date
+                column, value = "date", datetime.date.fromisoformat(take.explain(error).split()[-1])
+            elif error.code == 422:  # the reference belongs to another invoice
+                column, value = "reference", uuid.uuid4()
+            else:
+                raise
+            sql.execute(f"UPDATE invoices SET {column} = ? WHERE id = ?", (str(value), *row))
+
+
+def start(role, database, **pipes):
+    """Runs the function named `role` in a new process, which retries for longer than a restore."""
+    settings = {"NODES": ",".join(take.NODES), "RETRY_SECONDS": "200"}
+    return subprocess.Popen(
+        ["setpriv", "--pdeathsig", "KILL", "--", sys.executable, "-B", "-m", __name__, role,
+         database], cwd=TESTS, env={**os.environ, **settings}, **pipes)
+
+
 class Shop:
     """Workers that share a queue of orders, and the job. They end with `test` at the latest."""
 
@@ -78,12 +105,8 @@ class Shop:
         test.addCleanup(self._kill_all)
 
     def _start(self, role):
-        # The workers must outlast a restore.
-        settings = {"NODES": ",".join(take.NODES), "RETRY_SECONDS": "200"}
-        return subprocess.Popen(  # pylint: disable=consider-using-with
-            ["setpriv", "--pdeathsig", "KILL", "--", sys.executable, "-B", "-m", __name__, role,
-             self._database], stdin=self._wakeups if role == "job" else self._orders,
-            stdout=self._wake, cwd=TESTS, env={**os.environ, **settings})
+        return start(role, self._database, stdout=self._wake,
+                     stdin=self._wakeups if role == "job" else self._orders)
 
     def order(self, orders):
         for order in orders:
@@ -116,4 +139,4 @@ class Shop:
 
 
 if __name__ == "__main__":
-    {"work": work, "job": job}[sys.argv[1]](connect(sys.argv[2]))
+    {"work": work, "job": job, "catch_up": catch_up}[sys.argv[1]](connect(sys.argv[2]))
