@@ -34,7 +34,7 @@ class Insertion {
     if (auto refusal = refuse(lines, lowers_before)) return *std::move(refusal);
     for (const auto& [number, line] : lines) {
       const std::optional<Line> known = line_at(number);
-      if (!changes(known, line)) continue;
+      if (!changes(number, known, line)) continue;
       const Place place{label_, number};
       if (number == edits_.next_number(series_, label_)) {
         edits_.set_last(series_, place, line.imprint, false);
@@ -57,6 +57,9 @@ class Insertion {
     }
     period_->continued = before.line.recorded;
     period_->before_format = before.line.imprint.format;
+    if (period_->last != before.number) return {};
+    period_->last_imprint = period_->line_before().imprint;
+    if (label_ == series_.stored.last_period) series_.stored.last_imprint = period_->last_imprint;
     return {};
   }
 
@@ -68,11 +71,12 @@ class Insertion {
     return series_.numbering.text(label_, added.number, added.line.imprint);
   }
 
-  bool changes(const std::optional<Line>& known, const Line& line) const {
+  bool changes(std::uint64_t number, const std::optional<Line>& known, const Line& line) const {
     if (!known) return true;
     if (source_ != Source::kRegister)
       return known->state > State::kVoid && line.state <= State::kVoid;
-    return encode(*known) != encode(line);
+    // The records may differ although the lines do not, because two formats can print one text.
+    return series_.document(label_, number, *known) != series_.document(label_, number, line);
   }
 
   /// If `lowers_before` is true, the first lines must lead up to the last number from before
@@ -84,7 +88,7 @@ class Insertion {
         lowers_before ? std::max(lines.front().number, definition.start) : after_last;
     for (const NewLine& added : lines) {
       const std::optional<Line> known = line_at(added.number);
-      if (changes(known, added.line) && edits_.is_closed(series_, label_)) {
+      if (changes(added.number, known, added.line) && edits_.is_closed(series_, label_)) {
         return closed(series_, label_);
       }
       if (!known && (added.number != next++ || added.number > definition.max)) {
@@ -109,7 +113,14 @@ class Insertion {
                in_single_quotes(unpacked(known->packed_reference)) + ", not to " +
                in_single_quotes(reference);
       }
-      return replaces && known->state > added.line.state ? text_of(added) + " is void" : "";
+      if (!replaces) return {};
+      if (known->state > added.line.state) return text_of(added) + " is void";
+      const std::string text = text_of({added.number, *known});
+      const bool is_same =
+          text == text_of(added) &&
+          (!known->date().is_set() || known->date() == added.line.date()) &&
+          (known->fingerprint.bytes.empty() || known->fingerprint == added.line.fingerprint);
+      return is_same ? "" : text + " has another text, date or fingerprint in the register";
     }
     const auto other = reference.empty() ? std::nullopt : series_.find(edits_.state(), reference);
     if (!other) return {};
