@@ -27,7 +27,8 @@ ticketd_library(sim
         CLI11::CLI11 spdlog::spdlog)
 # One model for each service. tests/services uses them too.
 ticketd_library(models
-  SOURCES lock/lock_model.cpp series/one_series_model.cpp series/series_model.cpp
+  SOURCES lock/lock_model.cpp series/number_texts.cpp series/one_series_definitions.cpp
+          series/one_series_insertions.cpp series/one_series_model.cpp series/series_model.cpp
           ticket/ticket_model.cpp tree/tree_audit.cpp tree/tree_model.cpp tree/watch_model.cpp
   LINKS tree)
 

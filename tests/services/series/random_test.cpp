@@ -3,6 +3,8 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
+#include <array>
 #include <set>
 
 #include "tests/services/series/applied.h"
@@ -31,86 +33,219 @@ std::string one_of(Random& random, std::initializer_list<const char*> texts) {
   return texts.begin()[random.below(texts.size())];
 }
 
-std::string any_name(Random& random) { return one_of(random, {"s", "s", "s", "s", "st", "t"}); }
-std::string any_reference(Random& random) { return "r" + std::to_string(random.below(30)); }
-/// The series "t" usually has no periods.
-std::string any_period(Random& random, const std::string& name) {
-  return (name == "t") != random.chance(1, 16) ? "" : one_of(random, {"26", "27", "27", "2"});
+/// 2026-12-30, so that some dates of any_date() are just within the limits, and some just beyond.
+constexpr std::uint64_t kTodayS = 1'798'588'800;
+
+Date any_date(Random& random) {
+  return Date::parse(random.chance(3, 4)
+                         ? one_of(random, {"2026-12-01", "2026-12-31", "2026-12-31", "2026-01-15"})
+                         : one_of(random, {"2027-01-01", "2027-01-02", "2027-12-31", "2028-01-01",
+                                           "1999-12-31"}))
+      .value();
 }
 
-Request random_change(Random& random) {
-  const std::string name = any_name(random), period = any_period(random, name);
-  const std::string user = one_of(random, {"", "ann", "bob"});
-  const auto usually = [&random] { return random.chance(3, 4); };
-  switch (random.below(21)) {
-    case 0:
-    case 1:
-    case 2: {
-      const std::string format = period.empty() ? "{number}" : "{period}-{number}";
-      Declare declare{name,
-                      {usually() ? format : "x" + format, usually() ? 1 : random.below(3),
-                       random.chance(1, 8) ? kNumberMax : random.between(3, 9)},
-                      usually(),
-                      usually(),
-                      usually()};
-      if (declare.is_explicit) declare.omit({!usually(), !usually(), !usually()});
-      return declare;
+/// Draws requests. The model only helps to draw some that can succeed.
+class RandomRequests {
+ public:
+  RandomRequests(Random& random, const sim::SeriesModel& model)
+      : random_(random), model_(model), main_kind_(random.below(kKinds)) {}
+
+  /// Returns a valid change of one of the kinds in the bit set, or a Declare. Without some kinds, a
+  /// run stays in states that it would otherwise leave at once, such as a series that has issued no
+  /// number.
+  Request change(std::uint64_t kinds = ~std::uint64_t{0}, std::uint8_t version = 2) {
+    while (true) {
+      Request drawn = any_change();
+      if (!decode_request(encode(drawn)) || (version == 1 && needs_second_version(drawn))) continue;
+      if ((kinds >> drawn.index() & 1) != 0 || is_one_of<Declare>(drawn)) return drawn;
     }
-    case 3:
-      return Delete{name};
-    case 4:
-    case 5:
-      return Void{name, any_reference(random), one_of(random, {"why", "because"}), user};
-    case 6:
-      return Continue{name, period, random.below(6), user};
-    case 7:
-    case 8:
-    case 9: {
-      Add add{name, period, {{random.below(5)}}, user};
-      while (random.chance(1, 2))
-        add.numbers.push_back({add.numbers.back().number + (usually() ? 1 : 2)});
-      std::uint64_t reference = random.below(30);
-      for (Used& used : add.numbers) {
-        if (random.chance(1, 2)) used.reference = "r" + std::to_string(reference++);
+  }
+
+  /// Returns a read of each kind.
+  std::vector<Request> reads() {
+    choose_target();
+    const std::uint64_t limit = random_.between(1, 4);
+    return {
+        Find{name_, {reference(), reference()}},
+        FindNumber{name_, text(random_.below(8), any_date(random_))},
+        Numbers{name_, period_, random_.below(6), limit},
+        Show{name_, one_of(random_, {"", "", "2", "26"}), limit},
+        ShowPause{name_},
+        List{one_of(random_, {"", "", "s", "st"}), one_of(random_, {"", "", "s", "st"}), limit}};
+  }
+
+ private:
+  /// A series has no periods, restarts in one of three ways, or has {period}.
+  static constexpr std::uint64_t kKinds = 5, kWithPeriod = 4;
+
+  bool usually() { return random_.chance(3, 4); }
+  std::string reference() { return "r" + std::to_string(random_.below(30)); }
+  std::string fingerprint() { return one_of(random_, {"", "", "", "9f2c", "other"}); }
+  Restart restart() const { return static_cast<Restart>(kind_ % kWithPeriod); }
+
+  /// Chooses a series, a date and its period. A few requests are made for another kind of series.
+  void choose_target() {
+    name_ = one_of(random_, {"s", "s", "s", "s", "st", "t"});
+    one_ = model_.all().contains(name_) ? &model_.all().at(name_) : &undeclared_;
+    kind_ = name_ == "s" ? main_kind_ : name_ == "t" ? 0 : kWithPeriod;
+    if (random_.chance(1, 16)) kind_ = random_.below(kKinds);
+    date_ = any_date(random_);
+    period_ = kind_ == kWithPeriod ? one_of(random_, {"26", "27", "27", "2", "x2"})
+                                   : sim::label_of(date_, restart());
+    // Only a take is refused if {yy} cannot print its year.
+    if (period_.starts_with("1999")) period_.replace(0, 4, "2026");
+  }
+
+  /// Some formats of each kind collide with each other.
+  std::string format() {
+    constexpr std::array kPeriods{"", "{year}", "{yy}{month}", "{yy}{month}{day}", "{period}-"};
+    const std::string usual = kPeriods.at(kind_);
+    if (random_.chance(1, 3)) return usual + "{number}";
+    const std::string prefix = one_of(random_, {"", "", "x", "y"});
+    const std::string extra = kind_ == 0   ? one_of(random_, {"", "", "", "{year}-"})
+                              : kind_ == 1 ? one_of(random_, {"", "{month}"})
+                                           : "";
+    return prefix + usual + extra + one_of(random_, {"{number}", "{number:2}", "1{number}"});
+  }
+
+  /// Prints a number in any format that the series has had.
+  std::string text(std::uint64_t number, Date date) {
+    const std::size_t index = random_.below(one_->earlier.size() + 1);
+    const Definition& used = index < one_->earlier.size() ? one_->earlier[index] : one_->definition;
+    if (!date.is_set() && one_->restarts()) date = sim::date_of_label(period_);
+    return sim::NumberText{used.format, period_, number, date}.print();
+  }
+
+  Declare declaration() {
+    Declare declare{name_,
+                    {format(), usually() ? 1 : random_.below(3),
+                     random_.chance(1, 8) ? kNumberMax : random_.between(3, 14)},
+                    usually(),
+                    usually(),
+                    usually()};
+    if (!declare.is_explicit) return declare;
+    if (random_.chance(1, 4)) declare.definition.format = one_->definition.format;
+    declare.names_restart = restart() != Restart::kNever ? usually() : !usually();
+    if (declare.names_restart) declare.definition.restart = restart();
+    declare.names_dates = random_.chance(1, 2);
+    declare.definition.has_ordered_dates = declare.names_dates && usually();
+    declare.omit({!usually(), !usually(), !usually()});
+    return declare;
+  }
+
+  /// Returns a line for an Insert: a new one, or one of the register with small changes.
+  Document line(std::uint64_t number) {
+    Document drawn{
+        .state =
+            std::array{State::kIssued, State::kIssued, State::kVoid, State::kLost, State::kGap}.at(
+                random_.below(5)),
+        .number = number};
+    if (drawn.state <= State::kVoid) {
+      drawn.reference = reference();
+      drawn.date = usually() ? date_ : Date{};
+      drawn.fingerprint = fingerprint();
+    }
+    drawn.text = text(number, drawn.date);
+    if (drawn.date.is_set() && random_.chance(1, 8)) drawn.date = any_date(random_);
+    for (const Document& known : one_->read(Numbers{name_, period_, number, 1}).documents) {
+      if (known.number != number || !usually()) continue;
+      if (usually()) {
+        drawn = known;
+        if (usually()) return drawn;
+      }
+      drawn.state = known.state;
+      drawn.reference = known.reference;
+      if (known.reference.empty()) drawn = {known.state, "", "", number, text(number, {})};
+    }
+    drawn.recorded = {7, "carol"};
+    drawn.is_recovered = usually();
+    drawn.is_imported = usually();
+    if (drawn.state != State::kVoid) return drawn;
+    drawn.reason = "canceled";
+    drawn.voided = {8, "dan"};
+    return drawn;
+  }
+
+  Request any_change() {
+    choose_target();
+    const std::string user = one_of(random_, {"", "ann", "bob"});
+    const std::uint64_t next = one_->next(period_);
+    std::uint64_t number = usually() ? next - std::min(next, random_.below(3)) : random_.below(6);
+    const std::uint64_t share = random_.below(100);
+    if (share < 10) return declaration();
+    if (share < 12) return Delete{name_};
+    if (share < 18) {
+      return Void{name_, reference(), one_of(random_, {"why", "because"}), user, fingerprint()};
+    }
+    if (share < 20) return Void{name_, text(number, date_), "by number", user};
+    if (share < 25) return VoidNumber{name_, text(number, date_), "by number", user};
+    if (share < 29) return Continue{name_, period_, random_.below(6), user};
+    if (share < 33) return Correct{name_, period_, random_.below(4), number, user};
+    // Only earlier releases send an Add, and they know no series that restarts.
+    if (share < 38 && !one_->restarts()) {
+      Add add{name_, period_, {}, user};
+      for (std::uint64_t left = random_.between(1, 3); left > 0; --left) {
+        add.numbers.push_back({number, random_.chance(1, 2) ? reference() : ""});
+        number += usually() ? 1U : 2U;
       }
       return add;
     }
-    case 10:
-      return random.chance(1, 2) ? Request(Pause{}) : Request(ResumeAll{});
-    case 11:
-      return Resume{name};
-    case 12:
-      return Void{name, one_of(random, {"1", "x1", "27-1", "27-2", "x27-1"}), "by number", user};
-    case 13:
-    case 14:
-      return Correct{name, period, random.below(4), random.below(6), user};
-    default:
-      return Take{name, any_reference(random), period, user};
+    if (share < 54) {
+      const bool restores = one_->is_paused && usually();
+      const auto source = restores ? Source::kRegister : static_cast<Source>(random_.below(3));
+      Insert insert{name_, period_, source, {}, user};
+      for (std::uint64_t left = random_.between(1, 3); left > 0; --left) {
+        insert.documents.push_back(line(number));
+        number += random_.chance(7, 8) ? 1U : 2U;
+      }
+      return insert;
+    }
+    if (share < 61) {
+      return Reformat{name_, format(),
+                      usually() ? std::nullopt : std::optional(random_.between(3, 14)),
+                      usually() ? std::nullopt : std::optional(restart())};
+    }
+    if (share < 64) {
+      const bool is_whole = random_.chance(1, 8);
+      return Close{name_, is_whole ? "" : period_,
+                   is_whole && usually() ? std::nullopt : std::optional(number), user, !usually()};
+    }
+    if (share < 67) return SetPause{name_, !usually()};
+    if (share < 69) return Pause{};
+    if (share < 71) return ResumeAll{};
+    if (share < 73) return Resume{name_};
+    const bool derives_period = restart() != Restart::kNever;
+    const bool has_date = derives_period ? random_.chance(7, 8) : usually();
+    return Take{
+        name_,        reference(), derives_period ? "" : period_, user, has_date ? date_ : Date{},
+        fingerprint()};
   }
-}
 
-/// Returns a read of each kind.
-std::vector<Request> random_reads(Random& random) {
-  const std::string name = any_name(random);
-  const std::uint64_t limit = random.between(1, 4);
-  return {Find{name, {any_reference(random), any_reference(random)}},
-          Numbers{name, any_period(random, name), random.below(6), limit},
-          Show{name, one_of(random, {"", "", "2", "26"}), limit}, ShowPause{name},
-          List{one_of(random, {"", "", "s", "st"}), one_of(random, {"", "", "s", "st"}), limit}};
-}
+  Random& random_;
+  const sim::SeriesModel& model_;
+  const std::uint64_t main_kind_;
+  const sim::OneSeriesModel undeclared_{};
+  /// The results of choose_target().
+  std::string name_;
+  const sim::OneSeriesModel* one_ = nullptr;
+  std::uint64_t kind_ = 0;
+  Date date_;
+  std::string period_;
+};
 
 /// Compares the outcome with the model. If space is low, the leader answers only repetitions, and
 /// without the log, so also checks that it would give the same answer.
 Outcome ask_both(Applied<>& series, sim::SeriesModel& model, const Request& request) {
   CAPTURE(request.index());
-  const bool may_be_repetition = std::holds_alternative<Declare>(request) ||
-                                 std::holds_alternative<Take>(request) ||
-                                 std::holds_alternative<Void>(request);
+  const bool may_be_repetition = is_one_of<Declare, Take, Void, VoidNumber>(request);
   const auto early = may_be_repetition ? answer_repetition(series.state, request) : std::nullopt;
   const Outcome outcome = series.ask(request);
-  Outcome expected = is_change(request)
-                         ? model.apply({1, series.wall_clock_s, {request}, series.version}).at(0)
-                         : model.read(request).value();
+  Outcome expected =
+      is_change(request)
+          ? model.apply({1, series.wall_clock_s, {request}, series.version}, {outcome}).at(0)
+          : model.read(request).value();
+  CAPTURE(outcome.message);
+  REQUIRE(static_cast<int>(outcome.verdict) == static_cast<int>(expected.verdict));
   expected.message = outcome.message;
   REQUIRE(outcome == expected);
   if (early || (may_be_repetition && outcome.verdict == Verdict::kRepeated))
@@ -118,28 +253,19 @@ Outcome ask_both(Applied<>& series, sim::SeriesModel& model, const Request& requ
   return outcome;
 }
 
-/// Returns a change of one of the kinds in the bit set, or a Declare. Without some kinds, a run
-/// stays in states that it would otherwise leave at once, such as a series that has issued no
-/// number.
-Request random_change_of(std::uint64_t kinds, std::uint8_t version, Random& random) {
-  while (true) {
-    Request change = random_change(random);
-    if (version == 1 && needs_second_version(change)) continue;
-    if ((kinds >> change.index() & 1) != 0 || std::holds_alternative<Declare>(change))
-      return change;
-  }
-}
-
-/// Checks that the register has no hole, and that the links and all counts agree with it.
-void check_registers(Applied<>& series) {
+/// Checks that the register is that of the model, and has no hole and no text twice. The links and
+/// all counts must agree with it.
+void check_registers(Applied<>& series, sim::SeriesModel& model) {
   Counts all;
-  std::uint64_t paused = 0;
-  for (const Summary& summary : series.ask(List{}).series) {
+  for (const Summary& summary : ask_both(series, model, List{}).series) {
     Counts of_series;
-    for (const Period& period : series.ask(Show{summary.name}).periods) {
+    std::set<std::string> texts;
+    for (const Period& period : ask_both(series, model, Show{summary.name}).periods) {
       Counts of_period;
       std::uint64_t next = summary.definition.start;
-      for (const Document& line : series.ask(Numbers{summary.name, period.label}).documents) {
+      for (const Document& line :
+           ask_both(series, model, Numbers{summary.name, period.label}).documents) {
+        REQUIRE(texts.insert(line.text).second);
         if (line.state == State::kBefore) next = *line.number;
         REQUIRE(line.number == next++);
         for (Counts* counts : {&of_period, &of_series, &all}) {
@@ -149,44 +275,54 @@ void check_registers(Applied<>& series) {
         }
         if (line.reference.empty()) continue;
         REQUIRE(series.ask(Find{summary.name, {line.reference}}).documents.at(0) == line);
+        REQUIRE(series.ask(FindNumber{summary.name, line.text}).documents.at(0) == line);
       }
       REQUIRE((period.last + 1 == next && period.last <= summary.definition.max));
       REQUIRE(period.counts == of_period);
     }
     REQUIRE(summary.counts == of_series);
-    paused += summary.is_paused ? 1 : 0;
   }
   REQUIRE(totals_of(series.state).series == series.ask(List{}).series.size());
   REQUIRE(totals_of(series.state).counts == all);
-  REQUIRE(totals_of(series.state).paused_series == paused);
+  REQUIRE(totals_of(series.state).paused_series == model.paused_series());
+  REQUIRE(totals_of(series.state).nearly_full_series == model.nearly_full_series());
   REQUIRE(series.state.position().digest == series.records.digest());
 }
 
 TEST_CASE("requests have the outcomes of a model, in one entry as in several, and leave no hole") {
   std::set<Verdict> seen;
-  for (std::uint64_t seed = 0; seed < 240; ++seed) {
+  std::set<std::size_t> done_kinds;
+  std::set<Source> done_sources;
+  for (std::uint64_t seed = 0; seed < 400; ++seed) {
     CAPTURE(seed);
     Random random(seed);
     const std::uint64_t kinds = seed % 3 == 0 ? ~std::uint64_t{0} : random.next();
     Applied<> together, alone;
     sim::SeriesModel model;
+    RandomRequests draw(random, model);
+    alone.wall_clock_s = kTodayS;
     for (int entry = 0; entry < 20; ++entry) {
       together.wall_clock_s = ++alone.wall_clock_s;
-      // The last 60 runs begin with the entries of an older release.
-      together.version = alone.version = seed >= 180 && entry < 10 ? 1 : 2;
+      // A quarter of the runs begin with the entries of an older release.
+      together.version = alone.version = seed % 4 == 0 && entry < 10 ? 1 : 2;
       std::vector<Request> requests(random.between(1, 12));
       std::vector<Outcome> outcomes;
       for (Request& request : requests) {
-        request = random_change_of(kinds, alone.version, random);
+        request = draw.change(kinds, alone.version);
         seen.insert(outcomes.emplace_back(ask_both(alone, model, request)).verdict);
+        if (outcomes.back().verdict != Verdict::kDone) continue;
+        done_kinds.insert(request.index());
+        if (const auto* insert = std::get_if<Insert>(&request)) done_sources.insert(insert->source);
       }
       REQUIRE(together.apply_all(requests) == outcomes);
       REQUIRE(together.records.records == alone.records.records);
-      check_registers(together);
-      for (const Request& read : random_reads(random)) ask_both(together, model, read);
+      check_registers(together, model);
+      for (const Request& read : draw.reads()) ask_both(together, model, read);
     }
   }
-  CHECK(seen.size() == 9);
+  CHECK(seen.size() == 10);
+  CHECK(done_kinds.size() == 15);
+  CHECK(done_sources.size() == 3);
 }
 
 TEST_CASE("a request names all records that it needs, in at most three rounds") {
@@ -194,16 +330,19 @@ TEST_CASE("a request names all records that it needs, in at most three rounds") 
     CAPTURE(seed);
     Random random(seed);
     Applied<ColdRecords> series;
+    series.wall_clock_s = kTodayS;
+    sim::SeriesModel model;
+    RandomRequests draw(random, model);
     for (int step = 0; step < 100; ++step) {
-      const Request request =
-          step % 4 == 3 ? random_reads(random)[random.below(5)] : random_change(random);
+      const Request request = step % 4 == 3 ? draw.reads()[random.below(6)] : draw.change();
       series.records.loaded.clear();
       for (int round = 0; round < 3; ++round) {
         std::vector<std::string> keys;
         add_missing(series.state, {&request, 1}, keys);
         series.records.loaded.insert(keys.begin(), keys.end());
       }
-      series.ask(request);
+      const Outcome outcome = series.ask(request);
+      if (is_change(request)) model.apply({1, kTodayS, {request}}, {outcome});
       CAPTURE(request.index());
       REQUIRE(series.records.blocking_reads == 0);
     }

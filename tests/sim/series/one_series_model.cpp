@@ -1,7 +1,7 @@
 #include "tests/sim/series/one_series_model.h"
 
 #include <algorithm>
-#include <string_view>
+#include <chrono>
 #include <utility>
 
 namespace ticketd::sim {
@@ -9,24 +9,6 @@ namespace ticketd::sim {
 using series::Document;
 
 namespace {
-
-bool has_period(const series::Definition& definition) {
-  return definition.format.find("{period}") != std::string::npos;
-}
-
-/// `Owner` is OneSeriesModel, with or without const.
-template <class Owner>
-auto document_of(Owner& one, const std::string& reference) -> decltype(one.early_voids.data()) {
-  for (auto& document : one.early_voids) {
-    if (document.reference == reference) return &document;
-  }
-  for (auto& [label, period] : one.periods) {
-    for (auto& document : period.lines) {
-      if (document.reference == reference) return &document;
-    }
-  }
-  return nullptr;
-}
 
 void count_lines(const OneSeriesModel::Period& period, series::Counts& counts) {
   for (const Document& line : period.lines) {
@@ -39,214 +21,267 @@ void count_lines(const OneSeriesModel::Period& period, series::Counts& counts) {
 }  // namespace
 
 bool OneSeriesModel::fits_period(const std::string& period) const {
-  return period.empty() != has_period(definition);
+  if (!restarts()) return period.empty() != has_period(definition);
+  return period.find('?') == std::string::npos &&
+         label_of(date_of_label(period), definition.restart) == period;
 }
 
 std::uint64_t OneSeriesModel::next(const std::string& period) const {
   return periods.contains(period) ? periods.at(period).next() : definition.start;
 }
 
-std::string OneSeriesModel::text_for(const std::string& period, std::uint64_t number) const {
-  std::string text = definition.format;
-  const auto fill = [&text](std::string_view field, const std::string& value) {
-    const std::size_t at = text.find(field);
-    if (at != std::string::npos) text.replace(at, field.size(), value);
-  };
-  fill("{period}", period);
-  fill("{number}", std::to_string(number));
-  return text;
+const Document* OneSeriesModel::document_of(const std::string& reference) const {
+  for (const Document& document : early_voids) {
+    if (document.reference == reference) return &document;
+  }
+  for (const auto& [label, period] : periods) {
+    for (const Document& document : period.lines) {
+      if (document.reference == reference) return &document;
+    }
+  }
+  return nullptr;
+}
+
+bool OneSeriesModel::is_in_future(series::Date date, const series::Batch& entry) const {
+  if (!date.is_set()) return false;
+  const std::chrono::sys_days day = std::chrono::year(static_cast<int>(date.year())) /
+                                    std::chrono::month(date.month()) / std::chrono::day(date.day());
+  const auto today = static_cast<std::int64_t>(entry.wall_clock_s / 86'400);
+  return day.time_since_epoch().count() > today + (definition.has_ordered_dates ? 2 : 366);
+}
+
+bool OneSeriesModel::is_closed(const std::string& period) const {
+  return closed_ || (periods.contains(period) && periods.at(period).closed);
+}
+
+bool OneSeriesModel::has_closed() const {
+  return closed_ ||
+         std::ranges::any_of(periods, [this](const auto& each) { return is_closed(each.first); });
+}
+
+bool OneSeriesModel::is_nearly_full(const std::optional<std::string>& period) const {
+  if (!period || !periods.contains(*period) || is_closed(*period)) return false;
+  const std::uint64_t range = definition.max - definition.start + 1;
+  return definition.max + 1 - next(*period) <= range / 10;
 }
 
 series::Summary OneSeriesModel::summary_with_last_of(const std::string& period) const {
-  series::Summary result{
-      .name = name, .definition = definition, .last_period = period, .is_paused = is_paused};
+  series::Summary result{.name = name,
+                         .definition = definition,
+                         .last_period = period,
+                         .is_paused = is_paused,
+                         .is_paused_by_operator = is_paused_by_operator_,
+                         .earlier = earlier,
+                         .closed = closed_};
   for (const auto& [label, each] : periods) count_lines(each, result.counts);
   if (periods.contains(period)) result.last_text = periods.at(period).last().text;
   return result;
 }
 
-// --- Declarations --------------------------------------------------------------------------------
-
-series::Definition OneSeriesModel::wanted_by(const series::Declare& request) const {
-  series::Definition wanted = request.definition;
-  if (request.omitted.format) wanted.format = definition.format;
-  if (request.omitted.start) wanted.start = definition.start;
-  if (request.omitted.max) wanted.max = definition.max;
-  return wanted;
+series::Period OneSeriesModel::shown(const std::string& label) const {
+  const Period& period = periods.at(label);
+  series::Period result{label, period.next() - 1, period.last().text};
+  result.closed = period.closed ? period.closed : closed_;
+  count_lines(period, result.counts);
+  for (const Document& line : period.lines) {
+    result.contents.latest_date = std::max(result.contents.latest_date, line.date);
+    if (!line.fingerprint.empty()) result.contents.has_fingerprints = true;
+    result.contents.imported += line.is_imported ? 1 : 0;
+    result.contents.gaps += line.state == series::State::kGap ? 1 : 0;
+  }
+  return result;
 }
 
-std::optional<series::Outcome> OneSeriesModel::decided(const series::Declare& request) const {
-  if (definition != wanted_by(request)) return std::nullopt;
-  return series::Outcome{.verdict = series::Verdict::kRepeated, .series = {summary()}};
+// --- Texts ---------------------------------------------------------------------------------------
+
+std::string OneSeriesModel::text_for(const std::string& period, std::uint64_t number,
+                                     series::Date date) const {
+  return print({definition.format, period, number, date});
 }
 
-/// Returns kDone if the request may replace the definition.
-series::Verdict OneSeriesModel::judge(const series::Declare& request) const {
-  using enum series::Verdict;
-  const series::Definition wanted = wanted_by(request);
-  const bool only_raises_max =
-      wanted.max > definition.max && wanted.max != series::kNumberMax &&
-      wanted == series::Definition{definition.format, definition.start, wanted.max};
-  if (only_raises_max && (has_issued() || !request.may_take)) {
-    return request.may_advance ? kDone : kForbidden;
-  }
-  if (has_issued() || !request.is_explicit) return kConflict;
-  if (highest_before_) {
-    if (wanted.start != definition.start || wanted.max < *highest_before_) return kConflict;
-    if (has_period(wanted) != has_period(definition)) return kConflict;
-  }
-  return request.may_take ? kDone : kForbidden;
+std::string OneSeriesModel::print(NumberText values) const {
+  if (restarts() && !values.date.is_set()) values.date = date_of_label(values.period);
+  return values.print();
 }
 
-series::Outcome OneSeriesModel::change(const series::Declare& request,
-                                       const series::Batch& /*entry*/) {
-  if (const auto verdict = judge(request); verdict != series::Verdict::kDone) return {verdict};
-  definition = wanted_by(request);
-  for (auto& [label, period] : periods) {
-    if (period.before) period.before->text = text_for(label, period.first - 1);
+std::optional<NumberText> OneSeriesModel::read_as(const std::string& format,
+                                                  const std::string& text) const {
+  std::optional<NumberText> values = NumberText::read(format, text);
+  if (values && restarts()) values->period = label_of(values->date, definition.restart);
+  return values && fits_period(values->period) ? values : std::nullopt;
+}
+
+/// Reads the text in the newest format that can print it.
+std::optional<NumberText> OneSeriesModel::meaning_of(const std::string& text) const {
+  std::optional<NumberText> values = read_as(definition.format, text);
+  for (auto each = earlier.rbegin(); !values && each != earlier.rend(); ++each) {
+    values = read_as(each->format, text);
   }
-  return {.series = {summary()}};
+  return values;
+}
+
+/// A document has exactly one text. Any other number has a text in each format.
+std::optional<Document> OneSeriesModel::document_with(const std::string& text) const {
+  for (const auto& [label, period] : periods) {
+    const auto line = std::ranges::find(period.lines, text, &Document::text);
+    if (line != period.lines.end() && !line->reference.empty()) return *line;
+  }
+  const std::optional<NumberText> meant = meaning_of(text);
+  if (!meant || meant->number < definition.start || meant->number >= next(meant->period)) return {};
+  const Period& period = periods.at(meant->period);
+  if (meant->number >= period.first) {
+    const Document& line = period.lines.at(meant->number - period.first);
+    return line.reference.empty() ? std::optional(line) : std::nullopt;
+  }
+  Document before = period.before.value();
+  before.number = meant->number;
+  before.text = print({period.before_format, meant->period, meant->number});
+  return before;
 }
 
 // --- Takes and voids -----------------------------------------------------------------------------
 
 std::optional<series::Outcome> OneSeriesModel::decided(const series::Take& take) const {
   using enum series::Verdict;
-  if (!fits_period(take.period)) return series::Outcome{kUnfit};
-  const Document* known = document_of(*this, take.reference);
+  if (restarts() ? !take.period.empty() : !fits_period(take.period)) return series::Outcome{kUnfit};
+  const Document* known = document_of(take.reference);
   if (known == nullptr) return std::nullopt;
+  const bool is_dated = take.date.is_set();
+  const bool is_same_period =
+      restarts() ? !is_dated || known->period == label_of(take.date, definition.restart)
+                 : known->period == take.period;
   series::Outcome outcome{.verdict = kRepeated, .documents = {*known}};
-  if (known->period != take.period) outcome.verdict = kOtherDocument;
+  if (!is_same_period) outcome.verdict = kOtherDocument;
   if (known->state == series::State::kVoid) outcome.verdict = kVoid;
+  if (differs_from(known->fingerprint, take.fingerprint)) outcome.verdict = kOtherDocument;
+  if (is_dated && differs_from(known->date, take.date)) outcome.verdict = kOtherDocument;
   return outcome;
 }
 
 series::Outcome OneSeriesModel::change(const series::Take& take, const series::Batch& entry) {
-  if (is_paused) return {series::Verdict::kPaused};
-  const std::uint64_t number = next(take.period);
-  if (number > definition.max) return {series::Verdict::kConflict};
+  using enum series::Verdict;
+  const bool is_ordered = definition.has_ordered_dates;
+  if (!take.date.is_set() && (is_ordered || has_date(definition))) return {kUnfit};
+  if (prints(definition, "{yy}") && take.date.year() / 100 != 20) return {kUnfit};
+  if (is_in_future(take.date, entry)) return {kUnfit};
+  const std::string label = restarts() ? label_of(take.date, definition.restart) : take.period;
+  if (is_closed(label)) return {kConflict};
+  if (!issues_numbers()) return {kPaused};
+  if (is_ordered && periods.contains(label) && take.date < shown(label).contents.latest_date) {
+    return {kConflict};
+  }
+  const std::uint64_t number = next(label);
+  if (number > definition.max) return {kConflict};
   const Document line{.reference = take.reference,
-                      .period = take.period,
+                      .period = label,
                       .number = number,
-                      .text = text_for(take.period, number),
-                      .recorded = {entry.wall_clock_s, take.user}};
-  append(line);
+                      .text = text_for(label, number, take.date),
+                      .recorded = {entry.wall_clock_s, take.user},
+                      .date = take.date,
+                      .fingerprint = take.fingerprint};
+  append(line, entry, true);
   return {.documents = {line}};
 }
 
 /// Requires that the line has the next number of its period.
-void OneSeriesModel::append(const Document& line) {
+void OneSeriesModel::append(const Document& line, const series::Batch& entry, bool is_take) {
   periods.try_emplace(line.period, Period{*line.number}).first->second.lines.push_back(line);
-  if (!line.is_recovered || line.period > last_period_) last_period_ = line.period;
+  note_last(line.period, entry, is_take);
+}
+
+/// Call this after the last number of a period has changed. Once the counter has restarted, it no
+/// longer matters how full the earlier periods are.
+void OneSeriesModel::note_last(const std::string& label, const series::Batch& entry, bool is_take) {
+  const bool is_past = label < last_period_;
+  if (is_take || !is_past) last_period_ = label;
+  highest_ = std::max(highest_.value_or(0), next(label) - 1);
+  if (entry.version >= 2 && is_nearly_full(label)) {
+    if (!restarts() || !is_past) watched_period_ = label;
+  } else if (restarts() ? label >= watched_period_ : label == watched_period_) {
+    watched_period_.reset();
+  }
 }
 
 std::optional<series::Outcome> OneSeriesModel::decided(const series::Void& request) const {
-  const Document* known = document_of(*this, request.reference);
-  if (known == nullptr || known->state != series::State::kVoid) return std::nullopt;
+  const Document* known = document_of(request.reference);
+  if (known == nullptr) return std::nullopt;
+  if (differs_from(known->fingerprint, request.fingerprint)) {
+    return series::Outcome{.verdict = series::Verdict::kOtherDocument, .documents = {*known}};
+  }
+  if (known->state != series::State::kVoid) return std::nullopt;
   return series::Outcome{.verdict = series::Verdict::kRepeated, .documents = {*known}};
 }
 
 series::Outcome OneSeriesModel::change(const series::Void& request, const series::Batch& entry) {
   using enum series::Verdict;
   const series::Stamp stamp{entry.wall_clock_s, request.user};
-  Document* known = document_of(*this, request.reference);
+  const Document* known = document_of(request.reference);
+  if (known != nullptr && is_closed(known->period)) return {kConflict};
   if (known == nullptr) {
     if (entry.version >= 2 && is_text_of_number(request.reference)) return {kConflict};
     if (is_paused) return {kPaused};
-    known = &early_voids.emplace_back(Document{.reference = request.reference, .recorded = stamp});
+    early_voids.push_back({.reference = request.reference, .recorded = stamp});
   }
-  known->state = series::State::kVoid;
-  known->reason = request.reason;
-  known->voided = stamp;
-  return {.documents = {*known}};
+  Document& voided =
+      known != nullptr ? periods.at(known->period).at(known->number.value()) : early_voids.back();
+  voided.state = series::State::kVoid;
+  voided.reason = request.reason;
+  voided.voided = stamp;
+  return {.documents = {voided}};
 }
 
 /// Returns true if a period has reached a number with this text. Mere digits do not count, because
 /// a reference may look like that.
 bool OneSeriesModel::is_text_of_number(const std::string& text) const {
   if (text.find_first_not_of("0123456789") == std::string::npos) return false;
-  for (const auto& [label, period] : periods) {
-    for (std::uint64_t number = 0; number < period.next(); ++number) {
-      if (text_for(label, number) == text) return true;
-    }
-  }
-  return false;
+  const std::optional<NumberText> meant = meaning_of(text);
+  return meant && periods.contains(meant->period) && meant->number < next(meant->period);
 }
 
-// --- Another system's numbers --------------------------------------------------------------------
+std::optional<series::Outcome> OneSeriesModel::decided(const series::VoidNumber& request) const {
+  const std::optional<Document> known = document_with(request.text);
+  if (!known || known->state != series::State::kVoid) return std::nullopt;
+  return series::Outcome{.verdict = series::Verdict::kRepeated, .documents = {*known}};
+}
 
-/// `instead_of` is set for a Correct, which may also go back.
-series::Outcome OneSeriesModel::change(const series::Continue& request, const series::Batch& entry,
-                                       std::optional<std::uint64_t> instead_of) {
+series::Outcome OneSeriesModel::change(const series::VoidNumber& request,
+                                       const series::Batch& entry) {
+  using enum series::Verdict;
+  const std::optional<Document> known = document_with(request.text);
+  if (!known) return {is_paused ? kPaused : kNoNumber};
+  if (known->reference.empty()) return {kConflict};
+  return change(series::Void{name, known->reference, request.reason, request.user}, entry);
+}
+
+// --- Closing and pausing -------------------------------------------------------------------------
+
+series::Outcome OneSeriesModel::change(const series::Close& request, const series::Batch& entry) {
   using enum series::Verdict;
   const std::string& label = request.period;
-  const Period old = periods.contains(label) ? periods.at(label) : Period{definition.start};
-  const auto confirm = [&](series::Verdict verdict) {
-    return series::Outcome{.verdict = verdict, .series = {summary_with_last_of(label)}};
-  };
-  const std::uint64_t first = request.last + 1;
-  if (first == old.first) return confirm(kRepeated);
-  if (!old.lines.empty() || request.last > definition.max) return {kConflict};
-  if (instead_of && (!old.before || old.before->number != instead_of)) return {kConflict};
-  if (first < (instead_of ? definition.start : old.first)) return {kConflict};
-
-  if (!has_period(definition)) highest_before_.reset();
-  if (first == definition.start) {
-    periods.erase(label);
-    if (last_period_ == label) last_period_.clear();
-    return confirm(kDone);
+  const bool is_repeated = is_closed(label);
+  if (is_paused && !is_repeated && !request.is_restored) return {kPaused};
+  const bool closes_all_periods = label.empty() && !fits_period(label);
+  if (closes_all_periods ? request.last.has_value() : !request.last || !fits_period(label)) {
+    return {kUnfit};
   }
-  periods[label] = {first, Document{.state = series::State::kBefore,
-                                    .period = label,
-                                    .number = request.last,
-                                    .text = text_for(label, request.last),
-                                    .recorded = {entry.wall_clock_s, request.user}}};
-  last_period_ = std::max(last_period_, label);
-  highest_before_ = std::max(highest_before_.value_or(0), request.last);
-  return confirm(kDone);
+  if (request.last && (!periods.contains(label) || *request.last + 1 != next(label))) {
+    return {kConflict};
+  }
+  if (!is_repeated) {
+    (label.empty() ? closed_ : periods.at(label).closed) =
+        series::Stamp{entry.wall_clock_s, request.user};
+  }
+  series::Outcome outcome{.verdict = is_repeated ? kRepeated : kDone, .series = {summary()}};
+  if (request.last) outcome.periods = {shown(label)};
+  return outcome;
 }
 
-series::Outcome OneSeriesModel::change(const series::Correct& request, const series::Batch& entry) {
-  const series::Continue continuation{request.series, request.period, request.last, request.user};
-  return change(continuation, entry, request.instead_of);
-}
-
-// --- After a recovery ----------------------------------------------------------------------------
-
-series::Outcome OneSeriesModel::change(const series::Add& request, const series::Batch& entry) {
-  OneSeriesModel changed = *this;
-  for (const auto& [number, reference] : request.numbers) {
-    const Document line{.state = reference.empty() ? series::State::kLost : series::State::kIssued,
-                        .reference = reference,
-                        .period = request.period,
-                        .number = number,
-                        .text = text_for(request.period, number),
-                        .recorded = {entry.wall_clock_s, request.user},
-                        .is_recovered = true};
-    if (!changed.add_recovered(line)) return {series::Verdict::kConflict};
-  }
-  *this = std::move(changed);
-  return {};
-}
-
-/// Returns false if the line contradicts the register, or would leave a hole.
-bool OneSeriesModel::add_recovered(const Document& line) {
-  const bool is_lost = line.state == series::State::kLost;
-  if (const Document* known = is_lost ? nullptr : document_of(*this, line.reference)) {
-    return known->number == line.number && known->period == line.period;
-  }
-  if (line.number == next(line.period) && line.number <= definition.max) {
-    append(line);
-    return true;
-  }
-  if (!periods.contains(line.period)) return false;
-  std::vector<Document>& lines = periods.at(line.period).lines;
-  const auto old = std::ranges::find(lines, line.number, &Document::number);
-  if (old == lines.end()) return false;
-  if (is_lost) return true;
-  if (old->state != series::State::kLost) return false;
-  *old = line;
-  return true;
+series::Outcome OneSeriesModel::change(const series::SetPause& request,
+                                       const series::Batch& /*entry*/) {
+  using enum series::Verdict;
+  if (is_paused && !request.is_paused) return {kConflict};
+  const bool was_paused = std::exchange(is_paused_by_operator_, request.is_paused);
+  return {.verdict = was_paused == request.is_paused ? kRepeated : kDone, .series = {summary()}};
 }
 
 series::Outcome OneSeriesModel::change(const series::Resume& /*request*/,
@@ -259,8 +294,14 @@ series::Outcome OneSeriesModel::change(const series::Resume& /*request*/,
 series::Outcome OneSeriesModel::read(const series::Find& find) const {
   series::Outcome outcome{.series = {summary()}};
   for (const std::string& reference : find.references) {
-    if (const Document* known = document_of(*this, reference)) outcome.documents.push_back(*known);
+    if (const Document* known = document_of(reference)) outcome.documents.push_back(*known);
   }
+  return outcome;
+}
+
+series::Outcome OneSeriesModel::read(const series::FindNumber& find) const {
+  series::Outcome outcome{.series = {summary()}};
+  if (const auto known = document_with(find.text)) outcome.documents = {*known};
   return outcome;
 }
 
@@ -268,6 +309,8 @@ series::Outcome OneSeriesModel::read(const series::Numbers& request) const {
   series::Outcome outcome{.series = {summary()}};
   if (!fits_period(request.period)) outcome.verdict = series::Verdict::kUnfit;
   if (!periods.contains(request.period)) return outcome;
+  const series::Period about = shown(request.period);
+  if (about.contents != series::Contents{}) outcome.periods = {about};
   const auto add = [&](const Document& line) {
     if (line.number < request.from) return;
     add_to_page(line, request.limit, outcome.documents, outcome.more);
@@ -282,9 +325,7 @@ series::Outcome OneSeriesModel::read(const series::Show& show) const {
   series::Outcome outcome{.series = {summary()}};
   for (const auto& [label, period] : periods) {
     if (!show.after.empty() && label <= show.after) continue;
-    series::Period shown{label, period.next() - 1, period.last().text};
-    count_lines(period, shown.counts);
-    add_to_page(shown, show.limit, outcome.periods, outcome.more);
+    add_to_page(shown(label), show.limit, outcome.periods, outcome.more);
   }
   return outcome;
 }

@@ -9,11 +9,13 @@
 
 #include "services/series/encoding.h"
 #include "services/series/request.h"
+#include "tests/sim/series/number_texts.h"
 
 namespace ticketd::sim {
 
 /// One series of a SeriesModel. A register is a vector whose positions are the numbers, so it
-/// cannot have a hole or two lines for one number, and all counts are computed from it.
+/// cannot have a hole or two lines for one number, and all counts are computed from it. A line
+/// keeps the text with which it was added.
 ///
 /// For a new kind of request, add an overload of change() or read(). SeriesModel finds it by type.
 class OneSeriesModel {
@@ -23,9 +25,12 @@ class OneSeriesModel {
     std::uint64_t first = 0;
     /// Set if the period continues the numbers of another system.
     std::optional<series::Document> before{};
+    std::string before_format{};
     std::vector<series::Document> lines{};
+    std::optional<series::Stamp> closed{};
 
     std::uint64_t next() const { return first + lines.size(); }
+    series::Document& at(std::uint64_t number) { return lines.at(number - first); }
     const series::Document& last() const { return lines.empty() ? before.value() : lines.back(); }
   };
 
@@ -33,29 +38,52 @@ class OneSeriesModel {
   std::optional<series::Outcome> decided(const series::Declare& request) const;
   std::optional<series::Outcome> decided(const series::Take& take) const;
   std::optional<series::Outcome> decided(const series::Void& request) const;
+  std::optional<series::Outcome> decided(const series::VoidNumber& request) const;
+  std::optional<series::Outcome> decided(const series::Reformat& request) const;
+  /// Returns true if the service may refuse the format although no text would be printed twice.
+  bool may_refuse(const series::Reformat& request) const;
+  /// Gives a new series its definition.
+  series::Outcome create(const series::Declare& request);
 
   /// Applies a request of the entry. Requires that it is not decided(), and that its period fits.
   series::Outcome change(const series::Declare& request, const series::Batch& entry);
+  series::Outcome change(const series::Reformat& request, const series::Batch& entry);
   series::Outcome change(const series::Take& take, const series::Batch& entry);
   series::Outcome change(const series::Void& request, const series::Batch& entry);
+  series::Outcome change(const series::VoidNumber& request, const series::Batch& entry);
   series::Outcome change(const series::Continue& request, const series::Batch& entry,
                          std::optional<std::uint64_t> instead_of = {});
   series::Outcome change(const series::Correct& request, const series::Batch& entry);
   series::Outcome change(const series::Add& request, const series::Batch& entry);
+  series::Outcome change(const series::Insert& request, const series::Batch& entry);
+  series::Outcome change(const series::Close& request, const series::Batch& entry);
+  series::Outcome change(const series::SetPause& request, const series::Batch& entry);
   series::Outcome change(const series::Resume& request, const series::Batch& entry);
 
   series::Outcome read(const series::Find& find) const;
+  series::Outcome read(const series::FindNumber& find) const;
   series::Outcome read(const series::Numbers& request) const;
   series::Outcome read(const series::Show& show) const;
   series::Outcome read(const series::ShowPause& show) const;
 
   series::Summary summary() const { return summary_with_last_of(last_period_); }
   bool has_issued() const { return !summary().counts.is_empty(); }
+  bool has_closed() const;
+  bool is_closed(const std::string& period) const;
+  bool issues_numbers() const { return !is_paused && !is_paused_by_operator_; }
+  bool is_nearly_full() const { return is_nearly_full(watched_period_); }
+  bool restarts() const { return definition.restart != series::Restart::kNever; }
   bool fits_period(const std::string& period) const;
   std::uint64_t next(const std::string& period) const;
+  /// Prints a number in the current format.
+  std::string text_for(const std::string& period, std::uint64_t number,
+                       series::Date date = {}) const;
 
   std::string name;
   series::Definition definition;
+  /// The definitions before each Reformat.
+  std::vector<series::Definition> earlier;
+  /// True during the pause after a recovery.
   bool is_paused = false;
   /// The time of the last Pause.
   std::uint64_t paused_s = 0;
@@ -66,18 +94,41 @@ class OneSeriesModel {
 
  private:
   series::Summary summary_with_last_of(const std::string& period) const;
-  std::string text_for(const std::string& period, std::uint64_t number) const;
+  const series::Document* document_of(const std::string& reference) const;
+  bool is_in_future(series::Date date, const series::Batch& entry) const;
+  series::Period shown(const std::string& label) const;
+  std::string print(NumberText values) const;
+  std::optional<NumberText> read_as(const std::string& format, const std::string& text) const;
+  std::optional<NumberText> meaning_of(const std::string& text) const;
+  std::optional<series::Document> document_with(const std::string& text) const;
   bool is_text_of_number(const std::string& text) const;
-  series::Definition wanted_by(const series::Declare& request) const;
+  bool is_nearly_full(const std::optional<std::string>& period) const;
   series::Verdict judge(const series::Declare& request) const;
-  void append(const series::Document& line);
-  bool add_recovered(const series::Document& line);
+  bool would_print_again(const std::string& format) const;
+  series::Outcome define(const series::Definition& wanted, const series::Batch& entry);
+  void append(const series::Document& line, const series::Batch& entry, bool is_take);
+  void note_last(const std::string& label, const series::Batch& entry, bool is_take);
+  series::Outcome add_lines(const std::vector<series::Document>& lines, series::Source source,
+                            const series::Batch& entry);
+  bool add_line(const series::Document& line, series::Source source, const series::Batch& entry);
+  void set_before(const std::string& label, std::uint64_t first, const std::string& format,
+                  const series::Stamp& stamp);
 
   /// The period of the last take, or a later one that was continued or recovered.
   std::string last_period_;
-  /// The highest number that a period has continued after, even if it was corrected.
-  std::optional<std::uint64_t> highest_before_;
+  /// The highest number that a period has had, even if it was corrected.
+  std::optional<std::uint64_t> highest_;
+  /// The period that last became nearly full. The service watches no other one.
+  std::optional<std::string> watched_period_;
+  std::optional<series::Stamp> closed_;
+  bool is_paused_by_operator_ = false;
 };
+
+/// Returns true if a stored value is set, and the other one is not the same.
+template <class T>
+bool differs_from(const T& stored, const T& other) {
+  return stored != T{} && stored != other;
+}
 
 /// Adds the element to a list of an outcome, unless the page is full.
 template <class T>

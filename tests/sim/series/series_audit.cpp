@@ -13,8 +13,8 @@ namespace {
 
 /// Returns true if a member may send the request again after a lost reply.
 bool is_repeatable(const series::Request& request) {
-  return std::holds_alternative<series::Take>(request) ||
-         std::holds_alternative<series::Void>(request);
+  return series::is_one_of<series::Take, series::Void, series::VoidNumber, series::Insert,
+                           series::Close>(request);
 }
 
 }  // namespace
@@ -35,7 +35,7 @@ void SeriesAudit::committed(raft::Index index, const series::Batch& batch,
                             const std::vector<series::Outcome>& outcomes) {
   require(outcomes.size() == batch.requests.size(), "entry ", index, " has ", batch.requests.size(),
           " series requests, but ", outcomes.size(), " outcomes");
-  const std::vector<series::Outcome> expected = model_.apply(batch);
+  const std::vector<series::Outcome> expected = model_.apply(batch, outcomes);
   for (std::size_t i = 0; i < outcomes.size(); ++i) {
     const series::Request& request = batch.requests[i];
     const std::string bytes = series::encode(request);
@@ -43,6 +43,7 @@ void SeriesAudit::committed(raft::Index index, const series::Batch& batch,
     if (++copies.logged > copies.allowed) {
       fail("entry ", index, " has ", text_of(request), " that was refused, or not sent that often");
     }
+    check_promises(request, outcomes[i]);
     if (comparable(outcomes[i]) != expected[i]) {
       fail("entry ", index, " gives ", text_of(request), " ", text_of(outcomes[i]), ", expected ",
            text_of(expected[i]));
@@ -52,7 +53,30 @@ void SeriesAudit::committed(raft::Index index, const series::Batch& batch,
     }
   }
   for (auto& [id, open] : open_) add_read(open);
-  log_.emplace_back(index, batch);
+  log_.push_back({index, batch, outcomes});
+}
+
+void SeriesAudit::check_promises(const series::Request& request, const series::Outcome& outcome) {
+  const std::string name = series::series_of(request);
+  const auto* close = std::get_if<series::Close>(&request);
+  if (close != nullptr && !outcome.is_refused()) closed_periods_.emplace(name, close->period);
+  if (outcome.documents.empty() || !outcome.documents.front().number) return;
+  const series::Document& line = outcome.documents.front();
+  const auto stays = [&name](auto& values, const std::string& key, const std::string& value) {
+    return values.try_emplace({name, key}, value).first->second == value;
+  };
+  require(stays(reference_of_text_, line.text, line.reference), "two documents have the text ",
+          line.text);
+  require(stays(fingerprint_of_reference_, line.reference, line.fingerprint), "the fingerprint of ",
+          line.text, " has changed");
+  if (outcome.verdict != series::Verdict::kDone) return;
+  require(!closed_periods_.contains({name, line.period}) && !closed_periods_.contains({name, ""}),
+          "the closed period of ", line.text, " has changed");
+  if (series::is_one_of<series::Take>(request) &&
+      model_.all().at(name).definition.has_ordered_dates) {
+    require(std::exchange(latest_date_of_period_[{name, line.period}], line.date) <= line.date,
+            "the date of ", line.text, " is out of order");
+  }
 }
 
 void SeriesAudit::answered(std::uint64_t id, const series::Answer& answer) {
@@ -89,9 +113,9 @@ void SeriesAudit::settle_copies(const Open& change, const series::Answer& answer
 
 SeriesModel SeriesAudit::model_at(raft::Index index) const {
   SeriesModel model;
-  for (const auto& [at, batch] : log_) {
+  for (const auto& [at, batch, outcomes] : log_) {
     if (at > index) break;
-    model.apply(batch);
+    model.apply(batch, outcomes);
   }
   return model;
 }

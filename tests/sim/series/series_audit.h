@@ -16,8 +16,9 @@
 namespace ticketd::sim {
 
 /// Applies each committed batch to a SeriesModel, and collects the outcomes that each open request
-/// may have. Two takes or voids must differ, for example in their user. Every function throws a
-/// Violation if a check fails.
+/// may have. It also checks the promises of docs/series.md without the model. Two changes that a
+/// member may repeat must differ, for example in their user. Every function throws a Violation if a
+/// check fails.
 class SeriesAudit {
  public:
   /// Call this before a member receives the request. Returns an id for answered().
@@ -48,18 +49,30 @@ class SeriesAudit {
     std::size_t logged = 0;
     std::size_t allowed = 0;
   };
+  struct Logged {
+    raft::Index index;
+    series::Batch batch;
+    std::vector<series::Outcome> outcomes;
+  };
+  /// The name of a series, and a reference, a text or a period in it.
+  using InSeries = std::pair<std::string, std::string>;
 
+  void check_promises(const series::Request& request, const series::Outcome& outcome);
   /// A leader without space also answers a repeated change like a read.
   void add_read(Open& open) const;
   void settle_copies(const Open& change, const series::Answer& answer);
 
   SeriesModel model_;
-  std::vector<std::pair<raft::Index, series::Batch>> log_;
+  std::vector<Logged> log_;
   std::map<std::uint64_t, Open> open_;
   std::uint64_t last_id_ = 0;
   /// The key is the encoded change.
   std::map<std::string, Copies> copies_;
-  std::set<std::pair<std::string, std::string>> told_;
+  std::set<InSeries> told_;
+  std::set<InSeries> closed_periods_;
+  std::map<InSeries, std::string> reference_of_text_;
+  std::map<InSeries, std::string> fingerprint_of_reference_;
+  std::map<InSeries, series::Date> latest_date_of_period_;
 };
 
 /// Returns a description for a failure message.

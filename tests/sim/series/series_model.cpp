@@ -1,5 +1,6 @@
 #include "tests/sim/series/series_model.h"
 
+#include <type_traits>
 #include <utility>
 #include <variant>
 
@@ -7,14 +8,18 @@
 
 namespace ticketd::sim {
 
-std::vector<series::Outcome> SeriesModel::apply(const series::Batch& entry) {
+std::vector<series::Outcome> SeriesModel::apply(const series::Batch& entry,
+                                                const std::vector<series::Outcome>& actual) {
   std::vector<series::Outcome> outcomes;
   outcomes.reserve(entry.requests.size());
-  for (const series::Request& request : entry.requests) outcomes.push_back(change(request, entry));
+  for (const series::Request& request : entry.requests) {
+    outcomes.push_back(change(request, entry, actual.at(outcomes.size()).verdict));
+  }
   return outcomes;
 }
 
-series::Outcome SeriesModel::change(const series::Request& request, const series::Batch& entry) {
+series::Outcome SeriesModel::change(const series::Request& request, const series::Batch& entry,
+                                    series::Verdict actual) {
   using enum series::Verdict;
   if (auto outcome = read(request)) return *std::move(outcome);
   const auto* declare = std::get_if<series::Declare>(&request);
@@ -27,11 +32,16 @@ series::Outcome SeriesModel::change(const series::Request& request, const series
   if (std::holds_alternative<series::ResumeAll>(request)) {
     return are_new_series_paused_ ? set_all_paused(false) : series::Outcome{kRepeated};
   }
-  const auto change_one = [&](const auto& typed) -> series::Outcome {
+  const auto change_one = [&]<class Typed>(const Typed& typed) -> series::Outcome {
     if constexpr (requires(OneSeriesModel one) { one.change(typed, entry); }) {
       if (!series_.contains(typed.series)) return {kNoSeries};
       OneSeriesModel& one = series_.at(typed.series);
-      if constexpr (requires { typed.period; }) {
+      if constexpr (std::is_same_v<Typed, series::Reformat>) {
+        if (actual == kConflict && one.may_refuse(typed)) return {kConflict};
+      }
+      constexpr bool kMayLackPeriod =
+          std::is_same_v<Typed, series::Take> || std::is_same_v<Typed, series::Close>;
+      if constexpr (!kMayLackPeriod && requires { typed.period; }) {
         if (!one.fits_period(typed.period)) return {kUnfit};
       }
       return one.change(typed, entry);
@@ -55,19 +65,32 @@ std::optional<series::Outcome> SeriesModel::read(const series::Request& request)
   return std::visit(read_one, request);
 }
 
+std::uint64_t SeriesModel::paused_series() const {
+  std::uint64_t count = 0;
+  for (const auto& [name, one] : series_) count += one.issues_numbers() ? 0U : 1U;
+  return count;
+}
+
+std::uint64_t SeriesModel::nearly_full_series() const {
+  std::uint64_t count = 0;
+  for (const auto& [name, one] : series_) count += one.is_nearly_full() ? 1U : 0U;
+  return count;
+}
+
 series::Outcome SeriesModel::create(const series::Declare& request) {
-  if (!request.may_take) return {series::Verdict::kForbidden};
-  OneSeriesModel& one = series_[request.series];
+  OneSeriesModel one;
   one.name = request.series;
-  one.definition = request.definition;
   one.is_paused = are_new_series_paused_;
   one.paused_s = paused_s_;
-  return {.series = {one.summary()}};
+  series::Outcome outcome = one.create(request);
+  if (!outcome.is_refused()) series_.emplace(request.series, std::move(one));
+  return outcome;
 }
 
 series::Outcome SeriesModel::remove(const std::string& name) {
   if (!series_.contains(name)) return {series::Verdict::kNoSeries};
-  if (series_.at(name).has_issued()) return {series::Verdict::kConflict};
+  const OneSeriesModel& one = series_.at(name);
+  if (one.has_issued() || one.has_closed()) return {series::Verdict::kConflict};
   series_.erase(name);
   return {};
 }

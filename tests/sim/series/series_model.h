@@ -15,19 +15,25 @@ namespace ticketd::sim {
 /// Predicts the outcome of every request, without using any rule of services/series. It creates,
 /// deletes, pauses and lists series, and passes all other requests to a OneSeriesModel.
 ///
-/// Requires that formats have no padding, and that a declaration with omitted parts results in a
-/// valid definition.
+/// Requires that formats suit NumberText, and that a declaration with omitted parts does not put
+/// the start above the max.
 class SeriesModel {
  public:
   /// Applies a log entry by the rules of its version. Returns an outcome for each request.
-  std::vector<series::Outcome> apply(const series::Batch& entry);
+  /// `actual` has the service's outcomes. They only decide OneSeriesModel::may_refuse().
+  std::vector<series::Outcome> apply(const series::Batch& entry,
+                                     const std::vector<series::Outcome>& actual);
   /// Returns the outcome of a read, or of a change that earlier requests have decided. Returns
   /// nullopt if only the log can decide.
   std::optional<series::Outcome> read(const series::Request& request) const;
   const std::map<std::string, OneSeriesModel>& all() const { return series_; }
+  /// Returns the number of series that issue no numbers, and of those that are nearly full.
+  std::uint64_t paused_series() const;
+  std::uint64_t nearly_full_series() const;
 
  private:
-  series::Outcome change(const series::Request& request, const series::Batch& entry);
+  series::Outcome change(const series::Request& request, const series::Batch& entry,
+                         series::Verdict actual);
   series::Outcome create(const series::Declare& request);
   series::Outcome remove(const std::string& name);
   series::Outcome set_all_paused(bool is_paused);

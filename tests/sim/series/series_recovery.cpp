@@ -1,9 +1,11 @@
 #include "tests/sim/series/series_recovery.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "replica/services.h"
@@ -14,6 +16,21 @@
 namespace ticketd::sim {
 
 namespace {
+
+/// A time after all dates of the clients: the year 2096.
+constexpr std::uint64_t kRecoveryTimeS = 4'000'000'000;
+
+series::Take take_of(const OneSeriesModel& one, const series::Document& line) {
+  return {one.name, line.reference, one.restarts() ? "" : line.period,
+          "",       line.date,      line.fingerprint};
+}
+
+/// Only series that restart monthly need a date, and no client sends a day after the 28th.
+series::Take new_take(const OneSeriesModel& one, const std::string& label) {
+  return take_of(one, {.reference = "new in " + label,
+                       .period = label,
+                       .date = one.restarts() ? date_of_label(label + "-28") : series::Date{}});
+}
 
 class RecoveredSeries {
  public:
@@ -33,18 +50,29 @@ class RecoveredSeries {
   /// Each series is still paused after the ones before it have been resumed.
   void resume(const std::string& name, const OneSeriesModel& latest) {
     using enum series::Verdict;
-    const auto kept = kept_.all().find(name);
-    if (kept != kept_.all().end()) check_kept(name, kept->second);
-    accept(series::Declare{name, latest.definition});
-    std::vector<series::Add> lists;
+    const OneSeriesModel kept =
+        kept_.all().contains(name) ? kept_.all().at(name) : OneSeriesModel{};
+    check_kept(name, kept);
+    repeat_definitions(latest, kept.earlier.size());
+    std::vector<series::Insert> lists;
     for (const auto& [label, period] : latest.periods) {
       if (period.before) accept(series::Continue{name, label, *period.before->number});
+      if (latest.is_closed(label)) {
+        if (!kept.is_closed(label)) repeat_closing(name, label, period);
+        continue;
+      }
       expect(lists.emplace_back(list_of(name, label, period)), kDone);
-      expect(series::Take{name, "new", label}, kPaused);
+      expect(new_take(latest, label), kPaused);
     }
     expect(series::Void{name, "new", "abandoned"}, kPaused);
     expect(series::Resume{name}, kDone);
-    for (const series::Add& list : lists) check_resumed(list, latest);
+    accept(series::SetPause{name, false});
+    for (const series::Insert& list : lists) check_resumed(list, latest);
+    for (const auto& [label, period] : latest.periods) {
+      if (!latest.is_closed(label)) continue;
+      expect(new_take(latest, label), kConflict);
+      check_register(latest, label);
+    }
   }
 
   /// A series that the cluster has never heard of may have existed in the lost time.
@@ -58,7 +86,8 @@ class RecoveredSeries {
 
  private:
   series::Outcome ask(const series::Request& change) {
-    series::BatchCommand command(series::Batch{state_.position().time_us, 0, {change}});
+    series::BatchCommand command(
+        series::Batch{state_.position().time_us, kRecoveryTimeS, {change}});
     state_.apply(state_.position().index + 1, state_.position().term, &command);
     return command.outcome(0);
   }
@@ -83,16 +112,42 @@ class RecoveredSeries {
     verify(outcome.documents.at(0).number == number, take, outcome, std::to_string(number));
   }
 
+  void check_register(const OneSeriesModel& expected, const std::string& label) {
+    const series::Numbers read{expected.name, label};
+    const series::Outcome found = series::answer_read(state_, read);
+    verify(found.documents == expected.read(read).documents, read, found, "the old register");
+  }
+
+  /// `kept` is the number of new formats that have survived.
+  void repeat_definitions(const OneSeriesModel& latest, std::size_t kept) {
+    std::vector<series::Definition> all = latest.earlier;
+    all.push_back(latest.definition);
+    accept(series::Declare{.series = latest.name,
+                           .definition = all.at(kept),
+                           .names_restart = latest.restarts(),
+                           .names_dates = true});
+    for (std::size_t i = kept + 1; i < all.size(); ++i) {
+      accept(series::Reformat{latest.name, all[i].format, all[i].max});
+    }
+  }
+
+  /// Does what `ticketd series close` does with the saved register.
+  void repeat_closing(const std::string& name, const std::string& label,
+                      const OneSeriesModel::Period& period) {
+    accept(series::Insert{name, label, series::Source::kRegister, period.lines});
+    if (period.before)
+      accept(series::Insert{name, label, series::Source::kRegister, {*period.before}});
+    accept(series::Close{name, label, period.next() - 1, "", true});
+  }
+
   /// The pause changes neither the register nor the answer for a known reference.
   void check_kept(const std::string& name, const OneSeriesModel& kept) {
     using enum series::Verdict;
     for (const auto& [label, period] : kept.periods) {
-      const series::Numbers read{name, label};
-      const series::Outcome found = series::answer_read(state_, read);
-      verify(found.documents == kept_.read(read)->documents, read, found, "the old register");
+      check_register(kept, label);
       for (const series::Document& line : period.lines) {
-        expect_number({name, line.reference, label},
-                      line.state == series::State::kVoid ? kVoid : kRepeated, *line.number);
+        expect_number(take_of(kept, line), line.state == series::State::kVoid ? kVoid : kRepeated,
+                      *line.number);
       }
     }
     for (const series::Document& document : kept.early_voids) {
@@ -102,38 +157,40 @@ class RecoveredSeries {
 
   /// Returns the numbers of the period up to the last one that a client was told. A number
   /// that no client was told has no reference.
-  series::Add list_of(const std::string& name, const std::string& label,
-                      const OneSeriesModel::Period& period) const {
-    series::Add add{name, label, {}};
-    for (const series::Document& line : period.lines) {
-      const bool was_told = audit_.was_told(name, line.reference);
-      add.numbers.push_back({*line.number, was_told ? line.reference : ""});
+  series::Insert list_of(const std::string& name, const std::string& label,
+                         const OneSeriesModel::Period& period) const {
+    std::vector<series::Document> lines = period.lines;
+    for (series::Document& line : lines) {
+      line.state = series::State::kIssued;
+      if (audit_.was_told(name, line.reference)) continue;
+      line = {.state = series::State::kLost, .number = line.number, .text = line.text};
     }
-    while (!add.numbers.empty() && add.numbers.back().reference.empty()) add.numbers.pop_back();
-    return add;
+    while (!lines.empty() && lines.back().reference.empty()) lines.pop_back();
+    return {name, label, series::Source::kList, std::move(lines)};
   }
 
   /// Every client's number is in the register, which has no hole, and the next take extends it.
-  void check_resumed(const series::Add& list, const OneSeriesModel& latest) {
+  void check_resumed(const series::Insert& list, const OneSeriesModel& latest) {
     using enum series::Verdict;
     const OneSeriesModel::Period& period = latest.periods.at(list.period);
     const auto kept = kept_.all().find(list.series);
-    std::uint64_t next = period.first + list.numbers.size();
+    std::uint64_t next = period.first + list.documents.size();
     if (kept != kept_.all().end()) next = std::max(next, kept->second.next(list.period));
 
     const series::Numbers read{list.series, list.period, period.first, period.lines.size() + 1};
     const series::Outcome found = series::answer_read(state_, read);
     verify(found.documents.size() == next - period.first, read, found,
            "all numbers below " + std::to_string(next));
-    for (const series::Used& used : list.numbers) {
+    for (const series::Document& used : list.documents) {
       if (used.reference.empty()) continue;
-      const series::Document& line = found.documents[used.number - period.first];
-      verify(line.reference == used.reference, read, found, used.reference);
-      expect_number({list.series, used.reference, list.period},
-                    line.state == series::State::kVoid ? kVoid : kRepeated, used.number);
+      const series::Document& line = found.documents[used.number.value() - period.first];
+      verify(line.reference == used.reference && line.text == used.text && line.date == used.date &&
+                 line.fingerprint == used.fingerprint,
+             read, found, used.text + " of " + used.reference);
+      expect_number(take_of(latest, used), line.state == series::State::kVoid ? kVoid : kRepeated,
+                    used.number.value());
     }
-    if (next > latest.definition.max) return;
-    expect_number({list.series, "new in " + list.period, list.period}, kDone, next);
+    if (next <= latest.definition.max) expect_number(new_take(latest, list.period), kDone, next);
   }
 
   services::StateStore& state_;

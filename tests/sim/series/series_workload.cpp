@@ -1,6 +1,9 @@
 #include "tests/sim/series/series_workload.h"
 
 #include <algorithm>
+#include <array>
+#include <cstddef>
+#include <iterator>
 #include <optional>
 #include <string>
 #include <utility>
@@ -24,25 +27,36 @@ namespace {
 /// hit their first numbers.
 class SeriesRequests {
  public:
-  explicit SeriesRequests(Random& random) : random_(random) {}
+  explicit SeriesRequests(Random& random)
+      : random_(random), first_kind_(random.below(3)), drafts_(1) {}
 
-  /// `model` only tells which series still need a declaration.
+  /// `model` only helps to draw requests that can succeed.
   series::Request draw(const SeriesModel& model) {
     // A user that no other request has identifies the request in the log.
     const std::string user = "user-" + std::to_string(++count_);
     const std::uint64_t newest = count_ / kRequestsPerSeries;
     const std::uint64_t index = random_.chance(3, 4) ? newest : random_.below(newest + 1);
     const std::string name = name_of(index);
-    if (random_.chance(1, model.all().contains(name) ? 12 : 2)) {
-      const std::uint64_t max = start_of(index) + random_.below(count_ / 8 + 8);
-      return series::Declare{
-          name, {has_period(index) ? "INV-{period}-{number}" : "{number}", start_of(index), max}};
+    const OneSeriesModel* one = model.all().contains(name) ? &model.all().at(name) : nullptr;
+    if (random_.chance(1, one != nullptr ? 12 : 2)) {
+      const std::string format = one != nullptr ? one->definition.format : format_of(index);
+      series::Declare declare{name, {format, start_of(index), max(index)}};
+      if (kind_of(index) != Kind::kDated) return declare;
+      declare.definition.restart = series::Restart::kMonthly;
+      declare.names_restart = declare.names_dates = declare.definition.has_ordered_dates = true;
+      return declare;
+    }
+    if (one != nullptr && random_.chance(1, one->issues_numbers() ? 128 : 4)) {
+      return series::SetPause{name, one->issues_numbers()};
+    }
+    if (one != nullptr && !one->periods.empty() && random_.chance(1, 8)) {
+      return draw_for_numbers(*one, index, user);
     }
     if (random_.chance(1, 32)) return draw_for_spare(user);
     if (random_.chance(1, 32)) return series::List{"s", random_.chance(1, 2) ? name : "", limit()};
     const std::uint64_t kind = random_.below(100);
-    if (kind < 35) return series::Take{name, add_reference(index), period(index), user};
-    if (kind < 39) return series::Void{name, add_reference(index), "never placed", user};
+    if (kind < 35) return take(add_reference(index), user);
+    if (kind < 39) return series::Void{name, reference(add_reference(index)), "never placed", user};
     if (kind < 44) {
       const std::uint64_t last = start_of(index) - 1 + random_.below(8);
       return series::Continue{name, period(index, 1), last, user};
@@ -52,29 +66,71 @@ class SeriesRequests {
     }
     if (kind < 60) return series::Show{name, random_.chance(1, 4) ? period(index) : "", limit()};
     const std::uint64_t id = old_reference();
-    const std::uint64_t owner = series_of_[id];
-    if (kind < 80) return series::Take{name_of(owner), reference(id), period(owner), user};
-    if (kind < 88) return series::Void{name_of(owner), reference(id), "by " + user, user};
-    series::Find find{name_of(owner), {reference(id)}};
+    const std::string owner = name_of(drafts_[id].series);
+    if (kind < 80) return take(id, user);
+    if (kind < 88) return series::Void{owner, reference(id), "by " + user, user, fingerprint(id)};
+    series::Find find{owner, {reference(id)}};
     while (random_.chance(1, 3)) find.references.push_back(reference(old_reference()));
     return find;
   }
 
-  /// Returns the takes of a pipeline, some of which repeat a reference.
+  /// Returns the takes of a pipeline, some of which repeat a reference. Before log format 7,
+  /// the whole group must be refused if one of them has a date or a fingerprint.
   std::vector<series::Request> draw_group() {
     const std::uint64_t index = count_ / kRequestsPerSeries;
     std::vector<series::Request> takes;
     for (std::uint64_t left = random_.between(2, 5); left > 0; --left) {
       const std::string user = "user-" + std::to_string(++count_);
       if (random_.chance(3, 4)) add_reference(index);
-      const std::uint64_t id = series_of_.size() - 1;
-      const std::uint64_t owner = series_of_[id];
-      takes.emplace_back(series::Take{name_of(owner), reference(id), period(owner), user});
+      takes.emplace_back(take(drafts_.size() - 1, user));
     }
     return takes;
   }
 
  private:
+  /// kDated restarts monthly and has ordered dates, so it needs log format 7.
+  enum class Kind : std::uint8_t { kWithPeriod, kPlain, kDated };
+  struct Draft {
+    /// The index of its series.
+    std::uint64_t series = 0;
+    series::Date date{};
+  };
+
+  /// A few takes have another date than their draft, or one in the future.
+  series::Take take(std::uint64_t id, const std::string& user) {
+    auto [index, day] = drafts_[id];
+    if (random_.chance(1, 16)) day = random_.chance(1, 4) ? series::Date::of(9000, 1, 1) : date();
+    const std::string label = kind_of(index) == Kind::kDated ? "" : period(index);
+    return {name_of(index), reference(id), label, user, day, fingerprint(id)};
+  }
+
+  /// Returns a request that refers to the numbers that the series has.
+  series::Request draw_for_numbers(const OneSeriesModel& one, std::uint64_t index,
+                                   const std::string& user) {
+    const auto skipped = static_cast<std::ptrdiff_t>(random_.below(one.periods.size()));
+    const auto& [label, numbers] = *std::next(one.periods.begin(), skipped);
+    const std::uint64_t kind = random_.below(8);
+    if (kind < 2) {
+      // The prefix 1 can make the texts of two formats collide.
+      const std::string prefix = std::array{"", "1", "A", "B"}.at(random_.below(4));
+      return series::Reformat{one.name, prefix + format_of(index), max(index)};
+    }
+    // The current period is seldom closed, because its takes would then all fail.
+    if (kind < 4 && (label != one.periods.rbegin()->first || random_.chance(1, 8))) {
+      return series::Close{one.name, label, numbers.next() - 1, user};
+    }
+    if (numbers.lines.empty()) return series::FindNumber{one.name, numbers.last().text};
+    if (kind == 4) {
+      const series::Document imported{.reference = "old-" + user,
+                                      .number = numbers.next(),
+                                      .text = one.text_for(label, numbers.next())};
+      return series::Insert{one.name, label, series::Source::kImport, {imported}, user};
+    }
+    const std::string& text = numbers.lines[random_.below(numbers.lines.size())].text;
+    if (kind == 5) return series::FindNumber{one.name, text};
+    return series::VoidNumber{one.name, text, "entered twice", user};
+  }
+
   /// Declares, continues and deletes a series that never issues a number. After a
   /// deletion, nothing of it may come back.
   series::Request draw_for_spare(const std::string& user) {
@@ -94,9 +150,14 @@ class SeriesRequests {
   static constexpr std::uint64_t kRequestsPerPeriod = 80;
 
   static std::string name_of(std::uint64_t index) { return "series-" + std::to_string(index); }
-  static bool has_period(std::uint64_t index) { return index % 2 == 0; }
+  Kind kind_of(std::uint64_t index) const { return static_cast<Kind>((first_kind_ + index) % 3); }
+  std::string format_of(std::uint64_t index) const {
+    constexpr std::array kFormats{"INV-{period}-{number}", "{number}", "{yy}{month}-{number:3}"};
+    return kFormats.at(static_cast<std::size_t>(kind_of(index)));
+  }
+  std::uint64_t max(std::uint64_t index) { return start_of(index) + random_.below(count_ / 8 + 8); }
   /// The numbers from 250 on soon need a second byte, which must not change their order.
-  static std::uint64_t start_of(std::uint64_t index) { return index % 3 == 1 ? 250 : 1; }
+  static std::uint64_t start_of(std::uint64_t index) { return index % 2 == 1 ? 250 : 1; }
 
   /// Half of the references are UUIDs, in pairs that differ only in case.
   static std::string reference(std::uint64_t id) {
@@ -109,28 +170,44 @@ class SeriesRequests {
     }
     return uuid;
   }
-  std::string add_reference(std::uint64_t index) {
-    series_of_.push_back(index);
-    return reference(series_of_.size() - 1);
+  /// A third of the references have a fingerprint. A few requests have another one.
+  std::string fingerprint(std::uint64_t id) {
+    if (random_.chance(1, 16)) return "of another document";
+    return id % 3 == 0 ? std::to_string(id) : "";
+  }
+  /// Returns the id of a new reference. A quarter of those that need no date have one.
+  std::uint64_t add_reference(std::uint64_t index) {
+    const bool has_date = kind_of(index) == Kind::kDated || random_.chance(1, 4);
+    drafts_.push_back({index, has_date ? date() : series::Date{}});
+    return drafts_.size() - 1;
   }
   /// Returns the id of any reference, or of one so recent that its request may still be open.
   std::uint64_t old_reference() {
-    const std::uint64_t all = series_of_.size();
+    const std::uint64_t all = drafts_.size();
     return all - 1 - random_.below(random_.chance(1, 2) ? all : std::min<std::uint64_t>(all, 3));
   }
 
-  /// Returns the current or the previous year, plus `ahead`. A few requests lack the period that
+  /// Returns the date that the requests have reached, or sometimes one from a while ago.
+  series::Date date(std::uint64_t months_ahead = 0) {
+    const std::uint64_t back = random_.chance(1, 8) ? random_.below(kRequestsPerPeriod) : 0;
+    const std::uint64_t at = count_ + (1 + months_ahead) * kRequestsPerPeriod - back;
+    const auto months = static_cast<unsigned>(at / kRequestsPerPeriod);
+    const auto day = static_cast<unsigned>(at % kRequestsPerPeriod * 28 / kRequestsPerPeriod);
+    return series::Date::of(2026 + months / 12, 1 + months % 12, 1 + day);
+  }
+  /// Returns the current or the previous month, plus `ahead`. A few requests lack the period that
   /// their series needs, or have one that it does not allow.
   std::string period(std::uint64_t index, std::uint64_t ahead = 0) {
-    if (has_period(index) == random_.chance(1, 32)) return "";
-    return std::to_string(2026 + count_ / kRequestsPerPeriod + ahead - random_.below(4) / 3);
+    if ((kind_of(index) != Kind::kPlain) == random_.chance(1, 32)) return "";
+    return label_of(date(ahead), series::Restart::kMonthly);
   }
   std::uint64_t limit() { return log_uniform(random_, 1, 64); }
 
   Random& random_;
+  const std::uint64_t first_kind_;
   std::uint64_t count_ = 0;
-  /// The index of the series of each reference, by its id.
-  std::vector<std::uint64_t> series_of_{0};
+  /// The index is the id of the reference.
+  std::vector<Draft> drafts_;
 };
 
 /// Clients send requests to random members, and do not wait for the answers.
@@ -164,7 +241,10 @@ class SeriesWorkload final : public Workload {
 
   void configure(const Process& process, std::uint64_t /*seed*/,
                  replica::ServiceOptions& options) const override {
-    options.series.wall_clock_ms = [&process] { return process.wall_clock_ms(); };
+    constexpr std::uint64_t kAfterAllDatesMs = 3'000'000'000'000;  // the year 2065
+    options.series.wall_clock_ms = [&process] {
+      return kAfterAllDatesMs + process.wall_clock_ms();
+    };
   }
   /// The pause comes from a log entry or, in an older log format, from --forward.
   void check_recovery(services::StateStore& state,
@@ -178,22 +258,25 @@ class SeriesWorkload final : public Workload {
   }
 
   void add_totals(const MemberReport& report, Totals& totals) const override {
-    std::uint64_t issued = 0, voids = 0;
+    std::uint64_t issued = 0, voids = 0, imported = 0;
     for (const auto& [name, one] : audit_.model().all()) {
       for (const auto& [label, period] : one.periods) {
         for (const series::Document& line : period.lines) {
           ++(line.state == series::State::kVoid ? voids : issued);
+          imported += line.is_imported ? 1 : 0;
         }
       }
     }
     totals.push_back(report.metric("ticketd_series", audit_.model().all().size()));
-    totals.push_back(report.metric("ticketd_series_paused", 0));
+    totals.push_back(report.metric("ticketd_series_paused", audit_.model().paused_series()));
+    totals.push_back(
+        report.metric("ticketd_series_nearly_full", audit_.model().nearly_full_series()));
     totals.push_back(report.metric(R"(ticketd_series_numbers{state="issued"})", issued));
     totals.push_back(report.metric(R"(ticketd_series_numbers{state="void"})", voids));
     totals.push_back(report.metric(R"(ticketd_series_numbers{state="lost"})", 0));
     totals.push_back({"the traffic of series",
-                      report.process.service<series::Series>().numbers_applied(), issued + voids,
-                      Total::Kind::kCounter});
+                      report.process.service<series::Series>().numbers_applied(),
+                      issued + voids - imported, Total::Kind::kCounter});
   }
 
   RequestKinds request_kinds() override {
@@ -280,7 +363,7 @@ class SeriesWorkload final : public Workload {
   /// A change that the log has decided already is a repetition, and needs no space.
   Need need_of(const series::Request& request) const {
     if (!series::is_change(request)) return Need::kLeader;
-    if (std::holds_alternative<series::Delete>(request)) return Need::kChange;
+    if (series::is_one_of<series::Delete, series::SetPause>(request)) return Need::kChange;
     const std::optional<series::Outcome> decided = audit_.model().read(request);
     return decided && !decided->documents.empty() ? Need::kChange : Need::kSpace;
   }
@@ -327,7 +410,7 @@ class SeriesWorkload final : public Workload {
       return;
     }
     const bool is_take = std::holds_alternative<series::Take>(request);
-    const bool is_void = std::holds_alternative<series::Void>(request);
+    const bool is_void = series::is_one_of<series::Void, series::VoidNumber>(request);
     ++answered_;
     issued_ += is_take && outcome->verdict == series::Verdict::kDone;
     replayed_ += is_take && outcome->verdict == series::Verdict::kRepeated;

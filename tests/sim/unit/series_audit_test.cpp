@@ -77,6 +77,50 @@ TEST_CASE_FIXTURE(SeriesHistory, "a void reference must never get a number") {
   CHECK_THROWS_AS(forge(take_for("b"), issued("b", 2)), Violation);
 }
 
+TEST_CASE_FIXTURE(SeriesHistory, "the audit names the promise that an outcome breaks") {
+  SUBCASE("a text on two documents") {
+    series::Outcome second = issued("b", 2);
+    second.documents.at(0).text = "1";
+    CHECK_THROWS_WITH(forge(take_for("b"), second), "two documents have the text 1");
+  }
+  SUBCASE("another fingerprint") {
+    series::Outcome again = issued("a", 1);
+    again.documents.at(0).fingerprint = "9f2c";
+    CHECK_THROWS_WITH(forge(take_for("a", "ann"), again), "the fingerprint of 1 has changed");
+  }
+  SUBCASE("a number in a closed period") {
+    run(series::Close{"invoices", "", 1});
+    CHECK_THROWS_WITH(forge(take_for("b"), issued("b", 2)), "the closed period of 2 has changed");
+  }
+  SUBCASE("a date out of order") {
+    run(series::Declare{
+        .series = "credits", .definition = {.has_ordered_dates = true}, .names_dates = true});
+    run(series::Take{.series = "credits", .reference = "a", .date = series::Date::of(1969, 2, 1)});
+    CHECK_THROWS_WITH(forge(series::Take{"credits", "b"}, issued("b", 2)),
+                      "the date of 2 is out of order");
+  }
+}
+
+TEST_CASE_FIXTURE(SeriesHistory,
+                  "a harmless new format must be accepted, and a colliding one not") {
+  const series::Outcome refusal{series::Verdict::kConflict};
+  SUBCASE("another width") {
+    CHECK_THROWS_AS(forge(series::Reformat{"invoices", "{number:5}"}, refusal), Violation);
+  }
+  SUBCASE("another prefix") {
+    run(series::Declare{"credits", {"CN-{number}"}});
+    run(series::Take{"credits", "a"});
+    CHECK_THROWS_AS(forge(series::Reformat{"credits", "GS-{number}"}, refusal), Violation);
+  }
+  SUBCASE("a collision") {
+    run(series::Reformat{"invoices", "1{number}"});
+    run(take_for("b"));
+    SeriesModel model = audit.model();
+    const series::Batch entry{0, 0, {series::Reformat{"invoices", "{number}"}}};
+    CHECK(model.apply(entry, {series::Outcome{}}).at(0) == refusal);
+  }
+}
+
 TEST_CASE_FIXTURE(SeriesHistory, "a change of a series must be answered with its logged outcome") {
   const std::uint64_t id = audit.sent(take_for("b"));
   SUBCASE("not committed") { CHECK_THROWS_AS(audit.answered(id, issued("b", 2)), Violation); }
