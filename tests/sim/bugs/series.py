@@ -4,6 +4,7 @@ from .bug import Bug, Edit
 from .options import LOW_SPACE, SERIES_CLIENTS, SHORT
 
 CHANGES = "services/series/changes.cpp"
+OPEN_SERIES = "services/series/open_series.cpp"
 
 BUGS = (
     Bug("series-link-forgotten", "a repeated take gets a second number", (
@@ -44,6 +45,27 @@ BUGS = (
     Bug("repeated-void-needs-space", "a repeated void is refused while space is low", (
         Edit("services/series/series.cpp", "<Declare, Take, Void, VoidNumber>(change)",
              "<Declare, Take, VoidNumber>(change)"),), LOW_SPACE),
+    Bug("closed-period-accepts-void", "a number of a closed period can be voided", (
+        Edit(CHANGES, "    if (edits_.is_closed(series, place.period)) "
+             "return closed(series, place.period);\n    const auto issued",
+             "    const auto issued"),), SERIES_CLIENTS),
+    Bug("old-number-printed-in-new-format", "a new format changes the texts of issued numbers", (
+        Edit(OPEN_SERIES, "numbering.text(period, number, line.imprint)",
+             "numbering.text(period, number, {line.imprint.date, numbering.current_format()})"),),
+        SERIES_CLIENTS),
+    Bug("fingerprint-not-compared", "a take with another fingerprint gets the known number", (
+        Edit(OPEN_SERIES, "known.fingerprint == fingerprint", "!fingerprint.empty()"),),
+        SERIES_CLIENTS),
+    Bug("ordered-dates-ignored", "a later number gets an earlier date despite dates=ordered", (
+        Edit(CHANGES, "take.date < period->contents.latest_date", "false"),), SERIES_CLIENTS),
+    Bug("group-checked-by-its-first-take",
+        "in log format 6, a dated take reaches the log behind an undated one", (
+            Edit("services/leader_service.h", "std::ranges::all_of(requests,\n",
+                 "std::all_of(requests.begin(), requests.begin() + 1,\n"),),
+        (*SERIES_CLIENTS, "--faults", "upgrades", "--nodes", "3", "--operations", "1000")),
+    Bug("new-format-may-collide", "a new format is accepted although it can print an issued text", (
+        Edit("services/series/refusals.cpp", "if (!series.stored.highest) return {};",
+             "if (series.stored.id != kNumberMax) return {};"),), test="test_series"),
     Bug("series-totals-stale-after-snapshot",
         "a snapshot leaves the totals of series in memory unchanged", (
             Edit("services/series/series.cpp",
