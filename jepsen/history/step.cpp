@@ -28,11 +28,22 @@ struct NumberField {
   std::int64_t Step::*value;
 };
 constexpr NumberField kNumberFields[] = {
-    {"data", &Step::data},           {"expected", &Step::expected},     {"watch", &Step::watch},
-    {"ephemeral", &Step::ephemeral}, {"sequential", &Step::sequential}, {"zxid", &Step::zxid},
-    {"created", &Step::created},     {"modified", &Step::modified},     {"version", &Step::version},
-    {"number", &Step::number},       {"session", &Step::session},       {"node", &Step::node},
-    {"until", &Step::until_ns},      {"time", &Step::time_ns},
+    {"data", &Step::data},
+    {"expected", &Step::expected},
+    {"watch", &Step::watch},
+    {"ephemeral", &Step::ephemeral},
+    {"sequential", &Step::sequential},
+    {"zxid", &Step::zxid},
+    {"created", &Step::created},
+    {"modified", &Step::modified},
+    {"version", &Step::version},
+    {"number", &Step::number},
+    {"session", &Step::session},
+    {"node", &Step::node},
+    {"day", &Step::day},
+    {"until", &Step::until_ns},
+    {"fingerprint", &Step::fingerprint},
+    {"time", &Step::time_ns},
 };
 
 constexpr auto kFieldMax = static_cast<std::uint64_t>(std::numeric_limits<std::int64_t>::max() - 1);

@@ -88,8 +88,10 @@ struct Step {
   std::int64_t created = kMissing, modified = kMissing, version = kMissing;
   std::vector<std::string> names;
 
-  /// The fencing number of a lock client.
+  /// The fencing number of a lock client, or a number of a series.
   std::int64_t number = kMissing;
+  /// The day of the month and the fingerprint of a document (jepsen/series/history.h).
+  std::int64_t day = kMissing, fingerprint = kMissing;
 
   std::int64_t session = kMissing, node = kMissing;
   std::int64_t until_ns = kMissing;

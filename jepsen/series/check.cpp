@@ -2,9 +2,9 @@
 // lookup or a read of the register. A first pass collects the evidence, and finds contradictions. A
 // second pass compares each answer with what the clients knew when they sent its request.
 //
-// A recovery or a restore excuses few things. It may forget the voids of the time that it
-// loses, because the list for `ticketd series resume` has no voids. It may record a number as lost
-// if no client has learned it. And until the series is resumed, the register may end early.
+// A recovery or a restore excuses few things. It may forget the voids and closings of the time that
+// it loses, because the list for `ticketd series resume` has neither. It may record a number as
+// lost if no client has learned it. And until the series is resumed, the register may end early.
 #include "jepsen/series/check.h"
 
 #include <algorithm>
@@ -45,6 +45,9 @@ struct Reference {
   /// The number, and the first answer that had it.
   std::optional<Place> place;
   StepIndex numbered = 0;
+  bool has_new_format = false;
+  /// The document in the last register that had it, or null.
+  const Document* line = nullptr;
   /// The first answer that says "void", and that no disaster can have undone.
   std::optional<StepIndex> voided;
   /// The takes and voids that succeeded, or whose outcome is unknown.
@@ -55,6 +58,8 @@ struct Period {
   /// The answers that had a higher number than all before them, and those numbers.
   std::vector<std::pair<StepIndex, std::int64_t>> highest;
   std::optional<StepIndex> last_read;
+  /// The first closing that succeeded, and that no disaster can have undone.
+  std::optional<StepIndex> closed;
   /// Only a take with an unknown outcome before a disaster can lose a number.
   std::uint64_t lost = 0, lost_max = 0;
 };
@@ -91,6 +96,13 @@ class SeriesChecker {
     if (step.function == kRegister && step.type == EventType::kOk) {
       periods_[step.data].last_read = at;
     }
+    if (step.function == kClose && step.type == EventType::kOk && !may_be_forgotten(step)) {
+      periods_[step.data].closed = periods_[step.data].closed.value_or(at);
+    }
+    if (step.function == kReformat && step.type != EventType::kFail) {
+      reformat_sent_ns_ = std::min(reformat_sent_ns_, step.invoked_ns);
+      if (step.type == EventType::kOk && !reformatted_) reformatted_ = at;
+    }
     if ((step.function == kTake || step.function == kVoid) && step.type != EventType::kFail) {
       references_[step.path].attempts.push_back(at);
     }
@@ -99,7 +111,7 @@ class SeriesChecker {
       ++periods_[step.data].lost_max;
     }
     for (const Document& document : documents_[at]) {
-      if (document.place) collect_number(at, *document.place, document.reference);
+      if (document.place) collect_number(at, *document.place, document);
       if (document.state == State::kVoided && !may_be_forgotten(step)) {
         std::optional<StepIndex>& voided = references_[document.reference].voided;
         if (!voided) voided = at;
@@ -107,8 +119,9 @@ class SeriesChecker {
     }
   }
 
-  /// `name` is empty for a lost number.
-  void collect_number(StepIndex at, const Place& place, const std::string& name) {
+  /// A text names one place, so a number with one reference also has its text to itself.
+  void collect_number(StepIndex at, const Place& place, const Document& document) {
+    const std::string& name = document.reference;  // empty for a lost number
     Period& period = periods_[place.period];
     if (period.highest.empty() || place.number > period.highest.back().second) {
       period.highest.emplace_back(at, place.number);
@@ -118,7 +131,7 @@ class SeriesChecker {
     if (first_name != name) {
       report(name.empty() || first_name.empty() ? "a number that a client got is recorded as lost"
                                                 : "a number has two references",
-             text_of(place), {first_at, at});
+             text_of(place, document.has_new_format), {first_at, at});
     }
     if (name.empty()) {
       if (is_new) ++period.lost;
@@ -128,9 +141,15 @@ class SeriesChecker {
     if (!reference.place) {
       reference.place = place;
       reference.numbered = at;
+      reference.has_new_format = document.has_new_format;
+      if (is_dated(place.period)) ++verdict_.dated;
+      if (document.has_new_format) ++verdict_.reformatted;
     } else if (reference.place != place) {
       report("a reference has two numbers", name, {reference.numbered, at});
+    } else if (reference.has_new_format != document.has_new_format) {
+      report("the text of a number has changed", name, {reference.numbered, at});
     }
+    if (steps_[at].function == kRegister) reference.line = &document;
   }
 
   // --- Second pass -------------------------------------------------------------------------------
@@ -147,6 +166,7 @@ class SeriesChecker {
     if (step.type != EventType::kOk) return;
     if (step.function == kRegister) check_register(at);
     if (step.function == kLookUp && documents_[at].empty()) check_absence(at);
+    if (step.function == kClose && !may_be_forgotten(step)) check_closing(at);
   }
 
   void check_document(StepIndex at, const Document& document) {
@@ -154,9 +174,12 @@ class SeriesChecker {
     const Step& step = steps_[at];
     const std::string& name = document.reference;
     const Reference& reference = references_[name];
+    if (document.place) check_details(at, reference);
     if (document.state == State::kIssued) {
       if (precedes(reference.voided, step)) {
         report("a void is not final", name, {*reference.voided, at});
+      } else if (reference.voided && precedes(periods_[document.place->period].closed, step)) {
+        report("a number is voided after its period was closed", name, {at, *reference.voided});
       }
       if (step.function == kTake && step.type == EventType::kOk &&
           document.place->period != step.data) {
@@ -164,13 +187,34 @@ class SeriesChecker {
       }
       return;
     }
-    if (!first_attempt(reference, kVoid, kMissing, step)) {
+    if (!first_attempt(reference, kVoid, document.place, step)) {
       report("a reference is void, although no void can have succeeded", name, {at});
     }
     if (!document.place && reference.place &&
         (reference.numbered < at || !may_be_forgotten(step))) {
       report("a reference has a number, but is also void without one", name,
              {reference.numbered, at});
+    }
+  }
+
+  /// Compares a request that got a number with the register.
+  void check_details(StepIndex at, const Reference& reference) {
+    const Step& step = steps_[at];
+    if (has_other_fingerprint(step, reference)) {
+      report("another fingerprint gets or voids a number", step.path, {at});
+    }
+    if (step.day != kMissing && reference.line != nullptr &&
+        reference.line->date != date_of(step.data, step.day)) {
+      report("the register has another date than the take", step.path, {at});
+    }
+  }
+
+  void check_closing(StepIndex at) {
+    const Step& step = steps_[at];
+    const auto& highest = periods_[step.data].highest;
+    if (highest.empty() || highest.back().second != step.number) {
+      report("a closed period has another last number", "period " + std::to_string(step.data),
+             {at});
     }
   }
 
@@ -190,8 +234,13 @@ class SeriesChecker {
   void check_register(StepIndex at) {
     const Step& step = steps_[at];
     Place next{step.data, 1};
+    std::string latest_date;
     for (const Document& document : documents_[at]) {
       if (document.place != next) return report("the register has a hole", text_of(next), {at});
+      if (document.state != State::kLost && document.date < latest_date) {
+        report("a date is out of order", document.reference, {at});
+      }
+      latest_date = std::max(latest_date, document.date);
       ++next.number;
     }
     if (may_be_paused(step)) return;
@@ -200,22 +249,30 @@ class SeriesChecker {
     }
   }
 
-  /// Checks that a take has caused the number, and that it was the next one at that time.
+  /// Checks that a take has caused the number, which was the next one at that time, in the format
+  /// of that time.
   void check_origin(const std::string& name, const Reference& reference) {
-    const auto take =
-        first_attempt(reference, kTake, reference.place->period, steps_[reference.numbered]);
+    const Step& answer = steps_[reference.numbered];
+    const auto take = first_attempt(reference, kTake, reference.place, answer);
     if (!take) {
       report("a reference has a number, although no take can have succeeded", name,
              {reference.numbered});
     } else if (const auto earlier = reached_before(*reference.place, steps_[*take])) {
       report("a later take gets a number that is not higher", name,
              {*earlier, *take, reference.numbered});
+    } else if (is_dated(reference.place->period) && !reference.has_new_format &&
+               precedes(reformatted_, steps_[*take])) {
+      report("a take after the new format gets the old one", name, {*reformatted_, *take});
+    }
+    if (reference.has_new_format && answer.time_ns < reformat_sent_ns_) {
+      report("a number has the new format too early", name, {reference.numbered});
     }
   }
 
   void check_end(std::int64_t label, const Period& period) {
     const std::string subject = "period " + std::to_string(label);
     verdict_.lost += period.lost;
+    if (period.closed) ++verdict_.closed;
     if (period.lost > period.lost_max) {
       report("more numbers are lost than a disaster can explain", subject, {});
     }
@@ -241,13 +298,21 @@ class SeriesChecker {
     return first->first;
   }
 
+  static bool has_other_fingerprint(const Step& step, const Reference& reference) {
+    return step.fingerprint != kMissing && reference.line != nullptr &&
+           reference.line->fingerprint != std::to_string(step.fingerprint);
+  }
+
   /// Returns the earliest request of this kind that can have taken effect before `answer` arrived.
+  /// To change a number, it needs the right fingerprint and an open period.
   std::optional<StepIndex> first_attempt(const Reference& reference, StepFunction function,
-                                         std::int64_t period, const Step& answer) const {
+                                         const std::optional<Place>& place, const Step& answer) {
     std::optional<StepIndex> first;
     for (const StepIndex at : reference.attempts) {
       const Step& step = steps_[at];
-      if (step.function != function || step.data != period) continue;
+      if (step.function != function || (function == kTake && step.data != place->period)) continue;
+      if (place && has_other_fingerprint(step, reference)) continue;
+      if (place && precedes(periods_[place->period].closed, step)) continue;
       if (step.invoked_ns <= (first ? steps_[*first].invoked_ns : answer.time_ns)) first = at;
     }
     return first;
@@ -285,6 +350,9 @@ class SeriesChecker {
   std::map<Place, std::pair<std::string, StepIndex>> owners_;
   /// The first answer that shows that the series exists.
   std::optional<StepIndex> declared_;
+  /// The first answer that confirms the new format, and when clients first may have caused it.
+  std::optional<StepIndex> reformatted_;
+  std::int64_t reformat_sent_ns_ = kNever;
   /// After this time, clients have only read the register.
   std::int64_t quiet_ns_ = 0;
   std::set<std::string> reported_;
@@ -319,8 +387,10 @@ std::string describe(const StepHistory& history, const Verdict& verdict) {
   return std::to_string(verdict.requests) + " series requests: " + std::to_string(verdict.failed) +
          " failed, " + std::to_string(verdict.unknown) + " unknown; " +
          std::to_string(verdict.numbers) + " numbers, " + std::to_string(verdict.voids) +
-         " voids; " + std::to_string(verdict.lost) + " numbers lost in " +
-         std::to_string(verdict.disasters) + " disasters\n" +
+         " voids; " + std::to_string(verdict.dated) + " dated, " +
+         std::to_string(verdict.reformatted) + " in the new format, " +
+         std::to_string(verdict.closed) + " periods closed; " + std::to_string(verdict.lost) +
+         " numbers lost in " + std::to_string(verdict.disasters) + " disasters\n" +
          (verdict.findings.empty() ? "the series: valid\n" : "the series: VIOLATED\n") +
          describe(history, verdict.findings);
 }

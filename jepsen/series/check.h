@@ -18,6 +18,8 @@ struct Verdict {
   std::uint64_t requests = 0, failed = 0, unknown = 0;
   /// `numbers` includes void and lost numbers. `voids` includes references without a number.
   std::uint64_t numbers = 0, voids = 0, lost = 0;
+  /// Numbers with a date, numbers in the new format, and closed periods.
+  std::uint64_t dated = 0, reformatted = 0, closed = 0;
   /// Number of recoveries and restores.
   std::uint64_t disasters = 0;
   /// False if the cluster's ticketd version has no series. In that case there are no findings.

@@ -4,46 +4,65 @@
 #include <charconv>
 #include <cstddef>
 #include <iterator>
+#include <sstream>
 #include <system_error>
 
 namespace ticketd::jepsen::series {
 
 namespace {
 
-constexpr std::string_view kNumberPrefix = "INV-";
+constexpr std::string_view kPlainPrefix = "INV-", kDatedPrefix = "CN-", kNewPrefix = "RE-";
 // In the order of the enumerators. The register has the same words.
 constexpr std::string_view kStateNames[] = {"issued", "void", "lost"};
 
-}  // namespace
-
-std::string text_of(const Place& place) {
-  return std::string(kNumberPrefix) + std::to_string(place.period) + "-" +
-         std::to_string(place.number);
-}
-
-std::optional<Place> find_place(std::string_view text) {
-  const std::size_t begin = text.find(kNumberPrefix);
+std::optional<Place> find_place(std::string_view text, std::string_view prefix) {
+  const std::size_t begin = text.find(prefix);
   if (begin == std::string_view::npos) return std::nullopt;
   const char* const end = text.data() + text.size();
   Place place;
   const auto [dash, error] =
-      std::from_chars(text.data() + begin + kNumberPrefix.size(), end, place.period);
+      std::from_chars(text.data() + begin + prefix.size(), end, place.period);
   if (error != std::errc() || dash == end || *dash != '-') return std::nullopt;
   if (std::from_chars(dash + 1, end, place.number).ec != std::errc()) return std::nullopt;
   return place;
 }
 
+}  // namespace
+
+std::string date_of(std::int64_t month, std::int64_t day) {
+  return std::to_string(month * 100 + day).insert(6, "-").insert(4, "-");
+}
+
+std::string text_of(const Place& place, bool has_new_format) {
+  const std::string_view dated_prefix = has_new_format ? kNewPrefix : kDatedPrefix;
+  return std::string(is_dated(place.period) ? dated_prefix : kPlainPrefix) +
+         std::to_string(place.period) + "-" + std::to_string(place.number);
+}
+
+Document document_in(std::string_view text, Document::State state, const std::string& reference) {
+  for (const std::string_view prefix : {kPlainPrefix, kDatedPrefix, kNewPrefix}) {
+    const std::optional<Place> place = find_place(text, prefix);
+    if (place) return {state, place, reference, prefix == kNewPrefix};
+  }
+  return {state, std::nullopt, reference};
+}
+
 std::string text_of(const Document& document) {
   return std::string(kStateNames[static_cast<std::size_t>(document.state)]) + " " +
-         (document.place ? text_of(*document.place) : "-") + " " + document.reference;
+         (document.place ? text_of(*document.place, document.has_new_format) : "-") + " " +
+         document.reference +
+         (document.date.empty() ? "" : " " + document.date + " " + document.fingerprint);
 }
 
 std::optional<Document> parse_document(std::string_view text) {
-  const std::size_t first = text.find(' '), last = text.rfind(' ');
-  const auto* const name = std::ranges::find(kStateNames, text.substr(0, first));
-  if (first == last || name == std::end(kStateNames)) return std::nullopt;
-  Document document{static_cast<Document::State>(name - std::begin(kStateNames)),
-                    find_place(text.substr(0, last)), std::string(text.substr(last + 1))};
+  std::istringstream words{std::string(text)};
+  std::string state, number, reference;
+  words >> state >> number >> reference;
+  const auto* const name = std::ranges::find(kStateNames, state);
+  if (name == std::end(kStateNames)) return std::nullopt;
+  Document document =
+      document_in(number, static_cast<Document::State>(name - std::begin(kStateNames)), reference);
+  words >> document.date >> document.fingerprint;
   const bool is_valid = text_of(document) == text &&
                         (document.place || document.state == Document::State::kVoided) &&
                         document.reference.empty() == (document.state == Document::State::kLost);

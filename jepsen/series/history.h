@@ -5,7 +5,9 @@
 //    :node 1, :time 3400}                                                          (on one line)
 //
 // `path` is the reference, and `data` the period of the request. `names` are the documents that the
-// answer describes. All clients use the same series, which starts at 1.
+// answer describes. There are two series, which start at 1 and share no reference. The plain one
+// works with earlier releases. The dated one has fingerprints and ordered dates, and restarts each
+// month. Each of its requests has a month such as 190001 as `data`.
 #pragma once
 
 #include <compare>
@@ -22,14 +24,29 @@ inline constexpr HistoryFormat kFormat{"series.edn", "; what clients of a series
 
 inline constexpr const char* kSeriesName = "invoices";
 inline constexpr const char* kNumberFormat = "INV-{period}-{number}";
+inline constexpr const char* kDatedSeriesName = "credits";
+inline constexpr const char* kDatedFormat = "CN-{year}{month}-{number}";
+inline constexpr const char* kNewDatedFormat = "RE-{year}{month}-{number}";
+inline constexpr std::int64_t kFirstMonth = 190001;
+
+constexpr bool is_dated(std::int64_t period) { return period >= kFirstMonth; }
+constexpr const char* series_of(std::int64_t period) {
+  return is_dated(period) ? kDatedSeriesName : kSeriesName;
+}
+/// Returns text such as "1900-01-31".
+std::string date_of(std::int64_t month, std::int64_t day);
 
 inline constexpr StepFunction kDeclare = StepFunction::kCreate;
 inline constexpr StepFunction kTake = StepFunction::kTake;
+/// A void by number has Step::number, and a Step::version of 1 if its text has the new format.
 inline constexpr StepFunction kVoid = StepFunction::kDelete;
 /// Succeeds without a document if the series does not know the reference.
 inline constexpr StepFunction kLookUp = StepFunction::kGet;
 /// Reads the whole register of a period.
 inline constexpr StepFunction kRegister = StepFunction::kChildren;
+inline constexpr StepFunction kReformat = StepFunction::kSet;
+/// Closes a period whose last number is Step::number.
+inline constexpr StepFunction kClose = StepFunction::kClose;
 
 /// Step::error of a take that was refused because of its document, which is void or belongs to
 /// another period.
@@ -50,10 +67,8 @@ struct Place {
   auto operator<=>(const Place&) const = default;
 };
 
-/// Returns the number in the format of the series.
-std::string text_of(const Place& place);
-/// Returns the first number in `text` that has the format of the series.
-std::optional<Place> find_place(std::string_view text);
+/// Returns the number in the format of its series.
+std::string text_of(const Place& place, bool has_new_format = false);
 
 struct Document {
   enum class State : std::uint8_t { kIssued, kVoided, kLost };
@@ -63,9 +78,16 @@ struct Document {
   std::optional<Place> place{};
   /// Empty for a lost number.
   std::string reference{};
+  bool has_new_format = false;
+  /// Empty unless the document is a line of the dated series' register.
+  std::string date{}, fingerprint{};
 };
 
-/// Returns text such as "issued INV-0-5 order-7", "void - order-8" or "lost INV-0-6 ".
+/// Returns a document with the number that `text` mentions, or without a number.
+Document document_in(std::string_view text, Document::State state, const std::string& reference);
+
+/// Returns text such as "issued INV-0-5 order-7", "void - order-8" or "lost INV-0-6 ". A date and
+/// a fingerprint follow, if there are any.
 std::string text_of(const Document& document);
 /// The inverse of text_of(). Returns nullopt if `text` is malformed.
 std::optional<Document> parse_document(std::string_view text);

@@ -149,11 +149,22 @@ Status OperatedWorkload::resume(std::uint32_t survivor) {
   if (Status joined = cluster_.wait_all_voters(kStepTimeout); !joined) return joined;
   Status paused = wait_until("the series is paused", [&] { return paused_answers() >= enough; });
   if (!paused) return paused;
-  const std::string list = (run_.directory / "numbers.tsv").string();
-  if (!(std::ofstream(list) << stored_list() << std::flush)) return Error{"cannot write " + list};
-  // The list may lack the last number of a period, if its take had an unknown outcome.
-  Status resumed = command_at(survivor, {"series", "resume", kSeriesName, list, "--yes"});
-  return resumed ? command_at(survivor, {"series", "resume", "--all"}) : resumed;
+  if (has_new_format()) {  // the disaster may have lost it
+    Status repeated =
+        command_at(survivor, {"series", "reformat", kDatedSeriesName, "--format", kNewDatedFormat});
+    if (!repeated) return repeated;
+  }
+  for (const bool dated : {false, true}) {
+    if (dated && !is_dated_declared()) continue;
+    const std::string name = dated ? kDatedSeriesName : kSeriesName;
+    const std::string list = (run_.directory / (name + ".tsv")).string();
+    std::ofstream file(list);
+    if (!(file << stored_list(dated) << std::flush)) return Error{"cannot write " + list};
+    // The list may lack the last number of a period, if its take had an unknown outcome.
+    Status resumed = command_at(survivor, {"series", "resume", name, list, "--yes"});
+    if (!resumed) return resumed;
+  }
+  return command_at(survivor, {"series", "resume", "--all"});
 }
 
 // --- Helpers -------------------------------------------------------------------------------------

@@ -26,8 +26,9 @@ class SeriesPlugin : public Plugin {
  public:
   SeriesPlugin() : Plugin(kFormat, {"series"}) {}
 
-  /// The ticket plug-in adds the permissions that these clients need.
+  /// The ticket plug-in adds the other permissions that these clients need.
   void configure(const RunOptions& run, ClusterOptions& cluster) const override {
+    if (is_chosen()) cluster.permissions.emplace_back("advance");
     if (is_chosen()) enlarge_database(run, cluster.options);
     if (!operations_.upgrade_from.empty()) cluster.program = install(operations_.upgrade_from, run);
   }

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
-#include <optional>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -21,6 +20,40 @@ bool mentions(std::string_view text, std::string_view part) {
   return text.find(part) != std::string_view::npos;
 }
 
+using Parameters = std::vector<std::pair<std::string, std::string>>;
+
+/// Both protocols have the same parameters, and Redis keywords may be in lowercase.
+Parameters parameters_of(const Step& step) {
+  const std::string fingerprint = std::to_string(step.fingerprint);
+  if (step.function == kReformat) return {{"format", kNewDatedFormat}};
+  if (step.function == kClose) return {{"last", std::to_string(step.number)}};
+  if (step.function == kDeclare) {
+    if (!is_dated(step.data)) return {{"format", kNumberFormat}};
+    return {{"format", kDatedFormat}, {"restart", "monthly"}, {"dates", "ordered"}};
+  }
+  if (step.function == kTake) {
+    if (!is_dated(step.data)) return {{"period", std::to_string(step.data)}};
+    return {{"date", date_of(step.data, step.day)}, {"fingerprint", fingerprint}};
+  }
+  if (step.function != kVoid) return {};
+  if (step.fingerprint == kMissing) return {{"reason", kVoidReason}};
+  return {{"reason", kVoidReason}, {"fingerprint", fingerprint}};
+}
+
+std::string label_of(std::int64_t period) {
+  return is_dated(period) ? date_of(period, 1).substr(0, 7) : std::to_string(period);
+}
+
+/// Returns the number or the reference by which a request names its document.
+std::string subject_of(const Step& step) {
+  if (step.number == kMissing) return step.path;
+  return text_of(Place{step.data, step.number}, step.version == 1);
+}
+
+bool returns_nothing(const Step& step) {
+  return step.function == kDeclare || step.function == kReformat || step.function == kClose;
+}
+
 // Each function below sets the outcome of a step, or returns false if the answer is malformed.
 
 bool conclude(Step& step, EventType type, std::string_view error = {}) {
@@ -31,25 +64,40 @@ bool conclude(Step& step, EventType type, std::string_view error = {}) {
 
 /// `text` is the number of a reference that is not void.
 bool read_issued(std::string_view text, Step& step) {
-  const std::optional<Place> place = find_place(text);
-  if (!place || text_of(*place) != text) return false;
-  step.names = {text_of(Document{Document::State::kIssued, place, step.path})};
+  const Document document = document_in(text, Document::State::kIssued, step.path);
+  if (!document.place || text_of(*document.place, document.has_new_format) != text) return false;
+  step.names = {text_of(document)};
   return conclude(step, EventType::kOk);
 }
 
 /// `text` includes the number, if the reference has one.
 bool read_voided(std::string_view text, Step& step) {
   if (step.path.empty()) return false;
-  step.names = {text_of(Document{Document::State::kVoided, find_place(text), step.path})};
+  step.names = {text_of(document_in(text, Document::State::kVoided, step.path))};
   return step.function == kTake ? conclude(step, EventType::kFail, kHasDocument)
                                 : conclude(step, EventType::kOk);
 }
 
-bool read_other_period(std::string_view text, Step& step) {
-  const std::optional<Place> place = find_place(text);
-  if (step.function != kTake || !place || place->period == step.data) return false;
-  step.names = {text_of(Document{Document::State::kIssued, place, step.path})};
+bool read_conflict(std::string_view text, Step& step) {
+  if (is_dated(step.data)) {
+    const bool is_expected =
+        step.function == kClose
+            ? mentions(text, "the last number of") || mentions(text, "has no number")
+            : mentions(text, "is closed") || mentions(text, "needs a later date") ||
+                  mentions(text, "another fingerprint");
+    return is_expected && conclude(step, EventType::kFail, text);
+  }
+  const Document document = document_in(text, Document::State::kIssued, step.path);
+  if (step.function != kTake || !document.place || document.place->period == step.data) {
+    return false;
+  }
+  step.names = {text_of(document)};
   return conclude(step, EventType::kFail, kHasDocument);
+}
+
+/// Earlier releases refuse the declaration of the dated series, so it gets no other request.
+bool read_bad_request(std::string_view text, Step& step) {
+  return step.function == kDeclare && is_dated(step.data) && conclude(step, EventType::kFail, text);
 }
 
 bool read_register(std::string_view body, Step& step) {
@@ -62,6 +110,9 @@ bool read_register(std::string_view body, Step& step) {
       lines.push_back(line.at("state").get<std::string>() + " " +
                       line.at("text").get<std::string>() + " " +
                       (reference.is_null() ? "" : reference.get<std::string>()));
+      if (line.contains("date")) {
+        lines.back() += " " + line.value("date", "") + " " + line.value("fingerprint", "");
+      }
       if (!parse_document(lines.back())) return false;
     }
   } catch (const nlohmann::json::exception&) {
@@ -72,7 +123,7 @@ bool read_register(std::string_view body, Step& step) {
 }
 
 bool read_success(std::string_view text, Step& step) {
-  if (step.function == kDeclare) return conclude(step, EventType::kOk);
+  if (returns_nothing(step)) return conclude(step, EventType::kOk);
   if (step.function == kRegister) return read_register(text, step);
   return step.function == kVoid ? read_voided(text, step) : read_issued(text, step);
 }
@@ -83,14 +134,17 @@ bool read_http(const client::HttpAnswer& answer, Step& step) {
   switch (answer.status) {
     case 200:
       return read_success(body, step);
+    case 400:
+      return read_bad_request(body, step);
     case 404:
       return step.function == kLookUp && mentions(body, "has no number")
                  ? conclude(step, EventType::kOk)
                  : conclude(step, EventType::kFail, kNoSeries);
     case 410:
       return read_voided(body, step);
+    case 409:
     case 422:
-      return read_other_period(body, step);
+      return read_conflict(body, step);
     case 408:
     case 503:
     case 507:
@@ -107,13 +161,14 @@ bool read_redis(const client::RedisReply& reply, Step& step) {
                                                "ERR max number of clients reached"};
   const std::string_view text = reply.text;
   if (reply.type != '-') {
-    if (reply.type != (step.function == kDeclare ? '+' : '$')) return false;
+    if (reply.type != (returns_nothing(step) ? '+' : '$')) return false;
     if (step.function == kLookUp && text.empty()) return conclude(step, EventType::kOk);
     return read_success(text, step);
   }
   const auto begins = [text](std::string_view begin) { return text.starts_with(begin); };
   if (begins("VOID ")) return read_voided(text, step);
-  if (begins("CONFLICT ")) return read_other_period(text, step);
+  if (begins("CONFLICT ")) return read_conflict(text, step);
+  if (begins("ERR syntax error")) return read_bad_request(text, step);
   if (begins("PAUSED ")) return conclude(step, EventType::kFail, kPaused);
   if (begins("UNKNOWN ")) return conclude(step, EventType::kInfo, text);
   if (begins("NOSERIES ") || begins("ERR unknown command ")) {
@@ -130,13 +185,21 @@ Status impossible(const std::string& answer, Step& step) {
 }  // namespace
 
 HttpCall http_request(const Step& step) {
-  const std::string period = "?period=" + std::to_string(step.data);
-  std::string target = std::string("/series/") + kSeriesName;
-  if (!step.path.empty()) target += "/refs/" + step.path;
-  if (step.function == kDeclare) target += "?format=" + client::escape_segment(kNumberFormat);
-  if (step.function == kTake) target += period;
-  if (step.function == kVoid) target += std::string("/void?reason=") + kVoidReason;
-  if (step.function == kRegister) target += "/numbers" + period + "&limit=" + kPageLimit;
+  std::string target = std::string("/series/") + series_of(step.data);
+  Parameters parameters = parameters_of(step);
+  if (!step.path.empty()) {
+    target += (step.number == kMissing ? "/refs/" : "/numbers/") + subject_of(step);
+  }
+  if (step.function == kVoid) target += "/void";
+  if (step.function == kReformat) target += "/format";
+  if (step.function == kClose) target += "/periods/" + label_of(step.data) + "/close";
+  if (step.function == kRegister) {
+    target += "/numbers";
+    parameters = {{"period", label_of(step.data)}, {"limit", kPageLimit}};
+  }
+  for (const auto& [name, value] : parameters) {
+    target += (mentions(target, "?") ? "&" : "?") + name + "=" + client::escape_segment(value);
+  }
   const bool reads = step.function == kLookUp || step.function == kRegister;
   return {.method = reads ? "GET" : "PUT",
           .target = target,
@@ -144,19 +207,18 @@ HttpCall http_request(const Step& step) {
 }
 
 std::string redis_request(const Step& step) {
-  using client::redis_command;
-  if (step.function == kDeclare) {
-    return redis_command({"SERIES.CREATE", kSeriesName, "FORMAT", kNumberFormat});
-  }
-  if (step.function == kTake) {
-    return redis_command(
-        {"SERIES.TAKE", kSeriesName, step.path, "PERIOD", std::to_string(step.data)});
-  }
-  if (step.function == kVoid) {
-    return redis_command({"SERIES.VOID", kSeriesName, step.path, kVoidReason});
-  }
-  ENSURE(step.function == kLookUp);
-  return redis_command({"SERIES.GET", kSeriesName, step.path});
+  ENSURE(step.function != kRegister);
+  const char* command = step.number == kMissing ? "SERIES.VOID" : "SERIES.VOIDNUMBER";
+  if (step.function == kDeclare) command = "SERIES.CREATE";
+  if (step.function == kTake) command = "SERIES.TAKE";
+  if (step.function == kLookUp) command = "SERIES.GET";
+  if (step.function == kReformat) command = "SERIES.REFORMAT";
+  if (step.function == kClose) command = "SERIES.CLOSE";
+  std::vector<std::string> words{command, series_of(step.data)};
+  if (!step.path.empty()) words.push_back(subject_of(step));
+  if (step.function == kClose) words.insert(words.end(), {"period", label_of(step.data)});
+  for (const auto& [name, value] : parameters_of(step)) words.insert(words.end(), {name, value});
+  return client::redis_command(words);
 }
 
 Status interpret(const client::HttpAnswer& answer, Step& step) {

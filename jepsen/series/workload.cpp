@@ -1,6 +1,7 @@
 #include "jepsen/series/workload.h"
 
 #include <algorithm>
+#include <iterator>
 #include <optional>
 #include <thread>
 #include <utility>
@@ -19,6 +20,19 @@ constexpr std::size_t kMessagesMax = 10;
 
 std::int64_t period_of(std::uint64_t reference) {
   return static_cast<std::int64_t>(reference / kReferencesPerPeriod);
+}
+
+/// Returns the period of the dated series. Begins again after a century, to avoid future dates.
+std::int64_t month_of(std::int64_t period) {
+  return kFirstMonth + period / 12 % 100 * 100 + period % 12;
+}
+
+Step request(StepFunction function, std::int64_t period, const std::string& reference = "") {
+  Step step;
+  step.function = function;
+  step.path = reference;
+  step.data = period;
+  return step;
 }
 
 }  // namespace
@@ -46,7 +60,10 @@ class Workload::Client {
   /// Requires HTTP. The checker reports the periods that were not read in time.
   void read_all_registers(Clock::time_point deadline) {
     for (std::int64_t period = 0; period <= period_of(all_.references_) + 1; ++period) {
-      while (Clock::now() < deadline && !ask(kRegister, "", period)) pause();
+      for (const std::int64_t each : {period, month_of(period)}) {
+        if (is_dated(each) && !all_.is_dated_declared_) continue;
+        while (Clock::now() < deadline && !ask(request(kRegister, each))) pause();
+      }
     }
   }
 
@@ -59,12 +76,17 @@ class Workload::Client {
   void ask_at_random() {
     // Some requests precede the declaration, and none of them may leave a trace.
     if (random_.chance(1, all_.is_declared_ ? 100 : 2)) {
-      if (ask(kDeclare, "", kMissing)) all_.is_declared_ = true;
+      if (ask(request(kDeclare, kMissing))) all_.is_declared_ = true;
+    } else if (all_.is_declared_ && random_.chance(1, all_.is_dated_declared_ ? 100 : 4)) {
+      if (ask(request(kDeclare, kFirstMonth))) all_.is_dated_declared_ = true;
+    } else if (all_.is_dated_declared_ && Clock::now() >= all_.middle_ && random_.chance(1, 30)) {
+      if (ask(request(kReformat, kFirstMonth))) all_.has_new_format_ = true;
     } else if (random_.chance(2, 5)) {
       // A "once" reference is never repeated, so it shows if a refused request took a number.
       const std::uint64_t fresh = all_.references_++;
-      const std::string name = (random_.chance(1, 3) ? "once-" : "order-") + std::to_string(fresh);
-      if (ask(kTake, name, period_of(fresh))) all_.last_taken_ = fresh;
+      Step take = take_of(fresh);
+      if (random_.chance(1, 3)) take.path = "once-" + std::to_string(fresh);
+      if (ask(take)) all_.last_taken_ = fresh;
     } else {
       ask_about(shared_reference());
     }
@@ -79,28 +101,57 @@ class Workload::Client {
     return end - 1 - random_.below(std::min(span, end));
   }
 
-  void ask_about(std::uint64_t reference) {
-    const std::string name = "order-" + std::to_string(reference);
-    if (random_.chance(1, 2)) {
-      ask(kTake, name, period_of(reference) + (random_.chance(1, 8) ? 1 : 0));
-    } else if (random_.chance(1, 4)) {
-      ask(kVoid, name, kMissing);
-    } else if (!uses_redis() && random_.chance(1, 6)) {
-      ask(kRegister, "", period_of(reference));
-    } else {
-      ask(kLookUp, name, kMissing);
+  /// Every third reference belongs to the dated series. Its date grows with the reference, so a
+  /// late take is out of order. Two documents with different fingerprints compete for it.
+  Step take_of(std::uint64_t reference) {
+    const std::string index = std::to_string(reference);
+    if (reference % 3 != 0 || !all_.is_dated_declared_) {
+      return request(kTake, period_of(reference), "order-" + index);
     }
+    Step take = request(kTake, month_of(period_of(reference)), "credit-" + index);
+    take.day = static_cast<std::int64_t>(1 + reference % kReferencesPerPeriod / 8);
+    take.fingerprint = random_.chance(1, 4) ? 1 : 0;
+    return take;
+  }
+
+  void ask_about(std::uint64_t reference) {
+    Step step = take_of(reference);
+    const std::int64_t period = step.data;
+    if (random_.chance(1, 2)) {
+      if (!is_dated(period) && random_.chance(1, 8)) ++step.data;
+    } else if (random_.chance(1, 4)) {
+      step.function = kVoid;
+    } else if (!uses_redis() && random_.chance(1, 6)) {
+      step = request(kRegister, period);
+    } else if (!is_dated(period)) {
+      step.function = kLookUp;
+    } else if (const std::optional<Document> last = all_.last_stored(period)) {
+      step = request_about(*last, reference % kReferencesPerPeriod >= kReferencesPerPeriod / 2);
+    }
+    ask(step);
+  }
+
+  /// Returns a lookup of a stored document, a void of its number, or a closing at or before it.
+  /// Other dated documents get no lookup, because its answer lacks the fingerprint for the list.
+  Step request_about(const Document& last, bool may_close) {
+    const auto [period, number] = last.place.value();
+    if (may_close && random_.chance(1, 2)) {
+      Step close = request(kClose, period);
+      close.number = random_.chance(1, 4) ? number - 1 : number;
+      return close;
+    }
+    if (random_.chance(2, 3)) return request(kLookUp, period, last.reference);
+    Step step = request(kVoid, period, last.reference);
+    step.number = number;
+    step.version = last.has_new_format ? 1 : 0;
+    return step;
   }
 
   /// Sends a request to a random node, and records it. Returns true if it succeeded.
-  bool ask(StepFunction function, const std::string& reference, std::int64_t period) {
+  bool ask(Step step) {
     const std::lock_guard guard(asking_);
-    Step step;
     step.process = process_;
     step.type = EventType::kInvoke;
-    step.function = function;
-    step.path = reference;
-    step.data = period;
     step.node = static_cast<std::int64_t>(random_.between(1, nodes_));
     // Most timeouts are short. Otherwise all clients would soon wait for the same faulty node.
     const std::chrono::milliseconds timeout(
@@ -130,7 +181,10 @@ class Workload::Client {
 };
 
 Workload::Workload(const Plugin& plugin, const ClientSetup& setup)
-    : StepClients(plugin, setup), enter_network_(setup.enter_network), random_(setup.options.seed) {
+    : StepClients(plugin, setup),
+      enter_network_(setup.enter_network),
+      middle_(setup.begin + setup.options.time / 2),
+      random_(setup.options.seed) {
   for (std::uint32_t process = 0; process < kSeriesClients; ++process) {
     clients_.push_back(std::make_unique<Client>(*this, process, setup.cluster));
   }
@@ -173,10 +227,22 @@ void Workload::store(const Step& step) {
   if (step.error == kPaused) ++paused_answers_;
   const std::lock_guard guard(mutex_);
   for (const std::string& text : step.names) {
-    const Document document = parse_document(text).value();
+    Document document = parse_document(text).value();
     if (!document.place || document.state == Document::State::kLost) continue;
-    stored_.emplace(*document.place, document.reference);
+    if (step.fingerprint != kMissing) {
+      document.date = date_of(step.data, step.day);
+      document.fingerprint = std::to_string(step.fingerprint);
+    }
+    if (document.has_new_format) has_new_format_ = true;
+    stored_.emplace(*document.place, document);
   }
+}
+
+std::optional<Document> Workload::last_stored(std::int64_t period) const {
+  const std::lock_guard guard(mutex_);
+  const auto end = stored_.lower_bound({period + 1, 0});
+  if (end == stored_.lower_bound({period, 0})) return std::nullopt;
+  return std::prev(end)->second;
 }
 
 std::size_t Workload::stored() const {
@@ -184,10 +250,14 @@ std::size_t Workload::stored() const {
   return stored_.size();
 }
 
-std::string Workload::stored_list() const {
+std::string Workload::stored_list(bool dated) const {
   const std::lock_guard guard(mutex_);
-  std::string list;
-  for (const auto& [place, reference] : stored_) list += reference + "\t" + text_of(place) + "\n";
+  std::string list = dated ? "reference\tnumber\tdate\tfingerprint\n" : "";
+  for (const auto& [place, document] : stored_) {
+    if (is_dated(place.period) != dated) continue;
+    list += document.reference + "\t" + text_of(place, document.has_new_format) +
+            (dated ? "\t" + document.date + "\t" + document.fingerprint : "") + "\n";
+  }
   return list;
 }
 

@@ -1,4 +1,4 @@
-// Clients that take, repeat, void and read the numbers of a series.
+// Clients that take, repeat, void and read the numbers of two series, and close periods.
 #pragma once
 
 #include <atomic>
@@ -10,6 +10,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -36,8 +37,11 @@ class Workload : public StepClients {
  protected:
   /// Returns how many numbers the clients have stored.
   std::size_t stored() const;
-  /// Returns the stored references and numbers, as a list for `ticketd series resume`.
-  std::string stored_list() const;
+  /// Returns the stored documents of one series, as a list for `ticketd series resume`.
+  std::string stored_list(bool dated) const;
+  bool is_dated_declared() const { return is_dated_declared_; }
+  /// Returns true if a client knows that the dated series has got its new format.
+  bool has_new_format() const { return has_new_format_; }
   /// Returns how many requests were refused because the series is paused.
   std::size_t paused_answers() const { return paused_answers_; }
   /// Waits until the clients have finished their current requests, and stored the answers.
@@ -51,21 +55,24 @@ class Workload : public StepClients {
   /// Runs `work` on a new thread in the clients' network.
   std::future<void> launch(std::function<void()> work);
   void store(const Step& step);
+  std::optional<Document> last_stored(std::int64_t period) const;
 
   const std::function<Status()> enter_network_;
+  /// The new format is due at this time.
+  const std::chrono::steady_clock::time_point middle_;
   Random random_;
   std::vector<std::unique_ptr<Client>> clients_;
   std::vector<std::future<void>> threads_;
 
   std::atomic<bool> is_ending_ = false;
-  std::atomic<bool> is_declared_ = false;
+  std::atomic<bool> is_declared_ = false, is_dated_declared_ = false, has_new_format_ = false;
   /// Number of references that the clients have made up.
   std::atomic<std::uint64_t> references_ = 0;
   /// The index of the new reference that got a number last.
   std::atomic<std::uint64_t> last_taken_ = 0;
   std::atomic<std::size_t> paused_answers_ = 0;
   mutable std::mutex mutex_;  // guards stored_ and failures_
-  std::map<Place, std::string> stored_;
+  std::map<Place, Document> stored_;
   std::vector<std::string> failures_;
 };
 

@@ -55,6 +55,7 @@ class RunTest(unittest.TestCase):
                                    capture_output=True, text=True, timeout=60, check=False)
             self.assertIn(f"the {service}: valid", again.stdout)
             self.assertIn(again.stdout, out)
+        self.assertRegex(out, r"[1-9]\d* dated")
         page = (directory / "report.html").read_text(encoding="utf-8")
         self.assertIn("<strong>VALID</strong>", page)
         self.assertIn(f"VALID: {directory / 'report.html'}", out)

@@ -14,16 +14,22 @@ namespace {
 
 using Texts = std::vector<std::string>;
 
-/// Builds a history of period 0, in which each request is sent after the previous answer.
+/// Builds a history of one period, in which each request is sent after the previous answer.
 class SeriesHistory {
  public:
+  explicit SeriesHistory(std::int64_t period = 0) : period_(period) {}
+
   /// Adds a successful request. Returns it, so that tests can change it.
   Step& add(StepFunction function, const std::string& reference, Texts documents) {
     Step& step = history_.steps.emplace_back();
     step.type = EventType::kOk;
     step.function = function;
     step.path = reference;
-    step.data = function == kTake || function == kRegister ? 0 : kMissing;
+    step.data = period_;
+    if (is_dated(period_) && (function == kTake || function == kVoid)) {
+      step.day = 2;
+      step.fingerprint = 0;
+    }
     step.names = std::move(documents);
     step.invoked_ns = ++now_ns_;
     step.time_ns = ++now_ns_;
@@ -39,8 +45,10 @@ class SeriesHistory {
     step.error = error;
     return step;
   }
-  void unknown(StepFunction function, const std::string& reference) {
-    add(function, reference, {}).type = EventType::kInfo;
+  Step& unknown(StepFunction function, const std::string& reference) {
+    Step& step = add(function, reference, {});
+    step.type = EventType::kInfo;
+    return step;
   }
   void read(Texts lines) { add(kRegister, "", std::move(lines)); }
   void event(const std::string& name) { history_.faults.push_back({++now_ns_, name, ""}); }
@@ -62,6 +70,7 @@ class SeriesHistory {
   }
 
  private:
+  std::int64_t period_;
   StepHistory history_;
   std::int64_t now_ns_ = 0;
 };
@@ -218,6 +227,88 @@ TEST_CASE("the series checker finds a refused void that took effect") {
   history.refused(kVoid, "a");
   CHECK_EQ(history.findings_with({kVoidA}),
            "a reference is void, although no void can have succeeded: a");
+}
+
+// --- The dated series ----------------------------------------------------------------------------
+
+constexpr const char *kLineA = "issued CN-190001-1 a 1900-01-02 0",
+                     *kVoidLineA = "void CN-190001-1 a 1900-01-02 0";
+
+/// A history of the first month, in which "a" has number 1. Requests have day 2 and fingerprint 0.
+struct DatedHistory : SeriesHistory {
+  DatedHistory() : SeriesHistory(kFirstMonth) { add(kTake, "a", {"issued CN-190001-1 a"}); }
+  void close(int last) { add(kClose, "", {}).number = last; }
+};
+
+TEST_CASE_FIXTURE(DatedHistory, "a text never changes, and belongs to one document") {
+  add(kReformat, "", {});
+  add(kLookUp, "a", {"issued RE-190001-1 a"});
+  add(kTake, "b", {"issued CN-190001-1 b"}).invoked_ns = 0;
+  CHECK_EQ(findings_with({kLineA}),
+           "the text of a number has changed: a; a number has two references: CN-190001-1");
+}
+
+TEST_CASE_FIXTURE(DatedHistory,
+                  "a new format holds once it is confirmed, and not before it is sent") {
+  std::string text = "issued RE-190001-2 b", expected;
+  SUBCASE("a confirmed format") { add(kReformat, "", {}); }
+  SUBCASE("an unknown outcome") { unknown(kReformat, ""); }
+  SUBCASE("a refusal") {
+    refused(kReformat, "");
+    expected = "a number has the new format too early: b";
+  }
+  SUBCASE("the old format") {
+    add(kReformat, "", {});
+    text = "issued CN-190001-2 b";
+    expected = "a take after the new format gets the old one: b";
+  }
+  add(kTake, "b", {text});
+  add(kReformat, "", {});
+  CHECK_EQ(findings_with({kLineA, text + " 1900-01-02 0"}), expected);
+}
+
+TEST_CASE_FIXTURE(DatedHistory, "the series checker finds wrong dates") {
+  add(kTake, "b", {"issued CN-190001-2 b"});
+  CHECK_EQ(findings_with({kLineA, "issued CN-190001-2 b 1900-01-01 0"}),
+           "the register has another date than the take: b; a date is out of order: b");
+}
+
+TEST_CASE_FIXTURE(DatedHistory, "another fingerprint never gets or voids a number") {
+  add(kTake, "a", {"issued CN-190001-1 a"}).fingerprint = 1;
+  unknown(kVoid, "a").fingerprint = 1;
+  CHECK_EQ(findings_with({kVoidLineA}),
+           "another fingerprint gets or voids a number: a; "
+           "a reference is void, although no void can have succeeded: a");
+}
+
+TEST_CASE_FIXTURE(DatedHistory, "a void by number takes effect only before the closing") {
+  unknown(kVoid, "a").fingerprint = kMissing;
+  close(1);
+  std::string expected;
+  SUBCASE("before") {}
+  SUBCASE("afterwards") {
+    read({kLineA});
+    expected = "a number is voided after its period was closed: a";
+  }
+  CHECK_EQ(findings_with({kVoidLineA}), expected);
+}
+
+TEST_CASE_FIXTURE(DatedHistory,
+                  "nothing changes a closed period, unless a disaster loses the closing") {
+  std::string expected;
+  SUBCASE("a disaster") { event("begin-restore"); }
+  SUBCASE("no disaster") {
+    expected =
+        "a closed period has another last number: period 190001; "
+        "a reference is void, although no void can have succeeded: a; "
+        "a reference has a number, although no take can have succeeded: b";
+  }
+  close(1);
+  event("restore");
+  event("end-restore");
+  unknown(kVoid, "a");
+  unknown(kTake, "b");
+  CHECK_EQ(findings_with({kVoidLineA, "issued CN-190001-2 b 1900-01-02 0"}), expected);
 }
 
 // --- Disasters -----------------------------------------------------------------------------------
