@@ -27,8 +27,6 @@ using series::Outcome;
 using series::Verdict;
 
 constexpr std::uint64_t kPageDefault = 100;
-/// Upper bound for a document, a period or a series in a response, with all texts escaped.
-constexpr std::size_t kElementBytes = 6 << 10;
 constexpr std::string_view kRepeatAdvice = "Repeat it at any node.";
 
 // --- Responses -----------------------------------------------------------------------------------

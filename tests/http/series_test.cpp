@@ -1,4 +1,6 @@
 // The parameters of series, and the register as CSV. tests/process/series_test.py tests the routes.
+#include "http/routes/series.h"
+
 #include <doctest/doctest.h>
 
 #include <string>
@@ -7,6 +9,7 @@
 
 #include "http/routes/strict_parameters.h"
 #include "services/series/series_formats.h"
+#include "tests/services/series/largest.h"
 
 namespace ticketd::http {
 namespace {
@@ -55,6 +58,13 @@ TEST_CASE("without a list of names, only the parameters that are read are checke
   CHECK(given.refusal().value().body == "text is given more than once\n");
   const StrictParameters json({.target = "/", .form = false, .body = R"({"owner": "a"})"});
   CHECK(json.refusal().value().status == Status::kUnsupportedMediaType);
+}
+
+TEST_CASE("the largest series and the largest refusal fit into the room that a request reserves") {
+  CHECK(json_for(series::largest::kSummary).text().size() <= kElementBytes);
+  auto refusal = json_for(series::largest::kDocument);
+  refusal.add("error", series::largest::kRefusal.message);
+  CHECK(refusal.text().size() <= kElementBytes);
 }
 
 std::string cell_for(const std::string& reference, char separator = ',') {
