@@ -3,13 +3,20 @@
 
 #include <doctest/doctest.h>
 
+#include <array>
+#include <chrono>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "base/random.h"
 #include "cli/series/comparison.h"
+#include "cli/series/line_sender.h"
+#include "net/wire/codec.h"
+#include "services/series/encoding.h"
 #include "services/series/series_formats.h"
+#include "tests/cli/scripted_cluster.h"
+#include "tests/services/series/largest.h"
 
 namespace ticketd::cli {
 namespace {
@@ -214,6 +221,64 @@ TEST_CASE("the register's own CSV is a list, whatever its cells contain") {
     expected.append(" 26/4=").append(voided).append(" (void: ").append(reason).append(") 26/5=");
     REQUIRE(documents_in(saved, rules_for(definition)) == expected);
   }
+}
+
+TEST_CASE("a list's date and fingerprint are compared with the register's, if it has the columns") {
+  const series::Numbering numbering(kYearly);
+  series::Document document{.reference = "a", .period = "26", .number = 1, .text = "I-26-001"};
+  document.date = series::Date::of(2026, 3, 31);
+  document.fingerprint = "9f2c";
+  const auto report_for = [&](const std::string& columns, const std::string& cells) {
+    const std::string saved = "reference,number," + columns + "\na,I-26-001," + cells + "\n";
+    const SeriesList list = parse_documents(saved, kInvoices).value().series.at("invoices");
+    if (list.bad_details) return list.bad_details->message;
+    std::string report = "same";
+    RegisterComparison(list.documents, numbering, [&](const Difference& difference) {
+      report = difference.text(numbering);
+    }).add(document);
+    return report;
+  };
+  for (const auto& [columns, cells, expected] : std::vector<std::array<std::string, 3>>{
+           {"Fingerprint,Date", "9f2c,2026-03-31", "same"},
+           {"date", "2026-03-31 00:00:00", "same"},
+           {"note", "2026-04-01", "same"},
+           {"date", "2026-04-01", "has the date 2026-04-01, but the register has 2026-03-31"},
+           {"date", "NULL", "has no date"},
+           {"fingerprint", "9F2C", "has another fingerprint"},
+           {"fingerprint", "", "has no fingerprint"},
+           {"date", "2026-03-31 22:00:00", "line 2: the date must be written as YYYY-MM-DD"},
+           {"fingerprint", "1.2E+17", "a spreadsheet has changed"},
+           {"date,date", "2026-03-31,2026-03-31", "two columns"}}) {
+    const std::string report = report_for(columns, cells);
+    CHECK_MESSAGE(report.find(expected) != std::string::npos, report);
+  }
+}
+
+TEST_CASE("the largest lines are sent in requests that a node accepts") {
+  struct Leader : ScriptedCluster {
+    using ScriptedCluster::ScriptedCluster;
+    Result<net::Reply> call_leader(const std::vector<std::string>& /*addresses*/,
+                                   const net::Call& call) override {
+      std::string frame;
+      net::encode(net::Request{1, call}, frame);
+      CHECK(frame.size() <= net::kClientBytesMax);
+      const auto request = series::decode_request(std::get<net::ServiceCall>(call).request);
+      lines += std::get<series::Insert>(request.value()).documents.size();
+      return net::Reply(net::ServiceReply{services::kOutcomeTag + encode(series::Outcome{})});
+    }
+    std::size_t lines = 0;
+  } leader(kTwo);
+  SeriesClient client(leader, {}, std::chrono::seconds(1));
+  Progress progress;
+  LineSender sender(client, series::largest::kText, series::Source::kRegister, progress, 0);
+  for (std::uint64_t number = 0; number < 1'000; ++number) {
+    series::Document line = series::largest::kDocument;
+    line.number = series::kNumberMax - number;
+    line.reference.replace(0, 4, std::to_string(1'000 + number));
+    REQUIRE(sender.add(std::move(line)).ok());
+  }
+  REQUIRE(sender.flush().ok());
+  CHECK(leader.lines == 1'000);
 }
 
 TEST_CASE("the comparison reports each kind of difference, and nothing else") {

@@ -161,6 +161,7 @@ TEST_CASE("a listener replies in the protocol version of the dialer") {
     const auto& reply = std::get<StatusReply>(std::get<Response>(*answer).reply);
     CHECK(reply.members[0].status->uptime_us.has_value() == (version >= 3));
     CHECK(reply.members[1].unreachable.empty() == (version < 3));
+    CHECK(reply.status_of(200) == (version < 5 ? "" : version < 6 ? "\x2a" : "\x2a\x2b"));
   }
 }
 

@@ -6,7 +6,9 @@
 #include <vector>
 
 #include "services/call_encoding.h"
+#include "services/series/encoding.h"
 #include "tests/redis/server_fixture.h"
+#include "tests/services/series/largest.h"
 
 namespace ticketd::redis {
 namespace {
@@ -80,6 +82,16 @@ TEST_CASE_FIXTURE(ServiceFixture,
   const auto client = connect();
   client->send(takes("abcde"));
   for (const std::string group : {"ab", "cd", "e"}) CHECK(answer_next() == group);
+}
+
+TEST_CASE_FIXTURE(ServiceFixture, "a take reserves room for the largest request and reply") {
+  using namespace series::largest;
+  const series::Take take{kText,       kText,          kPeriod,
+                          kStamp.user, kDocument.date, kDocument.fingerprint};
+  start_limited({.output_bytes = sizeof take + encode(take).size() + kRefusal.message.size()});
+  const auto client = connect();
+  client->send(takes("ab"));
+  CHECK(answer_next() == "a");
 }
 
 TEST_CASE_FIXTURE(ServiceFixture, "a group of takes may be answered after the server is gone") {

@@ -35,5 +35,19 @@ TEST_CASE("a short burst, an idle series or a node without series causes no warn
   CHECK(pause_note({}).empty());
 }
 
+TEST_CASE("the notes say who has paused a series, and how many series are nearly full") {
+  const auto node_with = [](const series::Totals& totals) {
+    net::StatusReply node;
+    node.services.push_back({series::kServiceNumber, encode(totals)});
+    return node;
+  };
+  CHECK(pause_note(node_with({.paused_series = 1, .series_paused_by_operator = 1}))
+            .starts_with("1 series is paused by an operator"));
+  CHECK(pause_note(node_with({.paused_series = 2, .series_paused_by_operator = 1}))
+            .ends_with("`ticketd series resume NAME FILE`"));
+  CHECK(range_note(node_with({.nearly_full_series = 2})).starts_with("2 series have used nine"));
+  CHECK(range_note(node_with({.series = 2})).empty());
+}
+
 }  // namespace
 }  // namespace ticketd::status

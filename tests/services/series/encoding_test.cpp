@@ -7,6 +7,7 @@
 #include "base/random.h"
 #include "services/limits.h"
 #include "tests/services/series/applied.h"
+#include "tests/services/series/largest.h"
 
 namespace ticketd::series {
 namespace {
@@ -27,8 +28,23 @@ Batch every_change_of_version_2() {
   batch.version = 2;
   Declare higher_max{"s", {.max = 999}};
   higher_max.omit({.format = true, .start = true});
-  batch.requests.insert(batch.requests.end(),
-                        {higher_max, Continue{"s", "25", 700}, Correct{"s", "25", 70, 700, "eve"}});
+  const Declare dated{.series = "d",
+                      .definition = {"{yy}{month}-{number}", 1, 3, Restart::kMonthly, true},
+                      .names_restart = true,
+                      .names_dates = true};
+  const Date date = Date::of(2026, 3, 31);
+  const Document imported{
+      .reference = "old", .number = 2, .text = "2602-2", .date = Date::of(2026, 2, 1)};
+  const Document gap{.state = State::kGap, .number = 1, .text = "2602-1"};
+  batch.requests.insert(
+      batch.requests.end(),
+      {higher_max, Continue{"s", "25", 700}, Correct{"s", "25", 70, 700, "eve"}, dated,
+       Take{"d", "a", "", "bob", date, "9f2c"}, Void{"d", "a", "why", "cy", "9f2c"},
+       Insert{"d", "2026-02", Source::kImport, {gap, imported}, "dee"},
+       Close{"d", "2026-02", 2, "eve"},
+       Reformat{"d", "R{year}{month}{number}", 2, Restart::kMonthly},
+       Take{"d", "b", "", "", date, "no hash"}, VoidNumber{"d", "R2026032", "twice", "fay"},
+       SetPause{"d"}, Close{"s"}});
   return batch;
 }
 
@@ -44,12 +60,23 @@ TEST_CASE("an entry of log format 6 and the records that it writes keep their by
   }
 }
 
-TEST_CASE("an entry of log format 7 and the records that it writes keep their bytes") {
+TEST_CASE("an entry of log format 7, its records and the replies about them keep their bytes") {
   const std::string entry = encode(every_change_of_version_2());
-  CHECK(hash64(entry) == 8'176'642'782'217'568'522U);
+  CHECK(hash64(entry) == 17'772'490'708'554'138'558U);
   Applied<> series;
-  for (const Outcome& outcome : series.apply_entry(entry)) CHECK(outcome.verdict == Verdict::kDone);
-  CHECK(series.state.position().digest == 11'696'819'979'662'542'096U);
+  std::string calls;
+  for (const Outcome& outcome : series.apply_entry(entry)) {
+    CHECK_MESSAGE(outcome.verdict == Verdict::kDone, outcome.message);
+    calls += encode(outcome);
+  }
+  CHECK(series.state.position().digest == 16'684'343'778'544'389'613U);
+  for (const Request& read : std::vector<Request>{FindNumber{"d", "2602-2"}, ShowPause{"d"},
+                                                  Numbers{"d", "2026-03"}, Show{"s"}}) {
+    const Outcome outcome = series.ask(read);
+    CHECK(decode_outcome(encode(outcome)) == outcome);
+    calls += encode(read) + encode(outcome);
+  }
+  CHECK(hash64(calls) == 8'297'085'532'282'908'508U);
 }
 
 TEST_CASE("an entry of log format 6 is applied by the rules of its time") {
@@ -94,16 +121,51 @@ TEST_CASE("entries with a read or a newer version, and invalid calls, are refuse
   }
 }
 
-TEST_CASE("the largest page of the register fits into a reply between members") {
-  const Stamp stamp{kNumberMax, std::string(kUserBytesMax, 'u')};
-  const std::string text(kTextBytesMax, 't'), period(kPeriodBytesMax, 'p');
-  const std::string number(kFormatBytesMax + kPeriodBytesMax + 19, 'n');
-  Outcome page;
-  page.documents.assign(kPageMax,
-                        {State::kVoid, text, period, kNumberMax, number, stamp, true, text, stamp});
-  const std::string bytes = encode(page);
-  CHECK(bytes.size() < services::kMaxCallBytes);
-  CHECK(decode_outcome(bytes) == page);
+TEST_CASE("a date adds 5 bytes to a document, and a SHA-256 in hexadecimal digits 34 more") {
+  const auto bytes_with = [](Date date, const std::string& fingerprint) {
+    const auto packed_fingerprint = PackedFingerprint::of(fingerprint);
+    CHECK(packed_fingerprint.text() == fingerprint);
+    return encode(Line{.imprint = {date}, .fingerprint = packed_fingerprint}).size() -
+           encode(Line{}).size();
+  };
+  const Date date = Date::of(2026, 3, 31);
+  CHECK(bytes_with(date, "") == 5);
+  CHECK(bytes_with(date, std::string(64, 'f')) == 5 + 34);
+  CHECK(bytes_with(date, std::string(64, 'F')) == 5 + 34);
+  for (const char* unpacked_text : {"abc", "aBcd", "abcg"}) {
+    CHECK(bytes_with(date, unpacked_text) == 5 + 1 + std::string_view(unpacked_text).size());
+  }
+}
+
+TEST_CASE("the largest page of the register, and the largest group of answers, fit into a reply") {
+  const Outcome page{
+      .series = {largest::kSummary},
+      .periods = {{largest::kPeriod, kNumberMax, largest::kNumber, largest::kCounts}},
+      .documents = std::vector(kPageMax, largest::kDocument)};
+  CHECK(encode(page).size() < services::kMaxCallBytes);
+  CHECK(decode_outcome(encode(page)) == page);
+  const std::vector<Answer> group(services::kGroupRequestsMax, largest::kRefusal);
+  CHECK(std::get<std::string>(encode_answers(group, kOutcomeCodec)).size() <
+        services::kMaxCallBytes);
+  CHECK(decode_outcome(encode(largest::kRefusal)) == largest::kRefusal);
+}
+
+TEST_CASE("series with many earlier formats are listed in pages that fit into a reply") {
+  Applied<> series;
+  const std::string record = encode(StoredSeries{.definition = largest::kDefinition,
+                                                 .highest = kNumberMax,
+                                                 .last_period = largest::kPeriod,
+                                                 .last = kNumberMax,
+                                                 .earlier = largest::kSummary.earlier});
+  for (std::size_t i = 0; i < kPageMax; ++i) {
+    series.records.put(series_key(largest::kText.substr(3) + std::to_string(i)), record);
+  }
+  std::size_t listed = 0;
+  for (Outcome page{.series = {{}}, .more = true}; page.more; listed += page.series.size()) {
+    page = series.ask(List{.after = page.series.at(page.series.size() - 1).name});
+    CHECK(encode(page).size() < services::kMaxCallBytes);
+  }
+  CHECK(listed == kPageMax);
 }
 
 }  // namespace

@@ -142,6 +142,24 @@ TEST_CASE_FIXTURE(TwoMembers, "without space, a group gets the numbers that it h
   CHECK(follower.answers == "no 1 no ");
 }
 
+TEST_CASE_FIXTURE(TwoMembers, "before log format 7, a date in any take refuses its whole group") {
+  leader.format = kSecondVersionSince - 1;
+  const std::vector<Request> takes{Take{"s", "a"}, Take{"s", "b", "", "", Date::of(2020, 1, 1)}};
+  leader.series.ask_together(takes, [this](const Series::Answers& all) {
+    for (const Answer& answer : all) leader.answers += GroupMember::in_short(answer) + " ";
+  });
+  leader.turn(leader.series);
+  CHECK(leader.answers == "no no ");
+}
+
+TEST_CASE_FIXTURE(TwoMembers, "the part of the status that earlier releases read has nothing new") {
+  leader.change(SetPause{"s"});
+  const std::string released = leader.series.status();
+  CHECK(released == encode(Totals{.next_id = 1, .series = 1, .paused_series = 1}));
+  const Totals whole = decode_record<Totals>(released + leader.series.added_status()).value();
+  CHECK(whole.series_paused_by_operator == 1);
+}
+
 TEST_CASE_FIXTURE(TwoMembers, "closing a leader answers its queued group once") {
   leader.take("ab");
   leader.series.close();
@@ -158,10 +176,10 @@ TEST_CASE_FIXTURE(TwoMembers, "the size of a leader's own unanswered takes is li
     });
   };
   for (int group = 0; group < 85; ++group) ask();
-  CHECK(refused == 4);  // 81 groups fit into 4 MiB
+  CHECK(refused == 6);  // 79 groups fit into 4 MiB
   leader.turn(leader.series);
   ask();
-  CHECK(refused == 4);
+  CHECK(refused == 6);
 }
 
 TEST_CASE_FIXTURE(TwoMembers, "a group is rejected unless it is complete and has only takes") {
