@@ -253,7 +253,7 @@ Outcome ask_both(Applied<>& series, sim::SeriesModel& model, const Request& requ
   return outcome;
 }
 
-/// Checks that the register is that of the model, and has no hole and no text twice. The links and
+/// Checks that each register equals the model, and has no hole and no text twice. The links and
 /// all counts must agree with it.
 void check_registers(Applied<>& series, sim::SeriesModel& model) {
   Counts all;

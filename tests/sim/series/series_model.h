@@ -27,7 +27,7 @@ class SeriesModel {
   /// nullopt if only the log can decide.
   std::optional<series::Outcome> read(const series::Request& request) const;
   const std::map<std::string, OneSeriesModel>& all() const { return series_; }
-  /// Returns the number of series that issue no numbers, and of those that are nearly full.
+  /// Counts the pauses of a recovery and of an operator.
   std::uint64_t paused_series() const;
   std::uint64_t nearly_full_series() const;
 

@@ -170,12 +170,12 @@ class SeriesRequests {
     }
     return uuid;
   }
-  /// A third of the references have a fingerprint. A few requests have another one.
+  /// A third of the references have a fingerprint. A few requests have a wrong fingerprint.
   std::string fingerprint(std::uint64_t id) {
     if (random_.chance(1, 16)) return "of another document";
     return id % 3 == 0 ? std::to_string(id) : "";
   }
-  /// Returns the id of a new reference. A quarter of those that need no date have one.
+  /// Returns the id of a new reference. If dates are optional, a quarter of drafts have one.
   std::uint64_t add_reference(std::uint64_t index) {
     const bool has_date = kind_of(index) == Kind::kDated || random_.chance(1, 4);
     drafts_.push_back({index, has_date ? date() : series::Date{}});
