@@ -69,6 +69,16 @@ FakeDisk::FakeDisk(World& world, std::shared_ptr<DurableState> durable)
   memory_.records = durable_->records;
 }
 
+std::optional<std::string> FakeDisk::Memory::find(std::string_view key) {
+  if (!is_cached(key)) ++blocking_reads;
+  return MapRecords::find(key);
+}
+
+std::vector<services::Record> FakeDisk::Memory::list(const services::Range& range) {
+  if (cached && !cached_prefixes.contains(range.prefix)) ++blocking_reads;
+  return MapRecords::list(range);
+}
+
 void FakeDisk::Memory::put(std::string_view key, std::string value) {
   MapRecords::put(key, std::move(value));
   if (cached) cached->emplace(key);
@@ -84,10 +94,13 @@ void FakeDisk::prefetch(std::vector<std::string> keys, Done done) {
   });
 }
 
-void FakeDisk::prefetch(services::Range, Done done) {
+void FakeDisk::prefetch(services::Range range, Done done) {
   ++prefetched;
   if (reads_hang_) return;
-  later(prefetch_time, std::move(done));
+  later(prefetch_time, [this, prefix = std::move(range.prefix), done = std::move(done)] {
+    memory_.cached_prefixes.insert(prefix);
+    done();
+  });
 }
 
 store::Opened FakeDisk::opened() const {

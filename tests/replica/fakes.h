@@ -85,7 +85,12 @@ class FakeDisk : public store::Disk {
   void hang() { hung_ = true; }
   /// Empties the record cache. From now on, only records that were prefetched or written are
   /// cached.
-  void clear_cache() { memory_.cached.emplace(); }
+  void clear_cache() {
+    memory_.cached.emplace();
+    memory_.cached_prefixes.clear();
+  }
+  /// Number of records and ranges that were read although they were not cached.
+  std::size_t blocking_reads() const { return memory_.blocking_reads; }
   /// Duration of a prefetch().
   raft::Micros prefetch_time = 2'000;
   /// From now on, reads of records, entries and snapshots never complete.
@@ -117,10 +122,14 @@ class FakeDisk : public store::Disk {
 
  private:
   struct Memory : services::MapRecords {
+    std::optional<std::string> find(std::string_view key) override;
+    std::vector<services::Record> list(const services::Range& range) override;
     void put(std::string_view key, std::string value) override;
     bool is_cached(std::string_view key) override { return !cached || cached->contains(key); }
     /// Keys of the cached records. Unset if all are cached.
     std::optional<std::set<std::string, std::less<>>> cached;
+    std::set<std::string> cached_prefixes;
+    std::size_t blocking_reads = 0;
   };
   void later(raft::Micros delay, std::function<void()> job);
   std::string snapshot_file() const;

@@ -37,6 +37,33 @@ TEST_CASE("every member reads uncached records before it applies the entry that 
   for (auto& [id, node] : cluster.nodes) CHECK(node.disk->prefetched > 0);
 }
 
+TEST_CASE("no request of a series makes the event loop of a member wait for the disk") {
+  Sequences cluster;
+  REQUIRE(cluster.upgrade());
+  cluster.settle();
+  const series::Document imported{.reference = "old", .number = 1, .text = "25-1"};
+  // Only the labels of the periods show that the new format cannot print an issued number.
+  for (const series::Request& request : std::vector<series::Request>{
+           series::Declare{"a", {"{period}-{number}"}}, series::Take{"a", "first", "26"},
+           series::Insert{"a", "25", series::Source::kImport, {imported}},
+           series::Reformat{"a", "R{period}-{number}"}, series::FindNumber{"a", "26-1"},
+           series::VoidNumber{"a", "26-1", "why"}, series::Void{"a", "old", "why"},
+           series::Close{"a", "25", 1}, series::SetPause{"a"},
+           series::Declare{"d", {"{year}-{number}"}},
+           series::Take{"d", "first", "", "", series::Date::of(1970, 1, 1)}}) {
+    CAPTURE(request.index());
+    for (auto& [id, node] : cluster.nodes) node.disk->clear_cache();
+    std::optional<series::Answer> answer;
+    cluster.at(cluster.follower()).services->series.ask(request, [&answer](series::Answer given) {
+      answer = std::move(given);
+    });
+    REQUIRE(cluster.world.run_until([&answer] { return answer.has_value(); }));
+    CHECK(std::get<series::Outcome>(answer.value()).message == "");
+    cluster.settle();
+    for (auto& [id, node] : cluster.nodes) REQUIRE(node.disk->blocking_reads() == 0);
+  }
+}
+
 TEST_CASE("a leader prefetches records while the entry that needs them is being committed") {
   Cluster cluster;
   cluster.bootstrap(1);
