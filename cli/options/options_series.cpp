@@ -145,8 +145,6 @@ series::Request first_request(Values& values, std::string_view action) {
   if (action == "get") return series::Show{name};
   if (action == "void") return void_request(values);
   if (action == "close") {
-    // An empty variable in a script must not close all periods.
-    if (values.given.has("period") && period.empty()) values.wrong("--period is empty");
     const auto last = number_if_given(values, "last");
     if (!last && (!period.empty() || words.size() == 2))
       values.wrong("series close needs --last N, the last number of the period");

@@ -56,7 +56,7 @@ Status confirm_closing(const SeriesCommand& command, const series::Outcome& show
       "This closes " +
       (close.period.empty() ? "the whole series " : "period " + close.period + " of series ") +
       series::in_single_quotes(close.series) +
-      " for ever: none of its numbers can be issued, voided or added again.");
+      " for ever: it will accept no take, void or import.");
   return ask_to_go_ahead(false);
 }
 

@@ -250,7 +250,7 @@ void InsertionPlan::contradict(const std::string& text) {
   if (++contradictions_ <= kNamedMax) named_contradictions_ += "\n  " + text;
 }
 
-/// Returns the line of the document, or that of a number next to it that the list lacks.
+/// Returns the document's line. A different `number` is one that the list has skipped.
 series::Document InsertionPlan::line_for(const Listed& listed, std::uint64_t number) const {
   using series::State;
   const bool is_listed = number == listed.place.number;

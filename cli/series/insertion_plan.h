@@ -103,7 +103,7 @@ class InsertionPlan {
 
   /// The last number from before ticketd, for each period that will have one.
   std::map<std::string, std::uint64_t> before_;
-  /// The same for the periods that need a Continue.
+  /// The number to continue after, for each period that needs a Continue.
   std::map<std::string, std::uint64_t> continuations_;
   /// In the order of the register.
   std::vector<const Listed*> additions_;

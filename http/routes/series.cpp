@@ -2,20 +2,15 @@
 
 #include <cstdint>
 #include <functional>
-#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
-#include <variant>
 
-#include "base/json.h"
-#include "http/answers.h"
 #include "http/exchange.h"
+#include "http/routes/series_responses.h"
 #include "http/routes/strict_parameters.h"
 #include "services/series/checks.h"
-#include "services/series/series_formats.h"
-#include "services/series/words.h"
 
 namespace ticketd::http {
 
@@ -23,174 +18,8 @@ namespace series_handlers {
 namespace {
 
 using access::Permission;
-using series::Outcome;
-using series::Verdict;
 
 constexpr std::uint64_t kPageDefault = 100;
-constexpr std::string_view kRepeatAdvice = "Repeat it at any node.";
-
-// --- Responses -----------------------------------------------------------------------------------
-
-Response as_text(std::string text, Status status = Status::kOk) {
-  return {.status = status, .body = std::move(text), .type = ContentType::kUtf8};
-}
-
-Response as_json(const Json& json, Status status = Status::kOk) {
-  return {.status = status, .body = json.text(), .type = ContentType::kJson};
-}
-
-Status status_for(Verdict verdict) {
-  switch (verdict) {
-    case Verdict::kDone:
-    case Verdict::kRepeated:
-      return Status::kOk;
-    case Verdict::kNoSeries:
-    case Verdict::kNoNumber:
-      return Status::kNotFound;
-    case Verdict::kUnfit:
-      return Status::kBadRequest;
-    case Verdict::kOtherDocument:
-      return Status::kUnprocessableContent;
-    case Verdict::kVoid:
-      return Status::kGone;
-    case Verdict::kPaused:
-      return Status::kServiceUnavailable;
-    case Verdict::kConflict:
-      return Status::kConflict;
-    case Verdict::kForbidden:
-      return Status::kForbidden;
-  }
-  UNREACHABLE("unknown verdict");
-}
-
-/// A refusal that is about a document describes it, if the client prefers JSON.
-Response not_done(const Outcome& outcome, bool wants_json) {
-  const Status status = status_for(outcome.verdict);
-  if (wants_json && !outcome.documents.empty()) {
-    Json json = json_for(outcome.documents.front());
-    json.add("error", outcome.message);
-    return as_json(json, status);
-  }
-  Response response = outcome.verdict == Verdict::kPaused ? nothing_done(outcome.message)
-                                                          : as_text(line(outcome.message), status);
-  response.type = ContentType::kUtf8;
-  return response;
-}
-
-Response defined(const Outcome& outcome, bool wants_json) {
-  const series::Summary& summary = outcome.series.front();
-  return wants_json ? as_json(json_for(summary)) : as_text(definition_line(summary));
-}
-
-Response summarized(const Outcome& outcome, bool wants_json) {
-  const series::Summary& summary = outcome.series.front();
-  return wants_json ? as_json(json_for(summary)) : as_text(line_for(summary));
-}
-
-Response closed(const Outcome& outcome, bool wants_json) {
-  const series::Summary& summary = outcome.series.front();
-  const series::Period* period = outcome.periods.empty() ? nullptr : &outcome.periods.front();
-  if (!wants_json) return as_text(line(closing_text(summary, period)));
-  // Each route has one type of response, also for a series without periods.
-  const bool is_whole_series = period == nullptr || period->label.empty();
-  return as_json(is_whole_series ? json_for(summary) : json_for(*period));
-}
-
-Response deleted(const Outcome& /*outcome*/, bool wants_json) {
-  return wants_json ? as_json({{"deleted", true}}) : as_text("deleted\n");
-}
-
-Response numbered(const Outcome& outcome, bool wants_json) {
-  const series::Document& document = outcome.documents.front();
-  return wants_json ? as_json(json_for(document)) : as_text(document.text);
-}
-
-Response voided(const Outcome& outcome, bool wants_json) {
-  return wants_json ? numbered(outcome, true) : as_text(line(void_text(outcome.documents.front())));
-}
-
-Response with_periods(const Outcome& outcome, bool wants_json, bool has_after) {
-  if (wants_json) return as_json(shown_json(outcome));
-  return as_text(shown_text(outcome) +
-                 (outcome.more ? how_to_see_more(outcome.periods.back().label, has_after) : ""));
-}
-
-Response page_of_series(const Outcome& page, bool wants_json, bool has_after) {
-  if (!wants_json) {
-    std::string text;
-    for (const series::Summary& summary : page.series) text += line_for(summary);
-    return as_text(text + (page.more ? how_to_see_more(page.series.back().name, has_after) : ""));
-  }
-  Json all = Json::array();
-  for (const series::Summary& summary : page.series) all.push_back(json_for(summary));
-  const Json next = page.more ? Json(page.series.back().name) : Json();
-  return as_json({{"series", std::move(all)}, {"next", next}});
-}
-
-Response page_of_numbers(const Outcome& page, bool /*wants_json*/) {
-  Json all = Json::array();
-  for (const series::Document& document : page.documents) all.push_back(json_for(document));
-  const Json next = page.more ? Json(std::to_string(*page.documents.back().number)) : Json();
-  return as_json({{"numbers", std::move(all)}, {"next", next}});
-}
-
-using Format = std::function<Response(const Outcome& outcome, bool wants_json)>;
-
-void respond(const Reply& reply, const series::Answer& answer, const Format& format,
-             bool wants_json) {
-  const auto of_outcome = [&](const Outcome& outcome) {
-    Response response =
-        outcome.is_refused() ? not_done(outcome, wants_json) : format(outcome, wants_json);
-    response.replayed = outcome.verdict == Verdict::kRepeated;
-    return response;
-  };
-  reply.send(response_to(answer, of_outcome, kRepeatAdvice), series::counted_as(answer));
-}
-
-/// Sends the register as CSV. Without a limit it collects all pages, because a file that ends early
-/// would look complete.
-struct CsvDownload {
-  void ask() && {
-    series::Series& asked = *service;
-    const series::Numbers request = numbers;
-    asked.ask(request, std::move(*this));
-  }
-
-  void operator()(const series::Answer& answer) {
-    const auto* page = std::get_if<Outcome>(&answer);
-    if (page == nullptr || page->is_refused()) return respond(reply, answer, nullptr, false);
-    if (body->empty()) {
-      csv = series::RegisterCsv(page->periods, separator);
-      *body = csv.header();
-    }
-    for (const series::Document& document : page->documents) *body += csv.row(document);
-    if (body->size() > kRegisterBytesMax) {
-      const std::string command = series::command_for("list", numbers.series, "", " --csv");
-      return reply.send(as_text(line("the register is too large for one response: add after and "
-                                     "limit, or run " +
-                                     command),
-                                Status::kBadRequest),
-                        metrics::Outcome::kRefused);
-    }
-    if (!page->more || has_limit) {
-      return reply.send({.body = std::move(*body), .type = ContentType::kCsv});
-    }
-    numbers.from = *page->documents.back().number + 1;
-    std::move(*this).ask();
-  }
-
-  series::Series* service;
-  Reply reply;
-  series::Numbers numbers;
-  bool has_limit;
-  char separator;
-  /// The first page decides the columns.
-  series::RegisterCsv csv{{}};
-  /// Shared, because the service copies this object.
-  std::shared_ptr<std::string> body = std::make_shared<std::string>();
-};
-
-// --- Requests ------------------------------------------------------------------------------------
 
 /// One request, from its parameters to the call of the service.
 class Call : public StrictParameters {
@@ -340,28 +169,13 @@ void continue_period(const Exchange& exchange, series::Series& service) {
 void look_up(const Exchange& exchange, series::Series& service) {
   Call call(exchange, {});
   const series::Find request{call.name(), {call.reference()}};
-  const auto found = [reference = request.references.front()](const Outcome& outcome,
-                                                              bool wants_json) {
-    const Outcome lookup = series::as_lookup(outcome);
-    if (lookup.is_refused()) return not_done(lookup, wants_json);
-    if (!lookup.documents.empty()) return numbered(lookup, wants_json);
-    return as_text(line(without_number(reference, lookup.series.front())), Status::kNotFound);
-  };
-  call.ask(service, request, found);
+  call.ask(service, request, std::bind_front(found_reference, request.references.front()));
 }
 
 void look_up_number(const Exchange& exchange, series::Series& service) {
   Call call(exchange, {});
   const series::FindNumber request{call.name(), call.number_text()};
-  const auto found = [text = request.text](const Outcome& outcome, bool wants_json) {
-    const Outcome lookup = series::as_lookup(outcome);
-    if (lookup.is_refused()) return not_done(lookup, wants_json);
-    if (lookup.documents.empty()) {
-      return as_text(line(no_number_text(text, lookup.series.front())), Status::kNotFound);
-    }
-    return wants_json ? numbered(lookup, true) : as_text(line_for(lookup.documents.front()));
-  };
-  call.ask(service, request, found);
+  call.ask(service, request, std::bind_front(found_number, request.text));
 }
 
 void read_register(const Exchange& exchange, series::Series& service) {
@@ -378,9 +192,8 @@ void read_register(const Exchange& exchange, series::Series& service) {
   if (call.refuse(request)) return;
   const bool has_limit = call.text("limit").has_value();
   if (!has_limit) request.limit = series::kPageMax;
-  CsvDownload{&service, exchange.later(&series::kReadOperation, kRegisterBytesMax), request,
-              has_limit, separator == "comma" ? ',' : ';'}
-      .ask();
+  send_csv(service, exchange.later(&series::kReadOperation, kRegisterBytesMax), request, has_limit,
+           separator == "comma" ? ',' : ';');
 }
 
 void show(const Exchange& exchange, series::Series& service) {

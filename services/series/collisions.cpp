@@ -14,7 +14,7 @@ namespace {
 /// A byte of a label that may be anything. No real label has it.
 constexpr char kAnyByte = '\0';
 
-/// The bytes that can stand at one position of a text.
+/// The range of bytes that a format can print at one position.
 struct Position {
   char lowest = '0';
   char highest = '9';

@@ -12,7 +12,7 @@ namespace ticketd::series {
 /// another place. `lasts` has the last number of each period. A label counts only if the formats
 /// have {period}, and an empty one then stands for all labels.
 ///
-/// It never misses a collision, but assumes that each format has printed all these numbers with all
+/// Never misses a collision, but assumes that each format has printed all these numbers with all
 /// dates. Log entries depend on this function.
 std::optional<PrintedNumber> find_collision(const Numbering& numbering,
                                             std::span<const Place> lasts, const Format& wanted);

@@ -15,7 +15,7 @@ namespace {
 constexpr std::uint64_t kDaysAheadMax = 366;
 constexpr std::uint64_t kOrderedDaysAheadMax = 2;
 
-/// Returns the parts of a date that a label such as 2026-03 has, or no date if it is no such label.
+/// Reads a label such as 2026-03. Returns an unset date for any other label.
 Date date_of(std::string_view period) {
   constexpr std::string_view kNewYear = "0000-01-01";
   const std::size_t known = std::min(period.size(), kNewYear.size());

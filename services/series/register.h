@@ -91,7 +91,7 @@ struct Counts {
   bool operator==(const Counts&) const = default;
 };
 
-/// What the lines of a period have besides references and states.
+/// Summarizes the dates, fingerprints and imports of a period.
 struct Contents {
   Date latest_date{};
   bool has_fingerprints = false;

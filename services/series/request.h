@@ -49,7 +49,7 @@ struct Declare {
   bool may_advance = true;
   /// An existing series keeps these parts. They have their default values in `definition`.
   Omitted omitted{};
-  /// These parts of `definition` count only if they are named, because earlier releases lack them.
+  /// True if the client has named the restart, or the order of dates. Earlier releases never do.
   bool names_restart = false;
   bool names_dates = false;
 
