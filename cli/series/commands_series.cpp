@@ -48,7 +48,6 @@ int list_series(const SeriesCommand& command, SeriesClient& client) {
   return listed ? print(command.json ? json.end() : "") : fail(listed.error());
 }
 
-/// A past period of a series that restarts by itself gets no more numbers, as a rule.
 int list_nearly_full(const SeriesCommand& command, SeriesClient& client) {
   const auto summaries = client.summaries("");
   if (!summaries) return fail(summaries.error());
@@ -60,9 +59,7 @@ int list_nearly_full(const SeriesCommand& command, SeriesClient& client) {
     const Result<series::Outcome> shown = client.show(summary.name);
     if (!shown) return fail(shown.error());
     for (const series::Period& period : shown->periods) {
-      const bool is_past =
-          definition.restart != series::Restart::kNever && period.label < summary.last_period;
-      if (period.closed || is_past || !is_nearly_full(definition, period.last)) continue;
+      if (period.closed || !is_nearly_full(definition, period.last)) continue;
       Json json = json_for(period);
       json.add("series", summary.name);
       json.add("max", std::to_string(definition.max));

@@ -257,6 +257,13 @@ series::Document InsertionPlan::line_for(const Listed& listed, std::uint64_t num
   series::Document line{.period = listed.place.period, .number = number};
   line.text = is_listed ? listed.text(numbering_)
                         : numbering_.text(line.period, number, {.format = listed.imprint.format});
+  if (!is_listed && listed.imprint.format != numbering_.current_format()) {
+    // The neighbor's format may give a text that a newer format prints for another number.
+    const std::optional<series::PrintedNumber> printed = numbering_.read(line.text);
+    if (!printed || printed->place != series::Place{line.period, number}) {
+      line.text = numbering_.text(line.period, number, {.format = numbering_.current_format()});
+    }
+  }
   if (!is_listed || listed.reference.empty()) {
     line.state =
         is_import() || (is_listed && listed.state == State::kGap) ? State::kGap : State::kLost;

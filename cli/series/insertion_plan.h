@@ -75,6 +75,7 @@ class InsertionPlan {
   void contradict(const std::string& text);
 
   // insertion_report.cpp
+  void add_doubts_about_dates(std::vector<std::string>& all) const;
   void add_doubts_of_import(std::vector<std::string>& all) const;
   void add_doubts_of_resume(std::vector<std::string>& all) const;
   std::string incomplete_list() const;

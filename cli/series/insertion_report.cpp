@@ -31,17 +31,38 @@ std::vector<std::string> InsertionPlan::doubts() const {
     all.push_back("Numbers are listed twice (" + std::to_string(listed_twice_) + "), such as " +
                   first_listed_twice_ + ". Two documents may have the same number.");
   }
-  const auto is_before_previous = [](const Listed* previous, const Listed* added) {
-    return previous->place.period == added->place.period && added->date > series::Date{} &&
-           added->date < previous->date;
-  };
-  if (const auto previous = std::ranges::adjacent_find(additions_, is_before_previous);
-      summary_.definition.has_ordered_dates && previous != additions_.end()) {
-    all.push_back("The series has ordered dates, but " + on_line(**previous) +
-                  " has a later date than the next document.");
-  }
+  if (summary_.definition.has_ordered_dates) add_doubts_about_dates(all);
   is_import() ? add_doubts_of_import(all) : add_doubts_of_resume(all);
   return all;
+}
+
+/// Documents that were sent cannot get other dates, so the register accepts them out of order.
+void InsertionPlan::add_doubts_about_dates(std::vector<std::string>& all) const {
+  std::map<std::string, series::Date> latest;
+  bool lacks_dates = false;
+  const Listed* out_of_order = nullptr;
+  for (const Listed* added : additions_) {
+    if (added->reference.empty()) continue;
+    const auto& [label, number] = added->place;
+    const series::Date date = line_for(*added, number).date.completed_by(added->imprint.date);
+    lacks_dates = lacks_dates || !date.is_complete();
+    if (!date.is_complete()) continue;
+    const series::Period* period = period_named(label);
+    const bool follows_register = period != nullptr && number > period->last;
+    series::Date& earliest = latest[label];
+    if (follows_register) earliest = std::max(earliest, period->contents.latest_date);
+    if (date < earliest && out_of_order == nullptr) out_of_order = added;
+    earliest = std::max(earliest, date);
+  }
+  if (out_of_order != nullptr) {
+    all.push_back("The series has ordered dates, but a number before " + on_line(*out_of_order) +
+                  " has a later date.");
+  }
+  if (lacks_dates) {
+    all.emplace_back(
+        "The series has ordered dates, but the list lacks dates, so a later number could "
+        "get an earlier date. Add the column date.");
+  }
 }
 
 void InsertionPlan::add_doubts_of_import(std::vector<std::string>& all) const {
@@ -58,15 +79,6 @@ void InsertionPlan::add_doubts_of_import(std::vector<std::string>& all) const {
 }
 
 void InsertionPlan::add_doubts_of_resume(std::vector<std::string>& all) const {
-  const auto lacks_date = [this](const Listed* added) {
-    return !added->reference.empty() && !line_for(*added, added->place.number).date.is_set() &&
-           !added->imprint.date.is_complete();
-  };
-  if (summary_.definition.has_ordered_dates && std::ranges::any_of(additions_, lacks_date)) {
-    all.emplace_back(
-        "The series has ordered dates, but the list lacks dates, so a later number could "
-        "get an earlier date. Add the column date.");
-  }
   std::map<std::string, const Listed*> new_periods;
   bool extends = false;
   for (const Listed* added : additions_) {

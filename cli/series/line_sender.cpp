@@ -25,6 +25,12 @@ std::string misfit_of(const series::Document& line, const series::Numbering& num
            (line.period.empty() ? "" : " of period " + line.period);
   }
   const series::Date shown = printed->imprint.date;
+  const series::Format& format = numbering.formats().at(printed->imprint.format);
+  if (!line.reference.empty() &&
+      format.text(line.period, *line.number, shown.completed_by(series::Date::of(2000, 1, 1))) !=
+          line.text) {
+    return " has question marks in place of its date";
+  }
   if (!shown.agrees_with(line.date)) return " cannot have the date " + line.date.text();
   // With {yy}, a number of 1999 would begin the period 2099.
   const series::Date date = line.date.completed_by(shown);

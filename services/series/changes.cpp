@@ -96,14 +96,12 @@ class Execution {
     StoredSeries& stored = series.stored;
     stored.definition = definition;
     series.numbering = Numbering(definition, stored.earlier);
-    const bool has_full_last = batch_.version > 1 && stored.highest && !stored.closed &&
-                               series.numbering.is_period(stored.last_period) &&
-                               is_nearly_full(definition, stored.last) &&
-                               !edits_.is_closed(series, stored.last_period);
-    if (has_full_last) {
-      edits_.set_nearly_full(series, Place{stored.last_period, stored.last});
-    } else if (stored.nearly_full && !is_nearly_full(definition, stored.nearly_full->number)) {
-      edits_.set_nearly_full(series, {});
+    edits_.end_warnings(series, [&definition](const Place& full) {
+      return !is_nearly_full(definition, full.number);
+    });
+    if (stored.highest && series.numbering.is_period(stored.last_period) &&
+        !edits_.is_closed(series, stored.last_period)) {
+      edits_.watch_range(series, {stored.last_period, stored.last});
     }
     return with_summary(Verdict::kDone, series);
   }
@@ -119,7 +117,7 @@ class Execution {
     --totals_.series;
     if (!issues_numbers(series.stored)) --totals_.paused_series;
     if (series.stored.is_paused_by_operator) --totals_.series_paused_by_operator;
-    edits_.set_nearly_full(series, {});
+    forget_nearly_full(series, "");
     edits_.series_named(request.series).reset();
     return {};
   }
@@ -269,8 +267,8 @@ class Execution {
 
   /// An empty label stands for all periods.
   void forget_nearly_full(OpenSeries& series, const std::string& label) {
-    const std::optional<Place>& full = series.stored.nearly_full;
-    if (full && (label.empty() || full->period == label)) edits_.set_nearly_full(series, {});
+    edits_.end_warnings(
+        series, [&label](const Place& full) { return label.empty() || full.period == label; });
   }
 
   // --- Pauses ------------------------------------------------------------------------------------

@@ -72,31 +72,37 @@ StoredPeriod& Edits::set_last(OpenSeries& series, const Place& place, Imprint im
                               bool is_current) {
   const auto& [label, last] = place;
   std::optional<StoredPeriod>& period = period_of(series, label);
+  if (!period && series.numbering.restarts()) {
+    end_warnings(series, [&place](const Place& full) { return full.period < place.period; });
+  }
   if (!period) period.emplace();
   period->last = last;
   period->last_imprint = imprint;
   StoredSeries& stored = series.stored;
-  const bool is_past = stored.highest && label < stored.last_period;
-  if (is_current || !is_past) {
+  if (is_current || !stored.highest || label >= stored.last_period) {
     stored.last_period = label;
     stored.last = last;
     stored.last_imprint = imprint;
   }
   stored.highest = std::max(stored.highest.value_or(0), last);
-
-  const bool restarts = series.numbering.restarts();
-  if (batch_.version > 1 && is_nearly_full(stored.definition, last)) {
-    if (!restarts || !is_past) set_nearly_full(series, place);
-  } else if (const std::optional<Place>& full = stored.nearly_full) {
-    if (restarts ? label >= full->period : label == full->period) set_nearly_full(series, {});
-  }
+  watch_range(series, place);
   return *period;
 }
 
-void Edits::set_nearly_full(OpenSeries& series, std::optional<Place> place) {
-  if (series.stored.nearly_full) --totals_.nearly_full_series;
-  if (place) ++totals_.nearly_full_series;
-  series.stored.nearly_full = std::move(place);
+void Edits::watch_range(OpenSeries& series, const Place& last) {
+  end_warnings(series, [&last](const Place& full) { return full.period == last.period; });
+  if (batch_.version == 1 || !is_nearly_full(series.stored.definition, last.number)) return;
+  std::vector<Place>& all = series.stored.nearly_full;
+  if (all.empty()) ++totals_.nearly_full_series;
+  if (all.size() == kNearlyFullPeriodsMax) all.erase(all.begin());
+  all.push_back(last);
+}
+
+void Edits::end_warnings(OpenSeries& series, const std::function<bool(const Place&)>& is_ended) {
+  std::vector<Place>& all = series.stored.nearly_full;
+  if (all.empty()) return;
+  std::erase_if(all, is_ended);
+  if (all.empty()) --totals_.nearly_full_series;
 }
 
 void Edits::put_line(OpenSeries& series, const Place& place, const Line& line,

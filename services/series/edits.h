@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -40,7 +41,10 @@ class Edits {
 
   /// `is_current` is false for numbers that were issued earlier, perhaps in a past period.
   StoredPeriod& set_last(OpenSeries& series, const Place& place, Imprint imprint, bool is_current);
-  void set_nearly_full(OpenSeries& series, std::optional<Place> place);
+  /// Call this when the last number of an open period, or the max, has changed.
+  void watch_range(OpenSeries& series, const Place& last);
+  /// Ends the warning about the nearly full periods that `is_ended` selects.
+  void end_warnings(OpenSeries& series, const std::function<bool(const Place&)>& is_ended);
   /// Writes a line in an existing period, and the link for a new reference. `known` is the line
   /// that it replaces.
   void put_line(OpenSeries& series, const Place& place, const Line& line,

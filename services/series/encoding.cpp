@@ -307,6 +307,10 @@ void fields(auto& io, Is<Place> auto& place) {
   io.number(place.number);
 }
 
+void fields(auto& io, Is<std::vector<Place>> auto& places) {
+  io.list(places, kNearlyFullPeriodsMax);
+}
+
 void fields(auto& io, Is<Imprint> auto& imprint) {
   io.nested(imprint.date);
   io.number(imprint.format, 0, kReformatsMax);

@@ -112,8 +112,11 @@ bool OpenSeries::has_had(const Declare& declare) const {
   const auto is_declared = [&declare](const Definition& definition) {
     return applied_to(definition, declare) == definition;
   };
+  // A request that names only a higher max raises it, even back to an earlier value.
+  const bool only_raises_max = declare.omitted.format && !declare.omitted.max &&
+                               declare.definition.max > stored.definition.max;
   return is_declared(stored.definition) ||
-         (!declare.omitted.format && std::ranges::any_of(stored.earlier, is_declared));
+         (!only_raises_max && std::ranges::any_of(stored.earlier, is_declared));
 }
 
 std::optional<Outcome> OpenSeries::repeat(const services::StateStore& state,

@@ -26,6 +26,9 @@ namespace ticketd::series {
 inline constexpr std::string_view kTotalsKey = "G";
 inline constexpr char kSeriesTag = 'D', kPeriodTag = 'P', kLinkTag = 'R', kLineTag = 'N';
 
+/// Maximum size of StoredSeries::nearly_full. A further period replaces the least recent one.
+inline constexpr std::size_t kNearlyFullPeriodsMax = 32;
+
 /// The value of Totals::bytes at some time.
 struct Sample {
   std::uint64_t time_s = 0;
@@ -52,7 +55,7 @@ struct Totals {
   /// it is not recorded, and is 0.
   std::uint64_t paused_s = 0;
   std::uint64_t series_paused_by_operator = 0;
-  /// Number of series that have StoredSeries::nearly_full.
+  /// Number of series whose StoredSeries::nearly_full is not empty.
   std::uint64_t nearly_full_series = 0;
 };
 
@@ -76,9 +79,9 @@ struct StoredSeries {
   std::optional<Stamp> closed{};
   /// True if the series or one of its periods is closed.
   bool has_closed = false;
-  /// The latest number in the last tenth of the range. Unset once its period is closed, or the
-  /// counter has restarted.
-  std::optional<Place> nearly_full{};
+  /// The last numbers of the open periods that have used nine tenths of their range. A restart of
+  /// the counter removes the earlier periods.
+  std::vector<Place> nearly_full{};
 
   bool is_paused(const Totals& totals) const {
     return totals.is_paused && resumed != totals.pauses;

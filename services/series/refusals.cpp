@@ -169,6 +169,11 @@ std::optional<Outcome> refuse_continuation(const OpenSeries& series,
     return conflict(name + " has issued numbers, up to " + std::to_string(period->last) +
                     ", so it cannot continue another system's numbers");
   }
+  const Numbering& numbering = series.numbering;
+  if (numbering.restarts() && numbering.format().has(Format::Part::kShortYear) &&
+      !request.period.starts_with("20")) {
+    return unfit(name_of(series) + " prints {yy}, so the period must be in the years 2000 to 2099");
+  }
   if (request.last > definition.max) {
     return conflict(name + " ends at its max of " + std::to_string(definition.max));
   }
@@ -198,13 +203,14 @@ Outcome reached_max(const OpenSeries& series, std::string_view period) {
                     (period.empty() ? "" : "another period, or ") +
                     "a new series with another format");
   }
-  // The command has all parts, because an older log format resets omitted parts.
-  const Format& format = series.numbering.format();
-  const bool needs_restart = format.has_month_or_day() && !format.has_period();
-  const std::string options =
-      " --format=" + shell_quoted(definition.format) + " --start " +
-      std::to_string(definition.start) +
-      (needs_restart ? " --restart " + std::string(word_for(definition.restart)) : "") + " --max N";
+  // An older log format resets omitted parts. With a newer one, they could match an earlier
+  // definition.
+  const bool has_newer_format =
+      series.numbering.format().has_date() || !series.stored.earlier.empty();
+  const std::string options = has_newer_format
+                                  ? " --max N"
+                                  : " --format=" + shell_quoted(definition.format) + " --start " +
+                                        std::to_string(definition.start) + " --max N";
   return conflict(reached + ": declare the series again with a higher max" +
                   (highest == kNumberMax ? "" : " of up to " + std::to_string(highest)) +
                   ", as in " + command_for("create", series.name, "", options));

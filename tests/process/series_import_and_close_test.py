@@ -240,7 +240,7 @@ class ImportAndClose(SeriesTest):
 
     def test_import_refuses_contradictions_and_asks_about_doubts(self):
         self.succeed("create", "--format", "{year}-{number}", "--start", 2, "--dates", "ordered")
-        self.take(self.node, "own", date="2020-01-01")
+        self.take(self.node, "own", date="2020-01-02")
         for pattern, lines in [("another reference", "a,2020-2,,"),
                                ("'own' has 2019-2", "own,2019-2,,"),
                                ("has both", "a,2019-2,,\na,2019-3,,"),
@@ -251,14 +251,29 @@ class ImportAndClose(SeriesTest):
                                ("more than 1000000", "a,2019-2,,\nb,2019-2000000,,"),
                                ("as gaps(?s:.*)--yes", "a,2019-2,,\nb,2019-99,,"),
                                ("ticketd has issued(?s:.*)--yes", "a,2020-3,,"),
-                               ("voids numbers(?s:.*)--yes", "own,2020-2,void,2020-01-01"),
+                               ("later date(?s:.*)--yes", "a,2020-3,,2020-01-01"),
+                               ("lacks dates(?s:.*)--yes", "a,2019-2,,"),
+                               ("voids numbers(?s:.*)--yes", "own,2020-2,void,2020-01-02"),
                                ("later date(?s:.*)--yes",
                                 "a,2019-2,,2019-02-02\nb,2019-3,,2019-02-01")]:
             self.assert_refused(pattern, "import",
-                                f"reference,number,state,date\nvalid,2018-2,,\n{lines}\n")
+                                f"reference,number,state,date\nvalid,2018-2,,2018-01-01\n{lines}\n")
         # A continuation must not hide gaps.
         self.succeed("import", self.write(self.node, "reference,number\n,2017-5\n"))
         self.assert_exit(1, self.series(self.node, "continue", 9, "--period", 2017), "up to 5")
+
+    def test_an_import_adds_only_texts_that_mean_their_own_number(self):
+        self.succeed("create", "--format", "1{number}")
+        self.succeed("reformat", "--format", "{number:3}")
+        # In the first format, the gap at number 10 would have the text of number 110.
+        self.succeed("import", self.write(self.node, "reference,number\na,19\nb,011\nc,14\n"))
+        self.succeed("reformat", "--format", "R{month}-{number}")
+        self.assert_refused("question marks", "import", "reference,number\nd,R??-12\n")
+
+    def test_a_short_year_stands_for_one_century(self):
+        self.succeed("create", "--format", "{yy}-{number}")
+        self.assert_exit(1, self.series(self.node, "continue", 5, "--period", 1926), "2000 to 2099")
+        self.assert_refused("after the leader's date", "import", "reference,number\na,99-1\n")
 
     def test_a_changed_document_is_a_difference_until_it_is_canceled(self):
         self.succeed("create")

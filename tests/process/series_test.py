@@ -249,6 +249,9 @@ class OwnCluster(SeriesTest):
         assert_nearly_full()
         self.ask("PUT", node, "/periods/b", last=200)
         assert_nearly_full("b-200")
+        self.ask("PUT", node, "/periods/c", last=205)
+        self.ask("PUT", node, "/periods/c/close", last=205)
+        assert_nearly_full("b-200")
         self.ask("PUT", node, "/periods/b/close", last=200)
         assert_nearly_full()
 

@@ -69,7 +69,7 @@ TEST_CASE("an entry of log format 7, its records and the replies about them keep
     CHECK_MESSAGE(outcome.verdict == Verdict::kDone, outcome.message);
     calls += encode(outcome);
   }
-  CHECK(series.state.position().digest == 16'684'343'778'544'389'613U);
+  CHECK(series.state.position().digest == 15'307'539'620'866'946'507U);
   for (const Request& read : std::vector<Request>{FindNumber{"d", "2602-2"}, ShowPause{"d"},
                                                   Numbers{"d", "2026-03"}, Show{"s"}}) {
     const Outcome outcome = series.ask(read);

@@ -92,7 +92,7 @@ class RandomRequests {
     date_ = any_date(random_);
     period_ = kind_ == kWithPeriod ? one_of(random_, {"26", "27", "27", "2", "x2"})
                                    : sim::label_of(date_, restart());
-    // Only a take is refused if {yy} cannot print its year.
+    // With {yy}, the text of an inserted line of 1999 would mean 2099.
     if (period_.starts_with("1999")) period_.replace(0, 4, "2026");
   }
 

@@ -45,7 +45,9 @@ series::Outcome OneSeriesModel::create(const series::Declare& request) {
 
 std::optional<series::Outcome> OneSeriesModel::decided(const series::Declare& request) const {
   const auto is_declared = [&request](const auto& old) { return wanted_by(request, old) == old; };
-  const bool was_declared = !request.omitted.format && std::ranges::any_of(earlier, is_declared);
+  const bool only_raises_max =
+      request.omitted.format && wanted_by(request, definition).max > definition.max;
+  const bool was_declared = !only_raises_max && std::ranges::any_of(earlier, is_declared);
   if (!is_declared(definition) && !was_declared) return std::nullopt;
   return series::Outcome{.verdict = series::Verdict::kRepeated, .series = {summary()}};
 }
@@ -87,8 +89,8 @@ series::Outcome OneSeriesModel::change(const series::Declare& request, const ser
 series::Outcome OneSeriesModel::define(const series::Definition& wanted,
                                        const series::Batch& entry) {
   definition = wanted;
-  if (entry.version >= 2 && is_nearly_full(last_period_)) watched_period_ = last_period_;
-  if (!is_nearly_full()) watched_period_.reset();
+  if (entry.version >= 2 && is_nearly_full(last_period_)) watched_periods_.insert(last_period_);
+  std::erase_if(watched_periods_, [this](const auto& each) { return !is_nearly_full(each); });
   return {.series = {summary()}};
 }
 

@@ -38,7 +38,10 @@ series::Outcome OneSeriesModel::change(const series::Continue& request, const se
   };
   const std::uint64_t first = request.last + 1;
   if (first == old.first) return confirm(kRepeated);
-  if (is_closed(label) || !old.lines.empty() || request.last > definition.max) return {kConflict};
+  if (is_closed(label) || !old.lines.empty()) return {kConflict};
+  const bool has_short_year = definition.format.find("{yy}") != std::string::npos;
+  if (restarts() && has_short_year && (label < "2000" || label >= "2100")) return {kUnfit};
+  if (request.last > definition.max) return {kConflict};
   if (instead_of && (!old.before || old.before->number != instead_of)) return {kConflict};
   if (first < (instead_of ? definition.start : old.first)) return {kConflict};
 
@@ -48,6 +51,7 @@ series::Outcome OneSeriesModel::change(const series::Continue& request, const se
     if (last_period_ == label) last_period_.clear();
     return confirm(kDone);
   }
+  note_restart(label);
   set_before(label, first, definition.format, {entry.wall_clock_s, request.user});
   note_last(label, entry, false);
   return confirm(kDone);

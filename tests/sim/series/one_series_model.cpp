@@ -59,10 +59,15 @@ bool OneSeriesModel::has_closed() const {
          std::ranges::any_of(periods, [this](const auto& each) { return is_closed(each.first); });
 }
 
-bool OneSeriesModel::is_nearly_full(const std::optional<std::string>& period) const {
-  if (!period || !periods.contains(*period) || is_closed(*period)) return false;
+bool OneSeriesModel::is_nearly_full() const {
+  return std::ranges::any_of(watched_periods_,
+                             [this](const auto& each) { return is_nearly_full(each); });
+}
+
+bool OneSeriesModel::is_nearly_full(const std::string& period) const {
+  if (!periods.contains(period) || is_closed(period)) return false;
   const std::uint64_t range = definition.max - definition.start + 1;
-  return definition.max + 1 - next(*period) <= range / 10;
+  return definition.max + 1 - next(period) <= range / 10;
 }
 
 series::Summary OneSeriesModel::summary_with_last_of(const std::string& period) const {
@@ -185,21 +190,24 @@ series::Outcome OneSeriesModel::change(const series::Take& take, const series::B
 
 /// Requires that the line has the next number of its period.
 void OneSeriesModel::append(const Document& line, const series::Batch& entry, bool is_take) {
+  note_restart(line.period);
   periods.try_emplace(line.period, Period{*line.number}).first->second.lines.push_back(line);
   note_last(line.period, entry, is_take);
 }
 
-/// Call this after the last number of a period has changed. Once the counter has restarted, it no
-/// longer matters how full the earlier periods are.
+/// Call this before a period gets a number. Once the counter has restarted, it no longer matters
+/// how full the earlier periods are.
+void OneSeriesModel::note_restart(const std::string& label) {
+  if (!restarts() || periods.contains(label)) return;
+  watched_periods_.erase(watched_periods_.begin(), watched_periods_.lower_bound(label));
+}
+
+/// Call this after the last number of a period has changed.
 void OneSeriesModel::note_last(const std::string& label, const series::Batch& entry, bool is_take) {
-  const bool is_past = label < last_period_;
-  if (is_take || !is_past) last_period_ = label;
+  if (is_take || label >= last_period_) last_period_ = label;
   highest_ = std::max(highest_.value_or(0), next(label) - 1);
-  if (entry.version >= 2 && is_nearly_full(label)) {
-    if (!restarts() || !is_past) watched_period_ = label;
-  } else if (restarts() ? label >= watched_period_ : label == watched_period_) {
-    watched_period_.reset();
-  }
+  watched_periods_.erase(label);
+  if (entry.version >= 2 && is_nearly_full(label)) watched_periods_.insert(label);
 }
 
 std::optional<series::Outcome> OneSeriesModel::decided(const series::Void& request) const {

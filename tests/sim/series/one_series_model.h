@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -71,7 +72,7 @@ class OneSeriesModel {
   bool has_closed() const;
   bool is_closed(const std::string& period) const;
   bool issues_numbers() const { return !is_paused && !is_paused_by_operator_; }
-  bool is_nearly_full() const { return is_nearly_full(watched_period_); }
+  bool is_nearly_full() const;
   bool restarts() const { return definition.restart != series::Restart::kNever; }
   bool fits_period(const std::string& period) const;
   std::uint64_t next(const std::string& period) const;
@@ -102,11 +103,12 @@ class OneSeriesModel {
   std::optional<NumberText> meaning_of(const std::string& text) const;
   std::optional<series::Document> document_with(const std::string& text) const;
   bool is_text_of_number(const std::string& text) const;
-  bool is_nearly_full(const std::optional<std::string>& period) const;
+  bool is_nearly_full(const std::string& period) const;
   series::Verdict judge(const series::Declare& request) const;
   bool would_print_again(const std::string& format) const;
   series::Outcome define(const series::Definition& wanted, const series::Batch& entry);
   void append(const series::Document& line, const series::Batch& entry, bool is_take);
+  void note_restart(const std::string& label);
   void note_last(const std::string& label, const series::Batch& entry, bool is_take);
   series::Outcome add_lines(const std::vector<series::Document>& lines, series::Source source,
                             const series::Batch& entry);
@@ -118,8 +120,8 @@ class OneSeriesModel {
   std::string last_period_;
   /// The highest number that a period has had, even if it was corrected.
   std::optional<std::uint64_t> highest_;
-  /// The period that last became nearly full. The service watches no other one.
-  std::optional<std::string> watched_period_;
+  /// The periods that were nearly full at their last number, since the counter last restarted.
+  std::set<std::string> watched_periods_;
   std::optional<series::Stamp> closed_;
   bool is_paused_by_operator_ = false;
 };

@@ -100,7 +100,7 @@ class Series:
                 **{f'series_numbers{{state="{state}"}}': numbers[state] for state in numbers}}
 
     def nearly_full_count(self):
-        """A series with periods may warn only about the one that it has used last."""
+        """After a restart or a new max, a series may warn only about its current period."""
         full = [series for series in self.all.values() if series.nearly_full_periods()]
         least = sum(series.fits(None) for series in full)
         return Matching(f"{least} to {len(full)}", lambda count: least <= count <= len(full))
@@ -139,10 +139,11 @@ class Series:
         given = Definition(template, start, maximum, restart, dates)
         if not (is_explicit := set(given) != {None}):
             given = DEFAULTS._replace(dates=None)
-        if series and any(given.applied_to(each) == each for each in [
-                series.definition, *(series.earlier if given.template else ())]):
-            return defined(REPLAYED, series)
         wanted = given.applied_to(series.definition if series else DEFAULTS)
+        is_raise = series and not given.template and wanted.maximum > series.definition.maximum
+        if series and any(given.applied_to(each) == each for each in [
+                series.definition, *(() if is_raise else series.earlier)]):
+            return defined(REPLAYED, series)
         if wanted.restart not in possible_restarts(wanted.template):
             return INVALID, {}
         allowing = self.permissions_to_change(series, wanted, is_explicit) if series else ["take"]
