@@ -57,7 +57,8 @@ BUGS = (
         Edit("services/leader_service.h", "host().confirm_read([",
              "[](auto read) { read(true); }(["),), LOCK_CLIENTS),
     Bug("lock-entries-before-upgrade", "locks are written in a log format of older releases", (
-        Edit("services/leader_service.h", "this->machine().obstacle(host().log_format())", "{}"),
+        Edit("services/leader_service.h", "this->machine().obstacle(host().log_format())",
+             "std::string()"),
         Edit("replica/replica_host.cpp", "machines_.obstacle(command, log_format())", "{}")),
         LOCK_CLIENTS),
     Bug("locks-never-swept", "a lock expires only when a request names it", (
