@@ -122,6 +122,7 @@ TEST_CASE("the search for a collision of two formats never misses one") {
       const Numbering issued(random_definition()), wanted(random_definition());
       const std::uint64_t last = std::min(random.below(130), issued.format().highest_max());
       std::vector<Place> lasts;
+      lasts.reserve(kind.periods.size());
       for (const std::string& period : kind.periods) lasts.push_back({period, last});
       const bool is_found = find_collision(issued, lasts, wanted.format()).has_value();
       accepted += is_found ? 0 : 1;

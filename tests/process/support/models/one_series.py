@@ -60,6 +60,13 @@ class OneSeries:  # pylint: disable=too-many-instance-attributes
         self.highest = None  # the highest number of any period, even if it was corrected
         self.is_paused = False
 
+    def has_had(self, given):
+        """Returns True if the declaration fits the definition, or an earlier one."""
+        only_raises_maximum = (not given.template and
+                               given.applied_to(self.definition).maximum > self.definition.maximum)
+        return any(given.applied_to(each) == each
+                   for each in [self.definition, *(() if only_raises_maximum else self.earlier)])
+
     def fits(self, period):
         if length := PERIOD_LENGTHS[self.definition.restart]:
             return len(period or "") == length  # the test has no other labels of these lengths

@@ -140,9 +140,7 @@ class Series:
         if not (is_explicit := set(given) != {None}):
             given = DEFAULTS._replace(dates=None)
         wanted = given.applied_to(series.definition if series else DEFAULTS)
-        is_raise = series and not given.template and wanted.maximum > series.definition.maximum
-        if series and any(given.applied_to(each) == each for each in [
-                series.definition, *(() if is_raise else series.earlier)]):
+        if series and series.has_had(given):
             return defined(REPLAYED, series)
         if wanted.restart not in possible_restarts(wanted.template):
             return INVALID, {}
