@@ -48,6 +48,8 @@ class TicketPlugin : public Plugin {
   std::unique_ptr<Clients> make_clients(const ClientSetup& setup) override {
     options_.kinds = chosen<WorkloadKind>();
     options_.seed = setup.options.seed;
+    // Only with a long election timeout do clients wait until a node's own time limit ends.
+    options_.timeout = std::max(options_.timeout, 3 * setup.options.election_timeout);
     return std::make_unique<TicketClients>(setup, setup.options.directory / format().file, options_,
                                            protocol_, checked_);
   }

@@ -8,7 +8,7 @@ BUGS = (
         Edit("services/in_flight.h",
              "return Unknown{\"the request was written to the log, but not confirmed in time\"};",
              "return Refusal{Reason::kBusy, \"not confirmed in time\"};"),),
-        harness=("--nemesis", "partition-one-way")),
+        harness=("--nemesis", "partition-one-way", "--election-timeout", "2000")),
     Bug("another-term-answered", "a request is answered with whatever entry is at its index", (
         Edit("services/in_flight.h", "node.key() != log_position", "false"),)),
     Bug("no-answer-taken-for-not-done",
