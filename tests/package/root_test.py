@@ -165,7 +165,7 @@ class Package(unittest.TestCase):
         self.assertNotIn("/etc/ticketd/ticketd.conf", asks)
         self.assertEqual("path = /var/lib/ticketd/one\n", configuration.read_text("utf-8"))
         self.assertEqual("INV-2026-00002\n", self.debian.run(
-            "ticketd", "series", "take", "invoices", "order-4712", "--period", "2026"))
+            "ticketd", "series", "take", "invoices", "order-4712", "--date", "2026-03-31"))
 
     def back_up_as_the_timer_does(self) -> None:
         unit = self.debian.run("cat", "/lib/systemd/system/ticketd-backup.service")
