@@ -124,6 +124,12 @@ void fields(A& wire, M& m) {
   wire("p99_us", m.p99_us);
 }
 
+/// An element of a list of numbers.
+template <class A, Like<std::uint64_t> M>
+void fields(A& wire, M& number) {
+  wire("number", number);
+}
+
 template <class A, Like<MemberStatus> M>
 void fields(A& wire, M& m) {
   wire("applied_index", m.applied_index);
@@ -151,6 +157,12 @@ void fields(A& wire, M& m) {
   if (wire.since(5)) {
     wire.fixed("counters_hash", m.counters_hash);
     wire.text("mistaken_counter", m.mistaken_counter, ticket::kMaxNameBytes);
+  }
+  if (wire.since(6)) {
+    wire("verified_s", m.verified_s);
+    wire("verify_interval_s", m.verify_interval_s);
+    wire("repairs", m.repairs);
+    wire.list("repaired_s", m.repaired_s, kRepairsShownMax);
   }
 }
 
@@ -349,6 +361,7 @@ void fields(A& wire, M& m) {
   if (wire.since(4)) {
     wire("unlisted", m.unlisted);
   }
+  if (wire.since(6)) wire.prose("behind", m.behind);
 }
 
 template <class A, Like<HeldLock> M>

@@ -72,9 +72,19 @@ struct MemberStatus {
   std::uint64_t counters_hash = 0;
   /// The name of a held lock that a Redis client of the sender probably meant as a counter.
   std::string mistaken_counter{};
+  /// Unix time at which the sender last finished verifying all of its data. 0 if it never has, or
+  /// does not report the time.
+  std::uint64_t verified_s = 0;
+  /// The sender's --verify-interval. 0 if it never verifies its data, or does not report this.
+  std::uint64_t verify_interval_s = 0;
+  /// Number of times that the sender's data directory has ever been repaired.
+  std::uint64_t repairs = 0;
+  /// Unix times of the repairs in the last week, oldest first. At most kRepairsShownMax.
+  std::vector<std::uint64_t> repaired_s{};
 
   bool operator==(const MemberStatus&) const = default;
 };
+inline constexpr std::size_t kRepairsShownMax = 32;
 
 /// What the answering node knows about one member.
 struct MemberView {
@@ -91,6 +101,9 @@ struct MemberView {
   /// True if this member is missing from the answering node's --cluster list. Set only if that list
   /// contains the answering node itself.
   bool unlisted = false;
+  /// Why the leader cannot rely on the member to store entries, such as "is receiving a snapshot".
+  /// Empty if the member keeps up, or if the answering node does not lead or does not report this.
+  std::string behind{};
 
   bool operator==(const MemberView&) const = default;
 };

@@ -36,7 +36,8 @@ MemberStatus member_status() {
   return {Index(300), 0xd1, 4, 1 << 20, true, 1, Durability::kMedium, kAddresses, 86'400'000'000,
           true, "0.1.0", 1'700'000'000, {3, 6'000, 7'000},
           TlsReport{tls::Mode::kPrefer, "ticketd-0a1b2c3d", true}, {3, {40, 50, 6}}, "5d3f2a10",
-          1'800'000'000, true, 0xc0ffee, "invoices"};
+          1'800'000'000, true, 0xc0ffee, "invoices", 1'700'000'100, 86'400, 3,
+          {1'699'900'000, 1'699'990'000}};
 }
 
 StatusReply status_reply() {
@@ -69,6 +70,7 @@ StatusReply status_reply() {
   const raft::Member self{id_of(1, 1), true, false, {}, 0xaa, kAddresses};
   const raft::Member joiner{id_of(2, 90), false, true, id_of(2, 40), 0xbb, kAddresses};
   m.members = {{self, Index(301), {}, member_status()}, {joiner, {}, 1500, {}, "refused", true}};
+  m.members[1].behind = "is receiving a snapshot";
   m.log_format = 4;
   m.tree_nodes = 17;
   m.tree_sessions = 18;
