@@ -1,6 +1,7 @@
 // status, remove, transfer, upgrade: commands for the members of a running cluster.
 #include <algorithm>
 
+#include "base/times.h"
 #include "cli/commands/commands.h"
 #include "cli/console.h"
 #include "cli/rpc/local_node.h"
@@ -88,12 +89,16 @@ int status(const StatusCommand& command, RpcClient& rpc) {
   if (!node) return fail(node.error());
   status::StatusView view{*std::move(node), std::nullopt, command.may_found};
   view.leader = leader_status(rpc, view.node);
+  const std::vector<status::MemberRow> members = status::merged_members(view);
+  std::string disks;
+  for (const std::string& note : status::disk_notes(members, now_s())) {
+    disks += "warning: " + note + "\n";
+  }
   if (!command.check) {
-    return print(command.json ? status::status_json(view) : status::status_text(view));
+    return print(command.json ? status::status_json(view) : status::status_text(view) + disks);
   }
   const status::Health health = status::health_of(view);
-  const std::vector<status::MemberRow> members = status::merged_members(view);
-  std::string text = health.sentence + "\n";
+  std::string text = health.sentence + "\n" + disks;
   for (const auto& [name, note] : {std::pair("TLS: ", status::tls_steps(members)),
                                    std::pair("access: ", status::access_note(members)),
                                    std::pair("counters: ", status::counters_note(members)),

@@ -10,12 +10,12 @@ groups:
         labels: {severity: critical}
         annotations: {summary: "No leader: the cluster issues no numbers"}
       - alert: TicketdOneFailureFromStopping
-        expr: sum by (job) (ticketd_is_voter) <= floor(max by (job) (ticketd_members{suffrage="voter"}) / 2) + 1 and max by (job) (ticketd_members{suffrage="voter"}) > 2
+        expr: (sum by (job) (ticketd_is_voter) <= floor(max by (job) (ticketd_members{suffrage="voter"}) / 2) + 1 or max by (job) (ticketd_failed_voters) >= floor((max by (job) (ticketd_members{suffrage="voter"}) - 1) / 2)) and max by (job) (ticketd_members{suffrage="voter"}) > 2
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "One more failed node stops the cluster"}
       - alert: TicketdMemberBehind
-        expr: ticketd_peer_last_heard_seconds > 10 or ticketd_peer_lag_entries > 10000
+        expr: ticketd_peer_last_heard_seconds > 10 or ticketd_peer_lag_entries > 10000 or (ticketd_peer_lag_entries > 0 and rate(ticketd_peer_round_trip_seconds_count[5m]) == 0)
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "Node {{ $labels.peer }} is unreachable or lags far behind"}
@@ -60,6 +60,15 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations: {summary: "Disk flushes are slow"}
+      - alert: TicketdRepaired
+        expr: increase(ticketd_repairs_total[1d]) > 0
+        labels: {severity: warning}
+        annotations: {summary: "The node repaired itself because its disk returned damaged data: check or replace the disk"}
+      - alert: TicketdVerificationOverdue
+        expr: time() - ticketd_last_verification_timestamp_seconds > 2 * (ticketd_verification_interval_seconds > 0) and time() - process_start_time_seconds > 2 * ticketd_verification_interval_seconds
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "The node has not verified its data for twice its --verify-interval: check its log and its disk"}
       - alert: TicketdUnknownOutcomes
         expr: sum by (job) (rate(ticketd_requests_total{outcome="unknown"}[5m])) > 0.1
         for: 10m

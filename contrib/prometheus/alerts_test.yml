@@ -184,3 +184,46 @@ tests:
       - eval_time: 15m
         alertname: TicketdSlow
         exp_alerts: [{exp_labels: {job: t, severity: warning}, exp_annotations: {summary: "1 % of the requests for numbers take longer than 250 ms"}}]
+  # All three voters run, but from the tenth minute on node 3 stores nothing. Node 2 is just busy.
+  - interval: 1m
+    input_series:
+      - {series: 'ticketd_members{job="t",instance="a",suffrage="voter"}', values: '3x30'}
+      - {series: 'ticketd_failed_voters{job="t",instance="a"}', values: '0x9 1x20'}
+      - {series: 'ticketd_peer_lag_entries{job="t",instance="a",peer="2"}', values: '2x30'}
+      - {series: 'ticketd_peer_lag_entries{job="t",instance="a",peer="3"}', values: '0x9 2x20'}
+      - {series: 'ticketd_peer_round_trip_seconds_count{job="t",instance="a",peer="2"}', values: '0+1x30'}
+      - {series: 'ticketd_peer_round_trip_seconds_count{job="t",instance="a",peer="3"}', values: '7x30'}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: TicketdOneFailureFromStopping, exp_alerts: []}
+      - eval_time: 16m
+        alertname: TicketdOneFailureFromStopping
+        exp_alerts: [{exp_labels: {job: t, severity: warning}, exp_annotations: {summary: "One more failed node stops the cluster"}}]
+      - eval_time: 16m
+        alertname: TicketdMemberBehind
+        exp_alerts: [{exp_labels: {job: t, instance: a, peer: "3", severity: warning}, exp_annotations: {summary: "Node 3 is unreachable or lags far behind"}}]
+  # Node a restarts for its third repair. Node b restarts too, and was repaired long ago.
+  - interval: 5m
+    input_series:
+      - {series: 'ticketd_repairs_total{job="t",instance="a"}', values: '2x12 stale _ 3x320'}
+      - {series: 'ticketd_repairs_total{job="t",instance="b"}', values: '1x12 stale _ 1x320'}
+    alert_rule_test:
+      - eval_time: 2h
+        alertname: TicketdRepaired
+        exp_alerts: [{exp_labels: {job: t, instance: a, severity: warning}, exp_annotations: {summary: "The node repaired itself because its disk returned damaged data: check or replace the disk"}}]
+      - {eval_time: 26h, alertname: TicketdRepaired, exp_alerts: []}
+  # Nodes should verify every hour. Node a last did so after one hour, and restarts after four.
+  # Node b has turned verification off.
+  - interval: 5m
+    input_series:
+      - {series: 'ticketd_last_verification_timestamp_seconds{job="t",instance="a"}', values: '0x11 3600x60'}
+      - {series: 'ticketd_verification_interval_seconds{job="t",instance="a"}', values: '3600x72'}
+      - {series: 'process_start_time_seconds{job="t",instance="a"}', values: '0x47 14400x24'}
+      - {series: 'ticketd_last_verification_timestamp_seconds{job="t",instance="b"}', values: '0x72'}
+      - {series: 'ticketd_verification_interval_seconds{job="t",instance="b"}', values: '0x72'}
+      - {series: 'process_start_time_seconds{job="t",instance="b"}', values: '0x72'}
+    alert_rule_test:
+      - {eval_time: 3h, alertname: TicketdVerificationOverdue, exp_alerts: []}
+      - eval_time: 200m
+        alertname: TicketdVerificationOverdue
+        exp_alerts: [{exp_labels: {job: t, instance: a, severity: warning}, exp_annotations: {summary: "The node has not verified its data for twice its --verify-interval: check its log and its disk"}}]
+      - {eval_time: 5h, alertname: TicketdVerificationOverdue, exp_alerts: []}

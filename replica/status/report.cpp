@@ -6,6 +6,7 @@
 
 #include "base/log_event.h"
 #include "base/logger.h"
+#include "base/times.h"
 
 namespace ticketd::replica {
 
@@ -32,11 +33,37 @@ net::MemberView Report::view_of(const raft::Member& member,
   if (follower != followers.end()) {
     view.match_index = follower->match_index;
     view.last_heard_us = follower->last_heard;
+    view.behind = why_behind(*follower);
   }
   // Fall back on the member's last status report. Members exchange these even without a leader.
   const auto reported = peers_.book().heard_at(member.id);
   if (!view.last_heard_us && reported) view.last_heard_us = context_.now() - *reported;
   return view;
+}
+
+std::string Report::why_behind(const raft::FollowerStatus& follower) const {
+  if (follower.match_index == context_.node.last_index()) return {};
+  if (follower.state == raft::ReplicationState::kSnapshot) return "is receiving a snapshot";
+  const auto lag = follower_lags_.find(follower.id);
+  if (const auto since = lag == follower_lags_.end() ? std::nullopt : lag->second.behind_since()) {
+    return "has been behind for " + span((context_.now() - *since) / 1'000'000) +
+           " (check its disk and network)";
+  }
+  // Without this, a follower whose disk hangs would count for a while after each election.
+  return follower.match_index.value == 0 ? "has not confirmed an entry to this leader yet" : "";
+}
+
+/// Returns 0 if this node leads, or has no report from a leader.
+raft::Index Report::applied_by_leader() const {
+  const auto leader = context_.node.leader();
+  const net::MemberStatus* status = leader ? peers_.book().status(*leader) : nullptr;
+  return status == nullptr ? raft::Index(0) : status->applied_index;
+}
+
+bool Report::is_behind_leader() const {
+  // Right after a restart, own_lag_ knows nothing yet, and a rolling update must not continue.
+  const bool is_new = context_.now() - context_.began < 2 * LagWatch::kLimit;
+  return own_lag_.behind_since() || (is_new && context_.node.last_index() < applied_by_leader());
 }
 
 net::StatusReply Report::status() const {
@@ -113,7 +140,6 @@ void Report::send() {
   for (const raft::Member& member : context_.members().members()) {
     if (member.id != context_.self()) context_.transport.send(member.id, status);
   }
-  watch_followers();
   watch_space();
 }
 
@@ -130,18 +156,26 @@ void Report::watch_space() {
   }
 }
 
-/// Logs which members are far behind, and when they have caught up.
-void Report::watch_followers() {
-  if (!context_.host.leads()) return behind_.clear();
+/// Notes and logs which members are behind, and when they have caught up.
+void Report::watch_followers(raft::Time now) {
+  if (!context_.host.leads()) {
+    follower_lags_.clear();
+    return behind_.clear();
+  }
   for (const raft::FollowerStatus& follower : context_.node.followers(context_.now())) {
+    LagWatch& watch = follower_lags_[follower.id];
+    watch.update(now, follower.match_index, context_.node.last_index());
+    const bool is_slow = watch.behind_since().has_value();
     // A new leader does not know yet which entries the follower has.
-    if (follower.match_index.value == 0) continue;
+    if (follower.match_index.value == 0 && !is_slow) continue;
     const std::uint64_t lag = context_.node.last_index().value - follower.match_index.value;
     const std::uint64_t node = follower.id.node.value;
-    if (lag >= kBehindMax && behind_.insert(follower.id).second) {
+    if ((is_slow || lag >= kBehindMax) && behind_.insert(follower.id).second) {
       const LogEvent event("member_behind", {{"peer", node}, {"entries", lag}});
-      logger::info("member {} is {} entries behind", node, lag);
-    } else if (lag < kBehindMax / 2 && behind_.erase(follower.id) > 0) {
+      logger::info(
+          "member {} {}", node,
+          is_slow ? why_behind(follower) : "is " + std::to_string(lag) + " entries behind");
+    } else if (!is_slow && lag < kBehindMax / 2 && behind_.erase(follower.id) > 0) {
       const LogEvent event("member_caught_up", {{"peer", node}});
       logger::info("member {} has caught up", node);
     }
@@ -150,15 +184,16 @@ void Report::watch_followers() {
 
 void Report::expire(raft::Time now) {
   if (!traffic_.is_due(now)) return;
+  watch_followers(now);
+  const raft::Index applied = context_.host.state().position().index;
+  own_lag_.update(now, applied, applied_by_leader());
   std::map<raft::MemberId, metrics::Answers> all;
   if (context_.callbacks.answers) all.emplace(context_.self(), context_.callbacks.answers());
   for (const raft::Member& member : context_.members().members()) {
     const net::MemberStatus* status = peers_.book().status(member.id);
     if (status != nullptr) all.emplace(member.id, status->answers);
   }
-  const bool behind =
-      context_.node.commit_index().value - context_.host.state().position().index.value >=
-      kBehindMax;
+  const bool behind = context_.node.commit_index().value - applied.value >= kBehindMax;
   // If this node cannot reach a majority, the cluster may still be working without it. So do not
   // record this time as an outage.
   const bool alone = !peers_.leader() && !leader_.majority_is_present();

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "base/escaped.h"
 #include "server/status/series.h"
 
 namespace ticketd::status {
@@ -26,6 +27,7 @@ std::string fault_of(const net::MemberView& view, std::uint64_t last_index) {
     return name_of(view) + " silent for " + std::to_string(silent_us / 1'000'000) + " s";
   }
   if (!view.unreachable.empty()) return name_of(view) + " cannot be reached";
+  if (!view.behind.empty()) return name_of(view) + " " + escaped(view.behind);
   const std::uint64_t match = view.match_index ? view.match_index->value : 0;
   const std::uint64_t behind = last_index - std::min(last_index, match);
   return behind < kBehindMax ? std::string()
@@ -70,15 +72,9 @@ Health health_of(const StatusView& view) {
   }
   const net::StatusReply& leader = *view.leader;
   if (!leader.closed.empty()) return {Level::kDown, "not open yet: " + leader.closed};
-  std::size_t voters = 0;
-  std::vector<std::string> faults;
-  for (const net::MemberView& member : leader.members) {
-    if (!member.member.voter) continue;
-    ++voters;
-    if (member.member.id == leader.self) continue;
-    std::string fault = fault_of(member, leader.last_index.value);
-    if (!fault.empty()) faults.push_back(std::move(fault));
-  }
+  const auto voters = static_cast<std::size_t>(std::ranges::count_if(
+      leader.members, [](const net::MemberView& member) { return member.member.voter; }));
+  const std::vector<std::string> faults = voter_faults(leader);
   for (const net::MemberView& member : leader.members) {
     // Ignore low disk space on members that the leader has not heard from recently.
     const bool is_there =
@@ -95,6 +91,16 @@ Health health_of(const StatusView& view) {
   const std::size_t spare = voters == 0 ? 0 : (voters - 1) / 2;
   return {Level::kHealthy, "healthy: " + of + " of " + of + " voters, may lose " +
                                (spare == 0 ? "none" : std::to_string(spare))};
+}
+
+std::vector<std::string> voter_faults(const net::StatusReply& leader) {
+  std::vector<std::string> faults;
+  for (const net::MemberView& view : leader.members) {
+    if (!view.member.voter || view.member.id == leader.self) continue;
+    std::string fault = fault_of(view, leader.last_index.value);
+    if (!fault.empty()) faults.push_back(std::move(fault));
+  }
+  return faults;
 }
 
 std::vector<std::string> learner_faults(const net::StatusReply& leader) {

@@ -28,6 +28,8 @@ struct Health {
 };
 
 Health health_of(const StatusView& view);
+/// Returns one sentence for each voter that the leader cannot rely on.
+std::vector<std::string> voter_faults(const net::StatusReply& leader);
 /// Returns the faults of permanent learners. The cluster works without these learners, but they
 /// hold copies of the data for disaster recovery.
 std::vector<std::string> learner_faults(const net::StatusReply& leader);

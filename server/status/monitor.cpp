@@ -22,15 +22,17 @@ std::vector<http::Check> Monitor::checks() {
   replica::Replica& replica = *member_.replica;
   const raft::Node& node = replica.node();
   const std::uint64_t behind = node.commit_index().value - replica.position().index.value;
+  std::string log_fault = replica.report().is_behind_leader() ? "this node does not keep up" : "";
+  if (behind >= kBehindMax) {
+    log_fault = std::to_string(behind) + " committed entries are not applied yet";
+  }
   return {
       {"service",
        replica.life() == services::Life::kServing && !leaves_ ? "" : "this node is shutting down"},
       {"membership", replica.membership().has_joined() ? "" : replica.membership().progress()},
       {"leader", leader_fault(replica)},
       {"open", replica.why_closed()},
-      {"log", behind < kBehindMax
-                  ? ""
-                  : std::to_string(behind) + " committed entries are not applied yet"},
+      {"log", log_fault},
   };
 }
 

@@ -5,6 +5,7 @@
 
 #include "base/hex.h"
 #include "base/version.h"
+#include "server/status/health.h"
 #include "server/status/monitor.h"
 #include "server/status/process_figures.h"
 
@@ -90,6 +91,9 @@ void Monitor::write_peer_metrics(metrics::Page& page) {
   replica::Replica& replica = *member_.replica;
   const auto peers = peers_of(replica);
   if (replica.leads()) {
+    page.only("ticketd_failed_voters", Kind::kGauge,
+              "Voters that are unreachable or do not keep up. Only on the leader.",
+              status::voter_faults(replica.report().status()).size());
     page.family("ticketd_peer_lag_entries", Kind::kGauge,
                 "Log entries that a member does not have yet. Only on the leader.");
     for (const raft::FollowerStatus& follower : replica.node().followers(replica.now())) {
@@ -225,6 +229,13 @@ void Monitor::write_disk_metrics(metrics::Page& page) {
   page.only("ticketd_space_low", Kind::kGauge,
             "1 if no numbers are issued because a voter is short of space, otherwise 0.",
             flag(!member_.replica->lack_of_space().empty()));
+  const net::MemberStatus own = member_.replica->report().own_status();
+  page.only("ticketd_last_verification_timestamp_seconds", Kind::kGauge,
+            "Unix time at which this node last verified all of its data, or 0.", own.verified_s);
+  page.only("ticketd_verification_interval_seconds", Kind::kGauge,
+            "Time between verifications (--verify-interval), or 0.", own.verify_interval_s);
+  page.only("ticketd_repairs_total", Kind::kCounter,
+            "Repairs of this node's data. A restart does not reset the count.", own.repairs);
 }
 
 void Monitor::write_state_metrics(metrics::Page& page) {

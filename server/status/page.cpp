@@ -136,7 +136,12 @@ std::string heard_text(const MemberRow& row) {
   return seconds == 0 ? "now" : span(seconds) + " ago";
 }
 
-Html member(const StatusView& view, const MemberRow& row) {
+std::string verified_text(const MemberRow& row, std::uint64_t now_s) {
+  if (!row.status || row.status->verified_s == 0) return "-";
+  return span(now_s - std::min(now_s, row.status->verified_s)) + " ago";
+}
+
+Html member(const StatusView& view, const MemberRow& row, std::uint64_t now_s) {
   const std::string& address = row.member.addresses.of("http");
   const std::uint64_t id = row.member.id.node.value;
   Html out;
@@ -157,12 +162,13 @@ Html member(const StatusView& view, const MemberRow& row) {
       << (row.status && row.status->tls ? to_string(row.status->tls->mode) : "-")
       << "</td><td class=\"n\" data-is=\"Entries behind\">" << (row.lag ? number(*row.lag) : "-")
       << "</td><td class=\"n\" data-is=\"Last heard\">" << (is_silent(row) ? "\u26a0 " : "")
-      << heard_text(row) << "</td><td class=\"n\" data-is=\"Free space\">"
+      << heard_text(row) << "</td><td class=\"n\" data-is=\"Verified\">"
+      << verified_text(row, now_s) << "</td><td class=\"n\" data-is=\"Free space\">"
       << (row.status ? size(row.status->free_bytes) : "-") << "</td></tr>";
   return out;
 }
 
-Html members(const StatusView& view) {
+Html members(const StatusView& view, std::uint64_t now_s) {
   std::vector<MemberRow> rows = merged_members(view);
   std::stable_partition(rows.begin(), rows.end(), is_silent);
   Html out;
@@ -170,10 +176,9 @@ Html members(const StatusView& view) {
          "<th scope=\"col\">Node</th><th scope=\"col\">Role</th><th scope=\"col\">Address</th>"
          "<th scope=\"col\">Version</th><th scope=\"col\">TLS</th>"
          "<th scope=\"col\" class=\"n\">Entries behind</th>"
-         "<th scope=\"col\" class=\"n\">Last heard</th><th scope=\"col\" class=\"n\">Free "
-         "space</th>"
-         "</tr></thead><tbody>";
-  for (const MemberRow& row : rows) out << member(view, row);
+         "<th scope=\"col\" class=\"n\">Last heard</th><th scope=\"col\" class=\"n\">Verified</th>"
+         "<th scope=\"col\" class=\"n\">Free space</th></tr></thead><tbody>";
+  for (const MemberRow& row : rows) out << member(view, row, now_s);
   out << "</tbody></table></section>";
   return out;
 }
@@ -270,8 +275,9 @@ std::string html_of(const Page& page) {
   Html out;
   out << head(banner, page) << "<body>" << sentence(banner, health)
       << "<section id=\"lost\" role=\"status\" hidden></section><main>"
-      << node_line(page.view, page.now_s) << notes(page.view, page.now_s) << members(page.view)
-      << page.section << "<section id=\"traffic\" data-live><h2>The last 15 minutes</h2>"
+      << node_line(page.view, page.now_s) << notes(page.view, page.now_s)
+      << members(page.view, page.now_s) << page.section
+      << "<section id=\"traffic\" data-live><h2>The last 15 minutes</h2>"
       << charts(page.steps, last_minute(page.view)) << "</section>" << space(page.view.node);
   for (const ServicePart& part : page.view.parts) {
     if (part.html != nullptr) out << part.html(page.view.node, page.now_s);

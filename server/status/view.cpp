@@ -133,6 +133,8 @@ std::vector<Cell> cells_of(const StatusView& view, const MemberRow& row) {
   const std::string& redis = member.addresses.of("redis");
   std::optional<std::uint64_t> match, heard_ms, applied, uptime_s, newest_format, certificate_end_s;
   std::optional<std::string> digest, durability, version, tls, access;
+  std::optional<std::uint64_t> verified_s, verify_interval_s;
+  Json repaired_s = Json::array();
   if (row.match_index) match = row.match_index->value;
   if (row.last_heard_us) heard_ms = *row.last_heard_us / 1000;
   if (row.status) {
@@ -145,6 +147,9 @@ std::vector<Cell> cells_of(const StatusView& view, const MemberRow& row) {
     newest_format = row.status->newest_format;
     if (row.status->certificate_end_s > 0) certificate_end_s = row.status->certificate_end_s;
     if (row.status->tls) tls = to_string(row.status->tls->mode);
+    if (row.status->verified_s > 0) verified_s = row.status->verified_s;
+    if (row.status->verify_interval_s > 0) verify_interval_s = row.status->verify_interval_s;
+    for (const std::uint64_t at : row.status->repaired_s) repaired_s.push_back(at);
   }
   const std::string star = member.id == view.node.self ? "*" : "";
   return {
@@ -168,6 +173,9 @@ std::vector<Cell> cells_of(const StatusView& view, const MemberRow& row) {
       {"", "", "access", access},
       {"", "", "certificate_end_s", certificate_end_s},
       {"UPTIME", or_dash(uptime_s, span), "uptime_s", uptime_s},
+      {"VERIFIED", or_dash(verified_s, utc), "verified_s", verified_s},
+      {"", "", "verify_interval_s", verify_interval_s},
+      {"", "", "repaired_s", repaired_s},
   };
 }
 

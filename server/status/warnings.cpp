@@ -97,6 +97,29 @@ std::string replaced_note(const std::vector<MemberRow>& members) {
   return text;
 }
 
+std::vector<std::string> disk_notes(const std::vector<MemberRow>& members, std::uint64_t now_s) {
+  std::vector<std::string> notes;
+  for (const MemberRow& row : members) {
+    if (!row.status) continue;
+    const net::MemberStatus& status = *row.status;
+    const std::string node = "node " + number(row.member.id.node);
+    std::string times;
+    for (const std::uint64_t at : status.repaired_s) times += (times.empty() ? "" : ", ") + utc(at);
+    if (!times.empty()) {
+      notes.push_back(node + " repaired itself at " + times +
+                      ", because its disk returned damaged data: check or replace that disk");
+    }
+    // Count only the time since the member's start, because it cannot verify while it is down.
+    const std::uint64_t waited_s = std::min(now_s - std::min(now_s, status.verified_s),
+                                            status.uptime_us.value_or(0) / 1'000'000);
+    if (status.verify_interval_s > 0 && waited_s > 2 * status.verify_interval_s) {
+      notes.push_back(node + " has not verified its data for " + span(waited_s) +
+                      ", so damage may go unnoticed: check its log and its disk");
+    }
+  }
+  return notes;
+}
+
 std::string founding_note(const StatusView& view) {
   const bool is_open = view.leader && view.leader->closed.empty();
   if (!is_open || !view.may_found) return {};
@@ -105,9 +128,9 @@ std::string founding_note(const StatusView& view) {
 }
 
 std::vector<std::string> warnings_of(const StatusView& view, std::uint64_t now_s) {
-  std::vector<std::string> notes;
   std::map<std::string, std::vector<std::string>> versions, levels;
   const std::vector<MemberRow> members = merged_members(view);
+  std::vector<std::string> notes = disk_notes(members, now_s);
   for (const MemberRow& row : members) {
     const std::string node = number(row.member.id.node);
     if (!row.unreachable.empty()) {

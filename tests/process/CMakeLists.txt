@@ -61,8 +61,9 @@ if(NOT TICKETD_SANITIZE)
   process_test(web_page long)
   process_test(zookeeper_exact_limits long)
   process_test(zookeeper_model long)
-  # With sanitizers, credential_changes would take minutes. The other two preload the shim.
+  # With sanitizers, credential_changes would take minutes. The others preload the shim.
   process_test(credential_changes long)
+  process_test(health long)
   process_test(timeouts)
   process_test(writeback)
 endif()

@@ -192,6 +192,29 @@ TEST_CASE("the leader refuses requests while a voter is low on space") {
   CHECK(std::holds_alternative<Done>(cluster.take(leader)));
 }
 
+TEST_CASE("a busy follower keeps up, but not while it needs seconds for each entry") {
+  Three cluster;
+  const std::uint64_t leader = cluster.await_leader();
+  const std::uint64_t slow = cluster.follower();
+  // Takes a ticket every 100 ms, and returns after how many the follower was said to be behind.
+  const auto times_behind = [&](raft::Micros flush, int tickets) {
+    cluster.at(slow).disk->flush = flush;
+    int times = 0;
+    for (int i = 0; i < tickets; ++i) {
+      cluster.world.run_for(kSecond / 10);
+      REQUIRE(std::holds_alternative<Done>(cluster.take(leader)));
+      const net::StatusReply status = cluster.at(leader).replica->report().status();
+      if (!status.members.at(slow - 1).behind.empty()) ++times;
+    }
+    return times;
+  };
+  CHECK(times_behind(kSecond / 2, 100) == 0);
+  times_behind(4 * kSecond, 60);
+  CHECK(times_behind(4 * kSecond, 200) == 200);
+  times_behind(kSecond / 2, 100);
+  CHECK(times_behind(kSecond / 2, 100) == 0);
+}
+
 TEST_CASE("a leader whose disk hangs is replaced") {
   Three cluster;
   const std::uint64_t leader = cluster.await_leader();

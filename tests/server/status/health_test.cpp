@@ -77,6 +77,12 @@ TEST_CASE("a voter counts as healthy as soon as it has caught up") {
         "at risk, one more failure stops the cluster: node 2 is 1000 entries behind");
 }
 
+TEST_CASE("a voter does not count if the leader says that it does not keep up") {
+  StatusView view = cluster_of(5);
+  view.leader->members[1].behind = "is receiving a snapshot";
+  CHECK(fault(view) == "4 of 5 voters, may lose 1 more: node 2 is receiving a snapshot");
+}
+
 TEST_CASE("learners do not affect the health of the cluster") {
   StatusView view = cluster_of(4);
   view.leader->members[3].member.voter = false;

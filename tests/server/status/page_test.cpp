@@ -126,6 +126,12 @@ TEST_CASE("the page lists silent members first") {
   CHECK(has(markup, "40 s ago"));
 }
 
+TEST_CASE("the page says when each member last verified its data") {
+  Page shown = page();
+  change(shown.view, 2, [&](net::MemberView& of) { of.status->verified_s = shown.now_s - 7200; });
+  CHECK(has(html_of(shown), "data-is=\"Verified\">2 h ago<"));
+}
+
 TEST_CASE("the bar for used space marks the point at which tickets are refused") {
   const std::string markup = html_of(page());
   CHECK(has(markup, "class=\"used\" d=\"M0 0h100v"));

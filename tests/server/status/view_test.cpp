@@ -61,6 +61,9 @@ net::StatusReply reply(MemberId self, Role role) {
     view.status->newest_format = 4;
     view.status->version = "0.1.0";
     view.status->uptime_us = 7'200'999'999;
+    view.status->verified_s = 1'700'000'000;
+    view.status->verify_interval_s = 86'400;
+    view.status->repaired_s = {1'699'000'000};
   }
   return out;
 }
@@ -198,11 +201,14 @@ TEST_CASE("the status in JSON has the documented fields") {
                                              {"newest_log_format", 4},
                                              {"tls", nullptr},
                                              {"access", nullptr},
-                                             {"certificate_end_s", nullptr}});
+                                             {"certificate_end_s", nullptr},
+                                             {"verified_s", 1'700'000'000},
+                                             {"verify_interval_s", 86'400},
+                                             {"repaired_s", {1'699'000'000}}});
   const auto& third = json["members"][2];
   CHECK(third["suffrage"] == "learner");
   for (const char* name : {"match_index", "lag", "last_heard_ms", "applied_index", "digest",
-                           "durability", "uptime_s"}) {
+                           "durability", "uptime_s", "verified_s"}) {
     CAPTURE(name);
     CHECK(third[name].is_null());
   }
@@ -276,10 +282,10 @@ space    12.0 MiB of 1000.0 MiB used, 988.0 MiB free
 load     - tickets/s, p99 - in the last minute
 disk     42 flushes, 0 checkpoints (0.0 MiB, the last 0.0 MiB), snapshots: 0 made, 0 installed
 
-ID  ROLE      SUFFRAGE  PEER            HTTP            REDIS           DURABILITY  VERSION  FORMAT  TLS  MATCH  LAG  LAST HEARD  APPLIED  UPTIME
-1   leader    voter     127.0.0.1:9001  127.0.0.1:8001  127.0.0.1:7001  high        0.1.0    4       -      110    0           -       97     2 h
-2*  follower  voter     127.0.0.1:9002  127.0.0.1:8002  127.0.0.1:7002  high        0.1.0    4       -      100   10       12 ms       97     2 h
-3   silent    learner   127.0.0.1:9003  127.0.0.1:8003  -               -           -        -       -        -    -           -        -       -
+ID  ROLE      SUFFRAGE  PEER            HTTP            REDIS           DURABILITY  VERSION  FORMAT  TLS  MATCH  LAG  LAST HEARD  APPLIED  UPTIME              VERIFIED
+1   leader    voter     127.0.0.1:9001  127.0.0.1:8001  127.0.0.1:7001  high        0.1.0    4       -      110    0           -       97     2 h  2023-11-14T22:13:20Z
+2*  follower  voter     127.0.0.1:9002  127.0.0.1:8002  127.0.0.1:7002  high        0.1.0    4       -      100   10       12 ms       97     2 h  2023-11-14T22:13:20Z
+3   silent    learner   127.0.0.1:9003  127.0.0.1:8003  -               -           -        -       -        -    -           -        -       -                     -
 )");
 }
 
@@ -309,7 +315,7 @@ TEST_CASE("the uptime is shown in the largest unit that gives a value of at leas
   for (const auto& [seconds, text] : told) {
     StatusView view{reply(id(2, 3), Role::kFollower), std::nullopt};
     view.node.members[1].status->uptime_us = seconds * 1'000'000;
-    CHECK(status_text(view).find("  " + text + "\n") != std::string::npos);
+    CHECK(status_text(view).find("  " + text + "  2023") != std::string::npos);
   }
 }
 

@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "server/status/health.h"
 #include "tests/server/status/views.h"
 
 namespace ticketd::status {
@@ -44,6 +45,36 @@ TEST_CASE("members that serve Redis clients with different counters are reported
   CHECK(warnings_of(view, kNow) ==
         Notes{"nodes 1 and 2 have Redis counters abc00000, node 3 has no Redis counters: start all "
               "nodes with the same --redis-counters"});
+}
+
+TEST_CASE("repairs are reported, but leave the cluster healthy") {
+  StatusView view = healthy();
+  change(view, 1, [](net::MemberView& of) { of.status->repaired_s = {kNow - 3600, kNow}; });
+  CHECK(warnings_of(view, kNow) ==
+        Notes{"node 2 repaired itself at 2025-12-20T06:30:15Z, 2025-12-20T07:30:15Z, because its "
+              "disk returned damaged data: check or replace that disk"});
+  CHECK(health_of(view).is_healthy());
+}
+
+TEST_CASE("a verification is overdue after a member has run for two intervals without one") {
+  const auto notes = [](std::uint64_t interval_s, std::uint64_t verified_s, std::uint64_t up_s) {
+    StatusView view = healthy();
+    change(view, 1, [&](net::MemberView& member) {
+      member.status->verify_interval_s = interval_s;
+      member.status->verified_s = verified_s;
+      member.status->uptime_us = up_s * 1'000'000;
+    });
+    return warnings_of(view, kNow);
+  };
+  const Notes overdue{
+      "node 2 has not verified its data for 21 s, so damage may go unnoticed: check its log and "
+      "its disk"};
+  CHECK(notes(10, kNow - 21, 500) == overdue);
+  CHECK(notes(10, 0, 21) == overdue);
+  CHECK(notes(10, kNow - 20, 500).empty());
+  CHECK(notes(10, kNow - 500, 20).empty());
+  CHECK(notes(10, kNow + 5, 500).empty());  // the member's clock is ahead
+  CHECK(notes(0, 0, 500).empty());
 }
 
 TEST_CASE("an unreachable member is reported with its address and the reason") {

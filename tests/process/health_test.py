@@ -1,0 +1,62 @@
+#!/usr/bin/python3
+"""A member that runs but stores nothing does not count. Once the status says "may lose 1" again,
+the cluster survives the loss of another node."""
+
+from catchup_test import compact_past, names
+from support.harness import ProcessTest, main, wait_until
+from support.http_client import curl, ticket
+from support.peer_client import Pump
+from support.shim import Shim
+from support.slow_link import SlowLink
+
+SYNCS = 8  # kSync in jepsen/shim/control.h
+
+
+class Health(ProcessTest):
+    def assert_at_risk(self, leader, member, reason):
+        wait_until(lambda: f"node {member.id} {reason}" in leader.status()["health"], reason)
+        self.assert_exit(1, leader.ticketd("status", "--check"))
+        self.assertIn("\nticketd_failed_voters 1\n", curl(leader.url + "metrics").text)
+        readyz = f"http://{member.host}:{member.http_port}/readyz"
+        wait_until(lambda: "does not keep up" in curl(readyz).text, "a node that is not ready")
+
+    def lose_a_node_once_healthy(self, cluster):
+        wait_until(lambda: "may lose 1" in cluster[1].status()["health"], "a healthy cluster", 60)
+        cluster[2].kill()
+        self.assertEqual(200, curl("-d", "", cluster[1].url).status)
+
+    def test_a_follower_whose_disk_hangs_does_not_count(self):
+        cluster = self.new_cluster(2, "--election-timeout", 1500)
+        hung = cluster.add(3)
+        disk = Shim(hung).control
+        hung.join(cluster[1])
+        cluster.lead(cluster[2])
+        disk.hung = SYNCS
+        ticket(cluster[2])
+        self.assert_at_risk(cluster[2], hung, "has been behind for")
+        cluster.lead(cluster[1])
+        self.assertFalse(cluster[1].status()["healthy"])
+        cluster[1].wait_line("member 3 has been behind")
+        disk.hung = 0
+        cluster[1].wait_line("member 3 has caught up")
+        self.lose_a_node_once_healthy(cluster)
+
+    def test_a_follower_that_receives_a_snapshot_does_not_count(self):
+        cluster = self.new_cluster(2, "--db-size", 32, "--election-timeout", 1500)
+        slow = cluster.add(3, advertise="127.0.0.2")
+        with SlowLink(("127.0.0.2", slow.raft_port), ("127.0.0.1", slow.raft_port), None) as link:
+            slow.join(cluster[1])
+            slow.kill()
+            cluster.lead(cluster[1])
+            last_stored = cluster[1].status()["last_index"]
+            with Pump(cluster, names(5_000)) as pump:
+                compact_past(cluster, pump, last_stored)
+            link.bytes_per_s = 10_000
+            slow.rejoin()
+            self.assert_at_risk(cluster[1], slow, "is receiving a snapshot")
+            link.bytes_per_s = None
+            self.lose_a_node_once_healthy(cluster)
+
+
+if __name__ == "__main__":
+    main()
