@@ -113,7 +113,7 @@ std::vector<std::string> disk_notes(const std::vector<MemberRow>& members, std::
     const std::uint64_t waited_s = std::min(now_s - std::min(now_s, status.verified_s),
                                             status.uptime_us.value_or(0) / 1'000'000);
     if (status.verify_interval_s > 0 && waited_s > 2 * status.verify_interval_s) {
-      notes.push_back(node + " has not verified its data for " + span(waited_s) +
+      notes.push_back(node + " has not verified its data for at least " + span(waited_s) +
                       ", so damage may go unnoticed: check its log and its disk");
     }
   }

@@ -67,8 +67,8 @@ TEST_CASE("a verification is overdue after a member has run for two intervals wi
     return warnings_of(view, kNow);
   };
   const Notes overdue{
-      "node 2 has not verified its data for 21 s, so damage may go unnoticed: check its log and "
-      "its disk"};
+      "node 2 has not verified its data for at least 21 s, so damage may go unnoticed: check its "
+      "log and its disk"};
   CHECK(notes(10, kNow - 21, 500) == overdue);
   CHECK(notes(10, 0, 21) == overdue);
   CHECK(notes(10, kNow - 20, 500).empty());
