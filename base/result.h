@@ -13,6 +13,8 @@ namespace ticketd {
 /// An error message for the operator: what failed, what was found, and what was expected.
 struct Error {
   std::string message;
+  /// True if stored data is damaged, so that only another copy can help.
+  bool is_damage = false;
 };
 
 /// A value or an Error. Both convert implicitly:

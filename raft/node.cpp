@@ -193,6 +193,12 @@ bool Node::ready_to_serve() const {
 Index Node::commit_index() const { return state_->commit_index(); }
 Index Node::applied_index() const { return state_->handed_out; }
 Index Node::last_index() const { return state_->log.last_index(); }
+bool Node::fits_committed(Index index, Term term) const {
+  const Log& log = state_->log;
+  if (index > commit_index()) return term >= log.term_at(commit_index());
+  return index < log.compacted().index ? term <= log.compacted().term : log.matches(index, term);
+}
+
 Term Node::last_term() const { return state_->log.last_term(); }
 SnapshotId Node::compacted_snapshot() const { return state_->log.compacted(); }
 const ConfigurationAt& Node::configuration() const { return state_->log.configuration(); }

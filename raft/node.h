@@ -205,6 +205,8 @@ class Node {
   Index applied_index() const;
   Index last_index() const;
   Term last_term() const;
+  /// Returns false if a log with this entry cannot contain all entries that this node has committed.
+  bool fits_committed(Index index, Term term) const;
   SnapshotId compacted_snapshot() const;
   /// configuration() returns the newest configuration in the log, even if it is uncommitted.
   /// committed_configuration() returns the newest committed one.

@@ -123,11 +123,12 @@ void Node::State::go_on_with_snapshot(Progress& follower, const SnapshotResponse
     if (response.next_offset == sending.held && only_that_is_out) {
       return;
     }
-    if (sending.whole()) {  // the follower rejected the complete file as corrupt
-      sending = {};         // request a new file
-    } else {
-      sending.go_back(response.next_offset, now);
+    if (sending.whole()) {  // the follower refused the complete file: start over after a pause
+      sending = {};
+      sending.due = now + 2 * options.election_timeout_max;
+      return;
     }
+    sending.go_back(response.next_offset, now);
   }
   if (sending.sent > sending.held || sending.whole()) {
     sending.due = now + options.snapshot_chunk_timeout;

@@ -1,7 +1,7 @@
 # One member of a cluster over its disk, transport and loop. The simulator links this much of a node.
 ticketd_library(replica
   SOURCES applier.cpp backups.cpp contents.cpp leader_calls.cpp local_member.cpp recovery.cpp
-          replica.cpp replica_host.cpp restoration.cpp services.cpp waits.cpp
+          replica.cpp replica_host.cpp restoration.cpp services.cpp verifier.cpp waits.cpp
           members/founding.cpp members/member_book.cpp members/membership.cpp
           members/old_members.cpp members/peers.cpp
           status/cluster_traffic.cpp status/entry_latency.cpp status/report.cpp

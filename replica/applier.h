@@ -76,6 +76,10 @@ class Applier {
   void begin_install();
   void installed(const store::AppliedState& state);
   void install_failed();
+  /// See StateStore::recount().
+  std::optional<std::uint64_t> recount(const services::Range& range) {
+    return state_store_.recount(range);
+  }
   void stop() { stage_ = Stage::kStopped; }
 
   void check_invariants() const;

@@ -42,6 +42,10 @@ struct ReplicaOptions {
   std::vector<std::string> old_addresses{};
   /// Peer addresses on the --cluster list. Empty if the option is not set.
   std::vector<std::string> list{};
+  /// The time between verifications of all data (Verifier), and before the first one. With an
+  /// interval of 0, the node verifies only if its state differs from that of another member.
+  raft::Micros verify_interval = 0;
+  raft::Micros verify_after = 0;
 };
 
 /// Why a replica had to stop.
@@ -50,9 +54,15 @@ enum class End {
   kRemoved,
   /// A different cluster lists this node as a member.
   kForeignCluster,
-  /// The state differs from the leader's, or a command cannot be decoded.
+  /// The records do not match their digest.
   kDamaged,
-  /// The cluster writes a newer log format than this program reads.
+  /// This member has lost entries that it acknowledged. It must never vote again.
+  kOldCopy,
+  /// A majority has a different state. Unless this member's data is damaged, it must be kept.
+  kOutvoted,
+  /// The leader lacks entries that this member has committed, so this member's data must be kept.
+  kLeaderLostEntries,
+  /// The cluster writes a newer log format or command than this program reads.
   kOutdated,
 };
 
@@ -74,6 +84,10 @@ struct ReplicaCallbacks {
   std::function<void(net::MemberStatus&)> describe = [](net::MemberStatus&) {};
   /// Called once, when this node is a permanent learner and has caught up.
   std::function<void()> learning{};
+  /// Called whenever the newest or the committed configuration has changed.
+  std::function<void()> configured = [] {};
+  /// Called whenever the node has verified all of its data.
+  std::function<void()> verified = [] {};
 };
 
 inline net::ErrorReply error(services::Reason code, std::string message) {

@@ -55,6 +55,7 @@ Replica::Replica(ReplicaOptions options, Services& services, const store::Opened
                     }),
       membership_(context_, peers_, leader_calls_, waits_),
       report_(context_, peers_, leader_calls_, services_),
+      verifier_(context_, peers_, applier_, machines_),
       next_report_(loop.now()) {
   for (services::Service* service : services_.all) service->start(*this);
 }
@@ -207,7 +208,7 @@ void Replica::handle(const SnapshotInstalled& installed) {
 
 void Replica::on_applied(const raft::Entry& entry, const services::Command* command) {
   const services::LogPosition log_position{entry.index, entry.term};
-  digests_.applied(entry.index, position().digest);
+  verifier_.applied(position());
   ++counters_.entries_applied;
   answering_ = entry_latency_.applied(log_position, now());
   for (services::Service* service : services_.all) {
@@ -228,7 +229,10 @@ void Replica::on_settled() {
 void Replica::follow_changes() {
   const std::pair configurations(node_.configuration().index,
                                  node_.committed_configuration().index);
-  if (std::exchange(configurations_, configurations) != configurations) peers_.configured();
+  if (std::exchange(configurations_, configurations) != configurations) {
+    peers_.configured();
+    callbacks_.configured();
+  }
   if (node_.role() != role_ || node_.current_term() != role_term_ || node_.leader() != leader_) {
     count_term();
     role_ = node_.role();
@@ -285,6 +289,7 @@ void Replica::on_alarm() {
   waits_.expire(now);
   if (next_report_ <= now) report_to_members();
   report_.expire(now);
+  verifier_.expire(now);
   wake();
 }
 
@@ -292,6 +297,7 @@ void Replica::report_to_members() {
   next_report_ = now() + peers_.report_interval();
   peers_.introduce();
   report_.send();
+  verifier_.compare_digests();
   leader_calls_.watch_majority();
   membership_.follow_formats();
   peers_.probe_all();
@@ -332,6 +338,7 @@ void Replica::arm() {
   when = std::min(when, leader_calls_.next_deadline().value_or(when));
   when = std::min(when, reads_.next_deadline().value_or(when));
   when = std::min(when, waits_.next_deadline().value_or(when));
+  when = std::min(when, verifier_.next_deadline().value_or(when));
   context_.loop.set_alarm(when);
 }
 

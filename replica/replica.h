@@ -21,13 +21,13 @@
 #include "replica/disk_event.h"
 #include "replica/leader_calls.h"
 #include "replica/loop.h"
-#include "replica/members/member_book.h"
 #include "replica/members/membership.h"
 #include "replica/members/peers.h"
 #include "replica/reads.h"
 #include "replica/services.h"
 #include "replica/status/entry_latency.h"
 #include "replica/status/report.h"
+#include "replica/verifier.h"
 #include "replica/waits.h"
 #include "services/service.h"
 #include "store/disk.h"
@@ -51,7 +51,7 @@ struct ReplicaCounters {
 /// finishes a job, another turn is scheduled.
 ///
 /// Peers keeps track of the other members, Membership changes the cluster, LeaderCalls sends
-/// requests to the leader, and Report gathers the status.
+/// requests to the leader, Report gathers the status, and Verifier looks for damage.
 ///
 /// Owned by LocalMember. Call start(), shut_down() and close() in this order. After close(), the
 /// replica makes no more calls and ignores late completions. Everything passed to the constructor
@@ -178,7 +178,7 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   void on_applied(const raft::Entry& entry, const services::Command* command) override;
   void on_settled() override;
   void on_resumed() override { wake(); }
-  void on_failed(const std::string& message) override { end(End::kDamaged, message); }
+  void on_failed(const std::string& message) override { end(End::kOutdated, message); }
 
   // Requests on the peer port (replica_host.cpp)
   void serve(const net::Call& call, net::Responder respond);
@@ -200,6 +200,7 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   LeaderCalls leader_calls_;
   Membership membership_;
   Report report_;
+  Verifier verifier_;
 
   /// The work of the current turn. Empty between turns, and kept to reuse its memory.
   raft::Ready ready_;
@@ -227,7 +228,6 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   raft::Time ticked_at_;
   raft::Time next_report_;
 
-  DigestHistory digests_;
   ReplicaCounters counters_;
   /// The last term in which this node knew a leader. Keeps counters_.leaders from counting a term
   /// twice.

@@ -28,15 +28,28 @@ std::string stale_data(const raft::Node& node, const raft::Envelope& envelope) {
       heartbeat->term < node.current_term() || heartbeat->commit_index <= node.last_index()) {
     return {};
   }
-  const raft::Member* leader = node.configuration().configuration.find(envelope.from);
-  const std::string contact = leader == nullptr ? "MEMBER:PORT" : leader->addresses.peer;
   return "this node has acknowledged the log up to index " +
          std::to_string(heartbeat->commit_index.value) + ", but its data directory ends at index " +
          std::to_string(node.last_index().value) +
          ": the directory is an old copy, another process is running on a copy of it, or the disk "
-         "lost data that was flushed. The data is unsafe to use: run `ticketd drop` on this "
-         "directory, then `ticketd join " +
-         contact + " --replace --id " + std::to_string(node.self().node.value) + "`";
+         "lost data that was flushed";
+}
+
+/// Returns true if the leader's message shows that it lacks entries that this node has committed.
+/// Raft rules that out, unless a majority of the disks has gone back in time.
+bool leader_lost_entries(const raft::Node& node, const raft::Envelope& envelope) {
+  if (envelope.to != node.self() || term_of(envelope.message) < node.current_term()) return false;
+  if (const auto* snapshot = std::get_if<raft::SnapshotRequest>(&envelope.message)) {
+    const raft::SnapshotId id = snapshot->chunk.snapshot_id;
+    return !node.fits_committed(id.index, id.term);
+  }
+  const auto* append = std::get_if<raft::AppendRequest>(&envelope.message);
+  if (append == nullptr) return false;
+  return !node.fits_committed(append->prev_log_index, append->prev_log_term) ||
+         std::ranges::any_of(append->entries, [&node](const raft::Entry& entry) {
+           return entry.index <= node.commit_index() &&
+                  !node.fits_committed(entry.index, entry.term);
+         });
 }
 
 /// Wraps `done` so that the disk read is listed in `pending` until it completes. This lets a leader
@@ -156,7 +169,13 @@ void Replica::on_message(raft::Envelope envelope) {
   if (context_.has_ended()) return;
   if (applier_.stage() != Applier::Stage::kInstalling) {
     const std::string fault = stale_data(node_, envelope);
-    if (!fault.empty()) return end(End::kDamaged, fault);
+    if (!fault.empty()) return end(End::kOldCopy, fault);
+    if (leader_lost_entries(node_, envelope)) {
+      return end(End::kLeaderLostEntries,
+                 "the leader, node " + std::to_string(envelope.from.node.value) +
+                     ", lacks entries that this node has committed (up to index " +
+                     std::to_string(node_.commit_index().value) + ")");
+    }
   }
   const raft::Time now = context_.now();
   round_trips_.heard(envelope, now);
@@ -169,18 +188,8 @@ void Replica::on_status(raft::MemberId from, const net::MemberStatus& status) {
   membership_.warn_of_old_program(from, status);
   peers_.reported(from, status);
   leader_calls_.watch_majority();
-  const auto agrees = digests_.agrees(status.applied_index, status.digest);
-  if (!agrees || *agrees) return;
-  const LogEvent event("state_differs",
-                       {{"peer", from.node.value}, {"index", status.applied_index.value}});
-  logger::critical("the state of member {} at index {} differs from this node's", from.node.value,
-                   status.applied_index.value);
-  if (node_.leader() == from && !leads()) {
-    end(End::kDamaged,
-        "this node's state differs from the leader's at the same log index, so one of them is "
-        "damaged; stop this node, run `ticketd drop` on it, and bring it back with `ticketd join "
-        "--replace`");
-  }
+  verifier_.compare_digests();
+  wake();
 }
 
 void Replica::on_refused(raft::MemberId peer, const net::Refused& refused) {

@@ -5,13 +5,14 @@
 #include <memory>
 #include <random>
 
+#include "base/times.h"
 #include "base/version.h"
 #include "replica/members/random_id.h"
 
 namespace ticketd::server {
 
-replica::ReplicaOptions replica_options_of(const NodeOptions& options,
-                                           const store::Opened& opened) {
+replica::ReplicaOptions replica_options_of(const NodeOptions& options, const store::Opened& opened,
+                                           std::uint64_t verified_s) {
   replica::ReplicaOptions replica;
   replica.raft.self = {opened.identity->node, opened.identity->incarnation};
   replica.raft.seed = replica::random_id();
@@ -24,6 +25,12 @@ replica::ReplicaOptions replica_options_of(const NodeOptions& options,
   replica.version = version();
   replica.list = options.cluster;
   if (options.hold_format) replica.upgrade_after.reset();
+  replica.verify_interval = options.verify_interval;
+  // A time in the future means that the clock was wrong, and makes the verification due.
+  const std::uint64_t since_s = now_s() - verified_s;
+  if (since_s < options.verify_interval / 1'000'000) {
+    replica.verify_after = options.verify_interval - since_s * 1'000'000;
+  }
   return replica;
 }
 

@@ -10,7 +10,8 @@ namespace ticketd::server {
 
 /// Does not set addresses and contacts, which are only known after joining. Requires that `opened`
 /// has an identity.
-replica::ReplicaOptions replica_options_of(const NodeOptions& options, const store::Opened& opened);
+replica::ReplicaOptions replica_options_of(const NodeOptions& options, const store::Opened& opened,
+                                           std::uint64_t verified_s);
 replica::ServiceOptions service_options_of(const NodeOptions& options);
 ticket::KeyLimits key_limits_of(const NodeOptions& options);
 

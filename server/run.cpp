@@ -42,7 +42,8 @@
 #include "server/signals.h"
 #include "server/status/monitor.h"
 #include "server/status/stall_watch.h"
-#include "store/files/seal.h"
+#include "store/files/durable.h"
+#include "store/files/restart.h"
 #include "store/lmdb_disk.h"
 #include "store/worker.h"
 
@@ -97,6 +98,7 @@ class NodeProcess {
   void wait_for_others();
   void forget_cluster();
   void make_member();
+  void note_members();
   void log_serving() const;
   void look_for_old_members();
   void tell_service_manager();
@@ -172,6 +174,7 @@ class NodeProcess {
 Status NodeProcess::open() {
   auto lock = take_directory(options_.path, begin_);
   if (!lock) return lock.error();
+  disk_.prepare(*lock);
   if (auto read = permissions_.install(options_.security, reloads_); !read) return read;
   const auto listening = listen();
   if (!listening) return listening.error();
@@ -183,6 +186,7 @@ Status NodeProcess::open() {
   }
   Status opened =
       disk_.open(std::move(*lock), local_address(options_, transport_->port()), *listening);
+  if (!opened && opened.error().is_damage && store::was_restarted()) exit_code_ = store::kFatalExit;
   if (disk_.was_removed()) exit_code_ = kExitRemoved;
   if (disk_.is_joining()) {
     const bool votes = begin_.how == Begin::How::kJoin && !begin_.learner;
@@ -282,15 +286,21 @@ void NodeProcess::forget_cluster() {
 void NodeProcess::make_member() {
   const store::Opened& opened = disk_->opened();
   set_logged_node(opened.identity->node.value);
-  replica::ReplicaOptions replica_options = replica_options_of(options_, opened);
+  replica::ReplicaOptions replica_options = replica_options_of(options_, opened, disk_.repairs().verified_s());
   replica_options.addresses = disk_.addresses();
   replica_options.contacts = disk_.contacts();
   replica_options.old_addresses = replica::old_addresses(*opened.identity);
   replica::ReplicaCallbacks callbacks;
-  if (join_progress_) {
-    callbacks.voting = [this] { join_progress_->voting(); };
-    callbacks.learning = [this] { join_progress_->learning(); };
-  }
+  callbacks.voting = [this] {
+    disk_.repairs().finish(*disk_);
+    if (join_progress_) join_progress_->voting();
+  };
+  callbacks.learning = [this] {
+    disk_.repairs().finish(*disk_);
+    if (join_progress_) join_progress_->learning();
+  };
+  callbacks.configured = [this] { note_members(); };
+  callbacks.verified = [this] { disk_.repairs().note_verified(*disk_); };
   callbacks.ended = [this](replica::End why, const std::string& message) { end(why, message); };
   callbacks.describe = [this](net::MemberStatus& status) {
     status.access = permissions_.guard()->rules().fingerprint;
@@ -298,17 +308,27 @@ void NodeProcess::make_member() {
     const auto& clients = client_security_.encryption().context();
     status.certificate_misfits =
         clients && !covers_all_hosts(*clients, member_->replica().options().addresses);
+    status.verify_interval_s = options_.verify_interval / 1'000'000;
+    disk_.repairs().describe(status);
     front_ends_.describe(services_->locks.table(), status);
   };
   callbacks.answers = [this] { return monitor_.answers(); };
   services_.emplace(service_options_of(options_));
   member_.emplace(std::move(replica_options), *services_, opened, loop_, *disk_, *transport_,
                   std::move(callbacks));
+  note_members();
+}
+
+void NodeProcess::note_members() {
+  disk_.repairs().note_members(*disk_, member_->replica().node().configuration().configuration);
 }
 
 int NodeProcess::run() {
   make_member();
-  signals_.on_stop([this] { asio::post(context_, [this] { leave(); }); });
+  signals_.on_stop([this] {
+    store::allow_restart(false);
+    asio::post(context_, [this] { leave(); });
+  });
   signals_.on_new_options([this](const NodeOptions& options) {
     permissions_.change(options.security, reloads_);
     asio::post(context_, [this, limits = key_limits_of(options), slow = options.slow_request] {
@@ -417,13 +437,13 @@ void NodeProcess::end(replica::End why, const std::string& message) {
     logger::warn("{}", message);
     return asio::post(context_, [this] { forget_cluster(); });
   }
+  const std::string told = act_on_findings(why, message, *disk_);
   const bool expected = why == replica::End::kRemoved && member_->replica().membership().leaving();
   if (expected) {
-    logger::info("{}", message);
+    logger::info("{}", told);
   } else {
-    logger::critical("{}", message);
+    logger::critical("{}", told);
   }
-  if (why == replica::End::kDamaged) store::break_seal();
   // Do not stop the replica inside its own callback.
   asio::post(context_, [this, code = expected ? kExitOk : exit_code(why)] { stop(code); });
 }

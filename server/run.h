@@ -83,6 +83,8 @@ struct NodeOptions {
   raft::Micros idempotency_age = 3'600'000'000;
   /// Maximum number of remembered idempotency keys.
   std::uint64_t idempotency_keys = 2'000'000;
+  /// Time between background verifications of all data. 0 disables them.
+  raft::Micros verify_interval = 86'400'000'000;
   /// The --cluster list: peer addresses of all nodes, including this one. May be empty.
   std::vector<std::string> cluster;
   /// If true, the node founds a new cluster when all nodes on the list are empty.

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <limits>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -17,10 +18,12 @@ struct Record {
 };
 
 /// Records whose keys start with `prefix` and sort after `after`, at most `limit` of them.
+/// A list may end early once its values have `bytes_max` bytes.
 struct Range {
   std::string prefix;
   std::string after;
   std::size_t limit = 0;
+  std::size_t bytes_max = std::numeric_limits<std::size_t>::max();
 };
 
 /// Stores the records of all services. The first byte of a key identifies the service. The maximum

@@ -44,15 +44,26 @@ void StateStore::apply(raft::Index index, raft::Term term, Command* command) {
 
 void StateStore::change(std::string_view key, const std::optional<std::string>& before,
                         std::optional<std::string> after) {
-  if (before) {
-    position_.digest -= record_hash(key, *before);
-  }
+  const std::uint64_t difference =
+      (after ? record_hash(key, *after) : 0) - (before ? record_hash(key, *before) : 0);
+  position_.digest += difference;
+  if (!recount_.until.empty() && key <= recount_.until) recount_.digest += difference;
   if (after) {
-    position_.digest += record_hash(key, *after);
     records_.put(key, *std::move(after));
   } else if (before) {
     records_.remove(key);
   }
+}
+
+std::optional<std::uint64_t> StateStore::recount(const Range& range) {
+  ENSURE_EQ(range.after, recount_.until);
+  const std::vector<Record> records = records_.list(range);
+  for (const Record& record : records) recount_.digest += record_hash(record.key, record.value);
+  // Damaged keys may be out of order. End the recount then, or it might go on forever.
+  if (records.empty() || records.back().key <= range.after)
+    return std::exchange(recount_, {}).digest;
+  recount_.until = records.back().key;
+  return std::nullopt;
 }
 
 void StateStore::set_counters(const std::array<std::uint64_t, 4>& counters,

@@ -31,7 +31,17 @@ class StateStore {
   /// if the entry has no command.
   void apply(raft::Index index, raft::Term term, Command* command);
   /// Call this when a snapshot has replaced the records.
-  void reset(const Position& position) { position_ = position; }
+  void reset(const Position& position) {
+    position_ = position;
+    recount_ = {};
+  }
+
+  // --- Recounting the digest in steps, while entries are applied ---------------------------------
+  /// The last key that the current recount has read.
+  const std::string& recounted() const { return recount_.until; }
+  /// Reads the records in `range`, which must begin after recounted(). If there are none, returns
+  /// the sum of the hashes of all records as they are now, and begins again.
+  std::optional<std::uint64_t> recount(const Range& range);
 
   // --- For commands, while they are applied ------------------------------------------------------
   /// Replaces `before`, the value last returned by find(key), with `after`. Removes the record if
@@ -43,8 +53,15 @@ class StateStore {
   void set_counters(const std::array<std::uint64_t, 4>& counters, std::uint64_t hash_change);
 
  private:
+  /// `digest` is the sum of the hashes of the records up to the key `until`.
+  struct Recount {
+    std::string until;
+    std::uint64_t digest = 0;
+  };
+
   Records& records_;
   Position position_;
+  Recount recount_;
 };
 
 }  // namespace ticketd::services

@@ -35,6 +35,14 @@ struct Batch {
   std::uint64_t journal_sequence = 0;
   /// Set only when the directory is opened, which begins a new epoch of journal records.
   std::optional<std::uint64_t> journal_epoch;
+
+  struct SegmentChanges {
+    /// Encoded like `changes`, and stored even with `switch_to`.
+    std::string rows;
+    std::uint64_t checksum = 0;
+  };
+  /// Set by CheckedEngine.
+  std::optional<SegmentChanges> segments;
 };
 
 /// Returns the newest log format of any configuration in `entries`. Returns the oldest format if

@@ -113,6 +113,7 @@ Status remove_rest(const std::string& path) {
       }
     }
   }
+  if (Status removed = remove_damaged(path); !removed) return removed;
   if (Status synced = sync_directory(path); !synced) {
     return synced;
   }
@@ -307,6 +308,40 @@ Status destroy(DirectoryLock lock) {
   if (::rmdir(path.c_str()) != 0) {
     return sync_directory(path);
   }
+  return {};
+}
+
+Status replace_damaged(const DirectoryLock& lock) {
+  const std::string& path = lock.path();
+  const std::string kept = in_directory(path, kDamagedDirectory);
+  const auto move_away = [&](std::string_view name) -> Status {
+    const std::string from = in_directory(path, name);
+    const std::string to = in_directory(kept, name);
+    durable_step("repair: a file moved");
+    // Files of an unfinished repair stay, because they have more data than their successors.
+    Status moved = exists(from) && !exists(to) ? rename_file(from, to) : remove_file(from);
+    if (moved) moved = sync_directory(kept);
+    return moved ? sync_directory(path) : moved;
+  };
+  Status done = make_directory(kept);
+  if (done) done = remove_file(in_directory(path, kSealFile));
+  if (done) done = move_away(kDatabaseFile);
+  durable_step("repair: the new database");
+  if (done) {
+    done = rename_file(in_directory(path, kNewDatabaseFile), in_directory(path, kDatabaseFile));
+  }
+  if (done) done = sync_directory(path);
+  return done ? move_away(kJournalFile) : done;
+}
+
+Status remove_damaged(const std::string& path) {
+  const std::string kept = in_directory(path, kDamagedDirectory);
+  if (!exists(kept)) return {};
+  for (const std::string& name : list_directory(kept)) {
+    if (!is_of_node(name)) continue;
+    if (Status removed = remove_file(in_directory(kept, name)); !removed) return removed;
+  }
+  ::rmdir(kept.c_str());  // fails if it has other files
   return {};
 }
 

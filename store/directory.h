@@ -68,6 +68,12 @@ Status destroy(DirectoryLock lock);
 /// Like destroy(), but keeps the directory, the lock, and the marker of an unfinished restore.
 Status clear(const DirectoryLock& lock);
 
+/// Moves the database and the journal into kDamagedDirectory, and makes kNewDatabaseFile the
+/// database. After an interruption the directory is still damaged, so this can be repeated.
+Status replace_damaged(const DirectoryLock& lock);
+/// Deletes what replace_damaged() has kept, if anything.
+Status remove_damaged(const std::string& path);
+
 /// Completes an interrupted destroy(). Otherwise does nothing.
 Status finish_destroy(const DirectoryLock& lock);
 

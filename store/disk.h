@@ -56,6 +56,10 @@ struct Opened {
   /// The identity under which the node is rejoining. Set only if `must_rejoin` is true and the node
   /// has begun to rejoin.
   std::optional<Identity> readmission;
+  /// Why the node must rejoin, if the cause is not a power cut or a failed flush.
+  std::string doubt;
+  /// Why the node must not run on this data, although it is intact. Empty if it may.
+  std::string exclusion;
   raft::Restored restored;
   AppliedState applied;
 };
@@ -85,6 +89,8 @@ struct DiskCounters {
   std::uint64_t last_checkpoint_bytes = 0;
   /// Size of the changes that later checkpoints will merge into the state table.
   std::uint64_t deferred_bytes = 0;
+  /// True if every record is checked when it is read.
+  bool has_checksums = false;
   std::uint64_t snapshots_made = 0;
   std::uint64_t snapshots_installed = 0;
   metrics::Histogram flush_times{metrics::kFineBuckets};
@@ -147,6 +153,10 @@ class Disk {
   virtual void make_snapshot(std::function<void(Result<bool>)> done) = 0;
   /// Returns the id of the newest snapshot that this node has made, or (0, 0) if there is none.
   virtual raft::SnapshotId newest_snapshot() const = 0;
+
+  /// Checks the next part of the stored data, apart from the records of state(). Passes true to
+  /// `done` after the last part. Damage is fatal_damage().
+  virtual void verify_step(std::function<void(bool finished)> done) = 0;
 
   virtual SpaceReport space() const = 0;
   virtual DiskCounters counters() const = 0;

@@ -15,6 +15,29 @@ constexpr std::size_t kScannedPerStep = 8'192;
 /// The fixed cost of a scan, so that a small database is not scanned all the time.
 constexpr std::uint64_t kScanCostBytes = 64 << 20;
 
+/// Touches each page of a long value, so that all of them are read from the disk.
+void bring_into_memory(std::string_view value) {
+  constexpr std::size_t kPageBytes = 4096;
+  for (std::size_t at = 0; at < value.size(); at += kPageBytes) {
+    (void)*static_cast<const volatile char*>(&value[at]);
+  }
+  if (!value.empty()) (void)*static_cast<const volatile char*>(&value.back());
+}
+
+void page_in(const StateView& table, const std::vector<std::string>& keys,
+             const std::optional<services::Range>& range) {
+  for (const std::string& key : keys) bring_into_memory(table.get(key).value_or(""));
+  if (!range) return;
+  const std::unique_ptr<RecordWalk> walk = table.walk(*range);
+  for (std::size_t count = 0, bytes = 0; count < range->limit && bytes < range->bytes_max;
+       ++count) {
+    const std::optional<Change> record = walk->next();
+    if (!record) break;
+    bring_into_memory(*record->value);
+    bytes += record->value->size();
+  }
+}
+
 }  // namespace
 
 void JournaledDisk::prefetch(std::vector<std::string> keys, Done done) {
@@ -42,7 +65,7 @@ void JournaledDisk::post_prefetch() {
   // then loads the records from the new tables itself.
   prefetcher_.post([this, all, generation = overlay_->generation()] {
     for (const Prefetch& prefetch : *all) {
-      engine_.page_in(prefetch.keys, prefetch.range, generation);
+      page_in(*engine_.view(generation), prefetch.keys, prefetch.range);
     }
     post_to_loop([this, all] { prefetched(*all); });
   });

@@ -3,10 +3,7 @@
 
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <stdexcept>
-#include <string>
-#include <vector>
 
 #include "store/batch.h"
 #include "store/disk.h"
@@ -48,12 +45,18 @@ struct LogRead {
 /// engine must outlive its JournaledDisk and all of its views.
 class Engine {
  public:
+  /// How much of the state table has checksums. While they are being added, each store() adds more.
+  enum class Checksums : std::uint8_t { kNone, kBeingAdded, kComplete };
+
   virtual ~Engine() = default;
+
+  /// Thread-safe.
+  virtual Checksums checksums() const { return Checksums::kNone; }
 
   // --- On the checkpointer: each runs one atomic and durable transaction -------------------------
   /// All functions that write throw NoRoom if the map or the disk is full. Then nothing has
   /// changed, and the call may be retried.
-  virtual CommitResult store(const Batch& batch) = 0;
+  virtual CommitResult store(Batch& batch) = 0;
   /// Compacts the log more than usual, to free space.
   virtual CommitResult free_space() = 0;
   /// Compacts the log if it is larger than the amount that is kept for lagging followers. Measures
@@ -65,13 +68,12 @@ class Engine {
   /// Appends snapshot records to the next generation's state table. Requires ascending keys.
   virtual void load(const Records& records) = 0;
   virtual SpaceReport space() = 0;
+  /// See Disk::verify_step().
+  virtual bool verify_step() = 0;
 
   // --- Reading -----------------------------------------------------------------------------------
   /// Runs on the reader. Returns the entries [from, to], limited to max_bytes.
   virtual LogRead read_log(raft::Index from, raft::Index to, std::size_t max_bytes) = 0;
-  /// Runs on the prefetcher thread. Reads the pages of these records into memory.
-  virtual void page_in(const std::vector<std::string>& keys,
-                       const std::optional<services::Range>& range, std::uint64_t generation) = 0;
   /// May run on any thread. The engine must outlive the view.
   virtual std::unique_ptr<StateView> view(std::uint64_t generation) = 0;
 };

@@ -223,6 +223,11 @@ bool JournaledDisk::has_unstored() const {
          overlay_->changes() > 0;
 }
 
+bool JournaledDisk::has_work() const {
+  return has_unstored() || overlay_->deferred().bytes() > 0 ||
+         engine_.checksums() == Engine::Checksums::kBeingAdded;
+}
+
 void JournaledDisk::begin_if_due() {
   if (checkpoint_due_ && can_begin_checkpoint()) {
     if (has_work()) {
@@ -401,9 +406,16 @@ void JournaledDisk::watch_space() {
   });
 }
 
+void JournaledDisk::verify_step(std::function<void(bool finished)> done) {
+  checkpointer_.post([this, done = std::move(done)] {
+    post_to_loop([done, finished = engine_.verify_step()] { done(finished); });
+  });
+}
+
 DiskCounters JournaledDisk::counters() const {
   DiskCounters counters = counters_;
   counters.deferred_bytes = overlay_ ? overlay_->deferred().bytes() : 0;
+  counters.has_checksums = engine_.checksums() == Engine::Checksums::kComplete;
   return counters;
 }
 

@@ -23,7 +23,7 @@ namespace ticketd::store {
 ///
 ///   writer        writes and flushes journal records, one at a time
 ///   checkpointer  writes the database: checkpoints, and in between them small steps that load a
-///                 snapshot or remove an old generation
+///                 snapshot, remove an old generation, or verify the files
 ///   reader        reads entries and snapshot chunks for followers, makes and receives snapshots,
 ///                 and scans keys for the filter
 ///   prefetcher    loads records that are about to be needed; separate from the reader, because
@@ -91,6 +91,7 @@ class JournaledDisk final : public Disk {
   }
   void make_snapshot(std::function<void(Result<bool>)> done) override;
   raft::SnapshotId newest_snapshot() const override { return newest_snapshot_; }
+  void verify_step(std::function<void(bool finished)> done) override;
   SpaceReport space() const override { return space_; }
   DiskCounters counters() const override;
   /// Stops the executors. Afterwards the Parts may be destroyed, and all data is durable.
@@ -168,7 +169,7 @@ class JournaledDisk final : public Disk {
   void arm_alarm();
   bool can_begin_checkpoint() const { return !in_flight_ && !overlay_->unsettled(); }
   bool has_unstored() const;
-  bool has_work() const { return has_unstored() || overlay_->deferred().bytes() > 0; }
+  bool has_work() const;
   void begin_if_due();
   void begin_checkpoint(Done done);
   InFlight gather(Done done);

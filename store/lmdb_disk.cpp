@@ -4,9 +4,11 @@
 #include <utility>
 
 #include "base/check.h"
+#include "store/checked_engine.h"
 #include "store/files/durable.h"
 #include "store/files/layout.h"
 #include "store/files/mapping_faults.h"
+#include "store/files/restart.h"
 #include "store/journaled_disk.h"
 #include "store/lmdb/lmdb_engine.h"
 #include "store/lmdb/log_table.h"
@@ -35,6 +37,14 @@ raft::LogFormat log_format_of(const Opened& opened) {
     newest = std::max(newest, at.configuration.log_format());
   }
   return newest;
+}
+
+/// Stores a new identity, which ends all doubts about the old one.
+void put_trusted(WriteTransaction& transaction, Table meta, const Identity& identity) {
+  put_value(transaction, meta, kIdentityKey, encode_identity(identity));
+  for (const auto key : {kReadmissionKey, kUnflushedKey, kNotedKey, kDoubtKey, kExclusionKey}) {
+    transaction.remove(meta, key);
+  }
 }
 
 /// A JournaledDisk, with the LMDB environment, the files and the threads that it uses.
@@ -76,6 +86,9 @@ class Impl final : public LmdbDisk {
     disk_->make_snapshot(std::move(done));
   }
   raft::SnapshotId newest_snapshot() const override { return disk_->newest_snapshot(); }
+  void verify_step(std::function<void(bool finished)> done) override {
+    disk_->verify_step(std::move(done));
+  }
   SpaceReport space() const override {
     SpaceReport report = disk_->space();
     report.full = report.full || store_->journal_file->is_full();
@@ -87,6 +100,9 @@ class Impl final : public LmdbDisk {
   void give_up() override { store_->journal_file->give_up(); }
 
   const Opened& opened() const override { return store_->opened; }
+  void run_later(Executor::Job job) override { reader_.post(std::move(job)); }
+  Status set_doubt(const std::string& why) override;
+  Status set_exclusion(const std::string& why) override;
   Status set_identity(const Identity& identity) override;
   Status bootstrap(const Identity& identity, const raft::Configuration& configuration) override;
   Status set_readmission(const Identity& identity) override;
@@ -103,15 +119,16 @@ class Impl final : public LmdbDisk {
   const DiskOptions options_;
   std::unique_ptr<MappingFaults> faults_;
   std::optional<OpenStore> store_;
-  std::optional<LmdbEngine> engine_;
+  std::optional<LmdbEngine> unchecked_;
+  std::optional<CheckedEngine> engine_;
   std::optional<DirectorySnapshots> snapshots_;
   std::optional<JournaledDisk> disk_;
 
   // The executors are declared last, because their threads use all members above.
   std::unique_ptr<Executor> writer_;
-  Worker checkpointer_;
-  Worker reader_;
-  Worker prefetcher_;
+  Worker checkpointer_{true};
+  Worker reader_{true};
+  Worker prefetcher_{true};
 };
 
 Impl::Impl(DirectoryLock lock, DiskOptions options, Post post, const MakeWriter& make_writer,
@@ -122,7 +139,9 @@ Impl::Impl(DirectoryLock lock, DiskOptions options, Post post, const MakeWriter&
       store_(std::move(store)),
       writer_(make_writer ? make_writer() : std::make_unique<Worker>()) {
   const Environment& environment = *store_->environment;
-  engine_.emplace(environment, store_->tables, *store_->checkpointer, options_.path);
+  unchecked_.emplace(environment, store_->tables, *store_->checkpointer, options_.path);
+  engine_.emplace(*unchecked_, store_->record,
+                  store_->opened.applied.configuration.configuration.log_format());
   snapshots_.emplace(environment, store_->tables, options_.path, options_.map_bytes / kSpareDivisor,
                      random_id(), *options_.machines);
   JournaledDisk::Options disk_options;
@@ -159,19 +178,31 @@ Status Impl::transact(const char* step, Change change) {
       transaction.commit();
       Result<Opened> opened = read_opened(*store_->environment, store_->tables);
       if (!opened) {
-        fatal(opened.error().message);
+        fatal_damage(opened.error().message);
       }
-      opened->must_rejoin = store_->opened.must_rejoin;
+      opened->must_rejoin = store_->opened.must_rejoin || !opened->doubt.empty();
       store_->opened = *std::move(opened);
     } catch (const DatabaseError& error) {
       if (!is_full(error, options_.path)) {
-        fatal(error.what());
+        error.end_process();
       }
       status = Error{"cannot write the node's identity: " + std::string(error.what())};
     }
   });
   store_->journal->allow(log_format_of(store_->opened));
   return status;
+}
+
+Status Impl::set_doubt(const std::string& why) {
+  return transact("doubt: commit", [&](WriteTransaction& transaction) {
+    put_doubt(transaction, store_->tables.meta, why);
+  });
+}
+
+Status Impl::set_exclusion(const std::string& why) {
+  return transact("exclusion: commit", [&](WriteTransaction& transaction) {
+    put_value(transaction, store_->tables.meta, kExclusionKey, why);
+  });
 }
 
 Status Impl::set_identity(const Identity& identity) {
@@ -226,15 +257,13 @@ Status Impl::start_over(const Identity& identity) {
     const std::string nobody = encode_configuration({});
     put_value(transaction, meta, kConfigurationKey, nobody);
     put_value(transaction, meta, kLogConfigurationKey, nobody);
-    put_value(transaction, meta, kIdentityKey, encode_identity(identity));
-    transaction.remove(meta, kReadmissionKey);
-    transaction.remove(meta, kUnflushedKey);
-    transaction.remove(meta, kNotedKey);
+    put_trusted(transaction, meta, identity);
   });
 }
 
 Status Impl::append_recovery(const Identity& identity, const raft::HardState& hard_state,
                              const raft::Entries& entries) {
+  (void)remove_file(in_directory(options_.path, kMemberFile));  // it describes the old cluster
   return transact("recovery: commit", [&](WriteTransaction& transaction) {
     const Table meta = store_->tables.meta;
     MetaRecord record = read_record(transaction, store_->tables);
@@ -246,10 +275,7 @@ Status Impl::append_recovery(const Identity& identity, const raft::HardState& ha
     record.hard_state = hard_state;
     ++record.journal.checkpoint;
     put_value(transaction, meta, kRecordKey, encode_record(record));
-    put_value(transaction, meta, kIdentityKey, encode_identity(identity));
-    transaction.remove(meta, kReadmissionKey);
-    transaction.remove(meta, kUnflushedKey);
-    transaction.remove(meta, kNotedKey);
+    put_trusted(transaction, meta, identity);
   });
 }
 
@@ -265,7 +291,7 @@ void Impl::note_clean_end() {
     transaction.commit();
   } catch (const DatabaseError& error) {
     if (!is_full(error, options_.path)) {
-      fatal(error.what());
+      error.end_process();
     }
     // The database is too full to remove kUnflushedKey. The leftover key is harmless unless the
     // machine reboots before the next clean shutdown, because it holds the current boot id.
@@ -281,6 +307,7 @@ void Impl::close() {
   note_clean_end();
   snapshots_.reset();
   engine_.reset();
+  unchecked_.reset();
   faults_.reset();
   store_.reset();
   lock_.reset();
@@ -301,6 +328,7 @@ Result<std::unique_ptr<LmdbDisk>> LmdbDisk::open(DirectoryLock lock, DiskOptions
   }
   // Create this object before reading the first page, because any page may be unreadable.
   auto faults = std::make_unique<MappingFaults>(in_directory(options.path, kDatabaseFile));
+  const RestartOnCrash guard;
   Result<OpenStore> store = open_store(options);
   if (!store) {
     return store.error();

@@ -54,9 +54,22 @@ class LmdbDisk : public Disk {
   static Result<std::unique_ptr<LmdbDisk>> open(DirectoryLock lock, DiskOptions options, Post post,
                                                 const MakeWriter& make_writer = nullptr);
 
+  /// Sets the damaged files in the directory aside, and leaves an empty database whose node must
+  /// rejoin (Opened::must_rejoin). `identity.contacts` must list the other members.
+  static Status begin_repair(const DirectoryLock& lock, const DiskOptions& options,
+                             const Identity& identity);
+
   virtual const Opened& opened() const = 0;
   /// Stops waiting for space on the disk, because the process is shutting down. Thread-safe.
   virtual void give_up() = 0;
+
+  /// Runs a blocking job on another thread, before close() returns. Jobs run in order.
+  virtual void run_later(Executor::Job job) = 0;
+
+  /// These two set Opened::doubt and Opened::exclusion for later starts, and block until that is
+  /// durable. Stop the node afterwards.
+  virtual Status set_doubt(const std::string& why) = 0;
+  virtual Status set_exclusion(const std::string& why) = 0;
 
   /// Blocks until the identity is durable. Allowed only before the first save().
   virtual Status set_identity(const Identity& identity) = 0;

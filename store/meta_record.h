@@ -23,6 +23,8 @@ struct MetaRecord {
   std::uint64_t journal_id = 0;
   /// Epoch 0 means that the journal was never used, and its file may be missing.
   JournalMark journal;
+  /// Segments::checksum() of the state table.
+  std::uint64_t segments = 0;
 
   bool operator==(const MetaRecord&) const = default;
 };

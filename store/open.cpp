@@ -1,8 +1,5 @@
 #include "store/open.h"
 
-#include <fcntl.h>
-#include <unistd.h>
-
 #include <algorithm>
 #include <cerrno>
 #include <random>
@@ -11,6 +8,7 @@
 #include "store/files/durable.h"
 #include "store/files/file_system.h"
 #include "store/files/layout.h"
+#include "store/files/page_cache.h"
 #include "store/files/rlimits.h"
 #include "store/files/seal.h"
 #include "store/journaling/journal_file.h"
@@ -33,8 +31,8 @@ std::uint64_t half_bytes(const DiskOptions& options) {
   return round_up_to_block(std::max(wanted, kHalfBytesMin));
 }
 
-/// Creates the database under a temporary name, so that data.mdb is always complete.
-Status create_database(const DiskOptions& options, const std::string& path) {
+/// Creates kNewDatabaseFile. If `rejoins` is set, that node must rejoin its cluster.
+Status create_new_database(const DiskOptions& options, const std::optional<Identity>& rejoins) {
   const std::string unfinished = in_directory(options.path, kNewDatabaseFile);
   if (Status removed = remove_file(unfinished); !removed) {
     return removed;
@@ -51,8 +49,19 @@ Status create_database(const DiskOptions& options, const std::string& path) {
     put_value(transaction, tables.meta, kRecordKey, encode_record(record));
     put_value(transaction, tables.meta, kConfigurationKey, nobody);
     put_value(transaction, tables.meta, kLogConfigurationKey, nobody);
+    if (rejoins) {
+      put_value(transaction, tables.meta, kIdentityKey, encode_identity(*rejoins));
+      put_doubt(transaction, tables.meta, "the data of this node was damaged");
+    }
     transaction.commit();
   }
+  return {};
+}
+
+/// Creates the database under a temporary name, so that data.mdb is always complete.
+Status create_database(const DiskOptions& options, const std::string& path) {
+  if (Status created = create_new_database(options, std::nullopt); !created) return created;
+  const std::string unfinished = in_directory(options.path, kNewDatabaseFile);
   durable_step("create: data.mdb");
   if (Status renamed = rename_file(unfinished, path); !renamed) {
     return renamed;
@@ -111,9 +120,14 @@ Status check_map(const OpenStore& store, const DiskOptions& options) {
   ReadTransaction view(*store.environment);
   const MapUse use = store.environment->map_use(view);
   const std::uint64_t needed = use.pages * use.page_bytes;
+  const std::uint64_t state_bytes = view.bytes_of(store.tables.state(store.record.generation));
+  const Result<File> file = File::open(in_directory(options.path, kDatabaseFile), File::Mode::kRead);
+  if (state_bytes > needed || (file && needed > 2 * file->size() + kMapBytesMin * 4)) {
+    throw DatabaseError(MDB_CORRUPTED, "counting the pages");
+  }
   const auto outgrown = get_value(view, store.tables.meta, kOutgrownKey);
   const bool fits =
-      view.bytes_of(store.tables.state(store.record.generation)) <= options.map_bytes ||
+      state_bytes <= options.map_bytes ||
       (outgrown && *outgrown && ByteReader(**outgrown).u64() <= options.map_bytes);
   if (!fits || needed > file_bytes_max(options.map_bytes)) {
     constexpr std::uint64_t kMegabyte = 1 << 20;
@@ -158,16 +172,6 @@ CommitResult store_replayed(Checkpointer& checkpointer, const Batch& batch, cons
   }
 }
 
-/// Evicts the journal from the page cache. After large reads and writes, Linux caches a file in
-/// large units (folios). Writing one block then visits every block of its folio, which makes a save
-/// use up to a third more CPU time on ext4. Errors are harmless and ignored.
-void evict_from_cache(const std::string& path) {
-  const int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (descriptor < 0) return;
-  ::posix_fadvise(descriptor, 0, 0, POSIX_FADV_DONTNEED);
-  ::close(descriptor);
-}
-
 /// Moves the contents of the journal into the database, and begins a new epoch, so that old records
 /// are never mistaken for new ones.
 Status replay(OpenStore& store, const DiskOptions& options, Ending ending) {
@@ -194,6 +198,8 @@ Status replay(OpenStore& store, const DiskOptions& options, Ending ending) {
       return file.error();
     }
   }
+  // After large reads and writes, Linux caches a file in large units (folios). Writing one block
+  // then visits every block of its folio, which makes a save use up to a third more CPU on ext4.
   evict_from_cache(file->name());
   store.journal_file = std::make_unique<JournalFile>(
       *std::move(file), options.durability, in_directory(options.path, kFlushFailedFile));
@@ -300,7 +306,7 @@ Result<OpenStore> open_prepared(const DiskOptions& options) {
   store.opened = *std::move(opened);
   // A node that never joined a cluster has acknowledged nothing.
   const bool promised = store.opened.identity && store.opened.identity->incarnation.value != 0;
-  store.opened.must_rejoin = ending == Ending::kPower && promised;
+  store.opened.must_rejoin = (ending == Ending::kPower || !store.opened.doubt.empty()) && promised;
   if (!store.opened.must_rejoin) {
     if (Status removed = remove_file(in_directory(options.path, kFlushFailedFile)); !removed) {
       return removed.error();
@@ -311,6 +317,14 @@ Result<OpenStore> open_prepared(const DiskOptions& options) {
 }
 
 }  // namespace
+
+Status LmdbDisk::begin_repair(const DirectoryLock& lock, const DiskOptions& options,
+                              const Identity& identity) try {
+  const Status created = create_new_database(options, identity);
+  return created ? replace_damaged(lock) : created;
+} catch (const DatabaseError& error) {
+  return Error{"cannot create a new database in " + options.path + ": " + error.what()};
+}
 
 std::uint64_t random_id() {
   std::random_device source;
@@ -347,6 +361,10 @@ Result<OpenStore> open_store(const DiskOptions& options) {
           "no space to open " + options.path + " (" + error.what() + "): " +
           (error.code() == MDB_MAP_FULL ? "start with a larger --db-size" : "free up disk space")};
     }
+    // Damage can cause almost any error.
+    const Status whole =
+        verify_database(in_directory(options.path, kDatabaseFile), *options.machines);
+    if (!whole && whole.error().is_damage) return whole.error();
     return Error{"cannot open the database in " + options.path + ": " + error.what()};
   }
 }

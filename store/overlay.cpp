@@ -15,7 +15,7 @@ constexpr std::size_t kSkippedRemovalsMax = 1'000;
 
 DeferredChanges deferred_in(const StateView& view) {
   Result<DeferredChanges> loaded = DeferredChanges::load(*view.walk(DeferredChanges::rows()));
-  if (!loaded) fatal("the database is damaged: " + loaded.error().message);
+  if (!loaded) fatal_damage("the database is damaged: " + loaded.error().message);
   return *std::move(loaded);
 }
 
@@ -80,10 +80,11 @@ std::vector<services::Record> Overlay::list(const services::Range& range) {
   walks.push_back(current_->walk(range));
   MergedWalk merged(std::move(walks), range.prefix);
   std::vector<services::Record> records;
-  while (records.size() < range.limit) {
+  for (std::size_t bytes = 0; records.size() < range.limit && bytes < range.bytes_max;) {
     const std::optional<RecordView> record = merged.next_record();
     if (!record) break;
     records.push_back({std::string(record->key), std::string(record->value)});
+    bytes += record->value.size();
   }
   lists_are_slow_ = lists_are_slow_ || merged.skipped_removals() > kSkippedRemovalsMax;
   return records;

@@ -12,6 +12,8 @@ namespace ticketd::store {
 
 /// The first byte of the keys that the store uses for itself. No service may use it.
 inline constexpr char kReservedKind = '\xff';
+/// The prefix of the rows of Segments. They come after all other keys.
+inline constexpr std::string_view kSegmentRows = "\xff\xff";
 
 /// A record, or its removal if `value` is unset.
 struct Change {
@@ -23,21 +25,23 @@ struct Change {
 class RecordWalk {
  public:
   virtual ~RecordWalk() = default;
-  /// Returns nullopt at the end. The views are valid until this object is destroyed, or until its
-  /// source changes (StateView::renew()).
+  /// Returns nullopt at the end. The views outlast one further call, but not this object or a
+  /// change of its source (StateView::renew()).
   virtual std::optional<Change> next() = 0;
 };
 
-/// A consistent, read-only view of the state table. Not thread-safe. A read error calls fatal().
+/// A consistent, read-only view of the state table. Not thread-safe. Damage is fatal_damage().
 class StateView {
  public:
   virtual ~StateView() = default;
-  /// The returned view is valid until renew().
+  /// The returned view is valid until the next call of get() or renew().
   virtual std::optional<std::string_view> get(std::string_view key) const = 0;
   /// `range.limit` is ignored.
   virtual std::unique_ptr<RecordWalk> walk(const services::Range& range) const = 0;
   /// Switches to the newest state of that generation.
   virtual void renew(std::uint64_t generation) = 0;
+  /// Returns MetaRecord::segments, or nullopt if the view's generation is not the current one.
+  virtual std::optional<std::uint64_t> checksum() const = 0;
 };
 
 }  // namespace ticketd::store

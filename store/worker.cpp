@@ -6,6 +6,8 @@
 
 #include "base/check.h"
 #include "store/files/durable.h"
+#include "store/files/restart.h"
+#include "store/lmdb/database.h"
 
 namespace ticketd::store {
 
@@ -23,14 +25,20 @@ SignalsBlocked::~SignalsBlocked() { pthread_sigmask(SIG_SETMASK, &before_, nullp
 void do_or_end(const Executor::Job& job) {
   try {
     job();
+  } catch (const DatabaseError& error) {
+    error.end_process();
   } catch (const std::exception& error) {
     fatal(error.what());
   }
 }
 
-Worker::Worker() {
+Worker::Worker(bool reads_database) {
   const SignalsBlocked blocked;  // the new thread inherits the signal mask
-  thread_ = std::thread([this] { loop(); });
+  thread_ = std::thread([this, reads_database] {
+    std::optional<RestartOnCrash> guard;
+    if (reads_database) guard.emplace();
+    loop();
+  });
 }
 
 Worker::~Worker() { stop(); }

@@ -28,7 +28,8 @@ class SignalsBlocked {
   sigset_t before_;
 };
 
-/// Runs the job. An exception, such as a read error of the database or lack of memory, is fatal().
+/// Runs the job. An exception, such as a read error of the database or lack of memory, ends the
+/// process.
 void do_or_end(const Executor::Job& job);
 
 class Worker final : public Executor {
@@ -36,7 +37,8 @@ class Worker final : public Executor {
   /// Maximum number of pending jobs. Exceeding it is a programming error.
   static constexpr std::size_t kJobsMax = 1024;
 
-  Worker();
+  /// If `reads_database` is set, jobs run with RestartOnCrash.
+  explicit Worker(bool reads_database = false);
   /// Stops the worker.
   ~Worker() override;
   Worker(const Worker&) = delete;

@@ -8,6 +8,7 @@
 #include "cli/progress.h"
 #include "replica/contents.h"
 #include "replica/services.h"
+#include "server/join/repair.h"
 #include "server/run.h"
 #include "store/as_owner.h"
 #include "store/directory.h"
@@ -84,6 +85,9 @@ int verify(const VerifyCommand& command) {
   if (!lock) return fail(lock.error());
   if (!*lock) return fail(runs("'" + path + "'", path, "stop it first"));
   const Result<std::string> found = check(path);
+  if (!found && found.error().is_damage) {
+    return fail(found.error().message + ". " + server::advice_on_damage(path));
+  }
   if (!found) return fail(found.error());
   // If a newer ticketd wrote the last entries, only the database can be described.
   const Result<std::string> contents = replica::contents_of_directory(path);

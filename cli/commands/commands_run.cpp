@@ -14,7 +14,9 @@
 #include "server/run.h"
 #include "server/signals.h"
 #include "store/directory.h"
+#include "store/files/durable.h"
 #include "store/files/permissions.h"
+#include "store/files/restart.h"
 
 namespace ticketd::cli {
 namespace {
@@ -27,6 +29,7 @@ int run_here(const RunCommand& command, const ReadAgain& read_again,
              std::optional<PidFile> pid_file, const std::string& log_file,
              const std::function<void()>& tell) {
   server::hold_signals();
+  store::prepare_restart();
   NodeLog log(log_file, command.log_format);
   Configuration configuration(command, read_again);
   configuration.log();
@@ -41,8 +44,10 @@ int run_here(const RunCommand& command, const ReadAgain& read_again,
                              log.reopen();
                              return configuration.reload();
                            }});
+  server::Begin begin = command.begin;
+  begin.force = begin.force && !store::was_restarted();
   bool published = true;
-  const int code = server::run_node(command.node, command.begin, signals, [&] {
+  const int code = server::run_node(command.node, begin, signals, [&] {
     if (pid_file) {
       if (Status placed = pid_file->publish(); !placed) {
         logger::error("{}; shutting down", placed.error().message);
@@ -69,26 +74,36 @@ bool cannot_run(const RunCommand& command) {
 
 int run(const RunCommand& command, const ReadAgain& read_again) {
   // With --daemonize, this process must still receive signals, to forward them to the daemon.
-  if (!command.daemonize) server::hold_signals();
+  const bool forks = command.daemonize && !store::was_restarted();
+  if (!forks) server::hold_signals();
   std::optional<PidFile> pid_file;
   if (!command.pid_file.empty()) {
     Result<PidFile> reserved = PidFile::reserve(command.pid_file);
     if (!reserved) return fail(reserved.error());
     pid_file.emplace(*std::move(reserved));
   }
-  if (!command.daemonize || cannot_run(command)) {
-    return run_here(command, read_again, std::move(pid_file), "", [] {});
-  }
   const std::string& path = command.node.path;
+  const std::string log_file = path + "/ticketd.log";
+  if (!forks || cannot_run(command)) {
+    store::allow_restart(true);
+    const bool is_daemon = command.daemonize && !forks;
+    return run_here(command, read_again, std::move(pid_file), is_daemon ? log_file : "", [] {});
+  }
   std::error_code fault;
   std::filesystem::create_directories(path, fault);
   if (fault) {
     return fail(Error{"cannot create the data directory '" + path + "': " + fault.message()});
   }
-  const std::string log_file = path + "/ticketd.log";
-  const Result<int> code = run_in_background(log_file, [&](const std::function<void()>& serving) {
-    return run_here(command, read_again, std::move(pid_file), log_file, serving);
-  });
+  // A restarted program could not tell its parent that it serves. So a child that finds damage
+  // before that exits, and the parent starts a second one, which checks everything.
+  const DaemonBody child = [&](const std::function<void()>& serving) {
+    return run_here(command, read_again, std::move(pid_file), log_file, [&serving] {
+      store::allow_restart(true);
+      serving();
+    });
+  };
+  Result<int> code = run_in_background(log_file, child);
+  if (code && *code == store::kFatalExit) code = run_in_background(log_file, child);
   if (!code) return fail(code.error());
   if (*code == server::kExitOk && !command.next_start.empty()) print_note(command.next_start);
   return *code;

@@ -144,6 +144,9 @@ inline constexpr OptionRow kOptions[] = {
      "maximum number of idempotency keys to remember; 0 refuses requests with a key"},
     {kNode, "allow_delete", 0, nullptr, nullptr, FIELD(node.allow_delete),
      "let clients delete sequences; a deleted sequence starts over and repeats its numbers"},
+    {kNode, "verify_interval", 0, "TIME", "1d", FIELD(node.verify_interval, .unit = 1'000'000),
+     "how often to verify all data in the background: seconds, or a number with s, m, h or d; "
+     "0 means never"},
     {kNode, "hold_format", 0, nullptr, nullptr, FIELD(node.hold_format),
      "never switch to a newer log format automatically; wait for `ticketd upgrade`"},
     {kNode, "cluster", 0, "HOST:PORT", nullptr, FIELD(node.cluster, .repeats = true),

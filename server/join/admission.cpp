@@ -23,23 +23,6 @@ namespace {
 /// node asks to rejoin anyway.
 constexpr std::chrono::seconds kSearchTime{2};
 
-std::vector<std::string> split_contacts(const std::string& contacts) {
-  std::vector<std::string> addresses;
-  std::istringstream in(contacts);
-  for (std::string address; std::getline(in, address, ',');) addresses.push_back(address);
-  return addresses;
-}
-
-std::string join_contacts(const raft::Configuration& configuration, raft::MemberId except) {
-  std::string contacts;
-  for (const raft::Member& member : configuration.members()) {
-    if (member.id == except) continue;
-    if (!contacts.empty()) contacts += ',';
-    contacts += member.addresses.peer;
-  }
-  return contacts;
-}
-
 Error in_use(const std::string& path) {
   const auto holder = store::DirectoryLock::holder(path);
   const std::string by = holder ? "process " + std::to_string(holder->pid) : "another process";
@@ -105,6 +88,8 @@ std::variant<net::JoinReply, Admission> wait_for_decision(const std::vector<std:
                                                           const net::JoinCall& call,
                                                           const PeerSecurity& security,
                                                           std::chrono::milliseconds time) {
+  // The old incarnation of a restarted node seems alive for a moment.
+  const auto final_from = std::chrono::steady_clock::now() + (call.spare_living ? time : 0 * time);
   while (true) {
     net::Client client{time, security.now()};
     auto reply = client.call_leader(contacts, call);
@@ -113,16 +98,19 @@ std::variant<net::JoinReply, Admission> wait_for_decision(const std::vector<std:
     } else if (auto* joined = std::get_if<net::JoinReply>(&*reply)) {
       return std::move(*joined);
     } else if (const auto* error = std::get_if<net::ErrorReply>(&*reply)) {
-      if (error->code == services::Reason::kRefused)
+      if (error->code == services::Reason::kRefused &&
+          std::chrono::steady_clock::now() >= final_from) {
         return Admission{error->message, false, {}};
+      }
       logger::warn("waiting to be admitted: {}", error->message);
     }
     std::this_thread::sleep_for(std::chrono::seconds(1));
   }
 }
 
-/// Asks to join with the identity `asking`. If admitted, calls `store` with the new identity.
-Result<Admission> ask(store::Identity asking, const raft::Addresses& addresses,
+/// Asks to join with the identity `asking`. If admitted, calls `store` with the new identity. See
+/// net::JoinCall for `spare_living`.
+Result<Admission> ask(store::Identity asking, bool spare_living, const raft::Addresses& addresses,
                       const RunBlocking& run_blocking, const PeerSecurity& security,
                       std::chrono::milliseconds time,
                       const std::function<Status(const store::Identity&)>& store) {
@@ -131,6 +119,7 @@ Result<Admission> ask(store::Identity asking, const raft::Addresses& addresses,
   call.join_token = asking.join_token;
   call.replace = asking.replace;
   call.learner = asking.learner;
+  call.spare_living = spare_living;
   call.addresses = addresses;
   call.newest_format = raft::kNewestLogFormat;
   logger::info("asking {} to join", asking.contacts);
@@ -151,6 +140,23 @@ Result<Admission> ask(store::Identity asking, const raft::Addresses& addresses,
 }
 
 }  // namespace
+
+std::vector<std::string> split_contacts(const std::string& contacts) {
+  std::vector<std::string> addresses;
+  std::istringstream in(contacts);
+  for (std::string address; std::getline(in, address, ',');) addresses.push_back(address);
+  return addresses;
+}
+
+std::string join_contacts(const raft::Configuration& configuration, raft::MemberId except) {
+  std::string contacts;
+  for (const raft::Member& member : configuration.members()) {
+    if (member.id == except) continue;
+    if (!contacts.empty()) contacts += ',';
+    contacts += member.addresses.peer;
+  }
+  return contacts;
+}
 
 Result<store::DirectoryLock> take_directory(const std::string& path, const Begin& begin) {
   if (Status access = store::check_access(path); !access) return access.error();
@@ -233,13 +239,12 @@ Result<Admission> ask_for_admission(store::LmdbDisk& disk, const raft::Addresses
   store::Identity identity = *disk.opened().identity;
   identity.replace = identity.replace || begin.replace;
   if (begin.how == Begin::How::kJoin) identity.learner = begin.learner;
-  return ask(identity, addresses, run_blocking, security, time,
+  return ask(identity, false, addresses, run_blocking, security, time,
              [&](const store::Identity& admitted) { return disk.set_identity(admitted); });
 }
 
 Result<Admission> ask_for_readmission(store::LmdbDisk& disk, const raft::Addresses& addresses,
-                                      const RunBlocking& run_blocking,
-                                      const PeerSecurity& security,
+                                      const RunBlocking& run_blocking, const PeerSecurity& security,
                                       std::chrono::milliseconds time) {
   const store::Opened& opened = disk.opened();
   if (!opened.readmission) {
@@ -258,15 +263,18 @@ Result<Admission> ask_for_readmission(store::LmdbDisk& disk, const raft::Address
     if (auto stored = disk.set_readmission(asking); !stored) return stored.error();
   }
   logger::warn(
-      "a power cut or a failed flush may have lost data that this node acknowledged. The node must "
-      "rejoin as a new incarnation before it can vote. If most nodes are affected, see 'ticketd "
-      "recover --help'");
+      "{}. The node must rejoin as a new incarnation before it can vote. If most nodes are "
+      "affected, see 'ticketd recover --help'",
+      opened.doubt.empty()
+          ? "a power cut or a failed flush may have lost data that this node acknowledged"
+          : opened.doubt);
   store::Identity asking = *opened.readmission;
   Standing standing;
   run_blocking([&] { standing = standing_of(*opened.identity, asking, security); });
   if (standing.removed) return Admission{"this node was removed from the cluster", true, {}};
   asking.learner = standing.learner;
-  return ask(std::move(asking), addresses, run_blocking, security, time,
+  // An old or damaged copy must not displace the node from which it was copied.
+  return ask(std::move(asking), !opened.doubt.empty(), addresses, run_blocking, security, time,
              [&](const store::Identity& admitted) { return disk.start_over(admitted); });
 }
 

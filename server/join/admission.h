@@ -16,6 +16,10 @@
 
 namespace ticketd::server {
 
+/// Convert from and to Identity::contacts.
+std::vector<std::string> split_contacts(const std::string& contacts);
+std::string join_contacts(const raft::Configuration& configuration, raft::MemberId except);
+
 /// Locks the data directory. Fails if it is in use, or if `begin` says to rejoin but the directory
 /// has no data. Error messages are written for the operator.
 Result<store::DirectoryLock> take_directory(const std::string& path, const Begin& begin);

@@ -3,20 +3,33 @@
 #include <asio/post.hpp>
 #include <utility>
 
+#include "base/log_event.h"
 #include "base/logger.h"
 #include "replica/services.h"
 #include "server/join/advertised.h"
 #include "server/join/list_entry.h"
 #include "server/loop_writer.h"
 #include "store/files/file_system.h"
+#include "store/files/restart.h"
+#include "store/lmdb/verify.h"
 
 namespace ticketd::server {
+
+/// Runs before the ports are open, so that clients and members turn to other nodes at once.
+void MemberDisk::prepare(const store::DirectoryLock& lock) {
+  repairs_.emplace(lock.path());
+  if (!store::was_restarted() || !store::holds_data(lock.path())) return;
+  const LogEvent event("damage_found");
+  logger::error("restarted because of damaged data: checking everything in {}", lock.path());
+  const auto contents = store::verify_directory(lock.path(), replica::machines(), nullptr);
+  damage_ = !contents && contents.error().is_damage ? contents.error().message : "";
+}
 
 Status MemberDisk::open(store::DirectoryLock lock, const std::string& local,
                         const raft::Addresses& listening) {
   local_ = local;
   addresses_ = listening;
-  if (auto opened = open_database(std::move(lock)); !opened) return opened;
+  if (auto opened = open_or_repair(std::move(lock)); !opened) return opened;
   if (begin_.how == Begin::How::kByList) {
     const auto entered = enter_by_list();
     if (!entered) return entered.error();
@@ -26,13 +39,12 @@ Status MemberDisk::open(store::DirectoryLock lock, const std::string& local,
 }
 
 bool MemberDisk::is_member() const {
+  if (disk_ == nullptr) return false;
   const store::Opened& opened = disk_->opened();
   return opened.identity && !opened.must_rejoin && !needs_admission(opened);
 }
 
-Status MemberDisk::open_database(store::DirectoryLock lock) {
-  // Publish the address, so that commands such as `ticketd status` can find this node.
-  if (auto told = lock.announce(local_); !told) return told;
+store::DiskOptions MemberDisk::disk_options() const {
   store::DiskOptions disk_options;
   disk_options.path = options_.path;
   disk_options.map_bytes = options_.map_bytes;
@@ -41,6 +53,38 @@ Status MemberDisk::open_database(store::DirectoryLock lock) {
   disk_options.on_check = [this](const std::string& why) {
     logger::info("checking the whole database in {} before starting: {}", options_.path, why);
   };
+  return disk_options;
+}
+
+Status MemberDisk::open_or_repair(store::DirectoryLock lock) {
+  const std::optional<std::string> found = std::exchange(damage_, std::nullopt);
+  if (found && !found->empty()) return repair(std::move(lock), *found);
+  Status opened = open_database(std::move(lock));
+  if (!opened && opened.error().is_damage) {
+    auto again = take_directory(options_.path, Begin{});
+    return again ? repair(std::move(*again), opened.error().message) : opened;
+  }
+  if (!opened) return opened;
+  if (const std::string& why = disk_->opened().exclusion; !why.empty()) return Error{why};
+  if (!found) return {};
+  // This counts as a repair too, or a disk that fails now and then could restart the node forever.
+  const std::string& doubt = disk_->opened().doubt;
+  return repairs_->count(doubt.empty() ? "the damage did not last, so it keeps its data" : doubt);
+}
+
+/// Replaces the data with an empty database, whose node then rejoins like any node in doubt.
+Status MemberDisk::repair(store::DirectoryLock lock, const std::string& damage) {
+  Result<store::Identity> identity = Error{};
+  run_blocking_([&] { identity = repairs_->ask_majority(security_); });
+  Status begun = identity ? repairs_->count(damage) : identity.error();
+  if (begun) begun = store::LmdbDisk::begin_repair(lock, disk_options(), *identity);
+  if (!begun) return Error{.message = damage + ". " + begun.error().message, .is_damage = true};
+  return open_database(std::move(lock));
+}
+
+Status MemberDisk::open_database(store::DirectoryLock lock) {
+  // Publish the address, so that commands such as `ticketd status` can find this node.
+  if (auto told = lock.announce(local_); !told) return told;
   const auto post = [this](std::function<void()> job) { asio::post(loop_, std::move(job)); };
   // With durability "high", flush on the event loop. With lower durability, flushes are rare and
   // large, so they run on a separate thread.
@@ -48,7 +92,7 @@ Status MemberDisk::open_database(store::DirectoryLock lock) {
   if (options_.durability == Durability::kHigh) {
     make_writer = [this] { return std::make_unique<LoopWriter>(loop_); };
   }
-  auto disk = store::LmdbDisk::open(std::move(lock), disk_options, post, make_writer);
+  auto disk = store::LmdbDisk::open(std::move(lock), disk_options(), post, make_writer);
   if (!disk) return disk.error();
   disk_ = std::move(*disk);
   if (const auto warning = store::file_system_warning(options_.path)) logger::warn("{}", *warning);

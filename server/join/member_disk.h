@@ -6,12 +6,14 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "net/exchange.h"
 #include "raft/configuration.h"
 #include "server/join/admission.h"
+#include "server/join/repair.h"
 #include "server/run.h"
 #include "server/security/peer_security.h"
 #include "store/lmdb_disk.h"
@@ -43,9 +45,11 @@ class MemberDisk {
         run_blocking_(std::move(run_blocking)),
         callbacks_(std::move(callbacks)) {}
 
-  /// Opens the disk, and returns once the node is a member or has failed to become one. `local` is
-  /// the address that commands on this machine use. `listening` contains the addresses to
-  /// advertise, unless a --cluster list overrides them.
+  /// Call this first. If the program was restarted because of damage, checks all data.
+  void prepare(const store::DirectoryLock& lock);
+  /// Opens or repairs the disk, and returns once the node is a member or has failed to become one.
+  /// `local` is the address that commands on this machine use. `listening` contains the addresses
+  /// to advertise, unless a --cluster list overrides them.
   Status open(store::DirectoryLock lock, const std::string& local,
               const raft::Addresses& listening);
   /// Returns true if open() failed because the node was removed from its cluster.
@@ -54,6 +58,9 @@ class MemberDisk {
   /// Requires that open() has opened the disk, even if it failed at a later step.
   store::LmdbDisk& operator*() const { return *disk_; }
   store::LmdbDisk* operator->() const { return disk_.get(); }
+
+  /// Requires prepare().
+  Repairs& repairs() { return *repairs_; }
 
   /// The addresses that this node advertises.
   const raft::Addresses& addresses() const { return addresses_; }
@@ -70,6 +77,9 @@ class MemberDisk {
 
  private:
   Status open_database(store::DirectoryLock lock);
+  store::DiskOptions disk_options() const;
+  Status open_or_repair(store::DirectoryLock lock);
+  Status repair(store::DirectoryLock lock, const std::string& damage);
   Result<bool> enter_by_list();
   Status request_admission();
   Status request_readmission();
@@ -85,6 +95,9 @@ class MemberDisk {
   std::string local_;
   raft::Addresses addresses_;
   std::unique_ptr<store::LmdbDisk> disk_;
+  std::optional<Repairs> repairs_;
+  /// Set after a restart, until open() has acted on it. Empty if the check has found no damage.
+  std::optional<std::string> damage_;
   std::vector<net::Peer> contacts_;
   bool is_joining_ = false;
   bool was_removed_ = false;

@@ -3,6 +3,7 @@
 #include <cstdio>
 #include <cstdlib>
 
+#include "store/files/restart.h"
 #include "store/files/seal.h"
 
 namespace ticketd::store {
@@ -11,9 +12,7 @@ namespace {
 FatalHandler fatal_handler = nullptr;
 DurableStepHook step_hook = nullptr;
 
-}  // namespace
-
-void fatal(const std::string& message) {
+void report_failure(const std::string& message) {
   break_seal();
   if (fatal_handler != nullptr) {
     fatal_handler(message);
@@ -21,7 +20,19 @@ void fatal(const std::string& message) {
   }
   std::fprintf(stderr, "ticketd: the disk failed: %s\n", message.c_str());
   std::fflush(stderr);
+}
+
+}  // namespace
+
+void fatal(const std::string& message) {
+  report_failure(message);
   // Skip destructors and exit handlers, because they would write to the disk.
+  std::_Exit(kFatalExit);
+}
+
+void fatal_damage(const std::string& message) {
+  report_failure(message);
+  restart();
   std::_Exit(kFatalExit);
 }
 

@@ -10,6 +10,9 @@ namespace ticketd::store {
 /// knows what is on the disk, and the kernel reports the failure only once. The next start verifies
 /// the whole database. Thread-safe.
 [[noreturn]] void fatal(const std::string& message);
+/// Like fatal(), but for a disk that has returned something other than it was given. Restarts the
+/// program if that is allowed (restart.h).
+[[noreturn]] void fatal_damage(const std::string& message);
 
 inline constexpr int kFatalExit = 74;  // EX_IOERR
 

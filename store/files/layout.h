@@ -26,6 +26,11 @@ inline constexpr std::string_view kNewJournalFile = "journal.new";
 /// An empty marker file. If it exists, acknowledged data may have been lost. Created if a journal
 /// flush fails at a durability lower than "high".
 inline constexpr std::string_view kFlushFailedFile = "journal.failed";
+/// See member_file.h. Like data.seal, it is unknown to earlier releases.
+inline constexpr std::string_view kMemberFile = "member";
+inline constexpr std::string_view kNewMemberFile = "member.new";
+/// A directory with the damaged database and journal, until a repair is complete.
+inline constexpr std::string_view kDamagedDirectory = "damaged";
 /// Reserves disk space. If the disk is full when a node starts, this file is deleted to make room
 /// for moving the journal's contents to the database.
 inline constexpr std::string_view kReserveFile = "reserve";
@@ -41,9 +46,10 @@ inline constexpr std::string_view kUnfinishedSuffix = ".snap.new";
 /// Returns true if a node creates files with this name in its data directory.
 inline bool is_of_node(std::string_view name) {
   constexpr std::string_view kNames[] = {
-      kLockFile,      kDatabaseFile,  kSealFile,     kReadersFile,    kNewDatabaseFile,
-      kDestroyedFile, kRestoringFile, kJournalFile,  kNewJournalFile, kFlushFailedFile,
-      kReserveFile,   kProbeFile,     kIncomingFile, kInstallingFile};
+      kLockFile,        kDatabaseFile,    kSealFile,      kReadersFile,
+      kNewDatabaseFile, kDestroyedFile,   kRestoringFile, kJournalFile,
+      kNewJournalFile,  kFlushFailedFile, kReserveFile,   kProbeFile,
+      kIncomingFile,    kInstallingFile,  kMemberFile,    kNewMemberFile};
   return std::find(std::begin(kNames), std::end(kNames), name) != std::end(kNames) ||
          (name.starts_with(kSnapshotPrefix) &&
           (name.ends_with(kSnapshotSuffix) || name.ends_with(kUnfinishedSuffix)));

@@ -8,6 +8,7 @@
 #include <array>
 
 #include "store/files/durable.h"
+#include "store/files/restart.h"
 #include "store/files/seal.h"
 
 namespace ticketd::store {
@@ -43,6 +44,7 @@ void on_bus_error(int, siginfo_t* info, void*) {
   break_seal();
   if (info->si_code == BUS_ADRERR) {
     unreadable.print();
+    restart();
     ::_exit(kFatalExit);
   }
   // This SIGBUS was not caused by an unreadable page. Restore the default action, so that the
@@ -55,6 +57,7 @@ void on_bus_error(int, siginfo_t* info, void*) {
 void on_crash(int signal, siginfo_t* info, void*) {
   break_seal();
   crashed.print();
+  if (RestartOnCrash::is_active() && (info->si_code > 0 || info->si_pid == ::getpid())) restart();
   ::sigaction(signal, signal == SIGSEGV ? &segment_before : &abort_before, nullptr);
   // A signal from abort() or from another process would not repeat by itself, so raise it again.
   if (info->si_code <= 0) ::raise(signal);

@@ -6,11 +6,11 @@
 
 namespace ticketd::store {
 
-/// While this object exists, an unreadable page of the mapped database ends the process with a
-/// message and kFatalExit, like any other disk failure. Exceeding the file size limit (ulimit -f)
-/// makes the write fail. A crash still ends the process, but first breaks the seal (seal.h): a
-/// damaged page may be the cause, so the next start must verify the database. Create and destroy
-/// this object on the same thread.
+/// While this object exists, an unreadable page of the mapped database has the effect of
+/// fatal_damage(). Exceeding the file size limit (ulimit -f)
+/// makes the write fail. A crash breaks the seal (seal.h), because a
+/// damaged page may be the cause. Then it ends the process, but see RestartOnCrash. Create and
+/// destroy this object on the same thread.
 class MappingFaults {
  public:
   /// `file` is the mapped file.

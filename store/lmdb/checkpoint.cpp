@@ -134,10 +134,16 @@ Checkpointer::Checkpointer(const Environment& environment, const Tables& tables,
   reader_.reset();
 }
 
+MetaRecord Checkpointer::current_record(const Transaction& transaction) const {
+  MetaRecord record = read_record(transaction, tables_);
+  if (record.journal.checkpoint < checkpoints_) fatal_damage("the database has lost a checkpoint");
+  return record;
+}
+
 CommitResult Checkpointer::store(const Batch& batch) {
   const std::uint64_t written_before = written_by_this_thread();
   WriteTransaction transaction(environment_);
-  MetaRecord record = read_record(transaction, tables_);
+  MetaRecord record = current_record(transaction);
   const raft::Index compacted_before = record.compacted.index;
   // Compact only up to the applied index of the previous checkpoint. The later entries are still
   // needed: if this transaction is lost, they must be applied again.
@@ -150,17 +156,21 @@ CommitResult Checkpointer::store(const Batch& batch) {
     put_switch(transaction, tables_, record, *batch.switch_to);
   } else {
     const std::uint64_t added = put_entries(transaction, tables_, record, batch.entries);
-    const Table state = tables_.state(record.generation);
-    put_changes(transaction, state, batch.changes);
-    if (transaction.bytes_of(state) > options_.map_bytes) {
-      ByteWriter size;
-      size.u64(options_.map_bytes);
-      put_value(transaction, tables_.meta, kOutgrownKey, size.view());
-    }
+    put_changes(transaction, tables_.state(record.generation), batch.changes);
     if (batch.applied) {
       put_applied(transaction, tables_, record, *batch.applied);
     }
     compact(transaction, record, limit, options_.log_tail_bytes, added);
+  }
+  const Table state = tables_.state(record.generation);
+  if (batch.segments) {
+    put_changes(transaction, state, batch.segments->rows);
+    record.segments = batch.segments->checksum;
+  }
+  if (transaction.bytes_of(state) > options_.map_bytes) {
+    ByteWriter size;
+    size.u64(options_.map_bytes);
+    put_value(transaction, tables_.meta, kOutgrownKey, size.view());
   }
   ENSURE_GE(batch.journal_sequence, record.journal.sequence);
   record.journal.sequence = batch.journal_sequence;
@@ -177,7 +187,7 @@ CommitResult Checkpointer::free_space() {
   for (std::uint64_t bytes = kFreedLogBytes;; bytes /= kFreedLogDivisor) {
     try {
       WriteTransaction transaction(environment_);
-      MetaRecord record = read_record(transaction, tables_);
+      MetaRecord record = current_record(transaction);
       const raft::Index compacted_before = record.compacted.index;
       compact_log(transaction, tables_, record, record.position.index, bytes);
       return commit(transaction, record, compacted_before);
@@ -189,7 +199,7 @@ CommitResult Checkpointer::free_space() {
 
 CommitResult Checkpointer::compact_backlog() {
   WriteTransaction transaction(environment_);
-  MetaRecord record = read_record(transaction, tables_);
+  MetaRecord record = current_record(transaction);
   const raft::Index compacted_before = record.compacted.index;
   compact(transaction, record, record.position.index, options_.log_tail_bytes, 0);
   if (record.compacted.index > compacted_before) {
@@ -218,6 +228,7 @@ CommitResult Checkpointer::commit(WriteTransaction& transaction, MetaRecord reco
   durable_step("checkpoint: commit");
   transaction.commit();
   durable_step("checkpoint: landed");
+  checkpoints_ = record.journal.checkpoint;
   CommitResult committed;
   committed.record = record;
   committed.compacted = record.compacted.index > compacted_before;
@@ -227,7 +238,7 @@ CommitResult Checkpointer::commit(WriteTransaction& transaction, MetaRecord reco
 
 bool Checkpointer::clear_other_generation() {
   WriteTransaction transaction(environment_);
-  const MetaRecord record = read_record(transaction, tables_);
+  const MetaRecord record = current_record(transaction);
   std::size_t records = 0;
   std::uint64_t bytes = 0;
   bool empty = true;
@@ -249,16 +260,15 @@ bool Checkpointer::clear_other_generation() {
   return empty;
 }
 
-void Checkpointer::load(const Records& records) {
+void Checkpointer::load(const Records& records, double share) {
   WriteTransaction transaction(environment_);
-  const MetaRecord record = read_record(transaction, tables_);
+  const MetaRecord record = current_record(transaction);
   const Table state = tables_.state(record.generation + 1);
   for (const services::Record& each : records) {
     transaction.append(state, each.key, each.value);
   }
-  if (transaction.bytes_of(state) + transaction.bytes_of(tables_.state(record.generation)) +
-          transaction.bytes_of(tables_.log(record.generation)) >
-      options_.map_bytes) {
+  if (static_cast<double>(transaction.bytes_of(state)) >
+      share * static_cast<double>(options_.map_bytes)) {
     throw DatabaseError(MDB_MAP_FULL, "writing the database");
   }
   durable_step("install: commit");
@@ -268,12 +278,16 @@ void Checkpointer::load(const Records& records) {
 SpaceReport Checkpointer::space() {
   reader_.renew();
   const MapUse use = environment_.map_use(reader_);
-  const std::uint64_t state_bytes =
-      reader_.bytes_of(tables_.state(read_record(reader_, tables_).generation));
+  const std::uint64_t generation = current_record(reader_).generation;
+  const std::uint64_t state_bytes = reader_.bytes_of(tables_.state(generation));
+  const std::uint64_t table_bytes = use.own_bytes + reader_.bytes_of(tables_.meta) +
+                                    reader_.bytes_of(tables_.log(generation)) + state_bytes;
   reader_.reset();
   SpaceReport report;
   report.map_bytes = options_.map_bytes;
-  report.used_bytes = use.used_bytes();
+  // The other generation is temporary, and does not count. Otherwise both figures are equal, unless
+  // one is damaged, which must not stop the cluster for lack of space.
+  report.used_bytes = std::min(table_bytes, use.used_bytes());
   const std::uint64_t map_free =
       report.map_bytes > report.used_bytes ? report.map_bytes - report.used_bytes : 0;
   report.free_bytes = map_free;
@@ -282,7 +296,7 @@ SpaceReport Checkpointer::space() {
   }
   if (available_bytes_) {
     // Free pages in the database file can be reused without additional disk space.
-    std::uint64_t disk_free = *available_bytes_ + use.free_pages * use.page_bytes;
+    std::uint64_t disk_free = *available_bytes_ + use.pages * use.page_bytes - report.used_bytes;
     // Writes that add no data are never refused, and may make a checkpoint copy the whole state.
     disk_free -= std::min({disk_free, state_bytes, kKeptForCopiesMax});
     report.free_bytes = std::min(map_free, disk_free);

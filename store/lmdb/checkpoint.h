@@ -34,12 +34,14 @@ class Checkpointer {
   /// that generation is empty.
   bool clear_other_generation();
   /// Appends snapshot records to the next generation's state table. Requires ascending keys. Unlike
-  /// a checkpoint, a snapshot can be refused, so it must fit into `map_bytes`.
-  void load(const Records& records);
+  /// a checkpoint, a snapshot can be refused, so it must fit into this share of `map_bytes`. The
+  /// current generation does not count, because the snapshot replaces it.
+  void load(const Records& records, double share = 1);
 
   SpaceReport space();
 
  private:
+  MetaRecord current_record(const Transaction& transaction) const;
   void compact(WriteTransaction& transaction, MetaRecord& record, raft::Index limit,
                std::uint64_t tail_bytes, std::uint64_t added_bytes);
   CommitResult commit(WriteTransaction& transaction, MetaRecord record,
@@ -49,6 +51,8 @@ class Checkpointer {
   const Tables tables_;
   const Options options_;
   ReadTransaction reader_;
+  /// JournalMark::checkpoint of the last transaction. The disk must not go back before it.
+  std::uint64_t checkpoints_ = 0;
   /// Free bytes on the file system at the last measurement. Unset if not known.
   std::optional<std::uint64_t> available_bytes_;
 };

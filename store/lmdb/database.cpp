@@ -7,7 +7,6 @@
 #include "store/files/durable.h"
 #include "store/files/file.h"
 #include "store/files/seal.h"
-#include "store/lmdb/verify.h"
 
 namespace ticketd::store {
 namespace {
@@ -28,16 +27,15 @@ bool is_for_want_of_space(int code) {
   return code == MDB_MAP_FULL || code == ENOSPC || code == EDQUOT;
 }
 
-std::string damaged(const std::string& how) {
-  return damage_error("the database is damaged: " + how).message;
-}
-
+/// LMDB's own errors are negative. Only damage can cause them, except for the limits.
 bool is_damage(int code) {
-  return code == MDB_CORRUPTED || code == MDB_PAGE_NOTFOUND || code == MDB_INVALID;
+  return code < 0 && code != MDB_MAP_FULL && code != MDB_READERS_FULL && code != MDB_TXN_FULL;
 }
 
 /// Called when an assertion in LMDB has failed.
-void on_failed_assertion(MDB_env*, const char* what) { fatal(damaged(what)); }
+void on_failed_assertion(MDB_env*, const char* what) {
+  fatal_damage("the database is damaged: " + std::string(what));
+}
 
 MDB_val to_val(std::string_view bytes) {
   // LMDB does not write through this pointer.
@@ -47,15 +45,11 @@ MDB_val to_val(std::string_view bytes) {
 }  // namespace
 
 DatabaseError::DatabaseError(int code, const std::string& what)
-    : DatabaseError(code, what + ": " + mdb_strerror(code), is_damage(code)) {}
+    : std::runtime_error(what + ": " + mdb_strerror(code)), code_(code) {}
 
-DatabaseError::DatabaseError(int code, std::string reason, bool is_damaged)
-    : std::runtime_error(is_damaged ? damaged(reason) : reason),
-      code_(code),
-      reason_(std::move(reason)) {
-  if (is_damaged) {
-    break_seal();
-  }
+void DatabaseError::end_process() const {
+  if (is_damage(code_)) fatal_damage("the database is damaged: " + std::string(what()));
+  fatal(what());
 }
 
 bool DatabaseError::is_full() const { return is_for_want_of_space(code_); }
@@ -232,6 +226,9 @@ MapUse Environment::map_use(const Transaction& transaction) const {
     use.free_pages += count;
   }
   ENSURE_LE(use.free_pages, use.pages);
+  constexpr Table kTableOfTables = 1;
+  use.own_bytes =
+      2 * use.page_bytes + transaction.bytes_of(kFreeTable) + transaction.bytes_of(kTableOfTables);
   return use;
 }
 

@@ -14,24 +14,20 @@ namespace ticketd::store {
 
 class Seal;
 
-/// Thrown if an LMDB call fails. Never escapes from store/. If the error indicates damage, the seal
-/// (seal.h) is broken, and what() includes advice for the operator.
+/// Thrown if an LMDB call fails. Never escapes from store/.
 class DatabaseError : public std::runtime_error {
  public:
   DatabaseError(int code, const std::string& what);
 
   int code() const { return code_; }
-  /// What failed, and why.
-  const std::string& reason() const { return reason_; }
   /// Returns true if the map or the disk is full. In this case the failed call has changed nothing,
   /// and may be retried.
   bool is_full() const;
+  /// Calls fatal_damage() or fatal(), whichever fits the error.
+  [[noreturn]] void end_process() const;
 
  private:
-  DatabaseError(int code, std::string reason, bool is_damaged);
-
   int code_;
-  std::string reason_;
 };
 
 class Environment;
@@ -136,6 +132,8 @@ struct MapUse {
   /// reused.
   std::uint64_t pages = 0;
   std::uint64_t free_pages = 0;
+  /// Size of the used pages that belong to no named table.
+  std::uint64_t own_bytes = 0;
 
   std::uint64_t used_bytes() const { return (pages - free_pages) * page_bytes; }
 };

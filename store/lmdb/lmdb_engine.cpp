@@ -9,24 +9,16 @@
 namespace ticketd::store {
 namespace {
 
+/// A snapshot may take this share of --db-size, because the sender may have outgrown it a little.
+constexpr double kSnapshotShare = 1.5;
+
 /// Runs `read`. An error is fatal, because no caller could continue.
 template <class Read>
 auto or_fatal(Read read) {
   try {
     return read();
   } catch (const DatabaseError& error) {
-    fatal(error.what());
-  }
-}
-
-/// Touches each page of a long value, so that all of them are read from the disk.
-void bring_into_memory(std::string_view value) {
-  constexpr std::size_t kPageBytes = 4096;
-  for (std::size_t at = 0; at < value.size(); at += kPageBytes) {
-    (void)*static_cast<const volatile char*>(&value[at]);
-  }
-  if (!value.empty()) {
-    (void)*static_cast<const volatile char*>(&value.back());
+    error.end_process();
   }
 }
 
@@ -38,10 +30,9 @@ LmdbEngine::LmdbEngine(const Environment& environment, const Tables& tables,
       tables_(tables),
       checkpointer_(checkpointer),
       path_(std::move(path)),
-      log_view_(environment),
-      prefetch_view_(environment) {
+      scrubber_(environment, tables, path_),
+      log_view_(environment) {
   log_view_.reset();
-  prefetch_view_.reset();
 }
 
 // --- Transactions --------------------------------------------------------------------------------
@@ -54,11 +45,11 @@ auto LmdbEngine::unless_full(Transaction transaction) {
     if (is_full(error, path_)) {
       throw NoRoom(error.what());
     }
-    fatal(error.what());
+    error.end_process();
   }
 }
 
-CommitResult LmdbEngine::store(const Batch& batch) {
+CommitResult LmdbEngine::store(Batch& batch) {
   if (!environment_.has_name()) {
     fatal("data.mdb in " + path_ +
           " was deleted while the node was running, so all writes since then are lost");
@@ -79,7 +70,12 @@ bool LmdbEngine::clear_other_generation() {
 }
 
 void LmdbEngine::load(const Records& records) {
-  unless_full([&] { checkpointer_.load(records); });
+  unless_full([&] { checkpointer_.load(records, kSnapshotShare); });
+}
+
+bool LmdbEngine::verify_step() {
+  (void)checkpointer_.space();  // notices a lost checkpoint
+  return scrubber_.step();
 }
 
 // --- Reading -------------------------------------------------------------------------------------
@@ -93,26 +89,9 @@ LogRead LmdbEngine::read_log(raft::Index from, raft::Index to, std::size_t max_b
   return read;
 }
 
-void LmdbEngine::page_in(const std::vector<std::string>& keys,
-                         const std::optional<services::Range>& range, std::uint64_t generation) {
-  const Table state = tables_.state(generation);
-  prefetch_view_.renew();
-  for (const std::string& key : keys) {
-    bring_into_memory(prefetch_view_.get(state, key).value_or(""));
-  }
-  if (range) {
-    StoredWalk walk(prefetch_view_, state, *range);
-    for (std::size_t i = 0; i < range->limit; ++i) {
-      const std::optional<Change> record = walk.next();
-      if (!record) break;
-      bring_into_memory(*record->value);
-    }
-  }
-  prefetch_view_.reset();  // an open view keeps LMDB from reusing pages
-}
-
 std::unique_ptr<StateView> LmdbEngine::view(std::uint64_t generation) {
-  return std::make_unique<LmdbStateView>(environment_, tables_, generation);
+  return or_fatal(
+      [&] { return std::make_unique<LmdbStateView>(environment_, tables_, generation); });
 }
 
 std::optional<std::string_view> LmdbStateView::get(std::string_view key) const {
@@ -127,7 +106,12 @@ std::unique_ptr<RecordWalk> LmdbStateView::walk(const services::Range& range) co
 
 void LmdbStateView::renew(std::uint64_t generation) {
   generation_ = generation;
-  view_.renew();
+  or_fatal([&] { view_.renew(); });
+}
+
+std::optional<std::uint64_t> LmdbStateView::checksum() const {
+  const MetaRecord record = or_fatal([&] { return read_record(view_, tables_); });
+  return record.generation == generation_ ? std::optional(record.segments) : std::nullopt;
 }
 
 }  // namespace ticketd::store

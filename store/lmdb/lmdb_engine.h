@@ -4,12 +4,12 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "store/engine.h"
 #include "store/lmdb/checkpoint.h"
 #include "store/lmdb/database.h"
 #include "store/lmdb/schema.h"
+#include "store/lmdb/scrubber.h"
 
 namespace ticketd::store {
 
@@ -19,17 +19,15 @@ class LmdbEngine final : public Engine {
   LmdbEngine(const Environment& environment, const Tables& tables, Checkpointer& checkpointer,
              std::string path);
 
-  CommitResult store(const Batch& batch) override;
+  CommitResult store(Batch& batch) override;
   CommitResult free_space() override;
   CommitResult compact_backlog() override;
   bool clear_other_generation() override;
   void load(const Records& records) override;
   SpaceReport space() override { return checkpointer_.space(); }
+  bool verify_step() override;
 
   LogRead read_log(raft::Index from, raft::Index to, std::size_t max_bytes) override;
-  /// Reads the records in a separate transaction, which brings their pages into memory.
-  void page_in(const std::vector<std::string>& keys, const std::optional<services::Range>& range,
-               std::uint64_t generation) override;
   std::unique_ptr<StateView> view(std::uint64_t generation) override;
 
  private:
@@ -40,8 +38,8 @@ class LmdbEngine final : public Engine {
   const Tables tables_;
   Checkpointer& checkpointer_;
   const std::string path_;
-  ReadTransaction log_view_;       // used by the reader
-  ReadTransaction prefetch_view_;  // used to load records
+  Scrubber scrubber_;
+  ReadTransaction log_view_;  // used by the reader
 };
 
 /// A view of the records in one generation's state table.
@@ -53,6 +51,7 @@ class LmdbStateView final : public StateView {
   std::optional<std::string_view> get(std::string_view key) const override;
   std::unique_ptr<RecordWalk> walk(const services::Range& range) const override;
   void renew(std::uint64_t generation) override;
+  std::optional<std::uint64_t> checksum() const override;
 
  private:
   ReadTransaction view_;

@@ -7,7 +7,6 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "store/files/durable.h"
-#include "store/lmdb/verify.h"
 
 namespace ticketd::store {
 namespace {
@@ -48,14 +47,10 @@ Error damaged(std::optional<raft::Index> index, const char* what) {
 }
 
 [[noreturn]] void fatal_entry(raft::Index index, const std::string& why) {
-  fatal(damage_error("the database is damaged at log entry " + std::to_string(index.value) + ": " + why)
-            .message);
+  fatal_damage("the database is damaged at log entry " + std::to_string(index.value) + ": " + why);
 }
 
-StoredEntry require_entry(const Transaction& transaction, const Tables& tables,
-                          const MetaRecord& record, raft::Index index) {
-  LogReader reader(transaction, tables.log(record.generation));
-  reader.seek(index);
+StoredEntry require_next(LogReader& reader, raft::Index index) {
   Result<std::optional<StoredEntry>> found = reader.next();
   if (!found) {
     fatal_entry(index, found.error().message);
@@ -66,36 +61,37 @@ StoredEntry require_entry(const Transaction& transaction, const Tables& tables,
   return **std::move(found);
 }
 
-/// Removes all parts of the entry at the cursor. Sets `more` if another entry follows. The result
-/// includes the payload only if the entry is a configuration.
-StoredEntry remove_entry(Cursor& cursor, raft::Index expected, std::uint64_t& charge, bool& more) {
-  const std::optional<raft::Index> index = key_index(cursor.key());
-  if (index != expected) {
-    fatal_entry(expected, "it is missing");
+/// Reads consecutive entries, and checks each against the chained hash of the one before.
+class CheckedReader {
+ public:
+  /// Requires that `from` is in the log, or directly after it.
+  CheckedReader(const Transaction& transaction, const Tables& tables, const MetaRecord& record,
+                raft::Index from)
+      : reader_(transaction, tables.log(record.generation)),
+        record_(record),
+        next_(from),
+        chain_(record.compacted_chain) {
+    const bool is_first = from == record.compacted.index + 1;
+    reader_.seek(is_first ? from : from - 1);
+    if (!is_first) chain_ = require_next(reader_, from - 1).chain;
   }
-  ByteReader in(cursor.value());
-  StoredEntry removed;
-  removed.entry.index = expected;
-  removed.entry.term = raft::Term(in.u64());
-  removed.entry.type = static_cast<raft::EntryType>(in.u8());
-  removed.chain = in.u64();
-  in.u32();
-  const bool keep = removed.entry.type == raft::EntryType::kConfiguration;
-  charge = in.remaining() + raft::Entry::kFlatCharge;
-  std::string payload(keep ? in.bytes(in.remaining()) : std::string_view());
-  cursor.remove();
-  more = cursor.next();
-  while (more && key_index(cursor.key()) == expected) {
-    charge += cursor.value().size();
-    if (keep) {
-      payload.append(cursor.value());
+
+  StoredEntry next() {
+    StoredEntry stored = require_next(reader_, next_);
+    chain_ = chain_hash(chain_, stored.entry);
+    if (chain_ != stored.chain || (next_ == record_.last_index && chain_ != record_.last_chain)) {
+      fatal_entry(next_, "its chained hash does not match");
     }
-    cursor.remove();
-    more = cursor.next();
+    ++next_;
+    return stored;
   }
-  removed.entry.payload = raft::Payload(std::move(payload));
-  return removed;
-}
+
+ private:
+  LogReader reader_;
+  const MetaRecord& record_;
+  raft::Index next_;
+  std::uint64_t chain_;
+};
 
 }  // namespace
 
@@ -152,7 +148,7 @@ std::uint64_t chain_at(const Transaction& transaction, const Tables& tables,
   if (index == record.compacted.index) {
     return record.compacted_chain;
   }
-  return require_entry(transaction, tables, record, index).chain;
+  return CheckedReader(transaction, tables, record, index).next().chain;
 }
 
 raft::Term term_at(const Transaction& transaction, const Tables& tables, const MetaRecord& record,
@@ -160,7 +156,7 @@ raft::Term term_at(const Transaction& transaction, const Tables& tables, const M
   if (index == record.compacted.index) {
     return record.compacted.term;
   }
-  return require_entry(transaction, tables, record, index).entry.term;
+  return CheckedReader(transaction, tables, record, index).next().entry.term;
 }
 
 raft::Entries read_entries(const Transaction& transaction, const Tables& tables,
@@ -171,27 +167,15 @@ raft::Entries read_entries(const Transaction& transaction, const Tables& tables,
   if (from <= record.compacted.index || from > to) {
     return entries;
   }
-  std::uint64_t chain = chain_at(transaction, tables, record, from - 1);
-  LogReader reader(transaction, tables.log(record.generation));
-  reader.seek(from);
+  CheckedReader reader(transaction, tables, record, from);
   std::size_t bytes = 0;
   for (raft::Index index = from; index <= to; ++index) {
-    Result<std::optional<StoredEntry>> stored = reader.next();
-    if (!stored) {
-      fatal_entry(index, stored.error().message);
-    }
-    if (!*stored || (*stored)->entry.index != index) {
-      fatal_entry(index, "it is missing");
-    }
-    chain = chain_hash(chain, (*stored)->entry);
-    if (chain != (*stored)->chain) {
-      fatal_entry(index, "its chained hash does not match");
-    }
-    bytes += (*stored)->entry.charge();
+    raft::Entry entry = reader.next().entry;
+    bytes += entry.charge();
     if (!entries.empty() && bytes > max_bytes) {
       break;
     }
-    entries.push_back(std::move((*stored)->entry));
+    entries.push_back(std::move(entry));
   }
   return entries;
 }
@@ -251,24 +235,24 @@ void compact_log(WriteTransaction& transaction, const Tables& tables, MetaRecord
                  raft::Index limit, std::uint64_t bytes) {
   ENSURE_LE(limit, record.position.index);
   std::optional<raft::ConfigurationAt> configuration;
-  Cursor cursor(transaction, tables.log(record.generation));
-  std::uint64_t removed_bytes = 0;
-  bool more = cursor.first();
-  while (more && removed_bytes < bytes && record.compacted.index < limit) {
-    std::uint64_t charge = 0;
-    const StoredEntry removed = remove_entry(cursor, record.compacted.index + 1, charge, more);
-    if (removed.entry.type == raft::EntryType::kConfiguration) {
-      Result<raft::Configuration> members =
-          raft::Configuration::decode(removed.entry.payload.view());
-      if (!members) {
-        fatal_entry(removed.entry.index, members.error().message);
+  {
+    // The term and the configuration of these entries outlive them, so they must be checked.
+    CheckedReader reader(transaction, tables, record, record.compacted.index + 1);
+    for (std::uint64_t removed = 0; removed < bytes && record.compacted.index < limit;) {
+      const auto [entry, chain] = reader.next();
+      if (entry.type == raft::EntryType::kConfiguration) {
+        configuration = {entry.index, raft::Configuration::decode(entry.payload.view()).value()};
       }
-      configuration = raft::ConfigurationAt{removed.entry.index, *std::move(members)};
+      record.compacted = {entry.index, entry.term};
+      record.compacted_chain = chain;
+      record.log_bytes -= entry.charge();
+      removed += entry.charge();
     }
-    record.compacted = {removed.entry.index, removed.entry.term};
-    record.compacted_chain = removed.chain;
-    record.log_bytes -= charge;
-    removed_bytes += charge;
+  }
+  Cursor cursor(transaction, tables.log(record.generation));
+  const std::string first_kept = log_key(record.compacted.index + 1, 0);
+  for (bool more = cursor.first(); more && cursor.key() < first_kept; more = cursor.next()) {
+    cursor.remove();
   }
   if (configuration) {
     put_value(transaction, tables.meta, kLogConfigurationKey, encode_configuration(*configuration));

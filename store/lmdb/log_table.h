@@ -40,7 +40,7 @@ class LogReader {
 };
 
 /// Returns the chain hash at `index`, which must be the index of a stored entry or the last
-/// compacted index. Damage is fatal().
+/// compacted index. Damage is fatal_damage(), in all functions below.
 std::uint64_t chain_at(const Transaction& transaction, const Tables& tables,
                        const MetaRecord& record, raft::Index index);
 raft::Term term_at(const Transaction& transaction, const Tables& tables, const MetaRecord& record,
@@ -48,7 +48,7 @@ raft::Term term_at(const Transaction& transaction, const Tables& tables, const M
 
 /// Returns the entries [from, to]. Stops early to keep their total Entry::charge() within
 /// max_bytes, but returns at least one entry. Returns an empty list if `from` has been compacted or
-/// is after the end of the log. A mismatch of the hash chain is fatal().
+/// is after the end of the log.
 raft::Entries read_entries(const Transaction& transaction, const Tables& tables,
                            const MetaRecord& record, raft::Index from, raft::Index to,
                            std::size_t max_bytes);

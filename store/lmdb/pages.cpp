@@ -4,6 +4,7 @@
 #include <cstring>
 #include <optional>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/check.h"
@@ -95,17 +96,23 @@ class Walk {
   Walk(const File& file, const std::function<void(std::uint64_t, std::uint64_t)>& on_progress)
       : file_(file), on_progress_(on_progress) {}
 
-  void run() {
+  /// Returns false if it stopped after `pages` pages of the named tables, and has advanced `from`.
+  bool run(PagesRead& from, std::uint64_t pages) {
     read_metas();
     seen_.assign(meta_.last_page + 1, false);
     walk_table("the list of free pages", meta_.free, true);
     walk_table("the table of tables", meta_.main, false);
-    for (const auto& [name, tree] : tables_) {
-      walk_table("table " + name, tree, false);
+    read_max_ = read_ + pages;
+    for (; from.tables < tables_.size(); ++from.tables) {
+      first_key_ = std::exchange(from.key, {});
+      walk_table("table " + tables_[from.tables].first, tables_[from.tables].second, false);
+      from.key = stopped_at_;
+      if (!stopped_at_.empty()) break;
     }
     for (const std::string& list : free_lists_) {
       check_free_list(list);
     }
+    return stopped_at_.empty();
   }
 
  private:
@@ -205,7 +212,7 @@ class Walk {
     counted.flags = tree.flags;
     counted.depth = tree.depth;
     counted.root = tree.root;
-    if (counted != tree) {
+    if (first_key_.empty() && stopped_at_.empty() && counted != tree) {
       throw Damage{name + " does not match its counts of pages and records"};
     }
   }
@@ -224,8 +231,12 @@ class Walk {
       damage(number, "of " + order.name + " has impossible bounds");
     }
     const std::size_t count = (lower - kPageHeaderBytes) / 2;
-    for (std::size_t i = 0; i < count; ++i) {
+    for (std::size_t i = 0; i < count && stopped_at_.empty(); ++i) {
       const Node node = load_node(page, number, i, upper, depth > 1, order);
+      if (depth > 1 && !first_key_.empty() && i + 1 < count &&
+          load_node(page, number, i + 1, upper, true, order).key <= first_key_) {
+        continue;
+      }
       if (depth > 1) {
         descend(node, number, i, depth, order);
       } else {
@@ -280,6 +291,10 @@ class Walk {
       }
       if (!order.bound || below(order, *order.bound, node.key)) {
         order.bound = std::string(node.key);
+      }
+      if (read_ >= read_max_ && node.key > first_key_) {
+        stopped_at_ = node.key;
+        return;
       }
     }
     walk_page(node.child, depth - 1, order);
@@ -348,6 +363,10 @@ class Walk {
   const File& file_;
   const std::function<void(std::uint64_t, std::uint64_t)>& on_progress_;
   std::uint64_t read_ = 0;
+  std::uint64_t read_max_ = kNoPage;
+  /// The part of the current table that is read. Empty keys stand for its ends.
+  std::string first_key_;
+  std::string stopped_at_;
   std::uint64_t page_bytes_ = 0;
   Meta meta_;
   std::vector<bool> seen_;
@@ -357,18 +376,19 @@ class Walk {
 
 }  // namespace
 
-Status verify_pages(const std::string& path,
-                    const std::function<void(std::uint64_t, std::uint64_t)>& on_progress) {
-  Result<File> file = File::open(path, File::Mode::kRead);
-  if (!file) {
-    return file.error();
-  }
-  try {
-    Walk(*file, on_progress).run();
-  } catch (const Damage& found) {
-    return Error{found.what};
-  }
+Status verify_pages(const File& file,
+                    const std::function<void(std::uint64_t, std::uint64_t)>& on_progress) try {
+  PagesRead start;
+  Walk(file, on_progress).run(start, kNoPage / 2);
   return {};
+} catch (const Damage& found) {
+  return Error{found.what};
+}
+
+Result<bool> verify_some_pages(const File& file, PagesRead& read, std::uint64_t pages) try {
+  return Walk(file, [](std::uint64_t, std::uint64_t) {}).run(read, pages);
+} catch (const Damage& found) {
+  return Error{found.what};
 }
 
 }  // namespace ticketd::store

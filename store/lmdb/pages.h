@@ -2,11 +2,13 @@
 // crash or overwrite data.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <string>
 
 #include "base/result.h"
+#include "store/files/file.h"
 
 namespace ticketd::store {
 
@@ -20,7 +22,18 @@ namespace ticketd::store {
 /// Supports the format of LMDB 0.9 (MDB_DATA_VERSION 1) on little-endian 64-bit machines. The error
 /// message is worded to follow "the database ... is damaged: ". `on_progress` is called
 /// periodically with the number of pages read and the total.
-Status verify_pages(const std::string& path,
+Status verify_pages(const File& file,
                     const std::function<void(std::uint64_t, std::uint64_t)>& on_progress);
+
+/// The position of verify_some_pages(): a table, and a key in it.
+struct PagesRead {
+  std::size_t tables = 0;
+  std::string key;
+};
+
+/// Like verify_pages(), but reads about `pages` pages from `read` on, and advances it. The file may
+/// change between calls, so a table's counters are checked only if one call reads all of it.
+/// Returns true after the last page.
+Result<bool> verify_some_pages(const File& file, PagesRead& read, std::uint64_t pages);
 
 }  // namespace ticketd::store

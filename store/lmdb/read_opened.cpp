@@ -1,5 +1,6 @@
 #include "store/lmdb/read_opened.h"
 
+#include <limits>
 #include <optional>
 #include <string>
 #include <utility>
@@ -38,17 +39,9 @@ void find_term_starts(const Transaction& view, const Tables& tables, const MetaR
 /// Reads the entries that were not applied yet, and the configurations among them.
 Status read_rest(const Transaction& view, const Tables& tables, const MetaRecord& record,
                  raft::Restored& restored) {
-  LogReader reader(view, tables.log(record.generation));
-  reader.seek(restored.applied_index + 1);
-  while (true) {
-    Result<std::optional<StoredEntry>> stored = reader.next();
-    if (!stored) {
-      return damage_error("the database is damaged: " + stored.error().message);
-    }
-    if (!*stored) {
-      return {};
-    }
-    raft::Entry& entry = (*stored)->entry;
+  restored.entries = read_entries(view, tables, record, restored.applied_index + 1,
+                                  record.last_index, std::numeric_limits<std::size_t>::max());
+  for (const raft::Entry& entry : restored.entries) {
     if (entry.type == raft::EntryType::kConfiguration) {
       Result<raft::Configuration> members = raft::Configuration::decode(entry.payload.view());
       if (!members) {
@@ -56,8 +49,8 @@ Status read_rest(const Transaction& view, const Tables& tables, const MetaRecord
       }
       restored.configurations.push_back({entry.index, *std::move(members)});
     }
-    restored.entries.push_back(std::move(entry));
   }
+  return {};
 }
 
 Status read_readmission(const Transaction& view, const Tables& tables, Opened& opened) {
@@ -94,6 +87,12 @@ Result<Opened> read_opened(const Environment& environment, const Tables& tables)
   }
   if (Status read = read_readmission(view, tables, opened); !read) {
     return read.error();
+  }
+  for (auto [key, text] :
+       {std::pair(kDoubtKey, &opened.doubt), std::pair(kExclusionKey, &opened.exclusion)}) {
+    const Result<std::optional<std::string>> value = get_value(view, tables.meta, key);
+    if (!value) return damage_error("the database is damaged: " + value.error().message);
+    *text = value->value_or("");
   }
   opened.applied = {record.position, read_configuration(view, tables, kConfigurationKey)};
   raft::Restored& restored = opened.restored;

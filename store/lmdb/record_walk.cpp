@@ -4,7 +4,6 @@
 #include <memory>
 
 #include "services/limits.h"
-#include "store/files/durable.h"
 #include "store/records/deferred_changes.h"
 
 namespace ticketd::store {
@@ -27,7 +26,7 @@ std::optional<Change> StoredWalk::next() {
   try {
     more_ = cursor_.next();
   } catch (const DatabaseError& error) {
-    fatal(error.what());
+    error.end_process();
   }
   return record;
 }

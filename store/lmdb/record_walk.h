@@ -12,8 +12,8 @@
 
 namespace ticketd::store {
 
-/// Iterates over a table. An error in the constructor throws DatabaseError, and later errors are
-/// fatal(). `range.limit` is ignored.
+/// Iterates over a table. An error in the constructor throws DatabaseError, and later errors end
+/// the process. `range.limit` is ignored.
 class StoredWalk final : public RecordWalk {
  public:
   StoredWalk(const Transaction& transaction, Table table, const services::Range& range);

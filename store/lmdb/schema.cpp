@@ -3,7 +3,6 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "store/files/durable.h"
-#include "store/lmdb/verify.h"
 
 namespace ticketd::store {
 namespace {
@@ -36,7 +35,7 @@ void read_hard_state(ByteReader& in, raft::HardState& state) {
 template <class T>
 T required(Result<T> result) {
   if (!result) {
-    fatal(damage_error("the database is damaged: " + result.error().message).message);
+    fatal_damage("the database is damaged: " + result.error().message);
   }
   return *std::move(result);
 }
@@ -44,7 +43,7 @@ T required(Result<T> result) {
 std::string required_value(const Transaction& transaction, Table meta, std::string_view key) {
   std::optional<std::string> value = required(get_value(transaction, meta, key));
   if (!value) {
-    fatal(damage_error("the database lacks the value \"" + std::string(key) + "\"").message);
+    fatal_damage("the database lacks the value \"" + std::string(key) + "\"");
   }
   return *std::move(value);
 }
@@ -82,6 +81,11 @@ Result<std::optional<std::string>> get_value(const Transaction& transaction, Tab
     return Error{"its value \"" + std::string(key) + "\" does not match its hash"};
   }
   return std::optional<std::string>(value);
+}
+
+void put_doubt(WriteTransaction& transaction, Table meta, std::string_view why) {
+  put_value(transaction, meta, kDoubtKey, why);
+  put_value(transaction, meta, kUnflushedKey, "an unknown boot");
 }
 
 std::string encode_schema(raft::LogFormat version) {
@@ -162,6 +166,7 @@ std::string encode_record(const MetaRecord& record) {
   out.u64(record.journal.epoch);
   out.u64(record.journal.sequence);
   out.u64(record.journal.checkpoint);
+  if (record.segments != 0) out.u64(record.segments);
   return out.take();
 }
 
@@ -181,6 +186,7 @@ Result<MetaRecord> decode_meta_record(std::string_view value) {
   record.journal.epoch = in.u64();
   record.journal.sequence = in.u64();
   record.journal.checkpoint = in.u64();
+  if (in.remaining() > 0) record.segments = in.u64();
   if (!in.at_end()) {
     return Error{"its value \"record\" is malformed"};
   }

@@ -1,9 +1,9 @@
 // The tables in LMDB, and their format. docs/storage.md describes them in detail.
 //
 //   meta       single values by name: schema, identity, record, configuration, configuration.log,
-//              and sometimes readmission, unflushed, noted and outgrown
+//              and sometimes readmission, unflushed, noted, doubt, exclusion and outgrown
 //   log.0/1    the log entries: (index, part) -> header and payload
-//   state.0/1  the records of all services, and the rows of deferred changes
+//   state.0/1  the records of all services, and the rows of deferred changes and of segments
 //
 // The log and the state belong to a generation. Installing a snapshot fills the next generation's
 // tables, and one transaction then makes that generation current. Generations alternate between two
@@ -55,6 +55,9 @@ inline constexpr std::string_view kUnflushedKey = "unflushed";
 /// outdated if the kernel does not support that call, or if the directory was last used by an older
 /// release.
 inline constexpr std::string_view kNotedKey = "noted";
+/// Store Opened::doubt and Opened::exclusion, unless they are empty.
+inline constexpr std::string_view kDoubtKey = "doubt";
+inline constexpr std::string_view kExclusionKey = "exclusion";
 /// The value of --db-size, in bytes, when accepted writes last made the state larger than that.
 inline constexpr std::string_view kOutgrownKey = "outgrown";
 inline constexpr std::string_view kRecordKey = "record";
@@ -67,6 +70,9 @@ void put_value(WriteTransaction& transaction, Table meta, std::string_view key,
 /// Returns the value, or nullopt if it does not exist. Fails if it is damaged.
 Result<std::optional<std::string>> get_value(const Transaction& transaction, Table meta,
                                              std::string_view key);
+
+/// Sets Opened::doubt. Older releases see a node that has lost power, so they too make it rejoin.
+void put_doubt(WriteTransaction& transaction, Table meta, std::string_view why);
 
 std::string encode_schema(raft::LogFormat version = kOldestSchema);
 /// Fails if this program cannot read that schema version. The error says what to do.
@@ -86,7 +92,7 @@ void read_position(ByteReader& in, services::Position& position);
 std::string encode_configuration(const raft::ConfigurationAt& configuration);
 Result<raft::ConfigurationAt> decode_configuration(std::string_view value);
 
-/// open() has already verified the values, so the functions below call fatal() on damage.
+/// In the functions below, damage is fatal_damage().
 MetaRecord read_record(const Transaction& transaction, const Tables& tables);
 raft::ConfigurationAt read_configuration(const Transaction& transaction, const Tables& tables,
                                          std::string_view key);

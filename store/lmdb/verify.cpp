@@ -7,6 +7,7 @@
 
 #include "store/files/file.h"
 #include "store/files/layout.h"
+#include "store/files/page_cache.h"
 #include "store/files/seal.h"
 #include "store/files/subprocess.h"
 #include "store/lmdb/pages.h"
@@ -66,17 +67,20 @@ Verdict look_for_identity(const std::string& path) {
 Verdict verify_in_this_process(const std::string& path, const services::StateMachines& machines,
                                const OnProgress& on_progress) {
   try {
-    Status verified = verify_pages(path, [&](std::uint64_t done, std::uint64_t all) {
-      if (on_progress) on_progress("pages", done, all);
-    });
+    const Result<File> file = File::open(path, File::Mode::kRead);
+    if (!file) return {kRefusedExit, file.error().message};
+    Status verified = read_from_disk(*file);
+    if (verified.ok()) {
+      verified = verify_pages(*file, [&](std::uint64_t done, std::uint64_t all) {
+        if (on_progress) on_progress("pages", done, all);
+      });
+    }
     if (verified.ok()) {
       verified = verify_records(path, machines, on_progress);
     }
     return verified ? Verdict{} : Verdict{kDamagedExit, verified.error().message};
   } catch (const Refused& refused) {
     return {kRefusedExit, refused.why.message};
-  } catch (const DatabaseError& error) {
-    return {kDamagedExit, error.reason()};
   } catch (const std::exception& error) {
     return {kDamagedExit, error.what()};
   }
@@ -107,9 +111,7 @@ Status child_verdict(const std::string& path, int status, const std::string& rep
 
 Error damage_error(const std::string& what) {
   break_seal();
-  return Error{what +
-               ". To restore this node from the others, remove its data with `ticketd drop`, then "
-               "run `ticketd join --replace`"};
+  return Error{.message = what, .is_damage = true};
 }
 
 Error missing_database_error(const std::string& path) {
@@ -152,6 +154,7 @@ Result<std::string> verify_directory(const std::string& directory,
     return options.error();
   }
   const Environment environment(*options);
+  evict_from_cache(in_directory(directory, kJournalFile));
   Result<std::string> held = verify_journal(directory, environment, machines);
   return held ? held : damage_error(held.error().message);
 } catch (const DatabaseError& error) {

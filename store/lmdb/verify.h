@@ -34,8 +34,7 @@ bool holds_our_schema(const std::string& path);
 /// database cannot be read. Runs in a child process.
 std::optional<Identity> identity_in(const std::string& path);
 
-/// Returns an error with the text `what`, followed by advice for the operator. Also makes the next
-/// start verify the whole database.
+/// Returns an error that is_damage. Also makes the next start verify the whole database.
 Error damage_error(const std::string& what);
 /// Returns the error for a journal without a database.
 Error missing_database_error(const std::string& path);

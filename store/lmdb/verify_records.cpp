@@ -8,9 +8,11 @@
 #include "store/files/seal.h"
 #include "store/journaling/journal_format.h"
 #include "store/journaling/recovery.h"
+#include "store/lmdb/lmdb_engine.h"
 #include "store/lmdb/log_table.h"
 #include "store/lmdb/record_walk.h"
 #include "store/lmdb/schema.h"
+#include "store/records/segments.h"
 
 namespace ticketd::store {
 namespace {
@@ -44,32 +46,6 @@ Result<std::string> get_required(const Transaction& transaction, const Tables& t
     return Error{"its value \"" + std::string(key) + "\" is missing"};
   }
   return **std::move(value);
-}
-
-Result<MetaRecord> verify_values(const Transaction& transaction, const Tables& tables) {
-  for (std::string_view key : {kConfigurationKey, kLogConfigurationKey}) {
-    Result<std::string> value = get_required(transaction, tables, key);
-    if (!value) {
-      return value.error();
-    }
-    if (Result<raft::ConfigurationAt> decoded = decode_configuration(*value); !decoded) {
-      return decoded.error();
-    }
-  }
-  Result<std::optional<std::string>> identity = get_value(transaction, tables.meta, kIdentityKey);
-  if (!identity) {
-    return identity.error();
-  }
-  if (*identity) {
-    if (Result<Identity> decoded = decode_identity(**identity); !decoded) {
-      return decoded.error();
-    }
-  }
-  Result<std::string> record = get_required(transaction, tables, kRecordKey);
-  if (!record) {
-    return record.error();
-  }
-  return decode_meta_record(*record);
 }
 
 Error bad_entry(raft::Index index, const std::string& what) {
@@ -119,6 +95,16 @@ Status verify_log(const Transaction& transaction, const Tables& tables, const Me
   }
   if (bytes != record.log_bytes) {
     return Error{"the size of the log does not match its record"};
+  }
+  return {};
+}
+
+Status verify_segments(const StateView& table, const MetaRecord& record) {
+  const Result<Segments> segments = Segments::load(table, record.segments);
+  if (!segments) return segments.error();
+  std::string records;
+  for (auto segment = segments->after({}); segment; segment = segments->after(segment->last)) {
+    if (Status intact = segment->read(table, records); !intact) return intact;
   }
   return {};
 }
@@ -210,6 +196,36 @@ Status verify_schema(const Transaction& transaction) {
   return {};
 }
 
+Result<MetaRecord> verify_values(const Transaction& transaction, const Tables& tables) {
+  for (std::string_view key : {kConfigurationKey, kLogConfigurationKey}) {
+    Result<std::string> value = get_required(transaction, tables, key);
+    if (!value) {
+      return value.error();
+    }
+    if (Result<raft::ConfigurationAt> decoded = decode_configuration(*value); !decoded) {
+      return decoded.error();
+    }
+  }
+  for (std::string_view key :
+       {kSchemaKey, kReadmissionKey, kUnflushedKey, kDoubtKey, kExclusionKey}) {
+    if (const auto value = get_value(transaction, tables.meta, key); !value) return value.error();
+  }
+  Result<std::optional<std::string>> identity = get_value(transaction, tables.meta, kIdentityKey);
+  if (!identity) {
+    return identity.error();
+  }
+  if (*identity) {
+    if (Result<Identity> decoded = decode_identity(**identity); !decoded) {
+      return decoded.error();
+    }
+  }
+  Result<std::string> record = get_required(transaction, tables, kRecordKey);
+  if (!record) {
+    return record.error();
+  }
+  return decode_meta_record(*record);
+}
+
 Status verify_records(const std::string& path, const services::StateMachines& machines,
                       const OnProgress& on_progress) {
   const Result<Environment::Options> options = options_to_read(path);
@@ -217,20 +233,26 @@ Status verify_records(const std::string& path, const services::StateMachines& ma
     return options.error();
   }
   Environment environment(*options);
-  ReadTransaction transaction(environment);
-  if (Status schema = verify_schema(transaction); !schema) {
+  ReadTransaction opening(environment);
+  if (Status schema = verify_schema(opening); !schema) {
     return schema;
   }
-  const std::optional<Tables> tables = open_tables_to_read(transaction);
+  const std::optional<Tables> tables = open_tables_to_read(opening);
   if (!tables) {
     return Error{"a table is missing"};
   }
+  opening.commit();
+  const ReadTransaction transaction(environment);
   const Result<MetaRecord> record = verify_values(transaction, *tables);
   if (!record) {
     return record.error();
   }
   if (Status log = verify_log(transaction, *tables, *record, on_progress); !log) {
     return log;
+  }
+  const LmdbStateView state(environment, *tables, record->generation);
+  if (Status segments = verify_segments(state, *record); !segments) {
+    return segments;
   }
   return verify_state(transaction, *tables, *record, machines, on_progress);
 }

@@ -33,6 +33,9 @@ Result<Batch> read_journal(const std::string& directory, const Transaction& view
 /// Checks only the schema, which determines the format of everything else.
 Status verify_schema(const Transaction& transaction);
 
+/// Checks the values in the table `meta`.
+Result<MetaRecord> verify_values(const Transaction& transaction, const Tables& tables);
+
 /// Checks the whole database. Call this in a child process, because LMDB may crash on damaged data.
 Status verify_records(const std::string& path, const services::StateMachines& machines,
                       const OnProgress& on_progress);

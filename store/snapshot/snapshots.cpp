@@ -6,8 +6,12 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/log_event.h"
+#include "base/logger.h"
+#include "services/limits.h"
 #include "store/files/durable.h"
 #include "store/files/layout.h"
+#include "store/files/page_cache.h"
 #include "store/lmdb/log_table.h"
 #include "store/lmdb/record_walk.h"
 #include "store/snapshot/retention.h"
@@ -50,6 +54,7 @@ struct Snapshots::Making {
   std::optional<SnapshotWriter> writer;
   std::optional<MergedWalk> walk;
   std::optional<RecordView> next;
+  services::Census census;
   std::uint64_t flushed_bytes = 0;
 };
 
@@ -80,7 +85,8 @@ Status Snapshots::adopt() {
         return file.error();
       }
       const Result<SnapshotReader> reader = SnapshotReader::open(*file, *options_.machines);
-      if (reader && reader->check_trailer().ok() && reader->header().snapshot_id().index <= applied) {
+      if (reader && reader->check_trailer().ok() &&
+          reader->header().snapshot_id().index <= applied) {
         held_.push_back({reader->header().snapshot_id(), reader->header().file_id, file->size(),
                          *std::move(file)});
         continue;
@@ -104,8 +110,9 @@ Snapshots::Held* Snapshots::find(const raft::FetchChunk& request) {
 }
 
 Snapshots::Held* Snapshots::newest() {
-  const auto held = std::max_element(held_.begin(), held_.end(),
-                                     [](const Held& a, const Held& b) { return a.snapshot_id < b.snapshot_id; });
+  const auto held = std::max_element(held_.begin(), held_.end(), [](const Held& a, const Held& b) {
+    return a.snapshot_id < b.snapshot_id;
+  });
   return held == held_.end() ? nullptr : &*held;
 }
 
@@ -136,15 +143,50 @@ std::optional<raft::SnapshotChunk> Snapshots::read(Held& held, std::uint64_t off
 
 void Snapshots::fetch(const raft::FetchChunk& request, Answer answer) {
   Held* held = request.snapshot_id ? find(request) : newest();
-  if (held != nullptr && (request.snapshot_id || log_follows(*held))) {
-    answer(read(*held, request.snapshot_id ? request.offset : 0, request.max_bytes));
+  if (request.snapshot_id) {
+    answer(held != nullptr ? read(*held, request.offset, request.max_bytes) : std::nullopt);
     return;
   }
-  if (request.snapshot_id || (making_ == nullptr && !begin(options_.spare_bytes))) {
-    answer(std::nullopt);
+  const bool is_usable = held != nullptr && log_follows(*held);
+  if (is_usable && std::exchange(held->is_fresh, false)) {
+    answer(read(*held, 0, request.max_bytes));
     return;
   }
   waiting_.push_back({request.max_bytes, std::move(answer)});
+  if (is_making()) return;
+  if (is_usable) return begin_check(*held);
+  if (!begin(options_.spare_bytes)) answer_waiting(false);
+}
+
+void Snapshots::answer_waiting(bool has_file) {
+  for (Waiting& request : std::exchange(waiting_, {})) {
+    // Send the file even if the log has since been compacted past it, because there is no newer
+    // one.
+    Held* held = has_file ? newest() : nullptr;
+    if (held != nullptr) held->is_fresh = false;
+    request.answer(held != nullptr ? read(*held, 0, request.max_bytes) : std::nullopt);
+  }
+}
+
+void Snapshots::begin_check(const Held& held) {
+  evict_from_cache(held.file.name());
+  checking_.emplace(SnapshotReader::open(held.file, *options_.machines));
+}
+
+/// Reads a part of the newest file. If the file is damaged, makes a new one.
+void Snapshots::check_some() {
+  Result<SnapshotReader>& reader = *checking_;
+  const Result<Records> records = reader ? reader->next() : reader.error();
+  if (records && !records->empty()) return;
+  checking_.reset();
+  if (!records) {
+    const LogEvent event("snapshot_damaged");
+    logger::warn("{}; making a new snapshot", records.error().message);
+    (void)remove_file(newest()->file.name());
+    held_.erase(held_.begin() + (newest() - held_.data()));
+  }
+  if (records || !begin(options_.spare_bytes)) answer_waiting(records.ok());
+  answer_ordered({});
 }
 
 raft::SnapshotId Snapshots::newest_id() const {
@@ -160,7 +202,7 @@ void Snapshots::make(raft::Index at_least, Made made) {
     made({});
     return;
   }
-  if (making_ == nullptr) {
+  if (!is_making()) {
     if (Status begun = begin(kOrderedSpareFactor * options_.spare_bytes); !begun) {
       made(std::move(begun));
       return;
@@ -201,7 +243,7 @@ Status Snapshots::begin(std::uint64_t spare_bytes) {
   making->writer.emplace(*making->file, making->header);
   Result<MergedWalk> walk = walk_state(making->view, making->state);
   if (!walk) {
-    fatal("the database is damaged: " + walk.error().message);
+    fatal_damage("the database is damaged: " + walk.error().message);
   }
   making->next = making->walk.emplace(*std::move(walk)).next_record();
   making_ = std::move(making);
@@ -211,8 +253,14 @@ Status Snapshots::begin(std::uint64_t spare_bytes) {
 Result<bool> Snapshots::write_some() {
   Making& making = *making_;
   const std::uint64_t until = making.writer->bytes() + kStepBytes;
+  // Check and write copies, because the kernel may read a mapped page from the disk at any time.
+  std::string key;
+  std::string value;
   while (making.next && making.writer->bytes() < until) {
-    if (Status added = making.writer->add(making.next->key, making.next->value); !added) {
+    key = making.next->key;
+    value = making.next->value.substr(0, services::kMaxValueBytes);
+    making.census.add(key, value);
+    if (Status added = making.writer->add(key, value); !added) {
       return added.error();
     }
     making.next = making.walk->next_record();
@@ -226,6 +274,10 @@ Result<bool> Snapshots::write_some() {
   if (making.next) {
     return false;
   }
+  const services::Position& position = making.header.state.position;
+  if (making.census.digest() + options_.machines->counters_hash(position) != position.digest) {
+    fatal_damage("the database is damaged: its records do not match their digest");
+  }
   if (Status written = making.writer->finish(); !written) {
     return written.error();
   }
@@ -234,6 +286,7 @@ Result<bool> Snapshots::write_some() {
 
 void Snapshots::step() {
   ENSURE(is_making());
+  if (checking_) return check_some();
   const Result<bool> written = write_some();
   if (written && !*written) {
     return;
@@ -242,13 +295,7 @@ void Snapshots::step() {
   if (!done) {
     give_up();
   }
-  std::vector<Waiting> waiting = std::exchange(waiting_, {});
-  for (Waiting& request : waiting) {
-    // Send the new file even if the log has since been compacted past it, because there is no newer
-    // file.
-    Held* held = newest();
-    request.answer(done ? read(*held, 0, request.max_bytes) : std::nullopt);
-  }
+  answer_waiting(done.ok());
   answer_ordered(done);
 }
 
@@ -276,6 +323,7 @@ Status Snapshots::finish() {
   }
   held_.push_back({making.header.snapshot_id(), making.header.file_id, making.writer->bytes(),
                    *std::move(file)});
+  held_.back().is_fresh = true;
   making_ = nullptr;
   ++made_;
   drop_surplus();

@@ -41,13 +41,14 @@ class Snapshots {
   Status adopt();
 
   /// Passes the requested chunk to `answer`, either immediately or once the file that is being made
-  /// is complete. Afterwards, call step() as long as is_making() returns true.
+  /// is complete. Afterwards, call step() as long as is_making() returns true. A file is checked
+  /// before it is sent again, because it may have been damaged since, or refused for that reason.
   void fetch(const raft::FetchChunk& request, Answer answer);
   /// Makes a snapshot file that covers the log up to `at_least`, unless such a file exists.
   /// Requires that the state in the database has reached that index.
   void make(raft::Index at_least, Made made);
-  bool is_making() const { return making_ != nullptr; }
-  /// Writes a limited part of the file that is being made. Requires is_making().
+  bool is_making() const { return making_ != nullptr || checking_; }
+  /// Writes or checks a limited part of a file. Requires is_making().
   void step();
 
   std::uint64_t made() const { return made_; }
@@ -61,6 +62,8 @@ class Snapshots {
     std::uint64_t total_bytes = 0;
     File file;
     std::uint64_t last_read = 0;
+    /// True if the file was just made, and has not been sent yet.
+    bool is_fresh = false;
   };
   struct Making;
   struct Waiting {
@@ -74,6 +77,9 @@ class Snapshots {
 
   Held* find(const raft::FetchChunk& request);
   Held* newest();
+  void answer_waiting(bool has_file);
+  void begin_check(const Held& held);
+  void check_some();
   void answer_ordered(const Status& done);
   /// Returns true if the log still contains the entry after the snapshot.
   bool log_follows(const Held& held) const;
@@ -90,6 +96,8 @@ class Snapshots {
   const Options options_;
   std::vector<Held> held_;
   std::unique_ptr<Making> making_;
+  /// Reads the newest file. No file is made meanwhile, so held_ does not change.
+  std::optional<Result<SnapshotReader>> checking_;
   std::vector<Waiting> waiting_;
   std::vector<Ordered> ordered_;
   std::uint64_t reads_ = 0;

@@ -116,6 +116,7 @@ class FakeDisk : public store::Disk {
   }
   void make_snapshot(std::function<void(Result<bool>)> done) override;
   raft::SnapshotId newest_snapshot() const override { return snapshot_; }
+  void verify_step(std::function<void(bool finished)> done) override { done(true); }
   store::SpaceReport space() const override { return space_; }
   store::DiskCounters counters() const override { return {}; }
   void close() override {}

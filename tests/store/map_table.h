@@ -59,6 +59,7 @@ class MapView final : public StateView {
     return std::make_unique<MapWalk>(table_of_(generation_), range);
   }
   void renew(std::uint64_t generation) override { generation_ = generation; }
+  std::optional<std::uint64_t> checksum() const override { return 0; }
 
  private:
   const TableOf table_of_;

@@ -86,6 +86,9 @@ class SimulatedDisk : public store::Disk {
   void make_snapshot(std::function<void(Result<bool>)> done) override {
     disk_.make_snapshot(std::move(done));
   }
+  void verify_step(std::function<void(bool finished)> done) override {
+    disk_.verify_step(std::move(done));
+  }
   raft::SnapshotId newest_snapshot() const override { return disk_.newest_snapshot(); }
   store::SpaceReport space() const override { return disk_.space(); }
   store::DiskCounters counters() const override { return disk_.counters(); }

@@ -41,7 +41,7 @@ void SimulatedEngine::require_room() {
 
 // --- Transactions --------------------------------------------------------------------------------
 
-store::CommitResult SimulatedEngine::store(const store::Batch& batch) {
+store::CommitResult SimulatedEngine::store(store::Batch& batch) {
   require_room();
   disk_.before_store(batch);
   const raft::Index stored_before = durable_.applied.position.index;

@@ -24,16 +24,15 @@ class SimulatedEngine final : public store::Engine {
   void fail(bool next) { failing_ = next; }
   bool will_fail() const { return failing_; }
 
-  store::CommitResult store(const store::Batch& batch) override;
+  store::CommitResult store(store::Batch& batch) override;
   store::CommitResult free_space() override;
   store::CommitResult compact_backlog() override;
   bool clear_other_generation() override;
   void load(const store::Records& records) override;
   store::SpaceReport space() override { return space_; }
+  bool verify_step() override { return true; }
 
   store::LogRead read_log(raft::Index from, raft::Index to, std::size_t max_bytes) override;
-  void page_in(const std::vector<std::string>&, const std::optional<services::Range>&,
-               std::uint64_t) override {}
   std::unique_ptr<store::StateView> view(std::uint64_t generation) override;
 
  private:

@@ -1,0 +1,158 @@
+#include "server/join/repair.h"
+
+#include <algorithm>
+#include <chrono>
+#include <iterator>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "base/log_event.h"
+#include "base/logger.h"
+#include "base/times.h"
+#include "net/client.h"
+#include "replica/members/random_id.h"
+#include "server/join/admission.h"
+#include "store/directory.h"
+#include "store/files/durable.h"
+#include "store/files/file.h"
+#include "store/files/layout.h"
+
+namespace ticketd::server {
+namespace {
+
+constexpr std::size_t kRepairsPerDayMax = 3;
+constexpr std::uint64_t kDayS = 86'400;
+constexpr std::uint64_t kShownS = 7 * kDayS;
+/// Long enough for several elections.
+constexpr std::chrono::seconds kMajorityTime{10};
+
+constexpr const char* kRestoreAdvice =
+    "move the directory away, and run `ticketd restore` with the newest backup";
+
+std::vector<std::uint64_t> within(std::uint64_t span_s, std::vector<std::uint64_t> times_s) {
+  std::erase_if(times_s, [span_s, now = now_s()](std::uint64_t time_s) {
+    return time_s + span_s <= now || time_s >= now + span_s;  // the clock may have been wrong
+  });
+  return times_s;
+}
+
+}  // namespace
+
+std::string advice_on_damage(const std::string& path) {
+  const std::optional<store::MemberFile> file = store::MemberFile::read(path);
+  if (!file) {
+    return std::string(
+               "To restore this node from the others, remove its data with `ticketd drop`, then "
+               "run `ticketd join --replace`. If it has no others, ") +
+           kRestoreAdvice;
+  }
+  if (file->identity.contacts.empty()) {
+    return std::string("The cluster has no other member to get a copy from: ") + kRestoreAdvice;
+  }
+  return "Start this node while a majority of the voters runs without it, and it repairs itself";
+}
+
+std::string act_on_findings(replica::End why, const std::string& message, store::LmdbDisk& disk) {
+  const auto remember = [](const Status& stored) {
+    if (!stored) logger::critical("do not start this node again: {}", stored.error().message);
+  };
+  if (why == replica::End::kLeaderLostEntries) {
+    const std::string told =
+        message +
+        ": the other members were probably restored from old copies, and issue numbers a second "
+        "time. Keep this directory, which may have the only copy of these numbers. Stop all nodes, "
+        "and run `ticketd recover` on this one";
+    remember(disk.set_exclusion(told));
+    return told;
+  }
+  if (why == replica::End::kOldCopy) {
+    remember(disk.set_doubt(message));
+  } else if (why == replica::End::kOutvoted) {
+    // If the check after the restart finds damage, the repair discards this note with the data.
+    remember(disk.set_exclusion(
+        message +
+        ", although this node's data is intact. Faulty memory can cause that, and so can members "
+        "that were restored from old copies. Keep this directory until you know the cause. To "
+        "bring the node back, move the directory away, and run `ticketd join --replace`"));
+  } else if (why != replica::End::kDamaged) {
+    return message;
+  }
+  store::fatal_damage(message);
+}
+
+Repairs::Repairs(std::string path)
+    : path_(std::move(path)), file_(store::MemberFile::read(path_).value_or(store::MemberFile{})) {}
+
+Result<store::Identity> Repairs::ask_majority(const PeerSecurity& security) const {
+  store::Identity identity = file_.identity;
+  if (identity.contacts.empty()) return Error{advice_on_damage(path_)};
+  net::Client client{kMajorityTime, security.now()};
+  client.expect_cluster(identity.cluster_id);
+  const auto reply = client.call_leader(split_contacts(identity.contacts), net::MembersCall{});
+  const auto* members = reply ? std::get_if<net::MembersReply>(&*reply) : nullptr;
+  if (members == nullptr) {
+    return Error{"The node keeps its data, because the other members (" + identity.contacts +
+                 ") do not serve without it. " + advice_on_damage(path_)};
+  }
+  identity.join_token = replica::random_id();  // without one, it would count as an empty node
+  return identity;
+}
+
+Status Repairs::count(const std::string& cause) {
+  if (within(kDayS, file_.repaired_s).size() >= kRepairsPerDayMax) {
+    return Error{"This node was repaired " + std::to_string(kRepairsPerDayMax) +
+                 " times within a day, so its disk is probably failing: replace the disk"};
+  }
+  ++file_.repairs;
+  file_.repaired_s = within(kShownS, file_.repaired_s);
+  file_.repaired_s.push_back(now_s());
+  const LogEvent event("repair_begun", {{"repairs", file_.repairs}});
+  logger::error("repairing this node: {}", cause);
+  return file_.write(path_);
+}
+
+void Repairs::note_members(store::LmdbDisk& disk, const raft::Configuration& configuration) {
+  store::Identity identity = *disk.opened().identity;
+  // A joining node knows only the members that admitted it.
+  if (const raft::Member* self = configuration.find({identity.node, identity.incarnation})) {
+    identity.learner = self->stays_learner();
+    identity.contacts = join_contacts(configuration, self->id);
+  }
+  if (identity.cluster_id != file_.identity.cluster_id) file_ = {};
+  file_.identity = std::move(identity);
+  write_later(disk);
+}
+
+void Repairs::note_verified(store::LmdbDisk& disk) {
+  file_.verified_s = now_s();
+  write_later(disk);
+}
+
+void Repairs::write_later(store::LmdbDisk& disk) const {
+  disk.run_later([path = path_, file = file_] {
+    if (store::MemberFile::read(path) == file) return;
+    if (const Status written = file.write(path); !written) {
+      logger::warn("{}; this node may be unable to repair itself", written.error().message);
+    }
+  });
+}
+
+void Repairs::finish(store::LmdbDisk& disk) const {
+  disk.run_later([path = path_] {
+    if (!store::exists(store::in_directory(path, store::kDamagedDirectory))) return;
+    if (const Status removed = store::remove_damaged(path); !removed) {
+      logger::warn("{}", removed.error().message);
+    }
+    const LogEvent event("repair_finished");
+    logger::info("the repair is complete: this node has caught up, and deleted its damaged files");
+  });
+}
+
+void Repairs::describe(net::MemberStatus& status) const {
+  status.verified_s = file_.verified_s;
+  status.repairs = file_.repairs;
+  status.repaired_s = within(kShownS, file_.repaired_s);
+}
+
+}  // namespace ticketd::server

@@ -1,0 +1,56 @@
+// Repairs a node whose data is damaged, with a new copy from the other members.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "base/result.h"
+#include "net/wire/status.h"
+#include "raft/configuration.h"
+#include "replica/context.h"
+#include "server/security/peer_security.h"
+#include "store/lmdb_disk.h"
+#include "store/member_file.h"
+
+namespace ticketd::server {
+
+/// Returns a sentence that tells the operator what to do about damage in this data directory.
+std::string advice_on_damage(const std::string& path);
+
+/// Call this when a replica ends. If the reason lies in its data, stores that for later starts.
+/// Does not return if a restart may repair the node. Otherwise returns `message`, with any advice.
+std::string act_on_findings(replica::End why, const std::string& message, store::LmdbDisk& disk);
+
+/// Keeps the MemberFile of a data directory, and decides by it whether the node may repair itself.
+/// Owned by MemberDisk. Not thread-safe.
+class Repairs {
+ public:
+  /// Reads the file. Requires the directory's lock.
+  explicit Repairs(std::string path);
+
+  /// Waits some seconds for the other members to serve without this node. Returns the identity for
+  /// LmdbDisk::begin_repair(), or an error that says why the node must keep its data.
+  Result<store::Identity> ask_majority(const PeerSecurity& security) const;
+  /// Logs and counts a repair. Fails if there were too many today.
+  Status count(const std::string& cause);
+
+  /// Call this when the node runs, and whenever its members change.
+  void note_members(store::LmdbDisk& disk, const raft::Configuration& configuration);
+  void note_verified(store::LmdbDisk& disk);
+  /// Call this when the node has caught up. Deletes the damaged files.
+  void finish(store::LmdbDisk& disk) const;
+
+  /// See MemberFile::verified_s.
+  std::uint64_t verified_s() const { return file_.verified_s; }
+  void describe(net::MemberStatus& status) const;
+
+ private:
+  void write_later(store::LmdbDisk& disk) const;
+
+  const std::string path_;
+  /// Its identity has no incarnation if there was no file.
+  store::MemberFile file_;
+};
+
+}  // namespace ticketd::server

@@ -1,0 +1,56 @@
+#include "store/files/page_cache.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstring>
+#include <vector>
+
+namespace ticketd::store {
+namespace {
+
+constexpr std::uint64_t kReadBytes = 1 << 20;
+
+/// O_DIRECT needs aligned memory.
+struct alignas(4096) Page {
+  std::array<char, 4096> bytes;
+};
+
+}  // namespace
+
+void evict_from_cache(const std::string& path) {
+  const int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  if (descriptor < 0) return;
+  ::posix_fadvise(descriptor, 0, 0, POSIX_FADV_DONTNEED);
+  ::close(descriptor);
+}
+
+Status read_from_disk(const File& file) {
+  evict_from_cache(file.name());
+  std::string part;
+  for (std::uint64_t offset = 0, size = file.size(); offset < size; offset += kReadBytes) {
+    part.resize(std::min(kReadBytes, size - offset));
+    if (Status read = file.read(offset, part); !read) return read;
+  }
+  return {};
+}
+
+Status compare_disk_with_cache(const File& file, std::uint64_t offset, std::size_t bytes) {
+  const int descriptor = ::open(file.name().c_str(), O_RDONLY | O_CLOEXEC | O_DIRECT);
+  if (descriptor < 0) return {};
+  std::vector<Page> on_disk(bytes / sizeof(Page));
+  const ssize_t count = ::pread(descriptor, on_disk.data(), bytes, static_cast<off_t>(offset));
+  const int error = errno;
+  ::close(descriptor);
+  if (count < 0 && error == EIO) return system_error("read", file.name(), error);
+  std::string cached(static_cast<std::size_t>(std::max<ssize_t>(count, 0)), '\0');
+  if (Status read = file.read(offset, cached); !read) return read;
+  if (std::memcmp(cached.data(), on_disk.data(), cached.size()) == 0) return {};
+  return Error{"the disk does not have what was written to " + file.name() + " after byte " +
+               std::to_string(offset)};
+}
+
+}  // namespace ticketd::store

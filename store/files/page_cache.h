@@ -1,0 +1,24 @@
+// Tells what is on the disk from what the kernel has cached.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+#include "base/result.h"
+#include "store/files/file.h"
+
+namespace ticketd::store {
+
+/// Drops the pages of a file from the cache, unless they are mapped or not written yet. Errors are
+/// harmless, and ignored.
+void evict_from_cache(const std::string& path);
+
+/// Reads the whole file from the disk into the cache. Fails if a part is unreadable.
+Status read_from_disk(const File& file);
+
+/// Fails if a part of the file is unreadable, or differs from its cached copy. Requires multiples
+/// of 4096, and that nothing writes the file. Some file systems always answer from the cache.
+Status compare_disk_with_cache(const File& file, std::uint64_t offset, std::size_t bytes);
+
+}  // namespace ticketd::store

@@ -1,0 +1,223 @@
+#include "store/records/segments.h"
+
+#include <algorithm>
+#include <iterator>
+#include <span>
+#include <utility>
+
+#include "base/hash.h"
+#include "base/hex.h"
+#include "services/limits.h"
+#include "store/records/change_format.h"
+
+namespace ticketd::store {
+namespace {
+
+/// A segment is cut into parts of this weight once it has half as much again. The weight of a
+/// record is its size plus kRecordWeight, because reading takes time for each record too.
+constexpr std::size_t kSegmentWeight = 4'096;
+constexpr std::size_t kRecordWeight = 32;
+/// No segment is larger, so more bytes mean damage.
+constexpr std::size_t kSegmentBytesMax = services::kMaxValueBytes + 2 * kSegmentWeight;
+constexpr std::size_t kBlockRowsMax = 256;
+/// The key of a row has at most this much of the segment's last key, and its value has the rest.
+constexpr std::size_t kRowKeyBytes = 500;
+
+std::string key_of_row(std::string_view last) {
+  ByteWriter key;
+  key.bytes(kSegmentRows);
+  key.bytes(last.substr(0, kRowKeyBytes));
+  if (last.size() > kRowKeyBytes) key.u64(hash64(last));
+  return key.take();
+}
+
+/// Returns a short key that is at least `low`, and below `high`.
+std::string_view key_between(std::string_view low, std::string_view high) {
+  const auto common = static_cast<std::size_t>(std::ranges::mismatch(low, high).in1 - low.begin());
+  return common + 1 < high.size() ? high.substr(0, common + 1) : low;
+}
+
+/// Decodes changes that consist of a few sorted lists. Of equal keys, the later one comes last.
+std::vector<Change> sorted(std::string_view encoded) {
+  std::vector<Change> changes;
+  std::ptrdiff_t in_order = 0;
+  const auto merge = [&] {
+    std::ranges::inplace_merge(changes, changes.begin() + in_order, {}, &Change::key);
+    in_order = std::ssize(changes);
+  };
+  for (ByteReader in(encoded); const std::optional<Change> change = read_change(in);) {
+    if (!changes.empty() && change->key < changes.back().key) merge();
+    changes.push_back(*change);
+  }
+  merge();
+  return changes;
+}
+
+/// Writes the records that result from applying the sorted changes.
+void write_changed(std::string_view records, std::span<const Change> changes, ByteWriter& out) {
+  ByteReader in(records);
+  std::optional<Change> record = read_change(in);
+  for (std::size_t i = 0; i < changes.size(); ++i) {
+    for (; record && record->key <= changes[i].key; record = read_change(in)) {
+      if (record->key.size() != changes[i].key.size() || record->key != changes[i].key) {
+        write_change(out, *record);
+      }
+    }
+    const bool is_replaced = i + 1 < changes.size() && changes[i + 1].key == changes[i].key;
+    if (changes[i].value && !is_replaced) write_change(out, changes[i]);
+  }
+  if (record) write_change(out, *record);
+  out.bytes(in.bytes(in.remaining()));
+}
+
+/// Writes the records after `after` and up to `last`. Returns false if it stopped at `bytes_max`.
+bool write_records(const StateView& table, std::string_view after, std::string_view last,
+                   std::size_t bytes_max, ByteWriter& out) {
+  const std::unique_ptr<RecordWalk> walk = table.walk({{}, std::string(after)});
+  while (const std::optional<Change> record = walk->next()) {
+    if (record->key > last) break;
+    if (out.size() + record->value->size() > bytes_max) return false;
+    write_change(out, *record);
+  }
+  return true;
+}
+
+}  // namespace
+
+// --- Reading -------------------------------------------------------------------------------------
+
+Status Segments::Segment::read(const StateView& table, std::string& records) const {
+  // Check a copy, because the kernel may read a mapped page from the disk again at any time.
+  ByteWriter out(std::move(records));
+  const bool is_whole = write_records(table, after, last, kSegmentBytesMax, out);
+  records = out.take();
+  if (is_whole && hash64(records) == checksum) return {};
+  return Error{"the records of segment " + hex(hash64(last)) + " do not match their checksum"};
+}
+
+Result<Segments> Segments::load(const StateView& table, std::uint64_t checksum) {
+  Segments all;
+  const std::unique_ptr<RecordWalk> walk = table.walk({std::string(kSegmentRows), {}});
+  while (const std::optional<Change> row = walk->next()) {
+    ByteReader in(row->value->substr(0, services::kMaxKeyBytes));
+    const std::uint64_t of_records = in.u64();
+    std::string last(row->key.substr(kSegmentRows.size(), kRowKeyBytes));
+    last += in.bytes(in.remaining());
+    all.put(last, of_records);
+  }
+  if (all.checksum_ != checksum) return Error{"its list of segments does not match its checksum"};
+  return all;
+}
+
+std::string_view Segments::last() const {
+  return blocks_.empty() ? std::string_view() : blocks_.back()->back().last;
+}
+
+std::size_t Segments::block_of(std::string_view key) const {
+  const auto found = std::ranges::partition_point(
+      blocks_, [key](const std::shared_ptr<Block>& block) { return block->back().last < key; });
+  return static_cast<std::size_t>(found - blocks_.begin());
+}
+
+std::optional<Segments::Segment> Segments::find(std::string_view key) const {
+  const std::size_t at = block_of(key);
+  if (at == blocks_.size()) return std::nullopt;
+  const Block& block = *blocks_[at];
+  const auto row = std::ranges::lower_bound(block, key, {}, &Row::last);
+  Segment segment{{}, row->last, row->checksum};
+  if (row != block.begin()) {
+    segment.after = std::prev(row)->last;
+  } else if (at > 0) {
+    segment.after = blocks_[at - 1]->back().last;
+  }
+  return segment;
+}
+
+// --- Changing ------------------------------------------------------------------------------------
+
+void Segments::extend(const StateView& table, std::size_t bytes, ByteWriter& rows) {
+  ByteWriter records;
+  const bool ends =
+      write_records(table, last(), kSegmentRows, std::max(bytes, 2 * kSegmentBytesMax), records);
+  const std::string_view rest = append(records.view(), rows);
+  if (ends) complete(rest, rows);
+}
+
+std::string_view Segments::append(std::string_view records, ByteWriter& rows) {
+  std::size_t weight_left = records.size();
+  for (ByteReader in(records); read_change(in);) weight_left += kRecordWeight;
+  std::size_t weight = 0;
+  std::string_view previous;
+  ByteReader in(records);
+  for (std::size_t left = in.remaining(); const std::optional<Change> record = read_change(in);
+       left = in.remaining()) {
+    const std::size_t added = left - in.remaining() + kRecordWeight;
+    if (weight > 0 && weight + added > kSegmentWeight && weight_left > kSegmentWeight * 3 / 2) {
+      set(key_between(previous, record->key), records.substr(0, records.size() - left), rows);
+      records.remove_prefix(records.size() - left);
+      weight_left -= std::exchange(weight, 0);
+    }
+    weight += added;
+    previous = record->key;
+  }
+  return records;
+}
+
+Result<Segments> Segments::changed(const StateView& table, std::string_view changes,
+                                   ByteWriter& rows) const {
+  Segments next = *this;
+  const std::vector<Change> all = sorted(changes);
+  std::string before;
+  ByteWriter after;
+  for (auto first = all.begin(); first != all.end();) {
+    const std::optional<Segment> segment = find(first->key);
+    if (!segment) break;
+    if (Status intact = segment->read(table, before); !intact) return intact.error();
+    const auto end = std::find_if(first, all.end(),
+                                  [&](const Change& each) { return each.key > segment->last; });
+    after = ByteWriter(after.take());
+    write_changed(before, {first, end}, after);
+    if (after.size() > 0 || segment->last == kSegmentRows) {
+      next.set(segment->last, next.append(after.view(), rows), rows);
+    } else {  // the next segment takes over its keys
+      next.put(segment->last, std::nullopt);
+      write_change(rows, {key_of_row(segment->last), std::nullopt});
+    }
+    first = end;
+  }
+  return next;
+}
+
+void Segments::set(std::string_view last, std::string_view records, ByteWriter& rows) {
+  const std::uint64_t checksum = hash64(records);
+  ByteWriter value;
+  value.u64(checksum);
+  value.bytes(last.substr(std::min(last.size(), kRowKeyBytes)));
+  write_change(rows, {key_of_row(last), value.view()});
+  put(last, checksum);
+}
+
+void Segments::put(std::string_view last, std::optional<std::uint64_t> checksum) {
+  if (blocks_.empty()) blocks_.push_back(std::make_shared<Block>(1, Row{std::string(last), 0}));
+  const auto place =
+      blocks_.begin() + static_cast<std::ptrdiff_t>(std::min(block_of(last), blocks_.size() - 1));
+  if (place->use_count() > 1) *place = std::make_shared<Block>(**place);
+  Block& block = **place;
+  auto row = std::ranges::lower_bound(block, last, {}, &Row::last);
+  if (row == block.end() || row->last != last) row = block.insert(row, {std::string(last), 0});
+  const auto hash_of = [last](std::uint64_t value) { return value == 0 ? 0 : hash64(last, value); };
+  checksum_ += hash_of(checksum.value_or(0)) - hash_of(row->checksum);
+  row->checksum = checksum.value_or(0);
+  if (!checksum) block.erase(row);
+  if (block.empty()) {
+    blocks_.erase(place);
+  } else if (block.size() == kBlockRowsMax) {
+    const auto middle = block.begin() + kBlockRowsMax / 2;
+    auto upper = std::make_shared<Block>(middle, block.end());
+    block.erase(middle, block.end());
+    block.shrink_to_fit();
+    blocks_.insert(place + 1, std::move(upper));
+  }
+}
+
+}  // namespace ticketd::store
