@@ -131,7 +131,15 @@ void Node::State::send_append(Progress& follower, Entries entries) {
 
 void Node::State::handle(MemberId from, const AppendResponse& response) {
   Progress* follower = note_follower(from);
-  if (follower == nullptr || response.index > log.last_index()) {
+  if (follower == nullptr) {
+    return;
+  }
+  if (response.index > log.last_index()) {
+    // The follower has committed more than our log has, so a majority of the disks went back in
+    // time. Probe with our last entry, from which the follower can tell.
+    if (follower->state == ReplicationState::kProbe && follower->next_index <= log.last_index()) {
+      follower->become_probe(log.last_index(), now);
+    }
     return;
   }
   if (!response.success) {
