@@ -17,6 +17,7 @@
 #include "replica/members/old_members.h"
 #include "replica/recovery.h"
 #include "replica/services.h"
+#include "server/join/repair.h"
 #include "server/run.h"
 #include "store/as_owner.h"
 #include "store/directory.h"
@@ -70,8 +71,7 @@ Status check_others(const replica::RecoveryPlan& plan, const net::Security& secu
 
 /// Reads the numbers of the members that still run. Fails if one of them belongs to a working
 /// cluster with the same data, which is the result of an earlier recovery or restore.
-Status ask_members(replica::RecoveryPlan& plan, NewerData& newer,
-                   const net::Security& security) {
+Status ask_members(replica::RecoveryPlan& plan, NewerData& newer, const net::Security& security) {
   for (const OldAddress& place : probe_old_addresses(plan, security)) {
     const net::StatusReply* status = place.status();
     if (status != nullptr && status->leader && status->cluster_id != plan.before.cluster_id &&
@@ -162,6 +162,11 @@ int recover(const RecoverCommand& command, const net::Security& security) {
   if (!*lock) {
     return fail("the node in '" + path +
                 "' is running: " + command.directory.commands.stop_first());
+  }
+  // The new cluster will have no other copy to repair this one from.
+  const Result<std::string> contents = store::verify_directory(path, replica::machines(), nullptr);
+  if (!contents && contents.error().is_damage) {
+    return fail(contents.error().message + ". " + server::advice_on_damage(path));
   }
   store::DiskOptions options;
   options.path = path;

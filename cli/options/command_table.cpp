@@ -66,7 +66,7 @@ lost requests count as new. Series are paused until `ticketd series resume`.
      R"(Reads every page and every record in --path, and compares them with their hashes and counts.
 The node must be stopped. Nothing is changed. If something is damaged, the command prints what it
 is and what to do, and exits with 1. A node runs the same check when it starts, if anything else
-may have changed its data. This command also finds silent data corruption.
+may have changed its data. A running node verifies itself once per --verify-interval.
 
   ticketd verify --path store2
 )"},

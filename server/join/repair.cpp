@@ -28,7 +28,10 @@ constexpr std::uint64_t kShownS = 7 * kDayS;
 constexpr std::chrono::seconds kMajorityTime{10};
 
 constexpr const char* kRestoreAdvice =
-    "move the directory away, and run `ticketd restore` with the newest backup";
+    "move the directory away, and run `ticketd restore FILE --id ID --forward auto` with the "
+    "newest backup";
+constexpr const char* kJoinAdvice =
+    "move the directory away, and run `ticketd join HOST:PORT --id ID --replace`";
 
 std::vector<std::uint64_t> within(std::uint64_t span_s, std::vector<std::uint64_t> times_s) {
   std::erase_if(times_s, [span_s, now = now_s()](std::uint64_t time_s) {
@@ -42,15 +45,15 @@ std::vector<std::uint64_t> within(std::uint64_t span_s, std::vector<std::uint64_
 std::string advice_on_damage(const std::string& path) {
   const std::optional<store::MemberFile> file = store::MemberFile::read(path);
   if (!file) {
-    return std::string(
-               "To restore this node from the others, remove its data with `ticketd drop`, then "
-               "run `ticketd join --replace`. If it has no others, ") +
-           kRestoreAdvice;
+    return std::string("To get a new copy from the other members, ") + kJoinAdvice +
+           ". If there are none, " + kRestoreAdvice;
   }
   if (file->identity.contacts.empty()) {
     return std::string("The cluster has no other member to get a copy from: ") + kRestoreAdvice;
   }
-  return "Start this node while a majority of the voters runs without it, and it repairs itself";
+  return "Start this node while a majority of the voters runs without it, and it repairs itself. "
+         "If the others are too few for that, stop them, and run `ticketd recover` on an intact "
+         "one";
 }
 
 std::string act_on_findings(replica::End why, const std::string& message, store::LmdbDisk& disk) {
@@ -74,7 +77,8 @@ std::string act_on_findings(replica::End why, const std::string& message, store:
         message +
         ", although this node's data is intact. Faulty memory can cause that, and so can members "
         "that were restored from old copies. Keep this directory until you know the cause. To "
-        "bring the node back, move the directory away, and run `ticketd join --replace`"));
+        "bring the node back, " +
+        kJoinAdvice));
   } else if (why != replica::End::kDamaged) {
     return message;
   }

@@ -151,7 +151,7 @@ class Verify(ProcessTest):
         self.assertIn("is intact: 1 sequence, 0 idempotency keys", answer.out)
         with open(self.node.directory / "data.mdb", "r+b") as file:
             file.truncate(3 * 4096)
-        self.assert_exit(1, self.verify(), "data.mdb is damaged.*join --replace")
+        self.assert_exit(1, self.verify(), "data.mdb is damaged.*ticketd restore")
         self.assert_exit(1, ticketd("--path", self.node.directory), "data.mdb is damaged")
 
     def test_summaries_name_series_and_locks_even_if_only_the_journal_has_them(self):

@@ -11,7 +11,6 @@ If no test can run it, give the reason in NOT_FOLLOWED."""
 
 import os
 import re
-import shutil
 import tempfile
 import unittest
 from pathlib import Path
@@ -45,13 +44,14 @@ NOT_FOLLOWED = {
     "backup_test.py repeats the restore": {
         "commands_drop_verify": "restore", "lmdb_disk": "restore"},
     "durability_test.py runs it after a power cut": {"admission": "recover"},
+    "repair_test.py and old_copies_test.py run it": {"repair": "join, recover, restore"},
     "upgrade_test.py runs it": {"membership": "upgrade"},
     "the tests of series run it": {
         "commands_series": "series void",
         "refusals": "series create, series continue, series list"},
     "the data is damaged or lost": {
         "founding": "drop", "lmdb_disk": "drop", "peers": "drop, join", "schema": "drop",
-        "suggested_commands": "drop", "verify": "drop, join"},
+        "suggested_commands": "drop"},
     "a node must be killed in the middle of its admission": {"commands_leave": "remove"},
     "the advice comes after a minute": {"warnings": "remove"},
 }
@@ -163,48 +163,6 @@ class WrongAdvertisedAddress(ProcessTest):
         member.stop()
         member.advertise = ELSEWHERE
         member.rejoin().wait_line(self.PATTERN)
-
-
-class CopiedDirectory(ProcessTest):
-    """A member must exit if its data directory is an old copy or is used by another process too.
-    Such data may lack votes and log entries that the member has acknowledged."""
-
-    def setUp(self):
-        self.cluster = self.new_cluster(3)
-        self.node = self.cluster.followers()[0]
-        self.node.stop()
-        self.copy = self.cluster.directory / "copy"
-        shutil.copytree(self.node.directory, self.copy)
-
-    @follows(replica_host="drop, join")
-    def test_a_member_with_outdated_data_logs_instructions_for_rejoining(self):
-        self.node.rejoin()
-        for _ in range(20):
-            ticket(self.cluster.leader())
-        self.cluster.wait_equal()
-        self.node.stop()
-        shutil.rmtree(self.node.directory)
-        self.copy.rename(self.node.directory)
-        for _ in range(2):
-            self.node.rejoin(wait=False)
-            self.assertEqual(1, self.node.wait_exit())
-            message = self.node.wait_line("old copy.*")[0]
-        self.assert_exit(0, follow(message, "drop", node=self.node))
-        follow_to_start(message, "join", self.node)
-        self.cluster.wait_voters(1, 2, 3)
-
-    def test_one_node_exits_if_two_nodes_run_with_copies_of_the_same_data(self):
-        clone = self.cluster.add(4, directory=self.copy)
-        both = self.node, clone
-        for node in both:
-            node.rejoin()
-
-        def one_ended():
-            curl("-X", "POST", self.cluster[1].url)
-            return next((node for node in both if not node.running), None)
-        ended = wait_until(one_ended, "one of the two to end")
-        self.assertEqual(1, ended.wait_exit())
-        ended.wait_line("another process is running on a copy of it")
 
 
 class LostMajority(ProcessTest):
