@@ -1,12 +1,13 @@
 #!/usr/bin/python3
 """While followers catch up, the leader keeps serving with bounded disk and memory use."""
 
+import itertools
 import time
 from pathlib import Path
 
 from support.checker import DONE
 from support.harness import TIMING, ProcessTest, main, scaled, wait_until
-from support.http_client import ticket
+from support.http_client import Connection, ticket
 from support.load import Load
 from support.peer_client import Pump
 from support.slow_link import SlowLink
@@ -52,6 +53,32 @@ class CatchUp(ProcessTest):
         cluster.lead(away)
         before = load.done_count() + 1
         self.assertEqual(before + 1, ticket(away))
+
+    def test_a_follower_installs_a_snapshot_however_full_the_database_is(self):
+        cluster = self.new_cluster(3, "--db_size", 10)
+        leader, away = cluster.lead(cluster[1]), cluster[3]
+        self.assert_exit(0, leader.ticketd("series", "create", "s"))
+        references = (f"{number:0200}" for number in itertools.count())
+
+        def takes_until_installed():
+            self.take_all(leader, [next(references)])
+            return away.logged("installed a snapshot")
+        for share in (0.75, 0.87):
+            while (space := leader.status()["space"])["used_bytes"] < share * space["map_bytes"]:
+                self.take_all(leader, itertools.islice(references, 100))
+            self.assertEqual(0, away.stop())
+            behind = leader.status()["last_index"]
+            # A repeated take fills only the log.
+            while leader.status()["compacted_index"] <= behind:
+                self.take_all(leader, ["x" * 200] * 500)
+            away.rejoin()
+            wait_until(takes_until_installed, "the snapshot", 60)
+            cluster.wait_equal()
+
+    def take_all(self, node, references):
+        with Connection(node.http_endpoint) as connection:
+            lines = [f"PUT /series/s/refs/{each}" for each in references]
+            self.assertEqual({200}, connection.statuses(lines))
 
     def test_a_follower_that_missed_few_entries_needs_no_snapshot(self):
         cluster = self.new_cluster(3)

@@ -11,7 +11,7 @@ import struct
 import subprocess
 import unittest
 
-from support import isolation
+from support import isolation, rot
 from support.harness import SLOWDOWN, ProcessTest, main
 from support.http_client import NotConnected, curl, ticket
 
@@ -114,6 +114,18 @@ class Disks(ProcessTest):
         self.assertEqual(1, node.wait_exit())
         node.wait_line("may have lost numbers that this node issued")
         del cluster.nodes[1]
+
+    @unittest.skipIf(NO_PRIVATE_MOUNTS, NO_PRIVATE_MOUNTS)
+    def test_a_node_finds_damage_on_its_disk_while_the_page_cache_is_intact(self):
+        cluster = self.new_cluster(2, "--db-size", 40)
+        disk = self.mounted_disk(cluster)
+        node = cluster.add(3, "--verify-interval", "1s", directory=disk.path / "data")
+        rot.issue_invoices(node.join(cluster[1]))
+        rot.wait_stored(node)
+        with rot.repaired(node), disk.frozen():
+            rot.flip(disk.image, rot.LINK)
+            self.assertIn(rot.LINK, (node.directory / "data.mdb").read_bytes())
+        cluster.wait_equal()
 
     def test_a_node_exits_when_its_directory_is_deleted(self):
         cluster = self.new_cluster(1)

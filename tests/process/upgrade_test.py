@@ -10,7 +10,7 @@ from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 
 import releases
-from support import redis_client
+from support import redis_client, rot
 from support.harness import TICKETD, TIMING, ProcessTest, main, scaled, wait_until
 from support.http_client import Connection, NoAnswer, NotConnected, curl, ticket
 from support.node import Node, ticketd
@@ -305,6 +305,44 @@ class Cluster(ProcessTest):
         self.assertEqual("200 I-26-1", put(node, "invoices/refs/1?period=26"))
         for each in nodes:
             self.assertEqual(register, curl(each.url + "series/invoices/numbers?period=25").body)
+
+    def test_records_of_an_earlier_release_are_protected_after_an_upgrade_under_load(self):
+        cluster, old = self.old_cluster(release="a9af12c")
+        node = cluster[3]
+        rot.issue_invoices(node)
+        with Load(cluster.nodes.values()) as load:
+            for each in cluster.nodes.values():
+                self.change(each, TICKETD, load)
+            node.wait_line("verified all data")
+            self.assertEqual(0, node.stop())
+            self.assert_exit(0, ticketd("verify", "--path", node.directory, program=old))
+            node.program = old
+            self.change(node.rejoin(), TICKETD, load)
+            wait_until(lambda: node.ticketd("upgrade").code == 0, "the upgrade")
+            # The node verifies its old records again as soon as all of them have checksums.
+            node.wait_line("verified all data")
+        self.assertEqual([], load.violations())
+        rot.damage_stopped(node)
+        with rot.repaired(node):
+            cluster.lead(node.rejoin("--verify-interval", 0))
+            self.assertEqual("100", rot.take(node, 100))
+        self.assertEqual("201", rot.take(node, 201))
+
+    def test_damage_from_the_time_of_an_earlier_release_is_repaired_after_the_upgrade(self):
+        cluster, _ = self.old_cluster(release="a9af12c")
+        *intact, damaged = cluster.nodes.values()
+        rot.issue_invoices(damaged)
+        rot.damage_stopped(damaged)
+        damaged.rejoin()
+        with Load(cluster.nodes.values()) as load, rot.repaired(damaged):
+            for each in cluster.nodes.values():
+                self.change(each, TICKETD, load)
+            wait_until(lambda: intact[0].ticketd("upgrade").code == 0, "the upgrade")
+        self.assertEqual([], load.violations())
+        self.assertEqual("100", rot.take(cluster.lead(damaged), 100))
+        for node in intact:
+            self.assertTrue(node.running)
+            self.assertIsNone(node.log.find("damaged"))
 
     def assert_new_series_features_are_refused(self, node):
         for path in ("new?format=%7Byear%7D-%7Bnumber%7D", "new?dates=ordered",
