@@ -60,19 +60,27 @@ class CatchUp(ProcessTest):
         self.assert_exit(0, leader.ticketd("series", "create", "s"))
         references = (f"{number:0200}" for number in itertools.count())
 
-        def takes_until_installed():
+        def checkpoints():
+            return leader.status()["disk"]["checkpoints"]
+
+        def is_compacted():
+            self.take_all(leader, ["x" * 200] * 500)  # a repeated take fills only the log
+            return leader.status()["compacted_index"] > behind
+
+        def is_installed():
             self.take_all(leader, [next(references)])
             return away.logged("installed a snapshot")
-        for share in (0.75, 0.87):
-            while (space := leader.status()["space"])["used_bytes"] < share * space["map_bytes"]:
-                self.take_all(leader, itertools.islice(references, 100))
+        for used_bytes in (7_900_000, 9_000_000):  # 75% and 86%; numbers are refused at 90%
+            while (missing := used_bytes - leader.status()["space"]["used_bytes"]) > 0:
+                # Only a checkpoint updates the space, so approach the goal in shrinking steps.
+                last = checkpoints()
+                self.take_all(leader, itertools.islice(references, 20 + missing // 2_000))
+                wait_until(lambda last=last: checkpoints() > last, "a checkpoint")
             self.assertEqual(0, away.stop())
             behind = leader.status()["last_index"]
-            # A repeated take fills only the log.
-            while leader.status()["compacted_index"] <= behind:
-                self.take_all(leader, ["x" * 200] * 500)
+            wait_until(is_compacted, "a compaction", 60)
             away.rejoin()
-            wait_until(takes_until_installed, "the snapshot", 60)
+            wait_until(is_installed, "the snapshot", 60)
             cluster.wait_equal()
 
     def take_all(self, node, references):

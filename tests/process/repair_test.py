@@ -1,8 +1,9 @@
 #!/usr/bin/python3
-"""A damaged node repairs itself, however it was started. If it cannot, it keeps its files and
-gives advice that works."""
+"""A node with damaged data, or with an old copy of its directory, repairs itself. If it cannot, it
+keeps its files and gives advice that works."""
 
 import os
+import shutil
 import signal
 import socket
 import time
@@ -10,7 +11,7 @@ from pathlib import Path
 
 from support import isolation, rot
 from support.harness import SLOWDOWN, ProcessTest, main, wait_until
-from support.http_client import curl
+from support.http_client import curl, ticket
 from support.node import VOTER, ticketd
 from support.suggested_commands import follow, follow_to_start
 
@@ -18,16 +19,25 @@ OPTIONS = ("--db-size", 20, "--verify-interval", "1s")
 DISK_FAILED = 74
 
 
-def identity(pid, pid_file):
-    return pid_file.read_text("ascii"), Path(f"/proc/{pid}/comm").read_text("ascii")
+def copy(node):
+    """Stops the node, copies its directory, and starts it again."""
+    node.stop()
+    shutil.copytree(node.directory, node.directory.with_suffix(".copy"))
+    node.rejoin()
 
 
-def data_of(node):
-    return {name: (node.directory / name).read_bytes() for name in ("data.mdb", "journal")}
+def revert(node):
+    node.kill()
+    shutil.rmtree(node.directory)
+    node.directory.with_suffix(".copy").rename(node.directory)
 
 
 class Starts(ProcessTest):
     """A repair restarts the program, with the same command line."""
+
+    def assert_same_process(self, pid, pid_file):
+        self.assertEqual(f"{pid}\n", pid_file.read_text("ascii"))
+        self.assertEqual("ticketd\n", Path(f"/proc/{pid}/comm").read_text("ascii"))
 
     def assert_repairs(self, node):
         rot.issue_invoices(node)
@@ -42,9 +52,8 @@ class Starts(ProcessTest):
         node = cluster.add(1).start("--force", "--pid-file", pid_file)
         for node_id in (2, 3):
             cluster.add(node_id).join(node)
-        before = identity(node.process.pid, pid_file)
         self.assert_repairs(node)
-        self.assertEqual(before, identity(node.process.pid, pid_file))
+        self.assert_same_process(node.process.pid, pid_file)
         cluster.wait_voters(1, 2, 3)
 
     def test_a_node_with_a_cluster_list_and_a_key(self):
@@ -60,24 +69,20 @@ class Starts(ProcessTest):
         self.assert_repairs(nodes[0])
         wait_until(lambda: nodes[0].ticketd("status", "--check").code == 0, "a healthy cluster")
 
-    def test_a_learner_stays_a_learner(self):
+    def test_a_learner_keeps_its_role_its_unix_socket_and_its_service_manager(self):
         cluster = self.new_cluster(1, *OPTIONS)
-        self.assert_repairs(cluster.add(2).join(cluster[1], "--learner"))
-        learner = cluster.members()[2]
-        self.assertEqual(("learner", False), (learner["suffrage"], learner["joining"]))
-
-    def test_a_service_keeps_its_unix_socket_and_reports_to_its_manager(self):
-        cluster = self.new_cluster(2, *OPTIONS)
         http, notify = cluster.directory / "http", cluster.directory / "notify"
         with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
             manager.bind(str(notify))
             manager.settimeout(20 * SLOWDOWN)
-            node = cluster.add(3, "--http-socket", http, under=["env", f"NOTIFY_SOCKET={notify}"])
-            self.assert_repairs(node.join(cluster[1]))
+            node = cluster.add(2, "--http-socket", http, under=["env", f"NOTIFY_SOCKET={notify}"])
+            self.assert_repairs(node.join(cluster[1], "--learner"))
             for _ in range(2):
                 while b"READY=1" not in manager.recv(4096):
                     pass
         self.assertEqual(200, curl("--unix-socket", http, "http://localhost/livez").status)
+        learner = cluster.members()[2]
+        self.assertEqual(("learner", False), (learner["suffrage"], learner["joining"]))
 
     def test_a_daemon_is_repaired_at_its_start_and_while_it_runs(self):
         cluster = self.new_cluster(3, *OPTIONS)
@@ -97,7 +102,7 @@ class Starts(ProcessTest):
         wait_repaired()
         rot.damage_running(node)
         wait_repaired()
-        self.assertEqual((f"{pid}\n", "ticketd\n"), identity(pid, pid_file))
+        self.assert_same_process(pid, pid_file)
         os.kill(pid, signal.SIGTERM)
         self.assertEqual(0, isolation.wait_daemon(pid))
         self.assertFalse(pid_file.exists())
@@ -128,12 +133,13 @@ class Repairs(ProcessTest):
         node, other = self.node, self.cluster[2]
         rot.damage_stopped(node, silently=False)
         other.stop()
-        before = data_of(node)
+        files = node.directory / "data.mdb", node.directory / "journal"
+        before = [file.read_bytes() for file in files]
         node.rejoin(wait=False).wait_line("checking the whole database")
         self.assertEqual(0, node.stop())
         self.assertEqual(1, node.rejoin(wait=False).wait_exit(30))
         node.wait_line("keeps its data.*Start this node while a majority")
-        self.assertTrue(before == data_of(node))
+        self.assertTrue(before == [file.read_bytes() for file in files])
         other.rejoin()
         with rot.repaired(node):
             node.rejoin(wait=False)
@@ -156,19 +162,15 @@ class Repairs(ProcessTest):
         node.wait_line("replace the disk")
         self.assertEqual("100", rot.take(self.cluster[1], 100))
 
-    def test_a_backup_that_meets_damage_leads_to_a_repair(self):
+    def test_backups_work_again_after_damage_to_the_database_or_to_the_snapshot_file(self):
         node, backup = self.node, self.cluster.directory / "backup"
         rot.damage_stopped(node)
         node.options = ["--db-size", 20, "--verify-interval", 0]  # only the backup reads it
         with rot.repaired(node.rejoin()):
             node.ticketd("backup", backup)
         self.assert_exit(0, node.ticketd("backup", backup))
-        self.assert_exit(0, ticketd("backup", "--verify", backup))
-
-    def test_a_damaged_snapshot_file_is_replaced(self):
-        node, backup = self.node, self.cluster.directory / "backup"
-        self.assert_exit(0, node.ticketd("backup", backup))
-        rot.flip(*node.directory.glob("*.snap"), rot.LINK)
+        for snapshot in node.directory.glob("*.snap"):
+            rot.flip(snapshot, rot.LINK)
         self.assert_exit(0, node.ticketd("backup", backup))
         node.wait_line("making a new snapshot")
         self.assert_exit(0, ticketd("backup", "--verify", backup))
@@ -199,7 +201,7 @@ class TooFewNodes(ProcessTest):
 
     def test_the_recover_command_refuses_damaged_data_and_points_to_an_intact_node(self):
         cluster = self.new_cluster(2, *OPTIONS)
-        damaged, intact = cluster.nodes.values()
+        damaged, intact = cluster[1], cluster[2]
         rot.issue_invoices(damaged)
         rot.damage_stopped(damaged)
         intact.stop()
@@ -207,6 +209,79 @@ class TooFewNodes(ProcessTest):
         self.assert_exit(1, refused, "is damaged.*on an intact one")
         self.assert_exit(0, follow(refused.err, "recover", node=intact))
         self.assertEqual("100", rot.take(intact.rejoin(), 100))
+
+
+class OldCopies(ProcessTest):
+    def assert_stays_stopped(self, cluster, node, pattern):
+        """Checks that the node exits, also when no other node runs. Returns its message."""
+        self.assertIn(node.rejoin(wait=False).wait_exit(), (1, DISK_FAILED))
+        for other in cluster.running:
+            other.stop()
+        self.assertEqual(1, node.rejoin(wait=False).wait_exit())
+        return node.wait_line(pattern + ".*")[0]
+
+    def test_an_old_copy_does_not_vote_until_it_is_readmitted(self):
+        cluster = self.new_cluster(3)
+        leader, behind, node = cluster[1], cluster[2], cluster[3]
+        copy(node)
+        cluster.lead(leader)
+        behind.stop()
+        self.assertEqual(1, ticket(leader))
+        revert(node)
+        node.rejoin(wait=False).wait_line("old copy.*must rejoin as a new incarnation")
+        leader.kill()
+        node.kill()
+        behind.rejoin()
+        node.rejoin(wait=False).wait_line("old copy.*must rejoin as a new incarnation")
+        self.assertEqual(503, curl("-X", "POST", behind.url).status)
+        leader.rejoin()
+        node.wait_line(VOTER, 30)
+        self.assertEqual(2, ticket(node))
+
+    def test_a_copy_does_not_displace_a_node_that_is_running(self):
+        cluster = self.new_cluster(3)
+        node = cluster[3]
+        incarnation = node.status()["incarnation"]
+        copy(node)
+        clone = cluster.add(4, directory=node.directory.with_suffix(".copy"))
+        rot.issue_invoices(node)
+        self.assertEqual(1, clone.rejoin(wait=False).wait_exit(30))
+        clone.wait_line("another process is running on a copy of it")
+        wait_until(lambda: cluster.members()[3]["peer"] == node.peer, "the address of node 3")
+        self.assertEqual(incarnation, cluster.members()[3]["incarnation"])
+        self.assertEqual("201", rot.take(node, 201))
+
+    def test_the_survivor_of_a_reverted_majority_stops_and_can_be_recovered(self):
+        cluster = self.new_cluster(3)
+        survivor, *others = cluster.nodes.values()
+        for node in others:
+            copy(node)
+        rot.issue_invoices(cluster.lead(survivor))
+        survivor.stop()
+        for node in others:
+            revert(node)
+        for node in others:
+            node.rejoin()
+        ticket(others[0])
+        message = self.assert_stays_stopped(cluster, survivor, "the leader.* lacks entries")
+        self.assert_exit(0, follow(message, "recover", node=survivor))
+        self.assertEqual("200", rot.take(survivor.rejoin(), 200))
+
+    def test_an_intact_node_keeps_its_data_if_its_state_differs_from_the_majority(self):
+        cluster = self.new_cluster(1)
+        voter = cluster[1]
+        learner = cluster.add(2).join(voter, "--learner")
+        copy(voter)
+        self.assert_exit(0, voter.ticketd("next", "first"))
+        cluster.wait_equal()
+        learner.stop()
+        revert(voter)
+        # This entry has the same index and term as the forgotten one, so only the states differ.
+        self.assert_exit(0, voter.rejoin().ticketd("next", "second"))
+        message = self.assert_stays_stopped(cluster, learner, "this node's data is intact")
+        learner.directory.rename(cluster.directory / "away")
+        follow_to_start(message, "join", learner, HOST_PORT=voter.rejoin().peer, ID=2)
+        cluster.wait_equal()
 
 
 if __name__ == "__main__":

@@ -44,7 +44,7 @@ NOT_FOLLOWED = {
     "backup_test.py repeats the restore": {
         "commands_drop_verify": "restore", "lmdb_disk": "restore"},
     "durability_test.py runs it after a power cut": {"admission": "recover"},
-    "repair_test.py and old_copies_test.py run it": {"repair": "join, recover, restore"},
+    "repair_test.py runs it": {"repair": "join, recover, restore"},
     "upgrade_test.py runs it": {"membership": "upgrade"},
     "the tests of series run it": {
         "commands_series": "series void",

@@ -14,12 +14,10 @@ REPAIRED = "the repair is complete"
 def take(node, order):
     """Returns the number of an order. Repeats the request as a client should."""
     def attempt():
-        try:
-            with Connection(node.http_endpoint) as connection:
-                response = connection.request("PUT", f"/series/invoices/refs/order-{order:04}")
-        except (NotConnected, NoAnswer):
-            return None
-        return response.status not in (503, 504) and response
+        with contextlib.suppress(NotConnected, NoAnswer), Connection(node.http_endpoint) as client:
+            response = client.request("PUT", f"/series/invoices/refs/order-{order:04}")
+            return response.status not in (503, 504) and response
+        return None
     return wait_until(attempt, f"a number for order {order}", 30).text
 
 
