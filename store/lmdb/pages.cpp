@@ -170,6 +170,7 @@ class Walk {
   }
 
   std::string read_page(std::uint64_t number, std::uint64_t count, const Order& order) {
+    if (count == 0) damage(number, "of " + order.name + " is not an overflow page");
     if (number < 2 || number > meta_.last_page || count > meta_.last_page - number + 1) {
       throw Damage{order.name + " leads to page " + std::to_string(number) +
                    ", which is outside the file"};
@@ -331,10 +332,14 @@ class Walk {
 
   std::string read_overflow(const Node& node, std::uint64_t number, Order& order) {
     const std::uint64_t first = load<std::uint64_t>(node.data, 0);
-    const std::uint64_t count =
-        (kPageHeaderBytes + std::uint64_t{node.data_size} + page_bytes_ - 1) / page_bytes_;
+    // A value keeps all of its pages if it shrinks in the transaction that wrote it. That also
+    // happens to lists of free pages.
+    std::string header(kPageHeaderBytes, '\0');
+    (void)file_.read(std::min(first, meta_.last_page) * page_bytes_, header);  // read again below
+    const std::uint64_t count = load<std::uint32_t>(header, 12);
     const std::string pages = read_page(first, count, order);
-    if (load<std::uint16_t>(pages, 10) != kOverflow || load<std::uint32_t>(pages, 12) != count) {
+    if (load<std::uint16_t>(pages, 10) != kOverflow ||
+        pages.size() < kPageHeaderBytes + node.data_size) {
       damage(number, "of " + order.name + " points to a page that is not an overflow page");
     }
     order.counted.overflow_pages += count;
