@@ -276,6 +276,9 @@ Result<OpenStore> open_prepared(const DiskOptions& options) {
   {
     WriteTransaction transaction(*store.environment);
     store.tables = open_tables(transaction);
+    if (Status intact = check_values(transaction, store.tables.meta); !intact) {
+      return damage_error("the database is damaged: " + intact.error().message);
+    }
     store.record = read_record(transaction, store.tables);
     Result<std::optional<std::string>> mark =
         get_value(transaction, store.tables.meta, kUnflushedKey);

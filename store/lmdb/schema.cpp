@@ -83,6 +83,20 @@ Result<std::optional<std::string>> get_value(const Transaction& transaction, Tab
   return std::optional<std::string>(value);
 }
 
+Status check_values(const Transaction& transaction, Table meta) {
+  Cursor cursor(transaction, meta);
+  std::size_t count = 0;
+  std::string_view previous;
+  for (bool more = cursor.first(); more && cursor.key() > previous; more = cursor.next()) {
+    previous = cursor.key();
+    const Result<std::optional<std::string>> value = get_value(transaction, meta, cursor.key());
+    if (!value) return value.error();
+    if (*value) ++count;
+  }
+  if (count == transaction.stat(meta).ms_entries) return {};
+  return Error{"a value of its table \"meta\" is missing"};
+}
+
 void put_doubt(WriteTransaction& transaction, Table meta, std::string_view why) {
   put_value(transaction, meta, kDoubtKey, why);
   put_value(transaction, meta, kUnflushedKey, "an unknown boot");

@@ -70,6 +70,8 @@ void put_value(WriteTransaction& transaction, Table meta, std::string_view key,
 /// Returns the value, or nullopt if it does not exist. Fails if it is damaged.
 Result<std::optional<std::string>> get_value(const Transaction& transaction, Table meta,
                                              std::string_view key);
+/// Checks all values. get_value() alone would mistake a value with a damaged name for an unset one.
+Status check_values(const Transaction& transaction, Table meta);
 
 /// Sets Opened::doubt. Older releases see a node that has lost power, so they too make it rejoin.
 void put_doubt(WriteTransaction& transaction, Table meta, std::string_view why);

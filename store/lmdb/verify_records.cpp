@@ -206,10 +206,7 @@ Result<MetaRecord> verify_values(const Transaction& transaction, const Tables& t
       return decoded.error();
     }
   }
-  for (std::string_view key :
-       {kSchemaKey, kReadmissionKey, kUnflushedKey, kDoubtKey, kExclusionKey}) {
-    if (const auto value = get_value(transaction, tables.meta, key); !value) return value.error();
-  }
+  if (Status intact = check_values(transaction, tables.meta); !intact) return intact.error();
   Result<std::optional<std::string>> identity = get_value(transaction, tables.meta, kIdentityKey);
   if (!identity) {
     return identity.error();
