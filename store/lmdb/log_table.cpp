@@ -86,12 +86,28 @@ class CheckedReader {
     return stored;
   }
 
+  /// Call this before using the entries. An outdated page may hold entries that a later leader has
+  /// replaced. They match each other, so only an entry on another page reveals them.
+  void confirm() {
+    for (std::size_t bytes = 0; bytes <= 2 * kPartBytes && next_ <= record_.last_index;) {
+      bytes += next().entry.charge();
+    }
+  }
+
  private:
   LogReader reader_;
   const MetaRecord& record_;
   raft::Index next_;
   std::uint64_t chain_;
 };
+
+StoredEntry entry_at(const Transaction& transaction, const Tables& tables, const MetaRecord& record,
+                     raft::Index index) {
+  CheckedReader reader(transaction, tables, record, index);
+  StoredEntry stored = reader.next();
+  reader.confirm();
+  return stored;
+}
 
 }  // namespace
 
@@ -148,7 +164,7 @@ std::uint64_t chain_at(const Transaction& transaction, const Tables& tables,
   if (index == record.compacted.index) {
     return record.compacted_chain;
   }
-  return CheckedReader(transaction, tables, record, index).next().chain;
+  return entry_at(transaction, tables, record, index).chain;
 }
 
 raft::Term term_at(const Transaction& transaction, const Tables& tables, const MetaRecord& record,
@@ -156,7 +172,7 @@ raft::Term term_at(const Transaction& transaction, const Tables& tables, const M
   if (index == record.compacted.index) {
     return record.compacted.term;
   }
-  return CheckedReader(transaction, tables, record, index).next().entry.term;
+  return entry_at(transaction, tables, record, index).entry.term;
 }
 
 raft::Entries read_entries(const Transaction& transaction, const Tables& tables,
@@ -177,6 +193,7 @@ raft::Entries read_entries(const Transaction& transaction, const Tables& tables,
     }
     entries.push_back(std::move(entry));
   }
+  reader.confirm();
   return entries;
 }
 
@@ -248,6 +265,7 @@ void compact_log(WriteTransaction& transaction, const Tables& tables, MetaRecord
       record.log_bytes -= entry.charge();
       removed += entry.charge();
     }
+    reader.confirm();
   }
   Cursor cursor(transaction, tables.log(record.generation));
   const std::string first_kept = log_key(record.compacted.index + 1, 0);
