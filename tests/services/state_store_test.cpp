@@ -3,12 +3,14 @@
 #include <doctest/doctest.h>
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "base/bytes.h"
 #include "base/hash.h"
+#include "base/random.h"
 #include "services/state_machine.h"
 #include "tests/services/map_records.h"
 
@@ -79,6 +81,23 @@ TEST_CASE_FIXTURE(StoreFixture, "an entry without a command changes only index a
   expected.term = raft::Term(7);
   state_store.apply(raft::Index(2), raft::Term(7), nullptr);
   CHECK(state_store.position() == expected);
+}
+
+TEST_CASE_FIXTURE(StoreFixture, "a recount finds the digest of the records while they change") {
+  Random random(1);
+  for (int recounts = 0; recounts < 200;) {
+    const std::string key = std::to_string(random.below(30));
+    const auto value = random.chance(2, 3) ? std::optional(std::to_string(recounts)) : std::nullopt;
+    apply(0, [&](StateStore& state) { state.change(key, state.find(key), value); });
+    if (random.chance(1, 50)) {  // a snapshot replaces the records
+      records.records = {{"0", key}};
+      state_store.reset(state_store.position());
+    }
+    if (const auto digest = state_store.recount({"", state_store.recounted(), 3})) {
+      CHECK(digest == records.digest());
+      ++recounts;
+    }
+  }
 }
 
 TEST_CASE("the hash of a record of any size covers the key with its length, then the value") {

@@ -204,7 +204,8 @@ Operation identity_operation() {
   return {[](std::optional<TestReplica>& replica) {
             Identity identity;
             identity.node = raft::NodeId(1);
-            REQUIRE(replica->disk().bootstrap(identity, configuration_of(1)).ok());
+            const auto members = configuration_of(1).in_format(raft::kNewestLogFormat);
+            REQUIRE(replica->disk().bootstrap(identity, members).ok());
           },
           [](Model& model) {
             model.identity = true;

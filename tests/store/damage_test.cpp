@@ -1,25 +1,27 @@
 // Damaged, foreign and newer files are refused, and the error names the file.
 #include <doctest/doctest.h>
+#include <unistd.h>
 
 #include <filesystem>
 #include <set>
 
 #include "base/random.h"
 #include "services/ticket/records.h"
+#include "store/files/durable.h"
 #include "store/files/layout.h"
 #include "store/journaling/journal_format.h"
 #include "store/lmdb/schema.h"
 #include "store/lmdb/verify.h"
+#include "store/member_file.h"
 #include "store/worker.h"
 #include "tests/store/fixture.h"
 
 namespace ticketd::store::testing {
 namespace {
 
-constexpr const char* kAdvice = "ticketd join --replace";
-
 raft::Entries filled_log() {
-  raft::Entries log = {configuration_entry(1, 1, 3)};
+  // Segments would find changed records before the checks that these tests are about.
+  raft::Entries log = {configuration_entry(1, 1, 3, raft::kOldestLogFormat)};
   for (std::uint64_t i = 2; i <= 60; ++i) {
     std::vector<std::string> names = {""};
     for (std::uint64_t j = 0; j < 20; ++j) {
@@ -48,10 +50,16 @@ struct Filled {
     const auto disk = open_disk(options, loop);
     return disk ? "" : disk.error().message;
   }
+  bool is_damage() const {
+    TestLoop loop;
+    const auto disk = open_disk(options, loop);
+    return !disk && disk.error().is_damage;
+  }
 
   TemporaryDirectory directory;
   DiskOptions options;
   raft::Entries log;
+  const Identity admitted{raft::NodeId(1), raft::Incarnation(1), 0xaa, 0, false, false, "b:1,c:1"};
 };
 
 /// Changes the database of a closed directory directly.
@@ -95,7 +103,7 @@ TEST_CASE_FIXTURE(
   });
   CHECK(contains(error(), "schema version 9"));
   CHECK(contains(error(), "newer ticketd"));
-  CHECK_FALSE(contains(error(), kAdvice));
+  CHECK_FALSE(is_damage());
 }
 
 TEST_CASE_FIXTURE(Filled,
@@ -204,7 +212,7 @@ TEST_CASE_FIXTURE(Filled, "damage: the error says which stored value is missing 
   CHECK(verify_directory(options.path, machines(), nullptr).error().message == error());
   CHECK(contains(error(), file(kDatabaseFile) + " is damaged"));
   CHECK(contains(error(), expected));
-  CHECK(contains(error(), kAdvice));
+  CHECK(is_damage());
 }
 
 TEST_CASE_FIXTURE(Filled, "damage: a truncated or missing file is refused") {
@@ -221,7 +229,7 @@ TEST_CASE_FIXTURE(Filled, "damage: a truncated or missing file is refused") {
       // unused.
       if (page < pages / 2) {
         CHECK(contains(found, file(named)));
-        CHECK(contains(found, kAdvice));
+        CHECK(is_damage());
       }
       if (found.empty()) {
         TestReplica replica(options);
@@ -251,7 +259,7 @@ TEST_CASE_FIXTURE(Filled, "damage: a truncated or missing file is refused") {
   CAPTURE(error());
   CHECK(verify_directory(options.path, machines(), nullptr).error().message == error());
   CHECK(contains(error(), file(named)));
-  CHECK(contains(error(), kAdvice));
+  CHECK(is_damage());
 }
 
 TEST_CASE_FIXTURE(Filled, "each start begins a new journal epoch") {
@@ -280,7 +288,7 @@ TEST_CASE_FIXTURE(Filled, "damage: an outdated copy of data.mdb is refused") {
   }
   REQUIRE(File::open(file(kDatabaseFile), File::Mode::kCreate).value().write(0, old).ok());
   CHECK(contains(error(), "older than its journal"));
-  CHECK(contains(error(), kAdvice));
+  CHECK(is_damage());
 }
 
 TEST_CASE_FIXTURE(Filled,
@@ -333,6 +341,79 @@ TEST_CASE_FIXTURE(Filled, "damage: any changed byte of data.mdb is either detect
   }
   MESSAGE("found " << found << ", harmless " << harmless);
   CHECK(found > 50);
+}
+
+TEST_CASE_FIXTURE(Filled, "damage: a value that shrank within its transaction is not damage") {
+  edit(*this, [](WriteTransaction& transaction, const Tables& tables) {
+    transaction.put(tables.state(1), "key", std::string(20'000, 'x'));
+    transaction.put(tables.state(1), "key", std::string(5'000, 'x'));
+    REQUIRE(transaction.stat(tables.state(1)).ms_overflow_pages == 5);
+  });
+  CHECK(error() == "");
+}
+
+TEST_CASE_FIXTURE(Filled, "damage: an interrupted repair is repeated, and keeps the old files") {
+  std::string_view kept = kJournalFile;
+  SUBCASE("the database is damaged") { std::filesystem::resize_file(file(kDatabaseFile), 8192); }
+  SUBCASE("the database is missing") { std::filesystem::remove(file(kDatabaseFile)); }
+  SUBCASE("the journal is missing") {
+    std::filesystem::remove(file(kJournalFile));
+    kept = kDatabaseFile;
+  }
+  const auto repair = [&](const DiskOptions& of) {
+    return LmdbDisk::begin_repair(**DirectoryLock::acquire(of.path, false), of, admitted).ok();
+  };
+  static int steps_left = 0;
+  for (int steps = 1, code = 1; code != 0; ++steps) {
+    CAPTURE(steps);
+    const TemporaryDirectory copy;
+    std::filesystem::copy(options.path, copy.path());
+    const DiskOptions copied = small_options(copy.path());
+    steps_left = steps;
+    code = in_a_child([&] {
+             set_durable_step_hook([](const char*) { --steps_left == 0 ? ::_exit(1) : void(); });
+             repair(copied);
+           }).code;
+    if (TestLoop loop; code != 0) {
+      const auto disk = open_disk(copied, loop);
+      REQUIRE((!disk && disk.error().is_damage && repair(copied)));
+    }
+    const Opened opened = TestReplica(copied).opened();
+    CHECK((opened.must_rejoin && opened.identity == admitted));
+    CHECK(opened.restored.last_index == raft::Index(0));
+    CHECK((read_text(in_directory(copy.path() + "/damaged", kept)) == read_text(file(kept))));
+    REQUIRE(MemberFile().write(copy.path()).ok());
+    CHECK(destroy(**DirectoryLock::acquire(copy.path(), false)).ok());
+    CHECK_FALSE(exists(copy.path()));
+  }
+}
+
+TEST_CASE_FIXTURE(Filled, "damage: doubt and exclusion last until the node starts over") {
+  REQUIRE(TestReplica(options).disk().set_identity(admitted).ok());
+  REQUIRE(TestReplica(options).disk().set_exclusion("ahead").ok());
+  REQUIRE(TestReplica(options).disk().set_doubt("old").ok());
+  for (int start = 0; start < 2; ++start) {
+    const Opened opened = TestReplica(options).opened();
+    CHECK((opened.must_rejoin && opened.doubt == "old" && opened.exclusion == "ahead"));
+  }
+  REQUIRE(TestReplica(options).disk().start_over(admitted).ok());
+  const Opened opened = TestReplica(options).opened();
+  CHECK((!opened.must_rejoin && opened.doubt.empty() && opened.exclusion.empty()));
+}
+
+TEST_CASE_FIXTURE(Filled, "damage: a changed or truncated member file is ignored") {
+  const std::string path = file(kMemberFile);
+  const MemberFile member{admitted, 1'700'000'000, 5, {7, 8}};
+  REQUIRE(member.write(directory.path()).ok());
+  for (std::uint64_t at = 0, size = std::filesystem::file_size(path); at < size; ++at) {
+    CHECK(MemberFile::read(directory.path()) == member);
+    flip_byte(path, at);
+    CHECK_FALSE(MemberFile::read(directory.path()));
+    flip_byte(path, at);
+    std::filesystem::resize_file(path, at);
+    CHECK_FALSE(MemberFile::read(directory.path()));
+    REQUIRE(member.write(directory.path()).ok());
+  }
 }
 
 }  // namespace ticketd::store::testing

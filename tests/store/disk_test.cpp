@@ -132,7 +132,8 @@ TEST_CASE("set_identity() and bootstrap() are durable when they return") {
   SUBCASE("the result of bootstrap() survives a restart") {
     {
       TestReplica replica(options);
-      CHECK(replica.disk().bootstrap(identity, configuration_of(1)).ok());
+      const auto members = configuration_of(1).in_format(raft::kNewestLogFormat);
+      CHECK(replica.disk().bootstrap(identity, members).ok());
       CHECK(replica.opened().restored.last_index == raft::Index(1));
       replica.save(save_of({take_entry(2, 1, {""})}));
     }

@@ -190,7 +190,7 @@ TEST_CASE("durability: terms, votes and configurations are flushed immediately a
     vote.hard_state->has_voted = true;
     vote.hard_state->voted_for = {raft::NodeId(1), raft::Incarnation(1)};
     CHECK(flushes_of(replica, vote) == 1);
-    vote.entries = {configuration_entry(2, 1, 3)};
+    vote.entries = {configuration_entry(2, 1, 3, raft::kOldestLogFormat)};
     CHECK(flushes_of(replica, vote) == 1);
   }
 }

@@ -15,6 +15,7 @@
 #include <stdexcept>
 
 #include "services/ticket/command.h"
+#include "store/records/segments.h"
 #include "tests/services/map_records.h"
 
 namespace ticketd::store::testing {
@@ -283,6 +284,14 @@ void TestReplica::checkpoint() {
   }
 }
 
+void TestReplica::verify() {
+  for (std::optional<bool> finished; finished != true;) {
+    finished.reset();
+    disk_->verify_step([&](bool last) { finished = last; });
+    loop_.run_until([&] { return finished.has_value(); });
+  }
+}
+
 void TestReplica::prefetch(std::vector<std::string> keys) {
   bool done = false;
   disk_->prefetch(std::move(keys), [&] { done = true; });
@@ -442,6 +451,10 @@ std::string difference(LmdbDisk& disk, const raft::Entries& log) {
     if (disk.state().find(key) != value) out << "record " << key << "; ";
   }
   if (records_of(disk.state()) != state.records) out << "the list of records; ";
+  if (state.applied.configuration.configuration.log_format() >= kSegmentsSince &&
+      !disk.counters().has_checksums) {
+    out << "segments; ";
+  }
   return out.str();
 }
 

@@ -58,7 +58,7 @@ raft::Entry take_entry(std::uint64_t index, std::uint64_t term,
 /// A command of approximately `bytes` bytes.
 raft::Entry large_entry(std::uint64_t index, std::uint64_t term, std::size_t bytes);
 raft::Entry configuration_entry(std::uint64_t index, std::uint64_t term, std::uint64_t members,
-                                raft::LogFormat format = raft::kOldestLogFormat);
+                                raft::LogFormat format = raft::kNewestLogFormat);
 raft::Configuration configuration_of(std::uint64_t members);
 raft::Save save_of(raft::Entries entries);
 raft::HardState hard_state_of(std::uint64_t term);
@@ -102,6 +102,8 @@ class TestReplica {
   void append_and_apply(const raft::Entries& entries);
   /// Waits for a checkpoint that includes everything before this call.
   void checkpoint();
+  /// Runs all steps of a background verification.
+  void verify();
   raft::Entries fetch(std::uint64_t from, std::uint64_t to, std::size_t max_bytes = 1 << 20);
   /// Calls fetch() until it has all entries.
   raft::Entries fetch_all(std::uint64_t from, std::uint64_t to);

@@ -183,7 +183,7 @@ TEST_CASE("a snapshot stays readable while newer ones are made") {
   CHECK(snapshot_files(directory.path()).size() == 2);
 }
 
-TEST_CASE("a restart keeps snapshot files, and deletes unfinished ones") {
+TEST_CASE("snapshot files outlast a restart, unless they are unfinished or damaged") {
   TemporaryDirectory directory;
   const DiskOptions options = small_options(directory.path());
   std::vector<raft::SnapshotChunk> before;
@@ -199,6 +199,11 @@ TEST_CASE("a restart keeps snapshot files, and deletes unfinished ones") {
   CHECK_FALSE(exists(unfinished));
   CHECK(sender.fetch_snapshot() == before);
   CHECK(sender.disk().counters().snapshots_made == 0);
+  // A file that has rotted since is replaced.
+  const std::string rotten = directory.path() + "/" + snapshot_files(directory.path()).at(0);
+  flip_byte(rotten, before.front().total_bytes / 2);
+  CHECK(sender.fetch_snapshot().at(0).file_id != before.front().file_id);
+  CHECK_FALSE(exists(rotten));
 }
 
 TEST_CASE("a requested snapshot contains everything that was applied before the request") {
@@ -365,8 +370,7 @@ TEST_CASE("any number of snapshots can be installed one after the other") {
   }
 }
 
-TEST_CASE(
-    "after a snapshot is installed, the reported disk usage falls as the old data is deleted") {
+TEST_CASE("after a snapshot is installed, the old data does not count as used") {
   const std::vector<raft::SnapshotChunk> chunks = snapshot_of({configuration_entry(1, 2, 3)});
   TemporaryDirectory directory;
   DiskOptions options = small_options(directory.path());
@@ -376,11 +380,7 @@ TEST_CASE(
   receiver.checkpoint();
   stage_all(receiver, chunks);
   REQUIRE(receiver.install(chunks[0].snapshot_id).ok());
-  const std::uint64_t checkpoints = receiver.disk().counters().checkpoints;
-  const std::uint64_t used = receiver.disk().space().used_bytes;
-  CHECK(used > 2 << 20);
-  receiver.loop().run_until([&] { return receiver.disk().space().used_bytes < used / 4; });
-  CHECK(receiver.disk().counters().checkpoints == checkpoints);
+  CHECK(receiver.disk().space().used_bytes < 1 << 20);
 }
 
 TEST_CASE("installing a second snapshot fails while the old tables cannot be cleared") {
@@ -413,7 +413,7 @@ TEST_CASE("installing a second snapshot fails while the old tables cannot be cle
 }
 
 TEST_CASE("a snapshot that does not fit into the LMDB map is refused and changes nothing") {
-  const std::vector<raft::SnapshotChunk> chunks = snapshot_of(log_of(400, 60'000), 1 << 20);
+  const std::vector<raft::SnapshotChunk> chunks = snapshot_of(log_of(400, 99'000), 1 << 20);
   TemporaryDirectory directory;
   DiskOptions options = small_options(directory.path());
   options.map_bytes = 1 << 20;

@@ -51,6 +51,7 @@ class DiskAndModel {
   }
 
   void restart() {
+    replica_->verify();
     replica_.reset();
     replica_.emplace(options_);
     const std::string found = difference(replica_->disk(), log_);

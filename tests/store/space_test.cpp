@@ -358,4 +358,46 @@ TEST_CASE("opening a full database makes room by compacting more of the log than
   CHECK(difference(again.disk(), log) == "");
 }
 
+TEST_CASE("a snapshot is installed however full both databases are") {
+  constexpr std::uint64_t kMapBytes = 4 << 20;
+  const auto fill = [](TestReplica& replica, std::uint64_t percent, const std::string& prefix) {
+    while (replica.disk().space().used_bytes < kMapBytes * percent / 100) {
+      const std::uint64_t index = replica.applied().position.index.value + 1;
+      std::vector<std::string> names(200, prefix + std::to_string(1'000 + index));
+      for (std::size_t i = 0; i < names.size(); ++i) names[i] += std::to_string(1'000 + i) + prefix;
+      replica.append_and_apply({take_entry(index, 1, names)});
+      replica.checkpoint();
+    }
+    const raft::Index next = replica.applied().position.index + 1;
+    replica.append_and_apply({configuration_entry(next.value, 1, 3)});
+    replica.checkpoint();
+  };
+  for (const std::uint64_t sent : {25U, 75U, 120U}) {
+    for (const std::uint64_t held : {25U, 75U, 120U}) {
+      INFO(sent << "% replace " << held << "%");
+      const TemporaryDirectory from;
+      const TemporaryDirectory to;
+      DiskOptions options = small_options(from.path());
+      options.map_bytes = kMapBytes;
+      options.log_tail_bytes = 1;
+      TestReplica sender(options);
+      fill(sender, sent, std::string(120, 'n'));
+      options.path = to.path();
+      TestReplica receiver(options);
+      fill(receiver, held, std::string(120, 'o'));
+      const std::vector<raft::SnapshotChunk> chunks = sender.fetch_snapshot(1 << 20);
+      for (const raft::SnapshotChunk& chunk : chunks) receiver.stage(chunk);
+      std::optional<bool> installed;
+      receiver.disk().install(chunks[0].snapshot_id, [&](auto state) { installed = state.ok(); });
+      receiver.loop().run_until([&] {
+        CHECK(receiver.disk().space().low == ((installed ? sent : held) > 100));
+        return installed.has_value();
+      });
+      CHECK(installed == true);
+      receiver.close();
+      CHECK((TestReplica(options).records() == sender.records()));
+    }
+  }
+}
+
 }  // namespace ticketd::store::testing

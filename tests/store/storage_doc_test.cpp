@@ -9,9 +9,12 @@
 #include "store/journaling/journal_format.h"
 #include "store/lmdb/log_table.h"
 #include "store/lmdb/schema.h"
+#include "store/member_file.h"
+#include "store/records/segments.h"
 #include "store/snapshot/backup_format.h"
 #include "store/snapshot/snapshot_format.h"
 #include "tests/store/fixture.h"
+#include "tests/store/map_table.h"
 #include "tests/store/memory_file.h"
 
 namespace ticketd::store::testing {
@@ -137,6 +140,21 @@ std::string snapshot() {
   return file.bytes();
 }
 
+/// The row of the only segment of a table that has one sequence.
+std::string segment_row() {
+  const MapTable table = {{ticket::sequence_key("a"), ticket::encode_last(7)}};
+  ByteWriter rows;
+  Segments().extend(MapView(table), 1, rows);
+  return rows.take();
+}
+
+std::string member_file() {
+  const TemporaryDirectory directory;
+  const Identity identity{raft::NodeId(2), raft::Incarnation(9), 0xaa, 0, false, false, "b:1"};
+  REQUIRE(MemberFile{identity, 1'700'000'000, 1, {1'600'000'000}}.write(directory.path()).ok());
+  return read_text(in_directory(directory.path(), kMemberFile));
+}
+
 /// Keys and values as they are in LMDB.
 struct Stored {
   std::string log_key;
@@ -184,6 +202,8 @@ TEST_CASE("docs/storage.md shows the bytes that the program writes") {
       {"LogValue", in_lmdb.log_value},
       {"StateKey", in_lmdb.state_key},
       {"StateValue", in_lmdb.state_value},
+      {"SegmentRow", segment_row()},
+      {"MemberFile", member_file()},
       {"Snapshot", snapshot()},
       {"BackupPreface", encode(BackupPreface{0xaa, 1'700'000'000, 6'000, 172'800, "1.2.0"})},
   };
@@ -200,7 +220,8 @@ TEST_CASE("docs/storage.md names every file of a data directory") {
   const std::string page = read_text(std::string(TICKETD_SOURCE_DIR) + "/docs/storage.md");
   for (std::string_view name :
        {kLockFile, kDatabaseFile, kReadersFile, kNewDatabaseFile, kDestroyedFile, kSealFile,
-        kJournalFile, kNewJournalFile, kIncomingFile, kInstallingFile, kRestoringFile}) {
+        kJournalFile, kNewJournalFile, kIncomingFile, kInstallingFile, kRestoringFile, kMemberFile,
+        kNewMemberFile}) {
     CHECK(page.find("`" + std::string(name) + "`") != std::string::npos);
   }
 }
