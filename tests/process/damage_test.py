@@ -121,6 +121,7 @@ class Trial:  # pylint: disable=too-many-instance-attributes,too-few-public-meth
         followers = [node for node in prepared.cluster.running if node is not leader]
         self.victim = leader if role == "leader" else followers[0]
         self.others = [node for node in prepared.cluster.running if node is not self.victim]
+        self.damaged_member = None
         self.story = f"trial {number}: {self.kind} in {self.file} of {self.state} {role}"
 
     def run(self):
@@ -163,6 +164,7 @@ class Trial:  # pylint: disable=too-many-instance-attributes,too-few-public-meth
         earlier = [old / victim.directory.name / path.name for old in self.prepared.copies]
         self.part, offset = damages.damage(self.random, path, self.part, self.kind, earlier)
         self.story += f" {victim.id}, at byte {offset} ({self.part})"
+        self.damaged_member = path.read_bytes() if self.file == "member" else None
         victim.resume()
         if self.state != "running":
             if self.file == "data.mdb" and self.random.random() < 0.75:
@@ -197,6 +199,8 @@ class Trial:  # pylint: disable=too-many-instance-attributes,too-few-public-meth
     def _stop_and_verify(self):
         problems = [f"intact node {node.id}: {found.string}" for node in self.others
                     if (found := node.log.find(f"{NOTICED}| critical |{CRASHES}"))]
+        if (self.victim.directory / "member").read_bytes() == self.damaged_member:
+            problems.append("the file `member` was not written again")
         for node in (self.victim, *self.others):
             if not node.running or node.stop() != 0:
                 problems.append(f"node {node.id} has exited with {node.process.returncode}")
