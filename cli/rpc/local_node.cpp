@@ -7,6 +7,7 @@
 #include "cli/console.h"
 #include "replica/services.h"
 #include "store/as_owner.h"
+#include "store/files/layout.h"
 #include "store/files/permissions.h"
 #include "store/lmdb/database.h"
 #include "store/lmdb/schema.h"
@@ -30,10 +31,11 @@ std::string in_use(const std::string& path) {
 }
 
 Result<store::Identity> identity_in(const std::string& path) {
-  store::Environment::Options options;
-  options.path = path;
-  options.read_only = true;
-  const store::Environment environment(options);
+  // A running node shares no table of readers. It would have to finish two more checkpoints to
+  // reuse a page during this short read, and the value has a checksum.
+  const store::Environment environment({.path = store::in_directory(path, store::kDatabaseFile),
+                                        .read_only = true,
+                                        .bare_file = true});
   const store::ReadTransaction view(environment);
   store::Table meta = 0;
   if (mdb_dbi_open(view.handle(), "meta", 0, &meta) != MDB_SUCCESS) {

@@ -1,12 +1,17 @@
 #include "store/files/page_cache.h"
 
 #include <fcntl.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
+#include <fstream>
+#include <sstream>
+#include <system_error>
 #include <vector>
 
 namespace ticketd::store {
@@ -51,6 +56,29 @@ Status compare_disk_with_cache(const File& file, std::uint64_t offset, std::size
   if (std::memcmp(cached.data(), on_disk.data(), cached.size()) == 0) return {};
   return Error{"the disk does not have what was written to " + file.name() + " after byte " +
                std::to_string(offset)};
+}
+
+void detach_mapping(const std::string& path) {
+  std::error_code error;
+  const std::string name = " " + std::filesystem::canonical(path, error).string();
+  if (error) return;
+  std::ifstream mappings("/proc/self/maps");
+  for (std::string line; std::getline(mappings, line);) {
+    if (!line.ends_with(name)) continue;
+    void* begin = nullptr;
+    void* end = nullptr;
+    char dash = 0;
+    if (!(std::istringstream(line) >> begin >> dash >> end)) return;
+    const auto bytes =
+        static_cast<std::size_t>(static_cast<char*>(end) - static_cast<char*>(begin));
+    void* copy = ::mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    if (copy == MAP_FAILED) return;
+    std::memcpy(copy, begin, bytes);
+    if (::mremap(copy, bytes, bytes, MREMAP_MAYMOVE | MREMAP_FIXED, begin) == MAP_FAILED) {
+      ::munmap(copy, bytes);
+    }
+    return;
+  }
 }
 
 }  // namespace ticketd::store

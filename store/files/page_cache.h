@@ -21,4 +21,9 @@ Status read_from_disk(const File& file);
 /// of 4096, and that nothing writes the file. Some file systems always answer from the cache.
 Status compare_disk_with_cache(const File& file, std::uint64_t offset, std::size_t bytes);
 
+/// Replaces this process's mapping of the file with a copy in memory at the same address, so that
+/// the disk can no longer change it. No thread may use the mapping meanwhile. Without /proc, the
+/// mapping stays as it is.
+void detach_mapping(const std::string& path);
+
 }  // namespace ticketd::store

@@ -6,6 +6,8 @@
 #include "base/check.h"
 #include "store/files/durable.h"
 #include "store/files/file.h"
+#include "store/files/layout.h"
+#include "store/files/page_cache.h"
 #include "store/files/seal.h"
 
 namespace ticketd::store {
@@ -190,6 +192,9 @@ Environment::Environment(const Options& options) {
     flags |= options.bare_file ? static_cast<unsigned>(MDB_NOSUBDIR | MDB_NOLOCK) : 0U;
     check(mdb_env_open(environment_, options.path.c_str(), flags, kFileMode),
           "opening the database");
+    // LMDB keeps its mutexes in this file, where damage could block a thread forever. Other
+    // processes open only the bare file.
+    if (!options.bare_file) detach_mapping(in_directory(options.path, kReadersFile));
   } catch (...) {
     mdb_env_close(environment_);
     throw;

@@ -145,7 +145,7 @@ class Environment {
     std::uint64_t map_bytes = 0;
     bool read_only = false;
     /// True if `path` is the path of the database file instead of its directory. LMDB then uses no
-    /// lock file. Set this when creating or verifying a database.
+    /// lock file. Set this when creating a database, or only reading it.
     bool bare_file = false;
   };
 

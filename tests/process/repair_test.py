@@ -175,6 +175,14 @@ class Repairs(ProcessTest):
         node.wait_line("making a new snapshot")
         self.assert_exit(0, ticketd("backup", "--verify", backup))
 
+    def test_damage_to_the_table_of_readers_has_no_effect(self):
+        readers = self.node.directory / "lock.mdb"
+        with open(readers, "r+b") as file:
+            file.write(b"\1" * readers.stat().st_size)
+        self.assertEqual("201", rot.take(self.node, 201))
+        self.assertEqual(0, self.node.stop())
+        self.assertIsNone(self.node.logged("the disk failed"))
+
     def test_a_node_that_has_also_lost_its_list_of_members_advises_a_join(self):
         node = self.node
         rot.damage_stopped(node, silently=False)
