@@ -15,7 +15,7 @@ from collections import Counter, defaultdict
 from concurrent.futures import ProcessPoolExecutor
 from random import Random
 
-from support import damages
+from support import damages, rot
 from support.harness import (CRASHES, TIMING, Cluster, ProcessTest, main, seeded_random,
                              wait_until)
 from support.http_client import Connection, NoAnswer, NotConnected
@@ -168,7 +168,7 @@ class Trial:  # pylint: disable=too-many-instance-attributes,too-few-public-meth
         victim.resume()
         if self.state != "running":
             if self.file == "data.mdb" and self.random.random() < 0.75:
-                damages.hide_change(victim.directory)
+                rot.hide_change(victim)
             victim.rejoin(*self.options, wait=False)
         if self.file == "snapshot":
             lagging.rejoin(*self.options).wait_line("installed a snapshot")

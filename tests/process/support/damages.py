@@ -92,10 +92,3 @@ def damage(random, path, part, kind, earlier_copies):
 def _read_page(path, start):
     with open(path, "rb") as file:
         return os.pread(file.fileno(), PAGE_BYTES, start)
-
-
-def hide_change(directory):
-    """Makes the seal accept the change time of data.mdb, which a real disk would not have moved."""
-    seal = directory / "data.seal"
-    inode, earliest, _, rest = seal.read_text().split(" ", 3)
-    seal.write_text(f"{inode} {earliest} {(directory / 'data.mdb').stat().st_ctime_ns} {rest}")

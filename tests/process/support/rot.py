@@ -55,13 +55,17 @@ def damage_stopped(node, silently=True):
     """Stops and damages the node. Unless that is done silently, its next start checks all data."""
     wait_stored(node)
     assert node.stop() == 0
-    database, seal = node.directory / "data.mdb", node.directory / "data.seal"
-    flip(database, LINK)
+    flip(node.directory / "data.mdb", LINK)
     if silently:
-        # Unlike a disk, this program has changed the time of the file, which the seal records.
-        inode, _, _, rest = seal.read_text("ascii").split(" ", 3)
-        changed = database.stat().st_ctime_ns
-        seal.write_text(f"{inode} {changed} {changed} {rest}", "ascii")
+        hide_change(node)
+
+
+def hide_change(node):
+    """Updates the seal. It records the change time of data.mdb, which a disk would not move."""
+    seal = node.directory / "data.seal"
+    inode, _, _, rest = seal.read_text("ascii").split(" ", 3)
+    changed = (node.directory / "data.mdb").stat().st_ctime_ns
+    seal.write_text(f"{inode} {changed} {changed} {rest}", "ascii")
 
 
 @contextlib.contextmanager
