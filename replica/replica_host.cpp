@@ -45,6 +45,8 @@ bool leader_lost_entries(const raft::Node& node, const raft::Envelope& envelope)
   }
   const auto* append = std::get_if<raft::AppendRequest>(&envelope.message);
   if (append == nullptr) return false;
+  // No log has such an entry, so the message says nothing about the leader's.
+  if ((append->prev_log_index.value == 0) != (append->prev_log_term.value == 0)) return false;
   return !node.fits_committed(append->prev_log_index, append->prev_log_term) ||
          std::ranges::any_of(append->entries, [&node](const raft::Entry& entry) {
            return entry.index <= node.commit_index() &&
