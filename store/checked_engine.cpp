@@ -96,9 +96,16 @@ class CheckedEngine::View final : public StateView {
       segment_ = segments_->find(key);
       if (!segment_) return table_->get(key);
       read_checked(*segment_, *table_, records_);
+      found_end_ = 0;
     }
-    for (ByteReader in(records_); const std::optional<Change> record = read_change(in);) {
-      if (record->key == key) return record->value;
+    // Keys are often read in order, so begin after the last result if possible.
+    if (found_end_ > 0 && key <= found_key_) found_end_ = 0;
+    for (ByteReader in(std::string_view(records_).substr(found_end_));
+         const std::optional<Change> record = read_change(in);) {
+      if (record->key != key) continue;
+      found_end_ = records_.size() - in.remaining();
+      found_key_ = record->key;
+      return record->value;
     }
     return std::nullopt;
   }
@@ -126,6 +133,9 @@ class CheckedEngine::View final : public StateView {
   /// The segment of the last get(), and its records.
   mutable std::optional<Segments::Segment> segment_;
   mutable std::string records_;
+  /// Where the last record that was found ends in records_, or 0. If not 0, also its key.
+  mutable std::size_t found_end_ = 0;
+  mutable std::string_view found_key_;
 };
 
 CheckedEngine::CheckedEngine(Engine& inner, const MetaRecord& record, raft::LogFormat log_format)
