@@ -17,7 +17,7 @@ constexpr const char* kNames[] = {
     "breaks",     "crashes",    "stops",     "pauses",   "slow-disk", "hung-disk",  "io-errors",
     "full-disk",  "wipes",      "clocks",    "membership", "transfers", "tiny-limits", "compaction",
     "bad-files",  "cold-state", "slow-loop", "give-ups",
-    "bit-rot",    "power-cuts", "usurpers", "upgrades"};
+    "bit-rot",    "power-cuts", "usurpers", "upgrades", "data-rot"};
 static_assert(std::size(kNames) == kFaults);
 
 unsigned permille(Random& random, unsigned high) {
@@ -72,6 +72,9 @@ constexpr Fault kFaultGroups[][kFaultGroupSize] = {
     // Faults that threaten durability.
     {Fault::kCrashes, Fault::kPowerCuts, Fault::kIoErrors, Fault::kFullDisk, Fault::kBitRot,
      Fault::kSlowDisk, Fault::kHungDisk, Fault::kWipes, Fault::kCompaction},
+    // Faults that decide where damage is met, and that disturb its repair.
+    {Fault::kDataRot, Fault::kColdState, Fault::kCompaction, Fault::kFullDisk, Fault::kCrashes,
+     Fault::kStops, Fault::kPauses, Fault::kPartitions, Fault::kMembership},
     // Faults that make clients miss their answers.
     {Fault::kGiveUps, Fault::kLoss, Fault::kDuplicates, Fault::kDelay, Fault::kBreaks,
      Fault::kTransfers, Fault::kPauses, Fault::kSlowLoop, Fault::kStops}};
@@ -240,6 +243,10 @@ void draw_disk(const Plan& plan, Knobs& knobs) {
   // The simulated database claims about 500 MB, so a scan follows after 1 to 100 failed lookups.
   if (deferring.chance(1, 2)) {
     knobs.scanned_bytes_per_miss = 500'000'000 / log_uniform(deferring, 1, 100);
+  }
+  Random verifying = stream(plan.seed, "verifying");
+  if (plan.faults.has(Fault::kDataRot) || verifying.chance(1, 4)) {
+    knobs.verify_interval = log_uniform(verifying, kSecond / 2, 30 * kSecond);
   }
   Random journal = stream(plan.seed, "journal");
   const bool tiny = plan.faults.has(Fault::kTinyLimits) && journal.chance(2, 3);

@@ -53,6 +53,7 @@ enum class Fault : unsigned {
   kPowerCuts,   // nodes have medium or low durability, and power cuts lose unflushed data
   kUsurpers,    // each new leader is isolated, while its predecessor returns
   kUpgrades,    // some nodes run an earlier release; they are upgraded, and sometimes downgraded
+  kDataRot,     // the state table or a snapshot file is damaged, also while its node runs
   kCount
 };
 inline constexpr std::size_t kFaults = static_cast<std::size_t>(Fault::kCount);
@@ -153,6 +154,8 @@ struct Knobs {
   /// See store::JournaledDisk::Options. By default, nothing is deferred or scanned.
   std::uint64_t deferred_bytes = 0;
   std::uint64_t scanned_bytes_per_miss = 1;
+  /// The nodes' option --verify-interval, or 0.
+  Micros verify_interval = 0;
   unsigned crash_on_write_permille = 0;
   /// Applies to all nodes. With kMedium and kLow, a power cut loses unflushed data, but the death
   /// of a process does not.

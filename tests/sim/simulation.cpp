@@ -58,7 +58,10 @@ Simulation::Simulation(const Plan& the_plan, const Knobs& the_knobs, Observer* t
       totals(*this),
       upgrades(*this),
       observer(the_observer) {
-  store::set_fatal_handler([](const std::string& message) { throw DiskFailed(message); });
+  store::set_fatal_handler([](const std::string& message) {
+    if (message.starts_with("the database is damaged")) throw DamageFound(message);
+    throw DiskFailed(message);
+  });
   // Turn off the log of the replicas, because its lines do not say which node they come from.
   spdlog::set_level(spdlog::level::off);
   for (std::size_t i = 0; i < workload_types().size(); ++i) {
@@ -141,9 +144,11 @@ void Simulation::step() {
     calls.check_deadlines();
     const auto& process = processes_[(steps_ / kCheckEvery) % processes_.size()];
     if (process->up()) {
-      process->replica().check_invariants();
-      check_leader(*process);
-      for (const auto& workload : workloads) workload->check_process(*process);
+      process->until_damage([&] {
+        process->replica().check_invariants();
+        check_leader(*process);
+        for (const auto& workload : workloads) workload->check_process(*process);
+      });
     }
     check_hung_leader(*process);
   }

@@ -110,6 +110,11 @@ std::string Statistics::describe(double seconds, double processor) const {
             number(writes_lost), number(writes_torn));
   text.line("  %llu flipped bits (%llu in acknowledged data, %llu detected)", number(rot),
             number(rot_in_promises), number(rot_found));
+  text.line(
+      "%llu damaged state tables (%llu noticed, %llu repairs), %llu damaged snapshot files, "
+      "%llu verifications",
+      number(damaged_tables), number(damage_met), number(repairs), number(damaged_snapshots),
+      number(verifications));
   text.line("%llu power cuts at medium or low durability (%llu lost acknowledged data)",
             number(power_cuts), number(power_cuts_felt));
   text.line("%llu pauses, %llu clock jumps, %llu slow writes, %llu hung disks, %llu I/O errors, "

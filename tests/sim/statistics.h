@@ -61,6 +61,10 @@ struct Statistics {
   /// oversized saves, unsynced writes that crashes kept, lost or tore, and flipped bits.
   std::uint64_t journal_turns = 0, saves_held_up = 0, saves_too_large = 0, writes_kept = 0,
                 writes_lost = 0, writes_torn = 0, rot = 0, rot_in_promises = 0, rot_found = 0;
+  /// Damage to state tables and snapshot files, how often a process met damage in its table, and
+  /// how often it gave up its disk for that reason.
+  std::uint64_t damaged_tables = 0, damaged_snapshots = 0, damage_met = 0, repairs = 0;
+  std::uint64_t verifications = 0;
   /// Power cuts with medium or low durability, and how many of them lost acknowledged data.
   std::uint64_t power_cuts = 0, power_cuts_felt = 0;
   std::uint64_t compactions = 0, fetches = 0, snapshots_made = 0, snapshots_installed = 0,

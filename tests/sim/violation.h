@@ -20,6 +20,13 @@ class DiskFailed : public Violation {
   using Violation::Violation;
 };
 
+/// Thrown where store::fatal_damage() would restart a real process. This exception counts as a
+/// violation unless the test damaged the state table.
+class DamageFound : public Violation {
+ public:
+  using Violation::Violation;
+};
+
 template <class... Parts>
 [[noreturn, gnu::cold, gnu::noinline]] void fail(const Parts&... parts) {
   std::ostringstream out;

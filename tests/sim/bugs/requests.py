@@ -46,8 +46,8 @@ BUGS = (
                  "if (lead_term_ != node_.current_term() ||",
                  "if (lead_term_ == raft::Term() ||"),)),
     Bug("digest-misses-removals", "the digest ignores deleted records", (
-        Edit("services/state_store.cpp", "  if (before) {\n    position_.digest -=",
-             "  if (before && after) {\n    position_.digest -="),)),
+        Edit("services/state_store.cpp", "- (before ? record_hash",
+             "- (before && after ? record_hash"),)),
     Bug("counter-addition-repeated", "an addition is sent again if its reply is lost", (
         Edit("tests/counter/counter.cpp", "Effect::kNotIdempotent", "Effect::kIdempotent"),),
         test="test_counter"),

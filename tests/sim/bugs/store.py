@@ -3,6 +3,7 @@
 from .bug import Bug, Edit
 
 WRITEBACK_TEST = "tests/process/writeback_test.py"
+DATA_ROT = ("--faults", "data-rot,cold-state", "--nodes", "3", "--operations", "1000")
 
 BUGS = (
     Bug("deduplication-not-in-snapshot", "idempotency keys are missing from snapshots", (
@@ -13,6 +14,28 @@ BUGS = (
         Edit("store/snapshot/snapshot_format.cpp",
              "  const Status matches = machines_->match(census_, header_.state.position);\n",
              "  const Status matches;\n"),)),
+    Bug("missing-record-believed", "a record that is not found needs no check", (
+        Edit("store/checked_engine.cpp", "    if (!segment_ || key <= segment_->after",
+             "    if (!table_->get(key)) return std::nullopt;\n"
+             "    if (!segment_ || key <= segment_->after"),), DATA_ROT),
+    Bug("checkpoint-approves-damage", "a checkpoint does not check the segment that it rewrites", (
+        Edit("store/records/segments.cpp",
+             "    if (Status intact = segment->read(table, before); !intact) "
+             "return intact.error();\n",
+             "    (void)segment->read(table, before);\n"),), DATA_ROT),
+    Bug("lists-believed", "lists and the filter's scan read the table unchecked", (
+        Edit("store/checked_engine.cpp",
+             "    return std::make_unique<CheckedWalk>(*table_, *segments_, range);",
+             "    return table_->walk(range);"),), DATA_ROT),
+    Bug("segment-rows-not-verified", "only a starting node finds a damaged row of a segment", (
+        Edit("store/checked_engine.cpp",
+             "  intact(Segments::load(*inner_.view(generation_), stored_->checksum()));\n", ""),
+    ), DATA_ROT),
+    Bug("recount-ignores-entries", "a verification ignores entries that are applied meanwhile", (
+        Edit("services/state_store.cpp", "recount_.digest += difference;", "{}"),), DATA_ROT),
+    Bug("hung-follower-counts", "the leader relies on a follower whose disk hangs", (
+        Edit("replica/status/lag_watch.h", "behind_since_ = goal_set_at_;", "{}"),
+    ), ("--faults", "hung-disk", "--nodes", "3", "--operations", "100")),
     Bug("journal-not-flushed", "a save is acknowledged before it is flushed", (
         Edit("store/journaling/journal.cpp",
              "  durable_step(\"journal: flush\");\n"

@@ -35,6 +35,7 @@ ConvergenceChecks::ConvergenceChecks(Simulation& simulation)
     : simulation_(simulation), healed_at_(simulation.events.now()) {}
 
 void ConvergenceChecks::run() {
+  await_intact_disks();
   await_leader();
   await_answers();
   stop_workloads();
@@ -44,6 +45,19 @@ void ConvergenceChecks::run() {
   await_stable_leader();
   check_isolated_successor();
   Drills(simulation_, [this] { await_convergence(); }).run();
+}
+
+/// Each node must find its damage, even if no client asks for the damaged records. That ends its
+/// process, so the other time limits begin afterwards.
+void ConvergenceChecks::await_intact_disks() {
+  const auto are_intact = [this] {
+    return std::ranges::none_of(simulation_.processes(), [](const auto& process) {
+      return process->durable().intact_records && !process->removed();
+    });
+  };
+  const Micros bound = 2 * simulation_.knobs.verify_interval + convergence_timeout();
+  require(simulation_.run_until(are_intact, bound), "a node keeps its damaged state table");
+  healed_at_ = simulation_.events.now();
 }
 
 bool ConvergenceChecks::has_healthy_leader() const {

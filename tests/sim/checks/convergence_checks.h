@@ -26,6 +26,7 @@ class ConvergenceChecks {
   void run();
 
  private:
+  void await_intact_disks();
   void await_leader();
   bool is_sending_snapshot() const;
   void await_answers();
@@ -46,7 +47,7 @@ class ConvergenceChecks {
   bool has_process(raft::MemberId member) const;
 
   Simulation& simulation_;
-  const Micros healed_at_;
+  Micros healed_at_;
 };
 
 }  // namespace ticketd::sim

@@ -26,7 +26,8 @@ Total MemberReport::metric(std::string_view name, std::uint64_t expected, Total:
 }
 
 bool TotalsChecks::is_current(const Process& process) const {
-  return process.up() && !simulation_.oracle.is_replacing_log(process.index()) &&
+  return process.up() && !process.durable().has_met_damage &&
+         !simulation_.oracle.is_replacing_log(process.index()) &&
          process.replica().position().index == simulation_.oracle.reference.last();
 }
 
@@ -74,6 +75,7 @@ void TotalsChecks::add_members(const MemberReport& report, Totals& totals) const
     return view.status && view.status->applied_index == reference.last() &&
            (report.status.role != raft::Role::kLeader || view.match_index == reference.last());
   });
+  add("members that keep up", [&](const net::MemberView& view) { return view.behind.empty(); });
   add("members with enough space",
       [&](const net::MemberView& view) { return view.status && !view.status->space_low; });
 }

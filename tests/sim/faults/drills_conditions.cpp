@@ -128,6 +128,21 @@ Condition Drills::member_is_stalled() {
   Process& member = *followers[random_.below(followers.size())];
   const bool is_chosen = random_.chance(1, 2);
   const Micros settled = is_chosen ? 2 * election_time_limit() + kTreeContact : kTreeContact;
+  // The leader looks once a second, and stops counting a member that has lacked an entry for 3 s.
+  constexpr Micros kNoticed = 6'000'000;
+  const auto had_all_at = std::make_shared<Micros>();
+  const auto check_status = [this, &member, had_all_at, settled] {
+    const Micros now = simulation_.events.now();
+    if (member.durable().last_index() >= simulation_.oracle.reference.last()) *had_all_at = now;
+    if (now < std::max(*had_all_at, member.disk().hung_since()) + settled + kNoticed) return;
+    require(simulation_.leader() != nullptr, "drill: no leader while a follower's disk hangs");
+    for (const net::MemberView& view : simulation_.leader()->replica().report().status().members) {
+      require(view.behind.empty() || view.member.id == member.durable().member(), "drill: member ",
+              view.member.id, " is healthy, but the leader says that it ", view.behind);
+      require(!view.behind.empty() || view.member.id != member.durable().member(),
+              "drill: the leader counts on member ", view.member.id, ", whose disk hangs");
+    }
+  };
   return {.name = "the disk of process " + std::to_string(member.index()) + " hangs",
           .expected =
               [&member](const Process& asked, Need) {
@@ -139,6 +154,8 @@ Condition Drills::member_is_stalled() {
                 if (is_chosen) request_transfer(member.node_id());
               },
           .end = [&member] { member.disk().heal(); },
+          .renew = check_status,
+          .renewal_max = kSecond,
           .onset = settled,
           .recovery = settled,
           .disrupts = is_chosen,

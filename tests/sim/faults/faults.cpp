@@ -37,6 +37,7 @@ void Faults::strike() {
                                     {Fault::kWipes, &Faults::wipe},
                                     {Fault::kClocks, &Faults::jump},
                                     {Fault::kBitRot, &Faults::rot},
+                                    {Fault::kDataRot, &Faults::rot_data},
                                     {Fault::kUsurpers, &Faults::depose_leaders},
                                     {Fault::kCompaction, &Faults::request_snapshots}};
   std::vector<Kind> enabled;

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "tests/sim/faults/partition.h"
+#include "tests/sim/node/records.h"
 #include "tests/sim/plan.h"
 
 namespace ticketd::sim {
@@ -32,6 +33,9 @@ class Faults {
   /// Discards the disk of a stopped process. The process later joins again with an empty disk, and
   /// replaces its previous incarnation.
   void replace(Process& process);
+  /// Call this when a starting process has found its state table damaged. Replaces its disk if the
+  /// others serve without it. Otherwise the process exits, and is started again later.
+  void repair(Process& process);
   /// Call this when a member begins to read a snapshot. Sometimes requests newer snapshots while
   /// the member is reading.
   void on_snapshot_read();
@@ -72,6 +76,9 @@ class Faults {
   /// process is down, or if the cluster cannot afford to lose this disk now.
   bool cut_power_of(Process& process);
   void rot();
+  void rot_data();
+  void rot_table(Process& victim, const RecordStore& earlier);
+  void rot_snapshots(Process& victim);
   void jump();
 
   Simulation& simulation_;

@@ -34,6 +34,7 @@ void Minority::begin() {
   if (!random_.chance(1, 2) || simulation_.operators.is_removing()) return;
   std::vector<Process*> candidates;
   for (const auto& process : simulation_.processes()) {
+    if (process->durable().intact_records) continue;  // it must repair itself
     if (simulation_.is_member(*process)) candidates.push_back(process.get());
   }
   for (std::uint64_t left = random_.between(1, 3); left > 0 && !candidates.empty();) {

@@ -184,6 +184,13 @@ bool Operators::is_permanently_refused(const Process& joiner) const {
 
 // --- Lost disks ----------------------------------------------------------------------------------
 
+bool Operators::is_lost(raft::MemberId member) const {
+  return lost_.contains(member) ||
+         std::ranges::any_of(simulation_.processes(), [member](const auto& process) {
+           return process->durable().member() == member && process->durable().intact_records;
+         });
+}
+
 bool Operators::enough_live(const raft::Configuration& configuration,
                             raft::MemberId also_lost) const {
   const std::vector<raft::Member>& members = configuration.members();

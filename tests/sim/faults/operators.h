@@ -35,7 +35,8 @@ class Operators {
   void restart(Process& process);
   /// Call this when the member has lost its disk, including all data that it acknowledged.
   void mark_lost(raft::MemberId member) { lost_.insert(member); }
-  bool is_lost(raft::MemberId member) const { return lost_.contains(member); }
+  /// A member whose state table is damaged counts as lost too.
+  bool is_lost(raft::MemberId member) const;
   /// Call this if the member's faults will never end. The member then counts as lost.
   void mark_unavailable(raft::MemberId member) { unavailable_.insert(member); }
   /// Chooses the release that a stopped process runs next.

@@ -29,6 +29,8 @@ SimulatedDisk::SimulatedDisk(Simulation& simulation, Process& process, DurableSt
       durable_(durable),
       life_(process.life()),
       engine_(simulation, *this, durable),
+      checked_engine_(engine_, durable.record(),
+                      durable.applied.configuration.configuration.log_format()),
       snapshots_(simulation, durable),
       writer_(*this, SimulatedExecutor::Duty::kWrites),
       checkpointer_(*this, SimulatedExecutor::Duty::kCheckpoints),
@@ -39,7 +41,7 @@ SimulatedDisk::SimulatedDisk(Simulation& simulation, Process& process, DurableSt
       disk_(
           options_of(simulation.knobs),
           [this](std::function<void()> function) { post(std::move(function)); },
-          {journal_, engine_, snapshots_, writer_, checkpointer_, reader_, prefetcher_},
+          {journal_, checked_engine_, snapshots_, writer_, checkpointer_, reader_, prefetcher_},
           durable.record(), engine_.space()) {
   journal_.allow(durable.newest_configuration().log_format());
   disk_.start();
@@ -165,15 +167,13 @@ void SimulatedDisk::heal() {
 }
 
 bool SimulatedDisk::perform_or_fail(const store::Executor::Job& job, SimulatedExecutor::Duty duty) {
-  if (!fails_) {
-    perform(job);
-    return true;
-  }
+  const auto run = [&] { return process_.until_damage([&] { perform(job); }); };
+  if (!fails_ || durable_.has_met_damage) return run();
   const bool writes = duty == SimulatedExecutor::Duty::kWrites;
   if (writes) durable_.journal.fail(failing_);
   engine_.fail(!writes);
   try {
-    perform(job);
+    if (!run()) return false;
   } catch (const DiskFailed& failed) {
     performing_ = false;
     callbacks_.clear();
@@ -247,7 +247,7 @@ void SimulatedDisk::finish_writes(Fate fate) {
   statistics.crashes_in_writes += writing();
   const bool drawn = fate == Fate::kDrawn;
   if (checkpointer_.busy() && (drawn ? random.chance(1, 2) : fate == Fate::kKept)) {
-    perform(checkpointer_.job());
+    process_.until_damage([this] { perform(checkpointer_.job()); });
   }
   if (writer_.busy() && fate != Fate::kLost) {
     if (fate != Fate::kKept) durable_.journal.lose_power();

@@ -1,6 +1,6 @@
-// A simulated disk. Runs the real store::JournaledDisk, including its journal and checkpoints, on
-// top of a simulated file and a simulated database. Its threads run in virtual time. A crash may
-// lose data that was not synced.
+// A simulated disk. Runs the real store::JournaledDisk, including its journal and checkpoints, and
+// the real store::CheckedEngine, on top of a simulated file and a simulated database. Its threads
+// run in virtual time. A crash may lose data that was not synced.
 #pragma once
 
 #include <cstdint>
@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "store/checked_engine.h"
 #include "store/disk.h"
 #include "store/journaled_disk.h"
 #include "store/journaling/journal.h"
@@ -101,7 +102,7 @@ class SimulatedDisk : public store::Disk {
   void after(Micros delay, std::function<void()> job);
   void perform(const store::Executor::Job& job);
   /// Like perform(), but makes the job's I/O fail if fail_next_job() was called. Returns false if
-  /// the I/O error terminated the process.
+  /// the I/O error or damage terminated the process.
   bool perform_or_fail(const store::Executor::Job& job, SimulatedExecutor::Duty duty);
   /// Runs the callbacks of completed jobs on the event loop, in order.
   void run_callbacks();
@@ -147,6 +148,7 @@ class SimulatedDisk : public store::Disk {
   DurableState& durable_;
   const std::uint32_t life_;
   SimulatedEngine engine_;
+  store::CheckedEngine checked_engine_;
   SimulatedSnapshots snapshots_;
   SimulatedExecutor writer_;
   SimulatedExecutor checkpointer_;

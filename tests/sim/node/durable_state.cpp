@@ -45,6 +45,7 @@ void DurableState::lose() {
   journal = SimulatedFile("lost journal");
   stored = {};
   records = {};
+  intact_records.reset();
   other_records = {};
   files.clear();
 }
@@ -76,6 +77,13 @@ void DurableState::store(const store::Batch& batch) {
   ++stored.journal_mark.checkpoint;
 }
 
+void DurableState::write(std::string_view changes) {
+  store::testing::write_into(records, changes);
+  if (!intact_records) return;
+  store::testing::write_into(*intact_records, changes);
+  if (records == *intact_records) intact_records.reset();  // the damage was overwritten
+}
+
 void DurableState::compact(std::size_t count) {
   for (std::size_t i = 0; i < count; ++i) {
     const StoredEntry& first = stored.log.front();
@@ -99,16 +107,20 @@ void DurableState::switch_to(raft::SnapshotId snapshot_id, const store::Switch& 
   stored.log.clear();
   applied = to.state;
   std::swap(records, other_records);
+  intact_records.reset();
   ++generation;
 }
 
 // --- Coming back ---------------------------------------------------------------------------------
 
-RecordStore DurableState::state() const { return store::testing::state_in(records); }
+RecordStore DurableState::state() const {
+  return store::testing::state_in(intact_records ? *intact_records : records);
+}
 
 store::MetaRecord DurableState::record() const {
   store::MetaRecord record;
   record.generation = generation;
+  record.segments = segments;
   record.hard_state = stored.hard_state;
   record.position = applied.position;
   record.compacted = compacted;

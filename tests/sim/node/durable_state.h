@@ -34,6 +34,7 @@ struct SnapshotFile {
   /// Sequence number of this file's most recent read, or 0 if it was never read. See
   /// store::snapshot_to_delete().
   std::uint64_t last_read = 0;
+  bool is_damaged = false;
 };
 
 struct SnapshotContent {
@@ -56,6 +57,10 @@ struct DurableState {
   /// True if a bit has flipped in an acknowledged record of the journal, so that recovery must
   /// fail.
   bool has_bit_rot = false;
+  /// True if the state table has been damaged at any time since the process started.
+  bool was_damaged = false;
+  /// True if the process has met damage in its state table, so that its next start checks all data.
+  bool has_met_damage = false;
 
   // The state that the oracle knows to be durable.
   raft::HardState hard_state;
@@ -69,8 +74,12 @@ struct DurableState {
   store::JournalShape shape;
   Stored stored;
   store::AppliedState applied;
-  /// The state table. See state().
+  /// The state table, as the disk returns it. See state().
   RecordStore records;
+  /// What `records` should be. Set only while they are damaged.
+  std::optional<RecordStore> intact_records;
+  /// See store::MetaRecord::segments.
+  std::uint64_t segments = 0;
   std::uint64_t generation = 0;
   /// The inactive set of records: either old records that await deletion, or a snapshot's records
   /// that are being loaded.
@@ -98,6 +107,8 @@ struct DurableState {
   // --- Transactions ------------------------------------------------------------------------------
   /// Writes the batch's hard state, entries and journal position. The caller writes the rest.
   void store(const store::Batch& batch);
+  /// Changes the state table. The changes are encoded by store::write_change().
+  void write(std::string_view changes);
   /// Deletes the first `count` log entries, which must be applied.
   void compact(std::size_t count);
   /// Replaces the log and the state with a snapshot whose records are already loaded.
@@ -126,7 +137,7 @@ struct DurableState {
   /// database.
   store::Opened open() const;
 
-  /// Returns the records at `applied`: the state table, with its deferred changes.
+  /// Returns the records at `applied`: the intact state table, with its deferred changes.
   RecordStore state() const;
   store::MetaRecord record() const;
   /// Returns the hash of the log up to `index`. The entry must be in the database.

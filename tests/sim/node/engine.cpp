@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "store/files/durable.h"
+#include "store/records/change_format.h"
 #include "tests/sim/node/disk.h"
 #include "tests/sim/simulation.h"
 #include "tests/store/map_table.h"
@@ -15,7 +16,71 @@ namespace {
 
 constexpr std::uint64_t kMapBytes = 1'000'000'000;
 
+std::string_view readable(std::string_view value) {
+  if (value == SimulatedEngine::kUnreadable) {
+    store::fatal_damage("the database is damaged: Input/output error");
+  }
+  return value;
+}
+
+class Walk final : public store::RecordWalk {
+ public:
+  Walk(const RecordStore& table, const services::Range& range) : records_(table, range) {}
+
+  std::optional<store::Change> next() override {
+    const std::optional<store::Change> record = records_.next();
+    if (record) readable(*record->value);
+    return record;
+  }
+
+ private:
+  store::testing::MapWalk records_;
+};
+
 }  // namespace
+
+/// Keeps its state until renew(), like a read transaction. Most views are renewed right after a
+/// write, so the table is copied only if an outdated view is read.
+class SimulatedEngine::View final : public store::StateView {
+ public:
+  View(const SimulatedEngine& engine, std::uint64_t generation) : engine_(engine) {
+    renew(generation);
+  }
+
+  std::optional<std::string_view> get(std::string_view key) const override {
+    const auto found = table().find(key);
+    return found == table().end() ? std::nullopt : std::optional(readable(found->second));
+  }
+  std::unique_ptr<store::RecordWalk> walk(const services::Range& range) const override {
+    return std::make_unique<Walk>(table(), range);
+  }
+  void renew(std::uint64_t generation) override {
+    const DurableState& durable = engine_.durable_;
+    generation_ = generation;
+    writes_ = engine_.writes_;
+    checksum_ = generation == durable.generation ? std::optional(durable.segments) : std::nullopt;
+    copy_.reset();
+  }
+  std::optional<std::uint64_t> checksum() const override { return checksum_; }
+
+ private:
+  const RecordStore& table() const {
+    const DurableState& durable = engine_.durable_;
+    if (generation_ != durable.generation) return durable.other_records;
+    if (writes_ == engine_.writes_) return durable.records;
+    if (!copy_) {
+      ENSURE_EQ(writes_ + 1, engine_.writes_);  // views are renewed after each checkpoint
+      store::testing::write_into(copy_.emplace(durable.records), engine_.undo_.view());
+    }
+    return *copy_;
+  }
+
+  const SimulatedEngine& engine_;
+  std::uint64_t generation_ = 0;
+  std::uint64_t writes_ = 0;
+  std::optional<std::uint64_t> checksum_;
+  mutable std::optional<RecordStore> copy_;
+};
 
 SimulatedEngine::SimulatedEngine(Simulation& simulation, SimulatedDisk& disk, DurableState& durable)
     : simulation_(simulation), disk_(disk), durable_(durable) {
@@ -45,6 +110,7 @@ store::CommitResult SimulatedEngine::store(store::Batch& batch) {
   require_room();
   disk_.before_store(batch);
   const raft::Index stored_before = durable_.applied.position.index;
+  const store::Batch::SegmentChanges& segments = batch.segments.value();
   bool compacted = false;
   if (batch.switch_to) {
     durable_.store(batch);
@@ -54,16 +120,30 @@ store::CommitResult SimulatedEngine::store(store::Batch& batch) {
     ENSURE_EQ(durable_.other_records.size(), batch.switch_to->records);
     disk_.before_switch(snapshot_id, *batch.switch_to);
     durable_.switch_to(snapshot_id, *batch.switch_to);
+    write(segments.rows);
   } else {
     durable_.store(batch);
-    store::testing::write_into(durable_.records, batch.changes);
+    write(batch.changes + segments.rows);
     const bool defers = durable_.records.contains(store::DeferredChanges::rows().prefix);
     simulation_.statistics.count(Overlap::kDeferredChanges, defers);
     if (batch.applied) durable_.applied = *batch.applied;
     compacted = compact(stored_before, simulation_.knobs.log_tail);
   }
+  durable_.segments = segments.checksum;
   disk_.after_store();
   return committed(compacted);
+}
+
+void SimulatedEngine::write(const std::string& changes) {
+  undo_ = ByteWriter(undo_.take());
+  for (ByteReader in(changes); std::optional<store::Change> change = store::read_change(in);) {
+    const auto before = durable_.records.find(change->key);
+    change->value.reset();
+    if (before != durable_.records.end()) change->value = before->second;
+    store::write_change(undo_, *change);
+  }
+  ++writes_;
+  durable_.write(changes);
 }
 
 store::CommitResult SimulatedEngine::free_space() {
@@ -132,10 +212,7 @@ store::LogRead SimulatedEngine::read_log(raft::Index from, raft::Index to, std::
 }
 
 std::unique_ptr<store::StateView> SimulatedEngine::view(std::uint64_t generation) {
-  const auto table_of = [&durable = durable_](std::uint64_t wanted) -> const RecordStore& {
-    return wanted == durable.generation ? durable.records : durable.other_records;
-  };
-  return std::make_unique<store::testing::MapView>(table_of, generation);
+  return std::make_unique<View>(*this, generation);
 }
 
 }  // namespace ticketd::sim

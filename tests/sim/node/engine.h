@@ -4,8 +4,10 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
+#include "base/bytes.h"
 #include "store/engine.h"
 #include "tests/sim/node/durable_state.h"
 
@@ -16,6 +18,9 @@ class Simulation;
 
 class SimulatedEngine final : public store::Engine {
  public:
+  /// Reading a record with this value fails with an I/O error.
+  static constexpr std::string_view kUnreadable = "an unreadable sector";
+
   SimulatedEngine(Simulation& simulation, SimulatedDisk& disk, DurableState& durable);
 
   /// Sets whether transactions report low disk space. If `full` is set, every transaction fails.
@@ -36,6 +41,10 @@ class SimulatedEngine final : public store::Engine {
   std::unique_ptr<store::StateView> view(std::uint64_t generation) override;
 
  private:
+  class View;
+
+  /// Changes the state table, and notes how to undo that.
+  void write(const std::string& changes);
   /// Terminates the process if fail() was called. The real engine does the same after an I/O error.
   void fail_if_due();
   void require_room();
@@ -50,6 +59,9 @@ class SimulatedEngine final : public store::Engine {
   DurableState& durable_;
   store::SpaceReport space_;
   bool failing_ = false;
+  std::uint64_t writes_ = 0;
+  /// The changes that undo the last write().
+  ByteWriter undo_;
 };
 
 }  // namespace ticketd::sim

@@ -23,7 +23,7 @@ void SimulatedExecutor::end() {
   // How often to check whether the disk still hangs. heal() may end the hang early.
   constexpr Micros kPollInterval = 100'000;
   if (disk_.hangs()) return wait(std::min(disk_.hangs_for(), kPollInterval));
-  // If perform_or_fail() returns false, the process has ended and this object is destroyed.
+  // If perform_or_fail() returns false, the process has ended, and this object may be destroyed.
   if (!disk_.perform_or_fail(jobs_.front(), duty_)) return;
   jobs_.pop_front();
   if (duty_ == Duty::kWrites) disk_.record_written();

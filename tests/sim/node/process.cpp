@@ -109,9 +109,15 @@ void Process::start() {
   stopping_ = turn_due_ = false;
   ended_.reset();
   armed_.reset();
-  disk_ = std::make_unique<SimulatedDisk>(simulation_, *this, *durable_);
-  transport_ = std::make_unique<SimulatedTransport>(simulation_, *this);
-  make_member();
+  const bool is_open = until_damage([this] {
+    disk_ = std::make_unique<SimulatedDisk>(simulation_, *this, *durable_);
+    transport_ = std::make_unique<SimulatedTransport>(simulation_, *this);
+    make_member();
+  });
+  if (!is_open) {
+    take_down();
+    return start();
+  }
   simulation_.log(*this, "starts as ", durable_->member(), " with a log of (",
                   durable_->compacted.index, ", ", durable_->last_index(), "]");
   simulation_.oracle.started(index_, life_, replica().node());
@@ -124,6 +130,13 @@ void Process::start() {
 
 /// Recovers the state from the disk. If the disk is damaged, replaces it and returns false.
 bool Process::recover() {
+  if (durable_->has_met_damage && durable_->intact_records) {
+    state_ = State::kDown;
+    simulation_.faults.repair(*this);
+    return false;
+  }
+  durable_->has_met_damage = false;
+  durable_->was_damaged = durable_->intact_records.has_value();
   const Result<store::Recovered> recovered = durable_->recover_at_start();
   if (recovered) {
     require(durable_->matches(recovered->batch), durable_->member(),
@@ -144,6 +157,19 @@ bool Process::recover() {
   return false;
 }
 
+/// The caller may still use the replica, so the process only stands still until a later event.
+void Process::meet_damage(const std::string& message) {
+  require(durable_->was_damaged, durable_->member(), " has an intact disk, but says: ", message);
+  simulation_.log(*this, "restarts: ", message);
+  ++simulation_.statistics.damage_met;
+  durable_->has_met_damage = true;
+  paused_until_ = simulation_.events.now() + 1;
+  simulation_.events.push_action(simulation_.events.now(), index_, life_, [this] {
+    crash();
+    simulation_.events.after(kSecond / 10, [this] { simulation_.operators.restart(*this); });
+  });
+}
+
 replica::Replica& Process::replica() { return member_->replica(); }
 const replica::Replica& Process::replica() const { return member_->replica(); }
 ticket::Api& Process::tickets() { return member_->tickets(); }
@@ -162,7 +188,10 @@ void Process::make_member() {
   options.version = "simulated";
   options.newest_format = newest_format_;
   options.upgrade_after = simulation_.knobs.upgrade_after;
+  options.verify_interval = simulation_.knobs.verify_interval;
+  options.verify_after = options.raft.seed % (1 + options.verify_interval);
   replica::ReplicaCallbacks callbacks;
+  callbacks.verified = [this] { ++simulation_.statistics.verifications; };
   callbacks.ended = [this](replica::End why, const std::string& message) { ended(why, message); };
   make_services(options.raft.seed);
   member_ =
@@ -189,6 +218,8 @@ void Process::take_down() {
   transport_.reset();
   disk_.reset();
   deferred_.clear();
+  running_.clear();
+  is_in_one_turn_ = false;
   turn_handler_ = nullptr;
   alarm_handler_ = nullptr;
   simulation_.clients.process_died(index_, life);
@@ -227,9 +258,12 @@ void Process::stop() {
     replica().shut_down([this] {
       // Close the replica in a separate event, outside its own turn, as the server does.
       simulation_.events.push_action(simulation_.events.now(), index_, life_, [this] {
-        replica().close();
-        transport_->close();
-        disk_->close();
+        const bool is_closed = until_damage([this] {
+          replica().close();
+          transport_->close();
+          disk_->close();
+        });
+        if (!is_closed) return;
         simulation_.clients.check_answers();
         simulation_.calls.process_ended(*this, true);
         simulation_.log(*this, "stops");
@@ -243,6 +277,7 @@ void Process::stop() {
 }
 
 void Process::ended(replica::End why, const std::string& message) {
+  if (why == replica::End::kDamaged) throw DamageFound(message);
   ended_ = why;
   end_message_ = message;
   simulation_.log(*this, "exits: ", message);
@@ -284,7 +319,7 @@ void Process::jump_clock(Micros ahead) {
 // --- Events --------------------------------------------------------------------------------------
 
 void Process::on_loop(std::function<void()> action) {
-  if (is_in_one_turn_) return action();
+  if (is_in_one_turn_ && !durable_->has_met_damage) return action();
   if (!paused()) return enter(action);
   simulation_.events.push_action(
       paused_until_, index_, life_,
@@ -323,11 +358,11 @@ void Process::run_deferred() {
 
 void Process::turn() {
   turn_due_ = false;
-  running_.swap(deferred_);
-  for (const auto& turn : running_) turn();
-  running_.clear();
-  if (!deferred_.empty()) run_deferred();
-  after_event();
+  enter([this] {
+    running_.swap(deferred_);
+    for (const auto& turn : running_) turn();
+    running_.clear();
+  });
 }
 
 /// Call this after every event of the process. Checks its state and its answers to clients.

@@ -147,9 +147,23 @@ class Process : public replica::Loop {
   /// Runs the action now, followed by any event loop turns that the action deferred.
   template <class Action>
   void enter(Action&& action) {
-    action();
-    if (!deferred_.empty()) run_deferred();
+    until_damage([&] {
+      action();
+      if (!deferred_.empty()) run_deferred();
+    });
     after_event();
+  }
+  /// Runs code of this process. If that code meets damage, the process runs nothing more, and
+  /// restarts. Returns false in that case.
+  template <class Action>
+  bool until_damage(const Action& action) {
+    if (durable_->has_met_damage) return false;
+    try {
+      action();
+    } catch (const DamageFound& found) {
+      meet_damage(found.what());
+    }
+    return !durable_->has_met_damage;
   }
   void alarm();
   void turn();
@@ -167,6 +181,7 @@ class Process : public replica::Loop {
 
  private:
   bool recover();
+  void meet_damage(const std::string& message);
   void make_member();
   void make_services(std::uint64_t seed);
   void run_deferred();

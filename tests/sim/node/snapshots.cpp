@@ -5,9 +5,11 @@
 
 #include "base/check.h"
 #include "replica/services.h"
+#include "store/files/durable.h"
 #include "store/snapshot/retention.h"
 #include "tests/sim/simulation.h"
 #include "tests/sim/violation.h"
+#include "tests/store/map_table.h"
 
 namespace ticketd::sim {
 
@@ -52,6 +54,12 @@ void SimulatedSnapshots::fetch(const raft::FetchChunk& request, Answer answer) {
     durable_.files.clear();
     being_read_.reset();
   }
+  // A file is checked before each further transfer.
+  std::erase_if(durable_.files, [&](const SnapshotFile& file) {
+    const bool is_dropped = !request.snapshot_id && file.is_damaged && file.last_read > 0;
+    if (is_dropped && being_read_ == file.file_id) being_read_.reset();
+    return is_dropped;
+  });
   if (SnapshotFile* file = find(request)) {
     return answer(read(*file, request.snapshot_id ? request.offset : 0, request.max_bytes));
   }
@@ -89,7 +97,12 @@ void SimulatedSnapshots::make() {
   header.chain = durable_.stored_chain_at(header.snapshot_id().index);
   SimulatedFile file("snapshot");
   store::SnapshotWriter writer(file, header);
-  for (const auto& [key, value] : durable_.state()) {
+  const RecordStore state = durable_.state();
+  if (durable_.intact_records && (!store::testing::deferred_in(durable_.records) ||
+                                  store::testing::state_in(durable_.records) != state)) {
+    store::fatal_damage("the database is damaged: its records do not match their digest");
+  }
+  for (const auto& [key, value] : state) {
     ENSURE(writer.add(key, value).ok());
   }
   ENSURE(writer.finish().ok());

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <iterator>
 #include <memory>
 #include <vector>
 
@@ -337,6 +338,26 @@ TEST_CASE("a node must reject its journal if and only if the journal is corrupt"
                   Violation);
   CHECK_THROWS_AS(crashed([](DurableState& durable) { durable.has_bit_rot = true; })->run(),
                   Violation);
+}
+
+TEST_CASE("a node must find damage in its state table if and only if there is some") {
+  // Only a starting node reads the last row, which belongs to the final segment.
+  const auto lose_row = [](DurableState& durable) {
+    durable.records.erase(std::prev(durable.records.end()));
+  };
+  const auto simulation = crashed([&](DurableState& durable) {
+    durable.intact_records = durable.records;
+    lose_row(durable);
+  });
+  CHECK_NOTHROW(simulation->run());
+  CHECK(simulation->statistics.repairs == 1);
+  CHECK_THROWS_AS(crashed(lose_row)->run(), Violation);
+  // Nothing is wrong with these records, so the node cannot find what the simulator expects.
+  CHECK_THROWS_WITH_AS(crashed([](DurableState& durable) {
+                         durable.intact_records = durable.records;
+                         durable.intact_records->emplace("\xff\xff", "");
+                       })->run(),
+                       "a node keeps its damaged state table", Violation);
 }
 
 TEST_CASE("losing acknowledged data is a violation") {
