@@ -6,6 +6,7 @@ from pathlib import Path
 from typing import Any
 
 import usage
+from cost_damage import cost_of_damage
 from records import DEFERRED, SERIES, Records, room_for
 from servers import http, wait_until
 from tables import say, show
@@ -61,8 +62,10 @@ def cost_by_references(given: argparse.Namespace, directory: Path) -> None:
             say(f"references: restart {turn + 1} of {rounds}")
             seconds, deferred = restart_under_load(records)
             rows.append([f"{records.count():,}", f"{deferred / usage.MIB:.0f}", f"{seconds:.2f}"])
-    show(given, "The leader is killed under load, and started again",
-         ["References", "deferred MiB", "seconds until it serves"], rows)
-    show(given, "The most memory of each node, from the empty series to the last restart",
+        show(given, "The leader is killed under load, and started again",
+             ["References", "deferred MiB", "seconds until it serves"], rows)
+        records.wait_until_idle()
+        cost_of_damage(given, cluster)
+    show(given, "The most memory of each node, from the empty series to the end of the repair",
          ["Node", "its own MiB"],
          [[str(node), f"{kib / 1024:.0f}"] for node, kib in enumerate(peaks_kib, 1)])

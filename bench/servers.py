@@ -233,11 +233,13 @@ class Ticketd(Server):
         self.pids.append(process.pid)
         self.processes.wait_for_log(label, "serving:")
 
-    def kill_and_restart(self, place: int) -> None:
-        """Ends a node with SIGKILL, and starts it again with the same data and ports."""
+    def kill_and_restart(self, place: int, *options: str) -> None:
+        """Ends a node with SIGKILL, and starts it again with the same data and ports, and with
+        these additional options."""
         label = f"node{place + 1}"
         self.processes.kill(label)
-        self.pids[place] = self.processes.start(label, [self.binary, *self._options[place]]).pid
+        self.pids[place] = self.processes.start(
+            label, [self.binary, *self._options[place], *options]).pid
         self.processes.wait_for_log(label, "serving:")
 
     def options_of(self, node: int) -> list[Any]:

@@ -20,15 +20,16 @@ class Compare(ProcessTest):
             self.assertRegex(done.stdout, rf"ticketd, 3 nodes.*{protocol}, Unix socket.*\d")
         self.assertEqual([], list(directory.iterdir()))
 
-    def test_cost_fills_a_series_and_restarts_the_leader(self):
+    def test_cost_fills_a_series_and_restarts_and_damages_the_leader(self):
         directory = self.new_cluster().directory / "cost"
         done = subprocess.run(
             [sys.executable, "-B", ROOT / "bench/cost", "--only", "references", "--rounds", "1",
-             "--references", "1000", "--cycle", "200", "--ticketd", TICKETD, "--directory",
-             directory], capture_output=True, text=True, check=False)
+             "--references", "1000", "--cycle", "200", "--seconds", "0.2", "--ticketd", TICKETD,
+             "--directory", directory], capture_output=True, text=True, check=False)
         self.assertEqual(0, done.returncode, done.stderr)
         self.assertRegex(done.stdout, r"\n\| 0 \|.*\n\| 1,0\d\d \|")
         self.assertRegex(done.stdout, r"until it serves \|\n.*\n\| [\d,]+ \| \d+ \| [\d.]+ \|\n")
+        self.assertRegex(done.stdout, r"\n\| verifies itself \| \d+ \|.*\n\| is damaged.* \| \d+ \|")
         self.assertRegex(done.stdout, r"its own MiB \|\n.*\n(\| \d \| [1-9]\d* \|\n){3}")
 
 
