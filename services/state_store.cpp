@@ -42,6 +42,11 @@ void StateStore::apply(raft::Index index, raft::Term term, Command* command) {
   position_.term = term;
 }
 
+void StateStore::found_damage(const std::string& what) const {
+  records_.found_damage(what);
+  check_detail::fail(__FILE__, __LINE__, "the records are damaged", what, {});
+}
+
 void StateStore::change(std::string_view key, const std::optional<std::string>& before,
                         std::optional<std::string> after) {
   const std::uint64_t difference =

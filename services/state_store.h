@@ -26,6 +26,8 @@ class StateStore {
   std::optional<std::string> find(std::string_view key) const { return records_.find(key); }
   std::vector<Record> list(const Range& range) const { return records_.list(range); }
   bool is_cached(std::string_view key) const { return records_.is_cached(key); }
+  /// See Records::found_damage().
+  [[noreturn]] void found_damage(const std::string& what) const;
 
   /// Applies the next entry of the log. Requires index == position().index + 1. `command` is null
   /// if the entry has no command.

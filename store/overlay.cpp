@@ -72,6 +72,10 @@ void Overlay::change(std::string_view key, std::optional<std::string> value) {
   current_->set(hashed, std::move(value));
 }
 
+void Overlay::found_damage(const std::string& what) {
+  fatal_damage("the database is damaged: " + what);
+}
+
 // --- Lists ---------------------------------------------------------------------------------------
 
 std::vector<services::Record> Overlay::list(const services::Range& range) {

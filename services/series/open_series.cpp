@@ -78,7 +78,9 @@ std::optional<Document> OpenSeries::find(const services::StateStore& state,
                     .voided = link->voided};
   }
   auto line = find_record<Line>(state, line_key(stored.id, link->period, *link->number));
-  ENSURE(line.has_value());
+  if (!line || unpacked(line->packed_reference) != reference) {
+    state.found_damage("a reference leads to a line that does not name it");
+  }
   return document(link->period, *link->number, *std::move(line));
 }
 
