@@ -85,7 +85,7 @@ int run(const RunCommand& command, const ReadAgain& read_again) {
   const std::string& path = command.node.path;
   const std::string log_file = path + "/ticketd.log";
   if (!forks || cannot_run(command)) {
-    store::allow_restart(true);
+    store::allow_restart(!store::was_restarted());  // MemberDisk must count the last one first
     const bool is_daemon = command.daemonize && !forks;
     return run_here(command, read_again, std::move(pid_file), is_daemon ? log_file : "", [] {});
   }

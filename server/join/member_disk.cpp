@@ -30,6 +30,7 @@ Status MemberDisk::open(store::DirectoryLock lock, const std::string& local,
   local_ = local;
   addresses_ = listening;
   if (auto opened = open_or_repair(std::move(lock)); !opened) return opened;
+  if (store::was_restarted()) store::allow_restart(true);
   if (begin_.how == Begin::How::kByList) {
     const auto entered = enter_by_list();
     if (!entered) return entered.error();
