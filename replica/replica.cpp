@@ -54,8 +54,8 @@ Replica::Replica(ReplicaOptions options, Services& services, const store::Opened
                       serve(call, std::move(respond));
                     }),
       membership_(context_, peers_, leader_calls_, waits_),
-      report_(context_, peers_, leader_calls_, services_),
       verifier_(context_, peers_, applier_, machines_),
+      report_(context_, peers_, leader_calls_, services_, verifier_),
       next_report_(loop.now()) {
   for (services::Service* service : services_.all) service->start(*this);
 }

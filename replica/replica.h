@@ -199,8 +199,8 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   Waits waits_;
   LeaderCalls leader_calls_;
   Membership membership_;
-  Report report_;
   Verifier verifier_;
+  Report report_;
 
   /// The work of the current turn. Empty between turns, and kept to reuse its memory.
   raft::Ready ready_;

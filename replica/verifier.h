@@ -31,6 +31,8 @@ class Verifier {
   /// report, and a few times a second, because a report may be ahead of this member.
   void compare_digests();
 
+  bool differs(raft::MemberId member) const { return differing_.contains(member); }
+
   /// Returns nullopt while the disk is working on a step, or if nothing is planned.
   std::optional<raft::Time> next_deadline() const;
   void expire(raft::Time now);

@@ -42,6 +42,7 @@ net::MemberView Report::view_of(const raft::Member& member,
 }
 
 std::string Report::why_behind(const raft::FollowerStatus& follower) const {
+  if (verifier_.differs(follower.id)) return "has a different state than the leader";
   if (follower.match_index == context_.node.last_index()) return {};
   if (follower.state == raft::ReplicationState::kSnapshot) return "is receiving a snapshot";
   const auto lag = follower_lags_.find(follower.id);

@@ -15,6 +15,7 @@
 #include "replica/status/cluster_traffic.h"
 #include "replica/status/lag_watch.h"
 #include "replica/status/space_advice.h"
+#include "replica/verifier.h"
 
 namespace ticketd::replica {
 
@@ -24,8 +25,12 @@ namespace ticketd::replica {
 class Report {
  public:
   Report(const Context& context, const Peers& peers, const LeaderCalls& leader,
-         const Services& services)
-      : context_(context), peers_(peers), leader_(leader), services_(services) {}
+         const Services& services, const Verifier& verifier)
+      : context_(context),
+        peers_(peers),
+        leader_(leader),
+        services_(services),
+        verifier_(verifier) {}
 
   net::StatusReply status() const;
   /// Returns the status that this node reports to the other members.
@@ -56,6 +61,7 @@ class Report {
   const Peers& peers_;
   const LeaderCalls& leader_;
   const Services& services_;
+  const Verifier& verifier_;
   ClusterTraffic traffic_;
   SpaceWatch space_watch_;
   /// At the leader: members that were logged as behind.

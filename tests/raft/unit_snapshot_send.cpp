@@ -223,11 +223,13 @@ TEST_CASE("the leader sends an empty chunk to ask whether a complete snapshot ha
   CHECK(request.chunk == chunk(100, 0));
 }
 
-TEST_CASE("a snapshot that the follower found corrupt is not sent again") {
+TEST_CASE("a snapshot that the follower found corrupt is requested again after a pause") {
   Stage stage = with_empty_follower();
   fetched(stage, chunk(0, 100));
   stage.receive(3, asks_for(100));
   stage.receive(3, asks_for(0));
+  CHECK(stage.fetch_chunks.empty());
+  stage.pass_heard_by(2 * stage.node().options().election_timeout_max, {2, 3});
   REQUIRE(stage.fetch_chunks.size() == 1);
   CHECK(!stage.fetch_chunks[0].snapshot_id);
 }

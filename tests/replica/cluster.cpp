@@ -25,6 +25,8 @@ void Cluster::make(Node& node) {
   options.newest_format = reads_up_to(node.durable->identity.node.value);
   options.upgrade_after = upgrade_after;
   options.list = cluster_list;
+  options.verify_interval = verify_interval;
+  options.verify_after = verify_interval;
   ServiceOptions service_options;
   service_options.tickets = {key_limits, allow_delete};
   service_options.tree = tree;
@@ -32,6 +34,7 @@ void Cluster::make(Node& node) {
   ReplicaCallbacks callbacks;
   callbacks.voting = [&node] { node.voting = true; };
   callbacks.learning = [&node] { node.learning = true; };
+  callbacks.verified = [&node] { ++node.verifications; };
   callbacks.ended = [&node](End why, const std::string& message) {
     node.ended = why;
     node.end_message = message;

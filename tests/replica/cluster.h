@@ -29,6 +29,7 @@ class Cluster {
     std::string end_message;
     bool voting = false;
     bool learning = false;
+    int verifications = 0;
   };
 
   Cluster();
@@ -66,6 +67,7 @@ class Cluster {
   /// kNewestLogFormat.
   std::map<std::uint64_t, raft::LogFormat> reads;
   std::optional<raft::Micros> upgrade_after;
+  raft::Micros verify_interval = 0;
   /// Returns additional services for a node. Called when it starts.
   std::function<std::vector<services::Service*>(std::uint64_t id)> more_services;
 

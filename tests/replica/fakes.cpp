@@ -296,6 +296,7 @@ void FakeTransport::send(const raft::Envelope& envelope) {
 }
 
 void FakeTransport::send(raft::MemberId to, const net::MemberStatus& status) {
+  if (network_.hides_reports) return;
   reach(to, [status, from = self_.from](FakeTransport& peer) {
     peer.events_->on_status(from, status);
   });

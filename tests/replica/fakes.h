@@ -116,7 +116,9 @@ class FakeDisk : public store::Disk {
   }
   void make_snapshot(std::function<void(Result<bool>)> done) override;
   raft::SnapshotId newest_snapshot() const override { return snapshot_; }
-  void verify_step(std::function<void(bool finished)> done) override { done(true); }
+  void verify_step(std::function<void(bool finished)> done) override {
+    later(prefetch_time, [done = std::move(done)] { done(true); });
+  }
   store::SpaceReport space() const override { return space_; }
   store::DiskCounters counters() const override { return {}; }
   void close() override {}
@@ -156,6 +158,8 @@ class FakeNetwork {
   explicit FakeNetwork(World& world) : world_(world) {}
   void cut(raft::NodeId node) { cut_.insert(node); }
   void heal() { cut_.clear(); }
+  /// If set, no net::MemberStatus arrives.
+  bool hides_reports = false;
   bool connected(raft::NodeId a, raft::NodeId b) const {
     return !cut_.contains(a) && !cut_.contains(b);
   }

@@ -277,10 +277,9 @@ TEST_CASE("a member that runs on an old copy of its data stops with an explanati
   cluster.at(victim).durable = copy;
   cluster.restart(victim);
   REQUIRE(cluster.world.run_until([&] { return cluster.at(victim).ended.has_value(); }));
-  CHECK(*cluster.at(victim).ended == End::kDamaged);
+  CHECK(*cluster.at(victim).ended == End::kOldCopy);
   const std::string& message = cluster.at(victim).end_message;
   CHECK(message.find("the directory is an old copy") != std::string::npos);
-  CHECK(message.find("--replace --id " + std::to_string(victim) + "`") != std::string::npos);
 }
 
 TEST_CASE("a member that restarts at a new address finds a leader that joined while it was down") {

@@ -9,12 +9,12 @@
 namespace ticketd::replica::testing {
 namespace {
 
+using services::Reason;
+using services::Refusal;
 using ticket::Done;
 using ticket::Kind;
 using ticket::Listing;
 using ticket::Lookup;
-using services::Reason;
-using services::Refusal;
 using ticket::QueryResult;
 
 // --- Changes -------------------------------------------------------------------------------------
@@ -109,7 +109,7 @@ TEST_CASE("a node stops at a command that it does not know, without applying it"
   durable.log.push_back({next, term, raft::EntryType::kCommand, raft::Payload("\x63\x01")});
   cluster.restart(1);
   REQUIRE(cluster.world.run_until([&] { return cluster.at(1).ended.has_value(); }));
-  CHECK(*cluster.at(1).ended == End::kDamaged);
+  CHECK(*cluster.at(1).ended == End::kOutdated);
   CHECK(cluster.at(1).end_message.find("service 99") != std::string::npos);
   CHECK(cluster.at(1).replica->position().index < next);
 }

@@ -1,0 +1,135 @@
+// Background verification, and who is blamed for a difference, on replicas in virtual time.
+#include <doctest/doctest.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "tests/replica/sequences.h"
+
+namespace ticketd::replica::testing {
+namespace {
+
+/// Three nodes with more sequences than one step of a verification reads.
+struct Verifying : Sequences {
+  explicit Verifying(raft::Micros interval) {
+    for (int i = 0; i < 700; ++i) done(testing::take(name(i)));
+    verify_interval = interval;
+    for (const std::uint64_t id : {1U, 2U, 3U}) change_while_stopped(id, [](DurableState&) {});
+  }
+
+  static std::string name(int number) { return std::to_string(1'000 + number); }
+
+  template <class Change>
+  void change_while_stopped(std::uint64_t id, Change change) {
+    settle();
+    at(id).disk->checkpoint(1'000);
+    crash(id);
+    change(*at(id).durable);
+    restart(id);
+  }
+
+  /// Gives a node a state that differs from the others', and matches its own digest.
+  void diverge(std::uint64_t id) {
+    change_while_stopped(id, [](DurableState& durable) {
+      std::string& value = durable.records.at("s" + name(5));
+      durable.applied.position.digest -= services::record_hash("s" + name(5), value);
+      value[0] = 9;
+      durable.applied.position.digest += services::record_hash("s" + name(5), value);
+    });
+  }
+
+  int ended() {
+    return static_cast<int>(std::ranges::count_if(
+        nodes, [](const auto& each) { return each.second.ended.has_value(); }));
+  }
+};
+
+TEST_CASE("intact nodes verify themselves at each interval, while their records change") {
+  Verifying cluster(kSecond);
+  const raft::Time end = cluster.world.now() + 10 * kSecond;
+  for (int i = 0; cluster.world.now() < end; ++i) cluster.done(take(Verifying::name(i * 37 % 900)));
+  CHECK(cluster.ended() == 0);
+  for (const auto& [id, node] : cluster.nodes) {
+    CHECK(node.verifications >= 8);
+    CHECK(node.verifications <= 12);
+  }
+}
+
+TEST_CASE("only the node with a changed or missing record stops, although no client reads it") {
+  for (const bool is_missing : {false, true}) {
+    Verifying cluster(kSecond);
+    cluster.change_while_stopped(2, [&](DurableState& durable) {
+      const auto record = durable.records.find("s" + Verifying::name(600));
+      is_missing ? void(durable.records.erase(record)) : void(record->second[0] ^= 4);
+    });
+    cluster.world.run_for(5 * kSecond);
+    CHECK(cluster.at(2).ended == End::kDamaged);
+    CHECK(cluster.ended() == 1);
+  }
+}
+
+TEST_CASE("a node does not look for damage while it stands in for a missing voter") {
+  Verifying cluster(kSecond);
+  cluster.change_while_stopped(2, [](DurableState& durable) { durable.records.erase("s1600"); });
+  cluster.crash(3);
+  cluster.world.run_for(5 * kSecond);
+  CHECK(cluster.done(take("1001")).first == 1);
+  cluster.restart(3);
+  cluster.world.run_for(5 * kSecond);
+  CHECK(cluster.at(2).ended == End::kDamaged);
+}
+
+TEST_CASE("the node that differs from the majority stops, whether it leads or follows") {
+  for (const bool leads : {false, true}) {
+    Verifying cluster(0);
+    cluster.network.hides_reports = true;
+    cluster.diverge(2);
+    cluster.world.run_for(kSecond);
+    cluster.ask(cluster.await_leader(), net::TransferCall{raft::NodeId(leads ? 2 : 1)});
+    REQUIRE(cluster.await_leader() == (leads ? 2 : 1));
+    cluster.network.hides_reports = false;
+    cluster.world.run_for(5 * kSecond);
+    CHECK(cluster.at(2).ended == End::kOutvoted);
+    CHECK(cluster.ended() == 1);
+  }
+}
+
+TEST_CASE("two intact nodes that differ verify themselves, go on, and are not called healthy") {
+  Verifying cluster(0);
+  cluster.diverge(2);
+  cluster.crash(3);
+  cluster.world.run_for(5 * kSecond);
+  CHECK(cluster.ended() == 0);
+  CHECK(cluster.at(1).verifications == 1);
+  CHECK(cluster.at(2).verifications == 1);
+  const std::uint64_t leader = cluster.await_leader();
+  const net::StatusReply status = cluster.at(leader).replica->report().status();
+  CHECK(status.members.at(leader == 1 ? 1 : 0).behind == "has a different state than the leader");
+}
+
+TEST_CASE("a survivor stops if a majority runs on old copies, whatever has been compacted") {
+  for (const std::size_t kept_entries : {0U, 1'000U}) {
+    Sequences cluster;
+    cluster.settle();
+    const std::uint64_t survivor = cluster.await_leader();
+    std::map<std::uint64_t, DurableState> copies;
+    for (const auto& [id, node] : cluster.nodes) copies.emplace(id, *node.durable);
+    copies.erase(survivor);
+    for (int i = 0; i < 30; ++i) cluster.done(take("a"));
+    cluster.at(survivor).disk->checkpoint(kept_entries);
+    for (const std::uint64_t id : {1U, 2U, 3U}) cluster.crash(id);
+    for (const auto& [id, copy] : copies) {
+      *cluster.at(id).durable = copy;
+      cluster.restart(id);
+    }
+    CHECK(cluster.done(take("a")).first == 0);
+    cluster.restart(survivor);
+    cluster.world.run_for(2 * kSecond);
+    CHECK(cluster.at(survivor).ended == End::kLeaderLostEntries);
+  }
+}
+
+}  // namespace
+}  // namespace ticketd::replica::testing
