@@ -10,7 +10,7 @@ ticketd_test(store
 # These start no threads, so they do not run with the thread sanitizer.
 ticketd_test(store_formats
   SOURCES permissions_test.cpp backup_format_test.cpp journal_test.cpp overlay_test.cpp
-          deferred_changes_test.cpp snapshot_format_test.cpp storage_doc_test.cpp
+          deferred_changes_test.cpp segments_test.cpp snapshot_format_test.cpp storage_doc_test.cpp
   LINKS store_fixture store rapidcheck::rapidcheck
   LABELS store
   TIMEOUT 300)
@@ -18,7 +18,7 @@ target_compile_definitions(test_store_formats PRIVATE TICKETD_SOURCE_DIR="${PROJ
 
 ticketd_test(store_crash
   SOURCES crash_test.cpp damage_test.cpp durability_test.cpp files_test.cpp full_disk_test.cpp
-          io_error_test.cpp large_records_test.cpp seal_test.cpp
+          io_error_test.cpp large_records_test.cpp rot_test.cpp seal_test.cpp
   LINKS store_fixture store
   LABELS store
   TIMEOUT 300)

@@ -1,11 +1,16 @@
-// Deferred changes in a real data directory.
+// Deferred changes and segments in a real data directory.
 #include <doctest/doctest.h>
 
+#include <atomic>
+#include <cerrno>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "base/random.h"
+#include "store/files/durable.h"
+#include "store/lmdb/schema.h"
 #include "store/read_only.h"
 #include "tests/store/fixture.h"
 
@@ -18,8 +23,10 @@ struct ScatteredDisk {
 
   void start(raft::LogFormat format, int sequences = 20'000) {
     replica.emplace(options);
-    add(configuration_entry(1, 1, 1, format));
+    // These records come first, so that they are appended to the table and fill its pages.
     create(sequences);
+    add(configuration_entry(log.size() + 1, 1, 1, format));
+    create(0);
   }
   void add(const raft::Entry& entry) {
     log.push_back(entry);
@@ -117,6 +124,75 @@ TEST_CASE_FIXTURE(ScatteredDisk, "a node that has outgrown --db-size starts with
   replica.reset();
   options.map_bytes -= 8192;
   CHECK_THROWS_WITH(replica.emplace(options), doctest::Contains("larger than --db-size"));
+}
+
+TEST_CASE_FIXTURE(ScatteredDisk, "old records get segments once the log format allows it") {
+  options.map_bytes = 64 << 20;
+  start(6);
+  for (int i = 0; i < 3; ++i) create(60'000);  // too many for one checkpoint's segments
+  replica.reset();
+  {
+    const Environment environment({options.path, options.map_bytes});
+    WriteTransaction transaction(environment);
+    const Tables tables = open_tables(transaction);
+    CHECK(read_record(transaction, tables).segments == 0);
+    CHECK_FALSE(Cursor(transaction, tables.state(0)).seek("\xff\xff"));
+  }
+  reopen();
+  add(configuration_entry(log.size() + 1, 1, 1, 7));
+  options.checkpoint_interval_us = 1'000;
+  reopen();
+  REQUIRE_FALSE(replica->disk().counters().has_checksums);
+  replica->loop().run_until([&] { return replica->disk().counters().has_checksums; });
+  reopen();
+  CHECK(difference(replica->disk(), log) == "");
+}
+
+// A false alarm ends this process.
+TEST_CASE_FIXTURE(ScatteredDisk, "a busy disk that is sometimes full reports no damage") {
+  start(raft::kNewestLogFormat, 60'000);
+  const TemporaryDirectory other;
+  std::optional<TestReplica> receiver;
+  static std::atomic<int> commits = 0;
+  replica.reset();
+  set_durable_step_hook([](const char* step) {
+    if (std::string_view(step).ends_with(": commit") && ++commits % 23 == 0) {
+      throw DatabaseError(ENOSPC, "a test's full disk");
+    }
+  });
+  int verified = 0;
+  const std::function<void(LmdbDisk&)> read_forever = [&](LmdbDisk& disk) {
+    disk.prefetch(services::Range{"s", "s" + std::to_string(random.next()), 100},
+                  [&] { read_forever(disk); });
+  };
+  const std::function<void(LmdbDisk&)> verify_forever = [&](LmdbDisk& disk) {
+    disk.verify_step([&](bool finished) {
+      verified += finished ? 1 : 0;
+      verify_forever(disk);
+    });
+  };
+  for (int installed = 0, round = 0; installed < 3 || verified < 5; ++round) {
+    if (round % 2 == 0) {
+      commits = 0;  // so that opening succeeds
+      reopen();
+      receiver.reset();
+      commits = 0;
+      receiver.emplace(small_options(other.path()));
+      for (LmdbDisk* disk : {&replica->disk(), &receiver->disk()}) {
+        read_forever(*disk);
+        verify_forever(*disk);
+      }
+    }
+    for (int i = 0; i < 12 + round; ++i) create(300);
+    const std::vector<raft::SnapshotChunk> chunks = replica->fetch_snapshot(1 << 20);
+    for (const raft::SnapshotChunk& chunk : chunks) receiver->stage(chunk);
+    installed += receiver->install(chunks.front().snapshot_id).ok() ? 1 : 0;
+  }
+  receiver.reset();
+  replica.reset();
+  set_durable_step_hook(nullptr);
+  reopen();
+  CHECK(difference(replica->disk(), log) == "");
 }
 
 }  // namespace ticketd::store::testing

@@ -413,7 +413,7 @@ TEST_CASE("installing a second snapshot fails while the old tables cannot be cle
 }
 
 TEST_CASE("a snapshot that does not fit into the LMDB map is refused and changes nothing") {
-  const std::vector<raft::SnapshotChunk> chunks = snapshot_of(log_of(400, 99'000), 1 << 20);
+  const std::vector<raft::SnapshotChunk> chunks = snapshot_of(log_of(400, 100'000), 1 << 20);
   TemporaryDirectory directory;
   DiskOptions options = small_options(directory.path());
   options.map_bytes = 1 << 20;
