@@ -358,17 +358,20 @@ void Replica::shut_down(std::function<void()> done) {
   if (context_.has_ended()) return context_.loop.defer(std::move(done));
   // After a handover, keep answering for a moment, because members that do not know the new leader
   // yet still send their requests here.
-  raft::Time asked_until = now();
-  if (leads() && node_.transfer_leadership(now(), std::nullopt)) {
+  const auto hand_over = [this]() -> std::optional<raft::Time> {
+    if (!leads() || !node_.transfer_leadership(now(), std::nullopt)) return std::nullopt;
     logger::info("transferring leadership");
-    asked_until = asked_until + kAskedAfterwards;
-  }
-  const auto at_rest = [this, done, asked_until] {
+    wake();
+    return now() + kAskedAfterwards;
+  };
+  const auto at_rest = [this, done, hand_over, asked_until = hand_over()]() mutable {
+    // A new leader has no successor until a follower has answered it.
+    if (!asked_until) asked_until = hand_over();
     const bool alone = context_.members().voter_count() == 1;
     const bool idle = !waits_.has_entries() &&
                       std::all_of(services_.all.begin(), services_.all.end(),
                                   [](const services::Service* each) { return each->is_idle(); });
-    if ((leads() && !alone) || !idle || now() < asked_until) return false;
+    if ((leads() && !alone) || !idle || now() < asked_until.value_or(now())) return false;
     context_.loop.defer(
         done);  // `done` may close this replica, which must not happen inside a turn
     return true;

@@ -172,6 +172,19 @@ TEST_CASE("a leader transfers leadership before it is removed, and before it shu
   CHECK(cluster.at(next).replica->node().role() != raft::Role::kLeader);
 }
 
+TEST_CASE("a leader that shuts down at the moment of its election transfers leadership") {
+  Three cluster;
+  const std::uint64_t next = cluster.follower();
+  Replica& replica = *cluster.at(next).replica;
+  const auto leads = [&] { return replica.node().role() == raft::Role::kLeader; };
+  cluster.at(cluster.await_leader())
+      .replica->on_request(net::TransferCall{raft::NodeId(next)}, [](const net::Reply&) {});
+  REQUIRE(cluster.world.run_until(leads));
+  replica.shut_down([] {});
+  cluster.world.run_for(50'000);
+  CHECK_FALSE(leads());
+}
+
 TEST_CASE("a single-node cluster answers a pending upgrade request before it stops") {
   Cluster cluster;
   cluster.reads[1] = raft::kOldestLogFormat;
