@@ -202,8 +202,10 @@ class Trial:  # pylint: disable=too-many-instance-attributes,too-few-public-meth
         if (self.victim.directory / "member").read_bytes() == self.damaged_member:
             problems.append("the file `member` was not written again")
         for node in (self.victim, *self.others):
-            if not node.running or node.stop() != 0:
+            if not node.running:
                 problems.append(f"node {node.id} has exited with {node.process.returncode}")
+        for node in (self.victim, *self.others):
+            node.kill()  # a leader without a majority would be slow to stop
             if (answer := ticketd("verify", "--path", node.directory)).code != 0:
                 problems.append(f"node {node.id} fails `verify`: {answer}")
         return problems
