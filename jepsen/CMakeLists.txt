@@ -8,8 +8,9 @@ ticketd_library(jepsen
           history/fault_window.cpp history/history.cpp history/history_file.cpp history/names.cpp
           history/recorder.cpp history/step.cpp history/step_history.cpp history/step_recorder.cpp
           lock/check.cpp lock/plugin.cpp lock/protocol.cpp lock/workload.cpp
-          nemesis/choose.cpp nemesis/log_nemesis.cpp nemesis/machine_nemeses.cpp nemesis/nemesis.cpp
-          nemesis/peer_frames.cpp nemesis/snapshot_nemesis.cpp nemesis/voter_nemesis.cpp
+          nemesis/choose.cpp nemesis/damage_nemesis.cpp nemesis/log_nemesis.cpp
+          nemesis/machine_nemeses.cpp nemesis/nemesis.cpp nemesis/peer_frames.cpp
+          nemesis/snapshot_nemesis.cpp nemesis/voter_nemesis.cpp
           report/report_charts.cpp report/report_data.cpp report/report_page.cpp
           report/run_facts.cpp
           series/check.cpp series/history.cpp series/operations.cpp series/plugin.cpp

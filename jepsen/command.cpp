@@ -227,6 +227,10 @@ void describe_run(CLI::App& command, RunArguments& arguments, const Plugins& plu
   command.add_option("--nodes", arguments.options.nodes, "Number of nodes (default 3)")
       ->check(CLI::Range(1, 9));
   for (const auto& plugin : plugins) plugin->add_run_options(command, OptionGroup::kLoad);
+  command
+      .add_option("--fill", arguments.options.fill_percent,
+                  "Percentage of the database to fill before the clients start (default 0)")
+      ->check(CLI::Range(0, 85));
   command.add_option("--seed", arguments.options.seed, "Seed for faults and requests (default 1)");
   command
       .add_option("--election-timeout", arguments.election_timeout_ms,

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <fstream>
 #include <memory>
 #include <optional>
 #include <thread>
@@ -10,6 +11,7 @@
 #include "base/check.h"
 #include "jepsen/clients.h"
 #include "jepsen/history/fault_window.h"
+#include "jepsen/nemesis/choose.h"
 #include "jepsen/plugin.h"
 
 namespace ticketd::jepsen {
@@ -108,8 +110,11 @@ Status inject_faults(const RunOptions& options, FaultContext& context, const All
     progress.wait_until(timeouts(1, options.in_turn ? 4 : 8), name + ": " + what + turn);
     const auto healed = [&] { record(std::string(kHealedFault) + name, what); };
     if (Status done = heal(context, failures, healed); !done.ok()) return done;
+    const std::string outcome = std::exchange(context.outcome, {});
+    if (!outcome.empty()) record(std::string(kOutcomeEvent), outcome);
     record(std::string(kEndFault) + name, what);
-    progress.wait_until(options.in_turn ? timeouts(2, 3) : timeouts(4, 10), "calm");
+    progress.wait_until(options.in_turn ? timeouts(2, 3) : timeouts(4, 10),
+                        outcome.empty() ? "calm" : "calm; the node " + outcome);
   }
   progress.wait_until(end, "calm");
   return heal(context, failures, [] {});
@@ -136,9 +141,38 @@ ClusterOptions cluster_options(const RunOptions& options, const Plugins& plugins
   const auto timeout_ms = options.election_timeout.count();
   result.options = {"--election-timeout", std::to_string(timeout_ms), "--heartbeat",
                     std::to_string(std::max<long>(1, timeout_ms / 10))};
+  // Earlier releases would refuse this as an option.
+  result.environment = {"TICKETD_VERIFY_INTERVAL=1s"};
   for (const auto& plugin : plugins) plugin->configure(options, result);
   if (std::ranges::any_of(options.nemeses, &Nemesis::needs_shim)) result.shim = options.shim;
   return result;
+}
+
+/// Imports sequences with long names until enough of the database is in use.
+Status fill_database(const RunOptions& options, Cluster& cluster) {
+  const std::string list = options.directory / "filling.tsv";
+  for (std::uint64_t name = 0;;) {
+    const auto status = cluster.status(1, kPatience);
+    if (status && status->used_percent >= options.fill_percent) return {};
+    std::ofstream file(list);
+    for (int line = 0; line < 2000; ++line) file << std::string(200, 'i') << name++ << "\t1\n";
+    file.close();
+    const auto done =
+        cluster.command({"import", list, "--peer", to_string(cluster.peer(1))}, kPatience);
+    if (!done.ok()) return done.error();
+    if (done->ending != Ending{}) return Error{"cannot fill the database: " + done->output};
+  }
+}
+
+/// Stops all nodes, and adds a failure for each whose data is not intact.
+void verify_nodes(Cluster& cluster, std::vector<std::string>& failures) {
+  for (std::uint32_t node = 1; node <= cluster.size(); ++node) {
+    cluster.stop(node);
+    const auto done = cluster.command({"verify", "--path", cluster.data(node)}, kPatience);
+    if (done.ok() && done->ending == Ending{}) continue;
+    failures.push_back(node_names({node}) + " is not intact at the end: " +
+                       (done.ok() ? done->output : done.error().message));
+  }
 }
 
 /// Starts the first plug-in's clients last, so that their load does not delay the setup of the
@@ -166,6 +200,7 @@ Result<RunResult> run(const RunOptions& options, const Plugins& plugins) {
   }
   Cluster cluster(cluster_options(options, plugins), network->get());
   if (Status begun = cluster.bootstrap(kPatience); !begun.ok()) return begun.error();
+  if (Status filled = fill_database(options, cluster); !filled.ok()) return filled.error();
 
   const auto enter_network = [&network] {
     return *network ? (*network)->enter(Cluster::kClientHost) : Status();
@@ -192,6 +227,7 @@ Result<RunResult> run(const RunOptions& options, const Plugins& plugins) {
   if (Status equal = cluster.wait_converged(kPatience); !equal.ok()) {
     result.failures.push_back(equal.error().message);
   }
+  verify_nodes(cluster, result.failures);
   for (const auto& each : clients) {
     if (Status checked = each->check_history(result); !checked.ok()) return checked.error();
   }

@@ -32,6 +32,8 @@ struct RunOptions {
   std::chrono::seconds time{30};
   std::uint64_t seed = 1;
   std::chrono::milliseconds election_timeout{500};
+  /// Share of the database that is filled before the clients start.
+  std::uint32_t fill_percent = 0;
   bool loopback = false;
   /// True if members have a cluster key, and clients use TLS.
   bool tls = false;

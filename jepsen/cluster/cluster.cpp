@@ -35,23 +35,22 @@ std::uint16_t free_port(std::vector<Descriptor>& held) {
   return ntohs(address.sin_port);
 }
 
-std::string file_text(const std::filesystem::path& path) {
+}  // namespace
+
+std::string file_text(const std::filesystem::path& path, std::uint64_t offset) {
   std::ostringstream text;
-  text << std::ifstream(path).rdbuf();
+  text << std::ifstream(path).seekg(static_cast<std::streamoff>(offset)).rdbuf();
   return std::move(text).str();
 }
 
-/// Polls `ready` until it returns true or the deadline has passed.
-template <class Ready>
-bool wait_until(Ready ready, Cluster::Clock::time_point deadline) {
+bool wait_until(std::chrono::nanoseconds timeout, const std::function<bool()>& ready) {
+  const auto deadline = Cluster::Clock::now() + timeout;
   while (!ready()) {
     if (Cluster::Clock::now() >= deadline) return false;
     std::this_thread::sleep_for(kPollInterval);
   }
   return true;
 }
-
-}  // namespace
 
 Cluster::Cluster(ClusterOptions options, const Network* network)
     : options_(std::move(options)), network_(network), nodes_(options_.nodes) {
@@ -365,7 +364,7 @@ Status Cluster::wait_voters(std::uint32_t count, Clock::time_point deadline) {
     wrong = membership_error(count);
     return wrong.empty();
   };
-  if (wait_until(arrived, deadline)) return {};
+  if (wait_until(deadline - Clock::now(), arrived)) return {};
   return Error{wrong};
 }
 
@@ -401,7 +400,7 @@ Status Cluster::wait_converged(Duration timeout) {
     }
     return same;
   };
-  if (wait_until(equal, Clock::now() + timeout)) return {};
+  if (wait_until(timeout, equal)) return {};
   return Error{"the nodes did not converge: " + seen};
 }
 

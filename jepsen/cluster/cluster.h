@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -21,6 +22,11 @@
 #include "jepsen/cluster/security.h"
 
 namespace ticketd::jepsen {
+
+/// Returns the contents of the file from `offset` on, or "" if it cannot be read.
+std::string file_text(const std::filesystem::path& path, std::uint64_t offset = 0);
+/// Polls `ready` until it returns true. Returns false on timeout.
+bool wait_until(std::chrono::nanoseconds timeout, const std::function<bool()>& ready);
 
 struct ClusterOptions {
   /// Path of the ticketd program.

@@ -28,6 +28,10 @@ struct NodeStatus {
   std::uint64_t compacted_index = 0;
   /// Digest of the state at applied_index.
   std::string digest;
+  /// Share of --db-size that is in use.
+  std::uint64_t used_percent = 0;
+  /// Number of the node's repairs in the last week.
+  std::uint64_t repairs = 0;
   /// The members that the node knows.
   std::vector<MemberStatus> members;
 };

@@ -25,6 +25,16 @@ std::optional<std::int64_t> recovery_from(const History& history, std::int64_t h
   return first_ns == kNever ? kNever : first_ns - healed_ns;
 }
 
+std::optional<std::int64_t> longest_outage(const History& history, std::int64_t from_ns,
+                                           std::int64_t to_ns) {
+  std::optional<std::int64_t> longest_ns;
+  auto at = std::ranges::lower_bound(history.operations, from_ns, {}, &Operation::invoked_ns);
+  for (; at != history.operations.end() && at->invoked_ns <= to_ns; ++at) {
+    longest_ns = std::max(longest_ns, recovery_from(history, at->invoked_ns));
+  }
+  return longest_ns;
+}
+
 const FaultWindow* slowest(const std::vector<FaultWindow>& windows) {
   const FaultWindow* found = nullptr;
   for (const FaultWindow& window : windows) {
@@ -39,6 +49,7 @@ const FaultWindow* slowest(const std::vector<FaultWindow>& windows) {
 
 std::vector<FaultWindow> fault_windows(const History& history) {
   std::vector<FaultWindow> windows;
+  std::int64_t injected_ns = 0;
   for (const FaultEvent& event : history.faults) {
     const std::string_view name = event.fault;
     if (name.starts_with(kBeginFault)) {
@@ -50,7 +61,14 @@ std::vector<FaultWindow> fault_windows(const History& history) {
     }
     if (windows.empty()) continue;
     FaultWindow& window = windows.back();
-    if (name == window.fault) window.what = event.value;
+    if (name == window.fault) {
+      window.what = event.value;
+      injected_ns = event.time_ns;
+    }
+    if (name == kOutcomeEvent) window.what += "; " + event.value;
+    if (name == "end-damage") {
+      window.recovery_ns = longest_outage(history, injected_ns, event.time_ns);
+    }
     if (name.starts_with(kEndFault)) window.end_ns = event.time_ns;
     if (name.starts_with(kHealedFault)) {
       window.healed_ns = event.time_ns;

@@ -15,6 +15,8 @@ namespace ticketd::jepsen {
 /// healed-kill and end-kill. The plain "kill" event says what the fault affected.
 inline constexpr std::string_view kBeginFault = "begin-", kHealedFault = "healed-",
                                   kEndFault = "end-";
+/// An event that says what became of a damaged node.
+inline constexpr std::string_view kOutcomeEvent = "outcome";
 
 struct FaultWindow {
   std::string fault;
@@ -27,6 +29,8 @@ struct FaultWindow {
   std::int64_t end_ns = kNever;
   /// Time from healing until the first successful answer to a request that was sent after healing.
   /// kNever if none of these requests succeeded. Unset if no request was sent after healing.
+  /// A running node may find damage at any time, so that fault has the longest such time between
+  /// its injection and its end.
   std::optional<std::int64_t> recovery_ns;
 
   /// Returns the time from the beginning of the fault to its healing, or kNever if it was not

@@ -2,9 +2,6 @@
 #include <array>
 #include <cerrno>
 #include <chrono>
-#include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <thread>
 
 #include "jepsen/nemesis/choose.h"
@@ -15,7 +12,6 @@ namespace ticketd::jepsen {
 namespace {
 
 using std::chrono::milliseconds;
-namespace fs = std::filesystem;
 
 // --- Disks ---------------------------------------------------------------------------------------
 
@@ -106,53 +102,8 @@ std::string hung_disk(FaultContext& context) {
   return node_names(nodes);
 }
 
-/// Flips random bits in the file. Returns false if the file is missing or empty.
-bool damage(const fs::path& path, std::uint64_t bits, Random& random) {
-  std::error_code error;
-  const std::uint64_t size = fs::file_size(path, error);
-  if (error || size == 0) return false;
-  std::fstream file(path, std::ios::in | std::ios::out | std::ios::binary);
-  for (std::uint64_t bit = 0; bit < bits; ++bit) {
-    const auto at = static_cast<std::streamoff>(random.below(size));
-    file.seekg(at);
-    const int held = file.get();
-    file.seekp(at);
-    file.put(static_cast<char>(held ^ (1 << random.below(8))));
-  }
-  return file.good();
-}
-
-/// Flips bits in one of a node's files. Stops the node cleanly first, because after a crash the
-/// node would mistake damage to the last journal record for a torn write (docs/storage.md).
-std::string bit_rot(FaultContext& context) {
-  Cluster& cluster = context.cluster;
-  const std::uint32_t node = random_node(context).front();
-  if (cluster.size() == 1) return "skipped: the cluster has only one node";
-  if (!stop_cleanly(context, node)) return node_names(Nodes{node}) + ", which did not exit cleanly";
-  context.corrupted.insert(node);
-  std::vector<fs::path> files;
-  for (const auto& entry : fs::directory_iterator(cluster.data(node))) files.push_back(entry);
-  std::ranges::sort(files);
-  // Half of the time, corrupt the database file, because nearly every bit of it matters.
-  const auto any = static_cast<std::size_t>(context.random.below(files.size()));
-  const fs::path path = context.random.chance(1, 2) ? cluster.data(node) / "data.mdb" : files[any];
-  const std::uint64_t bits = context.random.between(1, 100);
-  const bool damaged = damage(path, bits, context.random);
-  return node_names(Nodes{node}) + ", " + (damaged ? std::to_string(bits) : "no") + " bits of " +
-         path.filename().string();
-}
-
-/// Returns what has been appended to the log since its size was `size`.
-std::string log_since(const fs::path& log, std::uint64_t size) {
-  std::ifstream file(log);
-  file.seekg(static_cast<std::streamoff>(size));
-  return {std::istreambuf_iterator<char>(file), {}};
-}
-
-bool names_damage(const std::string& output) {
-  return output.find("damage") != std::string::npos ||
-         output.find("cannot open") != std::string::npos;
-}
+std::string bit_rot(FaultContext& context) { return damage_node(context, true); }
+std::string damage(FaultContext& context) { return damage_node(context, false); }
 
 // --- Clocks --------------------------------------------------------------------------------------
 
@@ -198,11 +149,17 @@ std::string clock_drift(FaultContext& context) {
 
 const std::vector<Nemesis>& machine_nemeses() {
   static const std::vector<Nemesis> nemeses = {
-      {"power-cut", false, power_cut, true},     {"disk-full", false, disk_full, true},
-      {"io-error", false, io_error, true},       {"fsync-error", false, fsync_error, true},
-      {"remount", false, remount, true},         {"slow-disk", false, slow_disk, true},
-      {"hung-disk", false, hung_disk, true},     {"bit-rot", false, bit_rot, false},
-      {"clock-jump", false, clock_jump, true},   {"clock-strobe", false, clock_strobe, true},
+      {"power-cut", false, power_cut, true},
+      {"disk-full", false, disk_full, true},
+      {"io-error", false, io_error, true},
+      {"fsync-error", false, fsync_error, true},
+      {"remount", false, remount, true},
+      {"slow-disk", false, slow_disk, true},
+      {"hung-disk", false, hung_disk, true},
+      {"bit-rot", false, bit_rot, true},
+      {"damage", false, damage, true},
+      {"clock-jump", false, clock_jump, true},
+      {"clock-strobe", false, clock_strobe, true},
       {"clock-drift", false, clock_drift, true},
   };
   return nemeses;
@@ -220,7 +177,11 @@ Status recover_failing(FaultContext& context, std::vector<std::string>& failures
   for (const auto& [node, failed_before] : std::exchange(context.failing, {})) {
     NodeShim& node_shim = *cluster.shim(node);
     const bool low_durability = context.low_durability.erase(node) > 0;
-    if (node_shim.failed() == failed_before) {
+    // A node survives a failure to write the file `member`, which holds no acknowledged data.
+    const bool harmless = node_shim.failed() == failed_before + 1 && cluster.status(node) &&
+                          file_text(cluster.log(node), context.log_read[node])
+                                  .find("may be unable to repair itself") != std::string::npos;
+    if (node_shim.failed() == failed_before || harmless) {
       // Restore the node's usual durability. With low durability, a later power cut could lose
       // acknowledged writes.
       if (low_durability && stop_cleanly(context, node)) {
@@ -228,39 +189,13 @@ Status recover_failing(FaultContext& context, std::vector<std::string>& failures
       }
       continue;
     }
-    const auto deadline = Cluster::Clock::now() + kExitTimeout;
-    while (cluster.running(node) && Cluster::Clock::now() < deadline) {
-      std::this_thread::sleep_for(milliseconds(10));
-    }
-    if (cluster.running(node)) {
+    if (!wait_until(kExitTimeout, [&] { return !cluster.running(node); })) {
       failures.push_back("node " + std::to_string(node) +
                          " keeps running although its disk failed");
     }
     if (cluster.running(node) || cluster.ending(node) != Cluster::kDiskFailed) continue;
     if (const auto lost = node_shim.cut_power(context.random); !lost.ok()) return lost.error();
     if (Status started = cluster.start(node); !started.ok()) return started;
-  }
-  return {};
-}
-
-Status recover_corrupted(FaultContext& context, std::vector<std::string>& failures) {
-  Cluster& cluster = context.cluster;
-  for (const std::uint32_t node : std::exchange(context.corrupted, {})) {
-    std::error_code none;
-    const std::uint64_t size_before = fs::file_size(cluster.log(node), none);
-    if (Status started = cluster.start(node); !started.ok()) return started;
-    if (cluster.wait_responsive(node)) continue;
-    const Ending ending = cluster.ending(node).value_or(Ending{});
-    const std::string output = log_since(cluster.log(node), size_before);
-    if (cluster.running(node) || ending != Cluster::kRefused || !names_damage(output)) {
-      failures.push_back("node " + std::to_string(node) +
-                         " should report its damaged files and exit with code 1, but it " +
-                         (cluster.running(node) ? "hangs" : "exited " + describe(ending)) +
-                         "; see " + cluster.log(node).string());
-    }
-    cluster.wipe(node);
-    const std::uint32_t contact = all_except(context, {node}).front();
-    if (Status joined = cluster.join(node, contact, {"--replace"}); !joined.ok()) return joined;
   }
   return {};
 }

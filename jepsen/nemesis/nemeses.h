@@ -20,10 +20,18 @@ void heal_machines(FaultContext& context);
 /// failure for each node that kept running with a failed disk.
 Status recover_failing(FaultContext& context, std::vector<std::string>& failures);
 
-/// Starts the nodes whose files were corrupted. If a node refuses to start and reports the
-/// corruption, wipes the node and lets it join again with --replace. Adds a failure for any other
-/// exit. Requires that the other nodes are running.
-Status recover_corrupted(FaultContext& context, std::vector<std::string>& failures);
+// --- damage_nemesis.cpp: a disk that returns something that it was not given ---------------------
+
+/// Damages a file of one node, or makes a read fail. If `stopped`, the node is down meanwhile.
+/// Otherwise it is usually the leader, and has often just started, so that its reads are cold.
+std::string damage_node(FaultContext& context, bool stopped);
+
+/// Damages a snapshot file of the receiver or of a sender.
+std::string damage_snapshot(FaultContext& context, std::uint32_t receiver);
+
+/// Waits until damaged nodes are intact. Adds a failure if they are not, or if another node has
+/// tried to repair itself. Replaces a node only if it has exited instead of a fourth repair.
+Status check_repairs(FaultContext& context, std::vector<std::string>& failures);
 
 // --- log_nemesis.cpp: a node whose log blocks ----------------------------------------------------
 

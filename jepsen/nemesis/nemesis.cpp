@@ -263,10 +263,7 @@ std::vector<Nemesis> with_machine_nemeses(std::vector<Nemesis> nemeses) {
 Status rejoin(FaultContext& context, std::uint32_t node) {
   constexpr milliseconds kExitTimeout(5000);
   Cluster& cluster = context.cluster;
-  const auto deadline = Cluster::Clock::now() + kExitTimeout;
-  while (cluster.running(node) && Cluster::Clock::now() < deadline) {
-    std::this_thread::sleep_for(milliseconds(10));
-  }
+  wait_until(kExitTimeout, [&] { return !cluster.running(node); });
   const auto ending = cluster.ending(node);
   if (ending != Cluster::kRemoved && ending != Ending{}) return {};
   cluster.wipe(node);
@@ -291,7 +288,7 @@ Status rejoin_removed(FaultContext& context) {
 
 /// Returns true if a restart is enough to recover the node.
 bool needs_only_restart(const FaultContext& context, std::uint32_t node) {
-  return !context.cluster.removal_requested(node) && !context.corrupted.contains(node) &&
+  return !context.cluster.removal_requested(node) && !context.damaged.contains(node) &&
          !context.failing.contains(node) && !context.deleted.contains(node);
 }
 
@@ -301,11 +298,7 @@ Status replace_deleted(FaultContext& context, std::vector<std::string>& failures
   constexpr std::chrono::seconds kExitTimeout(10);
   Cluster& cluster = context.cluster;
   for (const std::uint32_t node : std::exchange(context.deleted, {})) {
-    const auto deadline = Cluster::Clock::now() + kExitTimeout;
-    while (cluster.running(node) && Cluster::Clock::now() < deadline) {
-      std::this_thread::sleep_for(milliseconds(10));
-    }
-    if (cluster.running(node)) {
+    if (!wait_until(kExitTimeout, [&] { return !cluster.running(node); })) {
       failures.push_back("node " + std::to_string(node) +
                          " keeps running although its files were deleted");
     } else if (cluster.ending(node) != Cluster::kDiskFailed) {
@@ -400,10 +393,9 @@ Status heal(FaultContext& context, std::vector<std::string>& failures,
   if (Status ended = recover_failing(context, failures); !ended.ok()) return ended;
   if (Status replaced = replace_deleted(context, failures); !replaced.ok()) return replaced;
   if (Status joined = rejoin_removed(context); !joined.ok()) return joined;
-  const auto not_corrupted = [&](std::uint32_t node) { return !context.corrupted.contains(node); };
-  if (Status started = start_ended(context, failures, not_corrupted); !started.ok()) return started;
-  report_if(majority_runs(context));
-  if (Status recovered = recover_corrupted(context, failures); !recovered.ok()) return recovered;
+  if (Status repaired = check_repairs(context, failures); !repaired.ok()) return repaired;
+  const auto any = [](std::uint32_t) { return true; };
+  if (Status started = start_ended(context, failures, any); !started.ok()) return started;
   report_if(true);
   // All nodes must be voters before the next fault. Otherwise that fault could leave too few nodes
   // for a majority.

@@ -30,8 +30,12 @@ struct FaultContext {
   Random& random;
   /// Maps each node with a failing disk to the value of NodeShim::failed() before the fault.
   std::map<std::uint32_t, std::uint64_t> failing = {};
-  /// Stopped nodes whose files were corrupted.
-  std::set<std::uint32_t> corrupted = {};
+  /// Nodes whose files were damaged, each with true if it has had all its repairs for the day.
+  std::map<std::uint32_t, bool> damaged = {};
+  /// Number of bytes of each node's log that heal() has read.
+  std::map<std::uint32_t, std::uint64_t> log_read = {};
+  /// What became of the damaged node, for the report. Set by heal().
+  std::string outcome = {};
   /// Nodes whose files were deleted while they were running.
   std::set<std::uint32_t> deleted = {};
   /// Nodes that run with low durability.

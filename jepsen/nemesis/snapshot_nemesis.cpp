@@ -113,8 +113,9 @@ bool wait_snapshot(Cluster& cluster, std::uint32_t node, const SnapshotFiles& le
 }
 
 /// Injects a fault while the node receives and installs a snapshot on a slow disk. Returns a
-/// description of the fault.
-std::string disturb_install(FaultContext& context, std::uint32_t node) {
+/// description of the fault. Only the last fault may be damage, so that one disk at most is
+/// damaged.
+std::string disturb_install(FaultContext& context, std::uint32_t node, bool is_last) {
   Cluster& cluster = context.cluster;
   NodeShim& node_shim = *cluster.shim(node);
   node_shim.slow_syncs(milliseconds(context.random.between(5, 50)));
@@ -126,6 +127,7 @@ std::string disturb_install(FaultContext& context, std::uint32_t node) {
     if (!cluster.start(node).ok()) return "does not start";
   }
   if (!wait_snapshot(cluster, node, leftovers)) return kNoSnapshot;
+  if (is_last && context.random.chance(1, 2)) return damage_snapshot(context, node);
   const auto pass = [&] {
     std::this_thread::sleep_for(milliseconds(context.random.between(0, 50)));
   };
@@ -159,7 +161,7 @@ std::string leave_behind(FaultContext& context) {
   context.left_behind[node] = *last;
   std::string text = node_names({node});
   for (std::uint64_t left = context.random.below(kFaultsMax + 1); left > 0; --left) {
-    const std::string how = disturb_install(context, node);
+    const std::string how = disturb_install(context, node, left == 1);
     text += "; " + how;
     if (how == kExited || how == kNoSnapshot) break;
   }

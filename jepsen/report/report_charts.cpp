@@ -76,7 +76,6 @@ class TimeAxis {
 const char* kind_of(const std::string& fault) {
   const Nemesis* const nemesis = nemesis_named(fault);
   if (nemesis == nullptr) return "process";
-  if (fault == "bit-rot") return "machine";  // affects files, but does not need the shim
   return nemesis->needs_network ? "network" : nemesis->needs_shim ? "machine" : "process";
 }
 

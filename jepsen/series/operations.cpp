@@ -20,12 +20,8 @@ constexpr std::size_t kPausedAnswersMin = 5;
 
 template <class Ready>
 Status wait_until(const std::string& what, Ready ready) {
-  const auto deadline = Cluster::Clock::now() + kStepTimeout;
-  while (!ready()) {
-    if (Cluster::Clock::now() >= deadline) return Error{"timed out waiting until " + what};
-    std::this_thread::sleep_for(std::chrono::milliseconds(10));
-  }
-  return {};
+  if (jepsen::wait_until(kStepTimeout, ready)) return {};
+  return Error{"timed out waiting until " + what};
 }
 
 }  // namespace

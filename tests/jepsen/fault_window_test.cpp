@@ -55,6 +55,17 @@ TEST_CASE("a fault has no duration or recovery time if the history ends before i
   CHECK(recoveries_ms(windows).empty());
 }
 
+TEST_CASE("damage counts with its longest outage, and is described with its outcome") {
+  Histories histories;
+  histories.took(10'000'000, 11'000'000, 0).failed(20'000'000, 21'000'000);
+  histories.took(49'000'000, 50'000'000, 1);
+  History history = with_fault(histories.history(), "damage", 5, 60);
+  history.faults.push_back({60 * kMillisecond, "outcome", "repaired itself"});
+  const FaultWindow window = fault_windows(history).at(0);
+  CHECK(window.recovery_ns == 30 * kMillisecond);
+  CHECK(window.what == "node 1; repaired itself");
+}
+
 TEST_CASE("quantiles use the nearest-rank method") {
   std::vector<double> hundred(100);
   for (std::size_t at = 0; at < hundred.size(); ++at) hundred[at] = static_cast<double>(at + 1);

@@ -95,6 +95,20 @@ class Run(RunTest):
         self.assertEqual((0, ""), (code, err), out)
         self.assertIn("the tree: valid", out)
 
+    def test_a_needless_repair_and_damage_at_the_end_fail_the_run(self):
+        wrapper = Path(self.results.name) / "ticketd"
+        wrapper.write_text(f"""#!/bin/sh
+            [ "$1" != start ] || echo "repairing this node"
+            [ "$1" != verify ] || truncate --size 8192 "$3/data.mdb"
+            exec "{Path(PROGRAM).absolute().with_name("ticketd")}" "$@"
+            """, encoding="utf-8")
+        wrapper.chmod(0o755)
+        code, out, _ = self.run_program("--time", 1, "--nemesis", "none", "--network", "loopback",
+                                        "--workload", "tickets", "--ticketd", wrapper)
+        self.assertEqual(1, code)
+        self.assertIn("FAILED: node 1 is intact, but tried to repair itself", out)
+        self.assertIn("FAILED: node 3 is not intact at the end", out)
+
     def test_the_program_exits_with_1_if_ticketd_is_missing(self):
         code, _, err = self.run_program("--network", "loopback", "--ticketd", "/nowhere/ticketd")
         self.assertEqual(1, code)
