@@ -1,5 +1,7 @@
 #include "store/lmdb/database.h"
 
+#include <sys/resource.h>
+
 #include <cerrno>
 #include <cstring>
 
@@ -29,8 +31,15 @@ bool is_for_want_of_space(int code) {
   return code == MDB_MAP_FULL || code == ENOSPC || code == EDQUOT;
 }
 
-/// LMDB's own errors are negative. Only damage can cause them, except for the limits.
+bool has_file_size_limit() {
+  rlimit limit{};
+  return ::getrlimit(RLIMIT_FSIZE, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY;
+}
+
+/// LMDB's own errors are negative. Only damage can cause them, except for the limits. A damaged
+/// page number or size also makes LMDB ask the kernel for an impossible write.
 bool is_damage(int code) {
+  if (code == EFAULT || code == EINVAL || (code == EFBIG && !has_file_size_limit())) return true;
   return code < 0 && code != MDB_MAP_FULL && code != MDB_READERS_FULL && code != MDB_TXN_FULL;
 }
 

@@ -9,7 +9,7 @@ import socket
 import time
 from pathlib import Path
 
-from support import isolation, rot
+from support import damages, isolation, rot
 from support.harness import SLOWDOWN, ProcessTest, main, wait_until
 from support.http_client import curl, ticket
 from support.node import VOTER, ticketd
@@ -174,6 +174,17 @@ class Repairs(ProcessTest):
         self.assert_exit(0, node.ticketd("backup", backup))
         node.wait_line("making a new snapshot")
         self.assert_exit(0, ticketd("backup", "--verify", backup))
+
+    def test_a_node_is_repaired_if_its_list_of_free_pages_causes_an_impossible_write(self):
+        node, database = self.node, self.node.directory / "data.mdb"
+        node.stop()
+        node.options = ["--db-size", 20]  # a verification must not find the damage first
+        node.rejoin().pause()
+        with rot.repaired(node), open(database, "r+b") as file:
+            for entry in damages.database_parts(database.read_bytes())["free list"]:
+                os.pwrite(file.fileno(), b"\x08", entry.stop - 2)  # adds 2^51 to the last page
+            node.resume()
+            wait_until(lambda: ticket(self.cluster[1]) and node.logged("damaged"), "the damage")
 
     def test_damage_to_the_table_of_readers_has_no_effect(self):
         readers = self.node.directory / "lock.mdb"

@@ -13,7 +13,7 @@ RECORDS = {"series": (b"D", b"G", b"N", b"P", b"R"), "sequences": b"s",
            "segment rows": b"\xff\xff", "deferred changes": b"\xff"}
 
 
-def _database_parts(data):
+def database_parts(data):
     """Walks LMDB's trees. Returns the ranges of bytes that each part of the database uses."""
     branch_page, large_value, table_root = 1, 1, 2  # LMDB's flags
     parts = defaultdict(list)
@@ -58,7 +58,7 @@ def _journal_parts(data):
             "records": [range(start, start + 56 + length) for _, length, start in records[-3:]]}
 
 
-PARTS = {"data.mdb": _database_parts, "journal": _journal_parts,
+PARTS = {"data.mdb": database_parts, "journal": _journal_parts,
          "lock.mdb": lambda _: {"mutexes and readers": [range(320)]}}
 
 
