@@ -33,6 +33,7 @@ Verifier::Verifier(const Context& context, const Peers& peers, Applier& applier,
 
 void Verifier::compare_digests() {
   const raft::Configuration& configuration = context_.members();
+  std::erase_if(differing_, [&](raft::MemberId id) { return configuration.find(id) == nullptr; });
   std::size_t voters_against = 0;
   for (const raft::Member& member : configuration.members()) {
     const net::MemberStatus* status = peers_.book().status(member.id);

@@ -437,7 +437,7 @@ void NodeProcess::end(replica::End why, const std::string& message) {
     logger::warn("{}", message);
     return asio::post(context_, [this] { forget_cluster(); });
   }
-  const std::string told = act_on_findings(why, message, *disk_);
+  const std::string told = act_on_findings(why, message, *disk_, options_.path);
   const bool expected = why == replica::End::kRemoved && member_->replica().membership().leaving();
   if (expected) {
     logger::info("{}", told);

@@ -66,7 +66,10 @@ Status MemberDisk::open_or_repair(store::DirectoryLock lock) {
     return again ? repair(std::move(*again), opened.error().message) : opened;
   }
   if (!opened) return opened;
-  if (const std::string& why = disk_->opened().exclusion; !why.empty()) return Error{why};
+  if (const std::string& why = disk_->opened().exclusion; !why.empty()) {
+    forbid_repairs(options_.path);
+    return Error{why};
+  }
   if (!found) return {};
   // This counts as a repair too, or a disk that fails now and then could restart the node forever.
   const std::string& doubt = disk_->opened().doubt;
@@ -75,8 +78,7 @@ Status MemberDisk::open_or_repair(store::DirectoryLock lock) {
 
 /// Replaces the data with an empty database, whose node then rejoins like any node in doubt.
 Status MemberDisk::repair(store::DirectoryLock lock, const std::string& damage) {
-  Result<store::Identity> identity = Error{};
-  run_blocking_([&] { identity = repairs_->ask_majority(security_); });
+  const Result<store::Identity> identity = repairs_->ask_majority(security_, run_blocking_);
   Status begun = identity ? repairs_->count(damage) : identity.error();
   if (begun) begun = store::LmdbDisk::begin_repair(lock, disk_options(), *identity);
   if (!begun) return Error{.message = damage + ". " + begun.error().message, .is_damage = true};

@@ -12,11 +12,11 @@
 #include "base/times.h"
 #include "net/client.h"
 #include "replica/members/random_id.h"
-#include "server/join/admission.h"
 #include "store/directory.h"
 #include "store/files/durable.h"
 #include "store/files/file.h"
 #include "store/files/layout.h"
+#include "store/lmdb/verify.h"
 
 namespace ticketd::server {
 namespace {
@@ -40,23 +40,41 @@ std::vector<std::uint64_t> within(std::uint64_t span_s, std::vector<std::uint64_
   return times_s;
 }
 
-}  // namespace
-
-std::string advice_on_damage(const std::string& path) {
+/// The `drop` of an earlier release leaves the file, so it may describe a former node.
+std::optional<store::Identity> member_in(const std::string& path) {
   const std::optional<store::MemberFile> file = store::MemberFile::read(path);
-  if (!file) {
+  if (!file) return std::nullopt;
+  const auto stored = store::identity_in(store::in_directory(path, store::kDatabaseFile));
+  const bool is_former =
+      stored && stored->cluster_id != 0 &&
+      (stored->cluster_id != file->identity.cluster_id || stored->node != file->identity.node);
+  return is_former ? std::nullopt : std::optional(file->identity);
+}
+
+std::string advice_for(const std::optional<store::Identity>& member) {
+  if (!member) {
     return std::string("To get a new copy from the other members, ") + kJoinAdvice +
            ". If there are none, " + kRestoreAdvice;
   }
-  if (file->identity.contacts.empty()) {
+  if (member->contacts.empty()) {
     return std::string("The cluster has no other member to get a copy from: ") + kRestoreAdvice;
   }
   return "Start this node while a majority of the voters runs without it, and it repairs itself. "
          "If the others are too few for that, stop them, and run `ticketd recover` on an intact "
-         "one";
+         "one. If the cluster was recovered or restored without this node, " +
+         std::string(kJoinAdvice);
 }
 
-std::string act_on_findings(replica::End why, const std::string& message, store::LmdbDisk& disk) {
+}  // namespace
+
+std::string advice_on_damage(const std::string& path) { return advice_for(member_in(path)); }
+
+void forbid_repairs(const std::string& path) {
+  (void)store::remove_file(store::in_directory(path, store::kMemberFile));
+}
+
+std::string act_on_findings(replica::End why, const std::string& message, store::LmdbDisk& disk,
+                            const std::string& path) {
   const auto remember = [](const Status& stored) {
     if (!stored) logger::critical("do not start this node again: {}", stored.error().message);
   };
@@ -67,6 +85,7 @@ std::string act_on_findings(replica::End why, const std::string& message, store:
         "time. Keep this directory, which may have the only copy of these numbers. Stop all nodes, "
         "and run `ticketd recover` on this one";
     remember(disk.set_exclusion(told));
+    disk.run_later([path] { forbid_repairs(path); });
     return told;
   }
   if (why == replica::End::kOldCopy) {
@@ -88,19 +107,26 @@ std::string act_on_findings(replica::End why, const std::string& message, store:
 Repairs::Repairs(std::string path)
     : path_(std::move(path)), file_(store::MemberFile::read(path_).value_or(store::MemberFile{})) {}
 
-Result<store::Identity> Repairs::ask_majority(const PeerSecurity& security) const {
-  store::Identity identity = file_.identity;
-  if (identity.contacts.empty()) return Error{advice_on_damage(path_)};
-  net::Client client{kMajorityTime, security.now()};
-  client.expect_cluster(identity.cluster_id);
-  const auto reply = client.call_leader(split_contacts(identity.contacts), net::MembersCall{});
+Result<store::Identity> Repairs::ask_majority(const PeerSecurity& security,
+                                              const RunBlocking& run_blocking) const {
+  std::optional<store::Identity> member = member_in(path_);
+  if (!member || member->contacts.empty()) return Error{advice_for(member)};
+  Result<net::Reply> reply = Error{};
+  run_blocking([&] {
+    net::Client client{kMajorityTime, security.now()};
+    client.expect_cluster(member->cluster_id);
+    reply = client.call_leader(split_contacts(member->contacts), net::MembersCall{});
+  });
   const auto* members = reply ? std::get_if<net::MembersReply>(&*reply) : nullptr;
   if (members == nullptr) {
-    return Error{"The node keeps its data, because the other members (" + identity.contacts +
-                 ") do not serve without it. " + advice_on_damage(path_)};
+    return Error{"The node keeps its data, because the other members (" + member->contacts +
+                 ") do not serve without it. " + advice_for(member)};
   }
-  identity.join_token = replica::random_id();  // without one, it would count as an empty node
-  return identity;
+  if (members->configuration.configuration.find_node(member->node) == nullptr) {
+    return Error{"The node keeps its data, because it was removed from the cluster"};
+  }
+  member->join_token = replica::random_id();  // without one, it would count as an empty node
+  return *member;
 }
 
 Status Repairs::count(const std::string& cause) {

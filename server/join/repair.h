@@ -9,6 +9,7 @@
 #include "net/wire/status.h"
 #include "raft/configuration.h"
 #include "replica/context.h"
+#include "server/join/admission.h"
 #include "server/security/peer_security.h"
 #include "store/lmdb_disk.h"
 #include "store/member_file.h"
@@ -18,9 +19,13 @@ namespace ticketd::server {
 /// Returns a sentence that tells the operator what to do about damage in this data directory.
 std::string advice_on_damage(const std::string& path);
 
+/// Keeps later damage from replacing data that must be kept, until the node runs again.
+void forbid_repairs(const std::string& path);
+
 /// Call this when a replica ends. If the reason lies in its data, stores that for later starts.
 /// Does not return if a restart may repair the node. Otherwise returns `message`, with any advice.
-std::string act_on_findings(replica::End why, const std::string& message, store::LmdbDisk& disk);
+std::string act_on_findings(replica::End why, const std::string& message, store::LmdbDisk& disk,
+                            const std::string& path);
 
 /// Keeps the MemberFile of a data directory, and decides by it whether the node may repair itself.
 /// Owned by MemberDisk. Not thread-safe.
@@ -31,7 +36,8 @@ class Repairs {
 
   /// Waits some seconds for the other members to serve without this node. Returns the identity for
   /// LmdbDisk::begin_repair(), or an error that says why the node must keep its data.
-  Result<store::Identity> ask_majority(const PeerSecurity& security) const;
+  Result<store::Identity> ask_majority(const PeerSecurity& security,
+                                       const RunBlocking& run_blocking) const;
   /// Logs and counts a repair. Fails if there were too many today.
   Status count(const std::string& cause);
 

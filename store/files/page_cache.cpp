@@ -33,10 +33,10 @@ void evict_from_cache(const std::string& path) {
   ::close(descriptor);
 }
 
-Status read_from_disk(const File& file) {
-  evict_from_cache(file.name());
+Status read_into_cache(const File& file, std::uint64_t bytes) {
   std::string part;
-  for (std::uint64_t offset = 0, size = file.size(); offset < size; offset += kReadBytes) {
+  for (std::uint64_t offset = 0, size = std::min(bytes, file.size()); offset < size;
+       offset += kReadBytes) {
     part.resize(std::min(kReadBytes, size - offset));
     if (Status read = file.read(offset, part); !read) return read;
   }

@@ -14,8 +14,8 @@ namespace ticketd::store {
 /// harmless, and ignored.
 void evict_from_cache(const std::string& path);
 
-/// Reads the whole file from the disk into the cache. Fails if a part is unreadable.
-Status read_from_disk(const File& file);
+/// Reads the beginning of the file into the cache. Fails if a part is unreadable.
+Status read_into_cache(const File& file, std::uint64_t bytes);
 
 /// Fails if a part of the file is unreadable, or differs from its cached copy. Requires multiples
 /// of 4096, and that nothing writes the file. Some file systems always answer from the cache.

@@ -9,6 +9,7 @@
 
 #include "base/check.h"
 #include "store/files/file.h"
+#include "store/files/page_cache.h"
 
 namespace ticketd::store {
 namespace {
@@ -94,11 +95,14 @@ struct Node {
 class Walk {
  public:
   Walk(const File& file, const std::function<void(std::uint64_t, std::uint64_t)>& on_progress)
-      : file_(file), on_progress_(on_progress) {}
+      : file_(file), on_progress_(on_progress) {
+    read_metas();
+  }
+
+  std::uint64_t bytes() const { return (meta_.last_page + 1) * page_bytes_; }
 
   /// Returns false if it stopped after `pages` pages of the named tables, and has advanced `from`.
   bool run(PagesRead& from, std::uint64_t pages) {
-    read_metas();
     seen_.assign(meta_.last_page + 1, false);
     walk_table("the list of free pages", meta_.free, true);
     walk_table("the table of tables", meta_.main, false);
@@ -383,8 +387,12 @@ class Walk {
 
 Status verify_pages(const File& file,
                     const std::function<void(std::uint64_t, std::uint64_t)>& on_progress) try {
+  Walk walk(file, on_progress);
+  // This finds free pages that are unreadable, and is faster than reading in the order of the
+  // trees. The file's size is no guide: a damaged page number may have made it huge.
+  if (Status read = read_into_cache(file, walk.bytes()); !read) return read;
   PagesRead start;
-  Walk(file, on_progress).run(start, kNoPage / 2);
+  walk.run(start, kNoPage / 2);
   return {};
 } catch (const Damage& found) {
   return Error{found.what};

@@ -69,12 +69,10 @@ Verdict verify_in_this_process(const std::string& path, const services::StateMac
   try {
     const Result<File> file = File::open(path, File::Mode::kRead);
     if (!file) return {kRefusedExit, file.error().message};
-    Status verified = read_from_disk(*file);
-    if (verified.ok()) {
-      verified = verify_pages(*file, [&](std::uint64_t done, std::uint64_t all) {
-        if (on_progress) on_progress("pages", done, all);
-      });
-    }
+    evict_from_cache(path);
+    Status verified = verify_pages(*file, [&](std::uint64_t done, std::uint64_t all) {
+      if (on_progress) on_progress("pages", done, all);
+    });
     if (verified.ok()) {
       verified = verify_records(path, machines, on_progress);
     }

@@ -144,6 +144,24 @@ class Repairs(ProcessTest):
         with rot.repaired(node):
             node.rejoin(wait=False)
 
+    def assert_keeps_damaged_data(self, node, pattern):
+        self.assertEqual(1, node.rejoin(wait=False).wait_exit(30))
+        self.assertIn(b"order-0200", (node.directory / "data.mdb").read_bytes())
+        return node.wait_line(pattern + ".*")[0]
+
+    def test_a_removed_node_keeps_its_damaged_data(self):
+        rot.damage_stopped(self.node, silently=False)
+        self.assert_exit(0, self.cluster[1].ticketd("remove", "3"))
+        self.assert_keeps_damaged_data(self.node, "it was removed from the cluster")
+
+    def test_the_member_file_of_a_former_node_does_not_lead_into_its_cluster(self):
+        self.node.stop()
+        successor = self.new_cluster(1, *OPTIONS)[1]
+        rot.issue_invoices(successor)
+        rot.damage_stopped(successor, silently=False)
+        shutil.copy(self.node.directory / "member", successor.directory)
+        self.assert_keeps_damaged_data(successor, "move the directory away")
+
     def test_the_status_shows_three_repairs_and_a_fourth_in_one_day_is_refused(self):
         node, began = self.node, int(time.time())
         for _ in range(3):
@@ -228,6 +246,9 @@ class TooFewNodes(ProcessTest):
         self.assert_exit(1, refused, "is damaged.*on an intact one")
         self.assert_exit(0, follow(refused.err, "recover", node=intact))
         self.assertEqual("100", rot.take(intact.rejoin(), 100))
+        damaged.directory.rename(cluster.directory / "away")
+        follow_to_start(refused.err, "join", damaged, HOST_PORT=intact.peer, ID=1)
+        damaged.wait_line(VOTER)
 
 
 class OldCopies(ProcessTest):
@@ -236,6 +257,7 @@ class OldCopies(ProcessTest):
         self.assertIn(node.rejoin(wait=False).wait_exit(), (1, DISK_FAILED))
         for other in cluster.running:
             other.stop()
+        self.assertFalse((node.directory / "member").exists(), "damage must not start a repair")
         self.assertEqual(1, node.rejoin(wait=False).wait_exit())
         return node.wait_line(pattern + ".*")[0]
 
