@@ -64,7 +64,7 @@ void Overlay::put(std::string_view key, std::string value) {
 void Overlay::remove(std::string_view key) { change(key, std::nullopt); }
 
 void Overlay::change(std::string_view key, std::optional<std::string> value) {
-  ENSURE(!key.empty() && key.front() != kReservedKind);
+  ENSURE(!key.empty() && key.front() != kReservedKind && !key.starts_with(kSegmentRows));
   ENSURE_LE(key.size(), services::kMaxKeyBytes);
   unsettled_ = true;
   const HashedKey hashed(key);

@@ -12,8 +12,9 @@ namespace ticketd::store {
 
 /// The first byte of the keys that the store uses for itself. No service may use it.
 inline constexpr char kReservedKind = '\xff';
-/// The prefix of the rows of Segments. They come after all other keys.
-inline constexpr std::string_view kSegmentRows = "\xff\xff";
+/// The rows of Segments have this reserved kind. They come first, because LMDB fills its pages only
+/// if records are appended at the end.
+inline constexpr std::string_view kSegmentRows("\0", 1);
 
 /// A record, or its removal if `value` is unset.
 struct Change {

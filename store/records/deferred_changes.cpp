@@ -85,7 +85,7 @@ Result<DeferredChanges> DeferredChanges::load(RecordWalk& rows) {
   const Error damaged{"its deferred changes are malformed"};
   DeferredChanges all;
   std::optional<Change> first = rows.next();
-  if (!first || first->key.starts_with(kSegmentRows)) return all;
+  if (!first) return all;
   if (first->key != kProgressKey) return damaged;
   std::uint64_t row = 0;
   const std::string progress = read_checked(*first, rows, row).value_or("");
@@ -96,7 +96,6 @@ Result<DeferredChanges> DeferredChanges::load(RecordWalk& rows) {
   all.merged_until_ = in.bytes(in.remaining());
   if (!in.ok()) return damaged;
   for (row = all.merging_.first_row; (first = rows.next()); ++row) {
-    if (first->key.starts_with(kSegmentRows)) break;
     Round& round = row < all.collecting_.first_row ? all.merging_ : all.collecting_;
     if (first->key != row_key(row)) return damaged;
     std::optional<std::string> bytes = read_checked(*first, rows, row);

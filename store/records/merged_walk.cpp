@@ -11,7 +11,8 @@ MergedWalk::MergedWalk(Walks walks, std::string prefix)
 }
 
 void MergedWalk::add_head(std::size_t walk) {
-  const std::optional<Change> change = walks_[walk]->next();
+  std::optional<Change> change = walks_[walk]->next();
+  while (change && change->key.starts_with(kSegmentRows.front())) change = walks_[walk]->next();
   if (!change || !change->key.starts_with(prefix_) || change->key.starts_with(kReservedKind)) {
     return;
   }

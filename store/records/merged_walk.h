@@ -20,7 +20,7 @@ struct RecordView {
 };
 
 /// Yields the newest change of each key. Ends at the first key without `prefix`, or of
-/// kReservedKind.
+/// kReservedKind. Skips the rows of segments.
 class MergedWalk {
  public:
   /// `walks` has the oldest source first.

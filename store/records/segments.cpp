@@ -73,7 +73,8 @@ void write_changed(std::string_view records, std::span<const Change> changes, By
 /// Writes the records after `after` and up to `last`. Returns false if it stopped at `bytes_max`.
 bool write_records(const StateView& table, std::string_view after, std::string_view last,
                    std::size_t bytes_max, ByteWriter& out) {
-  const std::unique_ptr<RecordWalk> walk = table.walk({{}, std::string(after)});
+  constexpr std::string_view kAfterRows("\0\xff\xff\xff", 4);
+  const auto walk = table.walk({{}, std::string(std::max(after, kAfterRows))});
   while (const std::optional<Change> record = walk->next()) {
     if (record->key > last) break;
     if (out.size() + record->value->size() > bytes_max) return false;
@@ -138,7 +139,7 @@ std::optional<Segments::Segment> Segments::find(std::string_view key) const {
 void Segments::extend(const StateView& table, std::size_t bytes, ByteWriter& rows) {
   ByteWriter records;
   const bool ends =
-      write_records(table, last(), kSegmentRows, std::max(bytes, 2 * kSegmentBytesMax), records);
+      write_records(table, last(), kEnd, std::max(bytes, 2 * kSegmentBytesMax), records);
   const std::string_view rest = append(records.view(), rows);
   if (ends) complete(rest, rows);
 }
@@ -177,7 +178,7 @@ Result<Segments> Segments::changed(const StateView& table, std::string_view chan
                                   [&](const Change& each) { return each.key > segment->last; });
     after = ByteWriter(after.take());
     write_changed(before, {first, end}, after);
-    if (after.size() > 0 || segment->last == kSegmentRows) {
+    if (after.size() > 0 || segment->last == kEnd) {
       next.set(segment->last, next.append(after.view(), rows), rows);
     } else {  // the next segment takes over its keys
       next.put(segment->last, std::nullopt);

@@ -28,6 +28,9 @@ inline constexpr raft::LogFormat kSegmentsSince = 7;
 /// the original. Functions that change segments append the changes of their rows to `rows`.
 class Segments {
  public:
+  /// The last key of the final segment. No record comes after it.
+  static constexpr std::string_view kEnd = "\xff\xff";
+
   /// The keys after `after`, up to and including `last`. Valid as long as its Segments.
   struct Segment {
     std::string_view after;
@@ -47,7 +50,7 @@ class Segments {
   /// The last key that has a segment, or an empty string.
   std::string_view last() const;
   /// Returns true if every possible key has a segment.
-  bool is_complete() const { return last() == kSegmentRows; }
+  bool is_complete() const { return last() == kEnd; }
   /// Returns nullopt if `key` comes after last().
   std::optional<Segment> find(std::string_view key) const;
   std::optional<Segment> after(std::string_view key) const { return find(std::string(key) + '\0'); }
@@ -58,7 +61,7 @@ class Segments {
   /// Returns the last few of them, which have no segment yet.
   std::string_view append(std::string_view records, ByteWriter& rows);
   /// Adds the final segment, which has these records.
-  void complete(std::string_view records, ByteWriter& rows) { set(kSegmentRows, records, rows); }
+  void complete(std::string_view records, ByteWriter& rows) { set(kEnd, records, rows); }
   /// Returns the segments that `table` will have after `changes` (write_change()). Fails if a
   /// segment that changes is damaged.
   Result<Segments> changed(const StateView& table, std::string_view changes,

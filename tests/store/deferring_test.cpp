@@ -10,6 +10,7 @@
 
 #include "base/random.h"
 #include "store/files/durable.h"
+#include "store/lmdb/record_walk.h"
 #include "store/lmdb/schema.h"
 #include "store/read_only.h"
 #include "tests/store/fixture.h"
@@ -23,10 +24,8 @@ struct ScatteredDisk {
 
   void start(raft::LogFormat format, int sequences = 20'000) {
     replica.emplace(options);
-    // These records come first, so that they are appended to the table and fill its pages.
+    add(configuration_entry(1, 1, 1, format));
     create(sequences);
-    add(configuration_entry(log.size() + 1, 1, 1, format));
-    create(0);
   }
   void add(const raft::Entry& entry) {
     log.push_back(entry);
@@ -136,7 +135,8 @@ TEST_CASE_FIXTURE(ScatteredDisk, "old records get segments once the log format a
     WriteTransaction transaction(environment);
     const Tables tables = open_tables(transaction);
     CHECK(read_record(transaction, tables).segments == 0);
-    CHECK_FALSE(Cursor(transaction, tables.state(0)).seek("\xff\xff"));
+    const Table state = tables.state(0);
+    CHECK_FALSE(StoredWalk(transaction, state, {std::string(kSegmentRows), {}}).next());
   }
   reopen();
   add(configuration_entry(log.size() + 1, 1, 1, 7));

@@ -91,7 +91,7 @@ struct CheckedMap {
       const Change listed = walk->next().value_or(Change{});
       if (listed.key != record->key || listed.value != record->value) return false;
     }
-    return walk->next().value_or(Change{kSegmentRows, {}}).key.starts_with(kSegmentRows);
+    return !walk->next();
   }
   void compare() {
     const std::unique_ptr<StateView> view = checked->view(0);
@@ -103,7 +103,7 @@ struct CheckedMap {
         {any_key().substr(0, random.below(4)), any_key().substr(0, random.below(600))}));
   }
   std::ptrdiff_t rows() const {
-    return std::distance(inner.table.lower_bound(kSegmentRows), inner.table.end());
+    return std::distance(inner.table.begin(), inner.table.lower_bound("a"));
   }
 
   Random random{doctest::getContextOptions()->rand_seed};
@@ -156,8 +156,8 @@ TEST_CASE_FIXTURE(CheckedMap, "a changed, missing, added or outdated record or r
     const MapTable outdated = inner.table;
     change(100, 50);
     const MapTable intact = inner.table;
-    const std::uint64_t from_end = random.below(round % 3 == 0 ? 10 : intact.size());
-    const std::string key = std::next(intact.rbegin(), static_cast<long>(from_end))->first;
+    const std::uint64_t position = random.below(round % 3 == 0 ? 10 : intact.size());
+    const std::string key = std::next(intact.begin(), static_cast<long>(position))->first;
     if (round % 4 == 0) inner.table[key].insert(0, "x");
     if (round % 4 == 1) inner.table.erase(key);
     if (round % 4 == 2) inner.table[key.substr(0, 4) + "x"] = intact.at(key);

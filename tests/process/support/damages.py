@@ -10,7 +10,7 @@ KINDS = ["flipped bit", "sector of zeros", "page of zeros", "misdirected write",
 # The first bytes of the keys in the state table.
 RECORDS = {"series": (b"D", b"G", b"N", b"P", b"R"), "sequences": b"s",
            "idempotency keys": (b"k", b"o"), "locks": (b"l", b"n"), "ZooKeeper nodes": b"t",
-           "segment rows": b"\xff\xff", "deferred changes": b"\xff"}
+           "segment rows": b"\0", "deferred changes": b"\xff"}
 
 
 def database_parts(data):

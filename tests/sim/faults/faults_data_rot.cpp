@@ -7,6 +7,7 @@
 
 #include "base/random.h"
 #include "replica/replica.h"
+#include "store/records/segments.h"
 #include "store/state_view.h"
 #include "tests/sim/faults/faults.h"
 #include "tests/sim/node/engine.h"
@@ -28,7 +29,7 @@ std::string draw_key(Random& random, const RecordStore& table) {
   std::vector<std::vector<std::string_view>> kinds;
   std::string_view previous;
   for (const auto& [key, value] : table) {
-    const auto kind = std::string_view(key).substr(0, key.starts_with(store::kSegmentRows) ? 2 : 1);
+    const auto kind = std::string_view(key).substr(0, 1);
     if (kind != std::exchange(previous, kind)) kinds.emplace_back();
     kinds.back().push_back(key);
   }
@@ -90,7 +91,7 @@ void Faults::rot_data() {
 void Faults::rot_table(Process& victim, const RecordStore& earlier) {
   DurableState& durable = victim.durable();
   // Reads are unchecked until the table has its final segment.
-  const std::string final_row = std::string(store::kSegmentRows).append(store::kSegmentRows);
+  const std::string final_row = std::string(store::kSegmentRows).append(store::Segments::kEnd);
   if (durable.intact_records || !durable.records.contains(final_row)) return;
   if (!may_lose_disk(victim)) return;
   RecordStore intact = durable.records;

@@ -341,9 +341,9 @@ TEST_CASE("a node must reject its journal if and only if the journal is corrupt"
 }
 
 TEST_CASE("a node must find damage in its state table if and only if there is some") {
-  // Only a starting node reads the last row, which belongs to the final segment.
+  // Only a starting node reads the first row, which belongs to a segment.
   const auto lose_row = [](DurableState& durable) {
-    durable.records.erase(std::prev(durable.records.end()));
+    durable.records.erase(durable.records.begin());
   };
   const auto simulation = crashed([&](DurableState& durable) {
     durable.intact_records = durable.records;
