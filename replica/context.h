@@ -43,7 +43,7 @@ struct ReplicaOptions {
   /// Peer addresses on the --cluster list. Empty if the option is not set.
   std::vector<std::string> list{};
   /// The time between verifications of all data (Verifier), and before the first one. With an
-  /// interval of 0, the node verifies only if its state differs from that of another member.
+  /// interval of 0, the node verifies only if another member has a different state.
   raft::Micros verify_interval = 0;
   raft::Micros verify_after = 0;
 };

@@ -20,7 +20,7 @@ namespace ticketd::store {
 /// record has a segment, it is read unchecked.
 class CheckedEngine final : public Engine {
  public:
-  /// `record` describes the database, and `log_format` is that of its state. Reads all segments.
+  /// `record` describes the database, whose state has `log_format`. Reads all segments.
   /// `inner` must outlive this object.
   CheckedEngine(Engine& inner, const MetaRecord& record, raft::LogFormat log_format);
 

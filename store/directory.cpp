@@ -325,7 +325,7 @@ Status replace_damaged(const DirectoryLock& lock) {
   };
   Status done = make_directory(kept);
   if (done) done = remove_file(in_directory(path, kSealFile));
-  // Without both files, the directory would look like that of a new node.
+  // Without both files, the directory would look new.
   if (const std::string journal = in_directory(path, kJournalFile); done && !exists(journal)) {
     const Result<File> empty = File::open(journal, File::Mode::kCreate);
     done = empty ? sync_directory(path) : empty.error();

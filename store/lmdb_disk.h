@@ -66,7 +66,7 @@ class LmdbDisk : public Disk {
   /// Runs a blocking job on another thread, before close() returns. Jobs run in order.
   virtual void run_later(Executor::Job job) = 0;
 
-  /// These two set Opened::doubt and Opened::exclusion for later starts, and block until that is
+  /// Set Opened::doubt and Opened::exclusion for later starts, and block until that is
   /// durable. Stop the node afterwards.
   virtual Status set_doubt(const std::string& why) = 0;
   virtual Status set_exclusion(const std::string& why) = 0;

@@ -1,4 +1,4 @@
-// The file `member`: what a node must know to repair itself when its database is unreadable.
+// The file `member`: lets a node repair itself when its database is unreadable.
 #pragma once
 
 #include <cstdint>

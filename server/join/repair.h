@@ -55,7 +55,7 @@ class Repairs {
   void write_later(store::LmdbDisk& disk) const;
 
   const std::string path_;
-  /// Its identity has no incarnation if there was no file.
+  /// Empty if the directory had no such file.
   store::MemberFile file_;
 };
 

@@ -389,7 +389,7 @@ Status verify_pages(const File& file,
                     const std::function<void(std::uint64_t, std::uint64_t)>& on_progress) try {
   Walk walk(file, on_progress);
   // This finds free pages that are unreadable, and is faster than reading in the order of the
-  // trees. The file's size is no guide: a damaged page number may have made it huge.
+  // trees. Do not read to the file's end: a damaged page number may have made it huge.
   if (Status read = read_into_cache(file, walk.bytes()); !read) return read;
   PagesRead start;
   walk.run(start, kNoPage / 2);

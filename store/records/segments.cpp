@@ -37,7 +37,7 @@ std::string_view key_between(std::string_view low, std::string_view high) {
   return common + 1 < high.size() ? high.substr(0, common + 1) : low;
 }
 
-/// Decodes changes that consist of a few sorted lists. Of equal keys, the later one comes last.
+/// Decodes changes that consist of a few sorted lists. Equal keys keep their order.
 std::vector<Change> sorted(std::string_view encoded) {
   std::vector<Change> changes;
   std::ptrdiff_t in_order = 0;

@@ -37,7 +37,7 @@ class Segments {
     std::string_view last;
     std::uint64_t checksum = 0;
 
-    /// Replaces `records` with those of the segment, encoded by write_change(). Fails if they do
+    /// Replaces `records` with the segment's records, encoded by write_change(). Fails if they do
     /// not match the checksum.
     Status read(const StateView& table, std::string& records) const;
   };

@@ -1,4 +1,4 @@
-// Background verification, and who is blamed for a difference, on replicas in virtual time.
+// Background verification, and the blame for different states, on replicas in virtual time.
 #include <doctest/doctest.h>
 
 #include <algorithm>
@@ -70,7 +70,7 @@ TEST_CASE("only the node with a changed or missing record stops, although no cli
   }
 }
 
-TEST_CASE("a node does not look for damage while it stands in for a missing voter") {
+TEST_CASE("a node does not look for damage while the majority depends on it") {
   Verifying cluster(kSecond);
   cluster.change_while_stopped(2, [](DurableState& durable) { durable.records.erase("s1600"); });
   cluster.crash(3);
