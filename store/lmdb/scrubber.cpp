@@ -34,7 +34,8 @@ Result<bool> Scrubber::check_some() {
     Status same = compare_disk_with_cache(*file, progress_.offset, kScrubbedBytes);
     if (!same) return same.error();
     progress_.offset += kScrubbedBytes;
-    if (progress_.offset >= file->size()) progress_.part = Part::kPages;
+    const MapUse use = environment_.map_use(ReadTransaction(environment_));
+    if (progress_.offset >= use.pages * use.page_bytes) progress_.part = Part::kPages;
     return false;
   }
   if (progress_.part == Part::kPages) {

@@ -204,6 +204,12 @@ class Repairs(ProcessTest):
             node.resume()
             wait_until(lambda: ticket(self.cluster[1]) and node.logged("damaged"), "the damage")
 
+    def test_a_huge_hole_in_the_database_does_not_delay_a_repair(self):
+        rot.damage_stopped(self.node)
+        os.truncate(self.node.directory / "data.mdb", 1 << 40)
+        with rot.repaired(self.node):
+            self.node.rejoin(wait=False)
+
     def test_damage_to_the_table_of_readers_has_no_effect(self):
         readers = self.node.directory / "lock.mdb"
         with open(readers, "r+b") as file:
