@@ -355,7 +355,7 @@ TEST_CASE("a node must find damage in its state table if and only if there is so
   // Nothing is wrong with these records, so the node cannot find what the simulator expects.
   CHECK_THROWS_WITH_AS(crashed([](DurableState& durable) {
                          durable.intact_records = durable.records;
-                         durable.intact_records->emplace("\xff\xff", "");
+                         durable.intact_records->emplace(store::kSegmentRows, "");
                        })->run(),
                        "a node keeps its damaged state table", Violation);
 }
