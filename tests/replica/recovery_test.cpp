@@ -30,7 +30,8 @@ class Survivor {
     identity.incarnation = raft::Incarnation(1);
     identity.cluster_id = 77;
     REQUIRE(replica.disk().set_identity(identity).ok());
-    replica.save(store::testing::save_of({store::testing::configuration_entry(1, 1, 3)}));
+    replica.save(store::testing::save_of(
+        {store::testing::configuration_entry(1, 1, 3, raft::kOldestLogFormat)}));
     commit_on(replica, std::move(operations));
   }
 

@@ -34,7 +34,7 @@ store::DiskOptions roomy_options(const std::string& path) {
 store::testing::MemoryFile snapshot_after(std::vector<ticket::Operation> operations) {
   const store::testing::TemporaryDirectory directory;
   TestReplica replica(roomy_options(directory.path()));
-  replica.append_and_apply({store::testing::configuration_entry(1, 1, 3),
+  replica.append_and_apply({store::testing::configuration_entry(1, 1, 3, raft::kOldestLogFormat),
                             store::testing::command_entry(2, 1, std::move(operations))});
   REQUIRE(replica.make_snapshot().ok());
   store::testing::MemoryFile file;

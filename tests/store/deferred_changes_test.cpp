@@ -99,7 +99,7 @@ class RandomDeferring : public DeferringTable {
 
  private:
   std::string any_key() {
-    return std::string(1, "\0a\xfe"[random.below(3)]) + std::to_string(random.below(keys_));
+    return std::string(1, "\1a\xfe"[random.below(3)]) + std::to_string(random.below(keys_));
   }
   void change() {
     const std::string key = any_key();
