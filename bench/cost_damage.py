@@ -11,7 +11,7 @@ import time
 import urllib.request
 import uuid
 from datetime import datetime
-from typing import Callable
+from typing import Any, Callable
 
 from clusters import Cluster
 from records import SERIES
@@ -34,7 +34,7 @@ def restart_as_leader(cluster: Cluster, place: int, *options: str) -> None:
 def latencies(cluster: Cluster, seconds: float, is_over: Callable[[], object]) -> list[str]:
     """Takes numbers at a fixed rate, in runs of `seconds`, until is_over(). Returns table cells."""
     deadline = time.monotonic() + TIMEOUT_S
-    runs = []
+    runs: list[Any] = []
     while not runs or not is_over():
         if time.monotonic() > deadline:
             raise Failed(f"the node has not finished after {TIMEOUT_S} s")

@@ -29,7 +29,8 @@ class Compare(ProcessTest):
         self.assertEqual(0, done.returncode, done.stderr)
         self.assertRegex(done.stdout, r"\n\| 0 \|.*\n\| 1,0\d\d \|")
         self.assertRegex(done.stdout, r"until it serves \|\n.*\n\| [\d,]+ \| \d+ \| [\d.]+ \|\n")
-        self.assertRegex(done.stdout, r"\n\| verifies itself \| \d+ \|.*\n\| is damaged.* \| \d+ \|")
+        self.assertRegex(done.stdout,
+                         r"\n\| verifies itself \| \d+ \|.*\n\| is damaged.* \| \d+ \|")
         self.assertRegex(done.stdout, r"its own MiB \|\n.*\n(\| \d \| [1-9]\d* \|\n){3}")
 
 
