@@ -106,8 +106,9 @@ std::vector<std::string> disk_notes(const std::vector<MemberRow>& members, std::
     std::string times;
     for (const std::uint64_t at : status.repaired_s) times += (times.empty() ? "" : ", ") + utc(at);
     if (!times.empty()) {
-      notes.push_back(node + " repaired itself at " + times +
-                      ", because its disk returned damaged data: check or replace that disk");
+      std::string& note = notes.emplace_back(node + " repaired itself at ");
+      note += times;
+      note += ", because its disk returned damaged data: check or replace that disk";
     }
     // Count only the time since the member's start, because it cannot verify while it is down.
     const std::uint64_t waited_s = std::min(now_s - std::min(now_s, status.verified_s),
