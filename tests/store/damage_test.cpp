@@ -388,7 +388,7 @@ TEST_CASE_FIXTURE(Filled, "damage: an interrupted repair is repeated, and keeps 
   }
 }
 
-TEST_CASE_FIXTURE(Filled, "damage: doubt and exclusion last until the node starts over") {
+TEST_CASE_FIXTURE(Filled, "damage: starting over clears a doubt and an exclusion") {
   REQUIRE(TestReplica(options).disk().set_identity(admitted).ok());
   REQUIRE(TestReplica(options).disk().set_exclusion("ahead").ok());
   REQUIRE(TestReplica(options).disk().set_doubt("old").ok());
