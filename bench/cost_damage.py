@@ -3,13 +3,14 @@
 import argparse
 import json
 import mmap
+import os
 import re
 import statistics
 import subprocess
-import threading
 import time
 import urllib.request
 import uuid
+from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime
 from typing import Any, Callable
 
@@ -21,6 +22,7 @@ from tables import say, show
 CLIENTS = 64
 RATE = 2000
 FIRST_LINE = "/series/a/numbers?limit=1"
+RESTART_S = 0.5
 TIMEOUT_S = 1800
 
 
@@ -45,25 +47,24 @@ def latencies(cluster: Cluster, seconds: float, is_over: Callable[[], object]) -
             str(sum(sum(run["failures"].values()) for run in runs))]
 
 
-def damage_for_first_line(cluster: Cluster, place: int) -> Callable[[], None]:
-    """Returns a function that flips a bit in the first line of the register, and reads the line."""
+def damage_first_line(cluster: Cluster, place: int, is_noticed: Callable[[], object]) -> None:
+    """Flips a bit in the first line of the register, and reads the line. Repeats that until the
+    node notices, because a checkpoint may have moved the line to another page."""
     request = urllib.request.Request(f"http://{cluster.http[place]}{FIRST_LINE}",
                                      headers={"Accept": "application/json"})
     with urllib.request.urlopen(request, timeout=10) as response:
         reference = uuid.UUID(json.load(response)["numbers"][0]["reference"]).bytes
-    path = cluster.directory / f"node{place + 1}" / "data.mdb"
-    with open(path, "rb") as file, mmap.mmap(file.fileno(), 0, prot=mmap.PROT_READ) as data:
-        offsets = [found.start() for found in re.finditer(re.escape(reference), data)]
 
-    def damage() -> None:
-        with open(path, "r+b") as file:
-            for offset in offsets:
-                file.seek(offset)
-                if file.read(len(reference)) == reference:
-                    file.seek(offset)
-                    file.write(bytes([reference[0] ^ 1]))
+    def damage() -> object:
+        with open(cluster.directory / f"node{place + 1}" / "data.mdb", "r+b", 0) as file:
+            with mmap.mmap(file.fileno(), 0, prot=mmap.PROT_READ) as data:
+                offset = -1
+                while (offset := data.find(reference, offset + 1)) >= 0:
+                    os.pwrite(file.fileno(), bytes([reference[0] ^ 1]), offset)
         http(cluster.http[place], FIRST_LINE)
-    return damage
+        time.sleep(RESTART_S)
+        return is_noticed()
+    wait_until(damage, "the node to notice the damage")
 
 
 def cost_of_damage(given: argparse.Namespace, cluster: Cluster) -> None:
@@ -88,9 +89,13 @@ def cost_of_damage(given: argparse.Namespace, cluster: Cluster) -> None:
 
     say("references: a repair")
     restart_as_leader(cluster, place)
-    threading.Timer(given.seconds / 2, damage_for_first_line(cluster, place)).start()
-    cells = latencies(cluster, given.seconds, lambda: logged("the repair is complete"))
-    took = logged_at("the repair is complete") - logged_at("restarted because of damaged data")
+    began, ended = "restarted because of damaged data", "the repair is complete"
+    with ThreadPoolExecutor() as pool:
+        damage = pool.submit(damage_first_line, cluster, place, lambda: logged(began))
+        cells = latencies(cluster, given.seconds,
+                          lambda: damage.done() and (damage.exception() or logged(ended)))
+        damage.result()
+    took = logged_at(ended) - logged_at(began)
     rows.append(["is damaged, and repairs itself", f"{took.total_seconds():.0f}", *cells])
     show(given, f"{CLIENTS} clients take {RATE:,} numbers per second, in runs of {given.seconds} s",
          ["The leader", "seconds", "p99 ms, median run", "p99 ms, worst run", "failed requests"],
