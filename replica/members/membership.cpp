@@ -215,8 +215,18 @@ void Membership::hand_over(std::optional<raft::MemberId> target, const net::Resp
     return respond(leader_.refusal(chosen.refusal(), target ? target->node : context_.self().node));
   }
   if (then_ask_again) {
-    return respond(error(Reason::kBusy,
-                         "this node is the leader, and must transfer leadership first; try again"));
+    // A removed member learns nothing more. So first wait for the results of its last entries.
+    const auto ask_again = [respond] {
+      respond(error(Reason::kBusy,
+                    "this node is the leader, and must transfer leadership first; try again"));
+    };
+    return waits_.add(
+        [this, ask_again, term = context_.node.current_term()] {
+          if (context_.host.state().position().term <= term) return false;
+          ask_again();
+          return true;
+        },
+        context_.options.raft.election_timeout_max, ask_again);
   }
   waits_.add(
       [this, respond] {

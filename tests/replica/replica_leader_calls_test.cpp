@@ -43,6 +43,24 @@ struct LeaderRequests : Three {
   std::vector<ticket::Answer> others;
 };
 
+TEST_CASE("a leader that is removed answers its last requests, however slow its disk is") {
+  for (const raft::Micros flush : {300U, 5'000U, 50'000U}) {
+    CAPTURE(flush);
+    LeaderRequests cluster;
+    const std::uint64_t leader = cluster.await_leader();
+    const auto remove = [&](std::uint64_t id) {
+      return cluster.ask(cluster.await_leader(), net::RemoveCall{raft::NodeId(id), std::nullopt});
+    };
+    REQUIRE(std::holds_alternative<net::DoneReply>(remove(cluster.follower())));
+    cluster.at(leader).disk->flush = flush;
+    cluster.take(leader);
+    cluster.world.run_for(50);
+    REQUIRE(std::holds_alternative<net::ErrorReply>(remove(leader)));
+    CHECK(cluster.numbers.size() == 1);
+    CHECK(std::holds_alternative<net::DoneReply>(remove(leader)));
+  }
+}
+
 TEST_CASE("no request to any member fails while leadership is transferred") {
   LeaderRequests cluster;
   for (int round = 0; round < 10; ++round) {
