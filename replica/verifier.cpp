@@ -13,6 +13,8 @@ namespace {
 /// The event loop reads this many records, or bytes, in one step.
 constexpr std::size_t kStepRecords = 256;
 constexpr std::size_t kStepBytes = 64 << 10;
+/// A step grows up to this many times, so that it reads more records than clients add.
+constexpr std::size_t kStepGrowthMax = 32;
 /// Each step is followed by a pause this many times as long, so a busy node verifies more slowly.
 constexpr raft::Micros kPausePerStep = 9;
 constexpr raft::Micros kPauseMin = 1'000;
@@ -101,7 +103,10 @@ void Verifier::expire(raft::Time now) {
       pause();
     }));
   }
-  const services::Range range{{}, applier_.state_store().recounted(), kStepRecords, kStepBytes};
+  const services::StateStore& state = applier_.state_store();
+  const std::size_t growth =
+      std::min(1 + 2 * state.added_ahead_of_recount() / kStepRecords, kStepGrowthMax);
+  const services::Range range{{}, state.recounted(), growth * kStepRecords, growth * kStepBytes};
   context_.host.cache(range, [this, range] { recount(range); });
 }
 

@@ -52,7 +52,13 @@ void StateStore::change(std::string_view key, const std::optional<std::string>& 
   const std::uint64_t difference =
       (after ? record_hash(key, *after) : 0) - (before ? record_hash(key, *before) : 0);
   position_.digest += difference;
-  if (!recount_.until.empty() && key <= recount_.until) recount_.digest += difference;
+  if (!recount_.until.empty()) {
+    if (key <= recount_.until) {
+      recount_.digest += difference;
+    } else if (after && !before) {
+      ++recount_.added_ahead;
+    }
+  }
   if (after) {
     records_.put(key, *std::move(after));
   } else if (before) {
@@ -63,11 +69,16 @@ void StateStore::change(std::string_view key, const std::optional<std::string>& 
 std::optional<std::uint64_t> StateStore::recount(const Range& range) {
   ENSURE_EQ(range.after, recount_.until);
   const std::vector<Record> records = records_.list(range);
-  for (const Record& record : records) recount_.digest += record_hash(record.key, record.value);
+  std::size_t bytes = 0;
+  for (const Record& record : records) {
+    recount_.digest += record_hash(record.key, record.value);
+    bytes += record.value.size();
+  }
+  const bool is_last = records.size() < range.limit && bytes < range.bytes_max;
   // Damaged keys may be out of order. End the recount then, or it might go on forever.
-  if (records.empty() || records.back().key <= range.after)
-    return std::exchange(recount_, {}).digest;
+  if (is_last || records.back().key <= range.after) return std::exchange(recount_, {}).digest;
   recount_.until = records.back().key;
+  recount_.added_ahead = 0;
   return std::nullopt;
 }
 

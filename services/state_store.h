@@ -41,8 +41,10 @@ class StateStore {
   // --- Recounting the digest in steps, while entries are applied ---------------------------------
   /// The last key that the current recount has read.
   const std::string& recounted() const { return recount_.until; }
-  /// Reads the records in `range`, which must begin after recounted(). If there are none, returns
-  /// the sum of the hashes of all records as they are now, and begins again.
+  /// The number of records that were added after that key since the last step.
+  std::size_t added_ahead_of_recount() const { return recount_.added_ahead; }
+  /// Reads the records in `range`, which must begin after recounted(). If they are the last ones,
+  /// returns the sum of the hashes of all records as they are now, and begins again.
   std::optional<std::uint64_t> recount(const Range& range);
 
   // --- For commands, while they are applied ------------------------------------------------------
@@ -59,6 +61,7 @@ class StateStore {
   struct Recount {
     std::string until;
     std::uint64_t digest = 0;
+    std::size_t added_ahead = 0;
   };
 
   Records& records_;

@@ -1,9 +1,42 @@
 #include "store/changes.h"
 
+#include <algorithm>
 #include <bit>
+#include <functional>
 #include <utility>
 
 namespace ticketd::store {
+namespace {
+
+/// Sorting all entries costs about as much as this many HeapWalks.
+constexpr std::size_t kWalksBeforeSorting = 16;
+
+/// Reads all entries once, and sorts only as many as it returns.
+class HeapWalk final : public RecordWalk {
+ public:
+  HeapWalk(const std::vector<Changes::Entry>& entries, const services::Range& range) {
+    for (const Changes::Entry& entry : entries) {
+      const std::string_view key = entry.key.text;
+      if (key.starts_with(range.prefix) && key > range.after) heap_.push_back(&entry);
+    }
+    std::ranges::make_heap(heap_, std::greater(), key_of);
+  }
+
+  std::optional<Change> next() override {
+    if (heap_.empty()) return std::nullopt;
+    std::ranges::pop_heap(heap_, std::greater(), key_of);
+    const Changes::Entry& entry = *heap_.back();
+    heap_.pop_back();
+    return Change{entry.key.text, entry.value};
+  }
+
+ private:
+  static std::string_view key_of(const Changes::Entry* entry) { return entry->key.text; }
+
+  std::vector<const Changes::Entry*> heap_;
+};
+
+}  // namespace
 
 class Changes::Walk final : public RecordWalk {
  public:
@@ -67,6 +100,7 @@ void Changes::grow() {
 }
 
 std::unique_ptr<RecordWalk> Changes::walk(const services::Range& range) const {
+  if (++walks_ <= kWalksBeforeSorting) return std::make_unique<HeapWalk>(entries_, range);
   for (std::size_t i = sorted_.size(); i < entries_.size(); ++i)
     sorted_.emplace(entries_[i].key.text, i);
   return std::make_unique<Walk>(*this, range);

@@ -44,7 +44,7 @@ class Changes {
 
   /// In the order in which the keys first changed.
   const std::vector<Entry>& entries() const { return entries_; }
-  /// Starts at the beginning of `range`, but does not stop at its end. Valid until set().
+  /// Starts at the beginning of `range`, but may go on after its end. Valid until set().
   std::unique_ptr<RecordWalk> walk(const services::Range& range) const;
 
  private:
@@ -64,8 +64,9 @@ class Changes {
   std::vector<Entry> entries_;
   /// The size is a power of two, and at most half of the slots are used.
   std::vector<Slot> slots_;
-  /// The positions of the first entries, by key. Only walk() adds the rest: lists are rare.
+  /// The positions of the first entries, by key. walk() adds the rest if lists are frequent.
   mutable std::map<std::string_view, std::size_t> sorted_;
+  mutable std::size_t walks_ = 0;
   std::size_t bytes_ = 0;
 };
 

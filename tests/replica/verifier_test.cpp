@@ -57,6 +57,23 @@ TEST_CASE("intact nodes verify themselves at each interval, while their records 
   }
 }
 
+TEST_CASE("a verification ends although clients add records faster than a plain step reads them") {
+  Verifying cluster(kSecond);
+  const std::uint64_t leader = cluster.await_leader();
+  Cluster::Node& node = cluster.at(leader);
+  node.disk->prefetch_time = 25'000;  // a step and its pause take 250 ms
+  const int before = node.verifications;
+  for (int round = 0, number = 100'000; round < 100; ++round) {
+    for (int i = 0; i < 100; ++i) {
+      node.tickets->ask(take("z" + std::to_string(++number)), ticket::IfFollower::kForward,
+                        [](const ticket::Answer&) {});
+    }
+    cluster.world.run_for(70'000);
+  }
+  CHECK(node.verifications > before);
+  CHECK(cluster.ended() == 0);
+}
+
 TEST_CASE("only the node with a changed or missing record stops, although no client reads it") {
   for (const bool is_missing : {false, true}) {
     Verifying cluster(kSecond);
