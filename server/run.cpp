@@ -28,6 +28,7 @@
 #include "server/join/join_progress.h"
 #include "server/join/list_watch.h"
 #include "server/join/member_disk.h"
+#include "server/join/old_member_search.h"
 #include "server/join/prober.h"
 #include "server/member_options.h"
 #include "server/security/certificate_expiry.h"
@@ -100,7 +101,6 @@ class NodeProcess {
   void make_member();
   void note_members();
   void log_serving() const;
-  void look_for_old_members();
   void tell_service_manager();
   void end(replica::End why, const std::string& message);
   void leave();
@@ -161,7 +161,6 @@ class NodeProcess {
   std::optional<ListWatch> list_watch_;
   /// Searches for members of the old cluster if this node was recovered or restored.
   Prober old_members_{context_, peer_security_};
-  std::vector<std::string> old_places_;
   bool stopping_ = false;
   /// True if the node abandons its cluster. This happens if the cluster never opened, or if it
   /// opened while this node was not a voter.
@@ -286,7 +285,8 @@ void NodeProcess::forget_cluster() {
 void NodeProcess::make_member() {
   const store::Opened& opened = disk_->opened();
   set_logged_node(opened.identity->node.value);
-  replica::ReplicaOptions replica_options = replica_options_of(options_, opened, disk_.repairs().verified_s());
+  replica::ReplicaOptions replica_options =
+      replica_options_of(options_, opened, disk_.repairs().verified_s());
   replica_options.addresses = disk_.addresses();
   replica_options.contacts = disk_.contacts();
   replica_options.old_addresses = replica::old_addresses(*opened.identity);
@@ -359,7 +359,7 @@ int NodeProcess::run() {
         context_, options_, peer_security_, replica,
         ListWatch::Callbacks{[this] { return probed(); }, [this] { forget_cluster(); }});
   }
-  look_for_old_members();
+  look_for_old_members(old_members_, replica);
   if (join_progress_) {
     join_progress_->start(replica.membership());
   } else if (serving_) {
@@ -406,24 +406,6 @@ void NodeProcess::log_serving() const {
   logger::info("serving: http {} peer {}{}{}{}", addresses.of("http"), addresses.peer,
                options_.redis_port ? " redis " : "", addresses.of("redis"),
                zookeeper_port ? " zookeeper port " + std::to_string(*zookeeper_port) : "");
-}
-
-/// After a recovery or restore, searches for members of the old cluster that are still running.
-/// Waiting for them to connect is not enough, because they may not know this node's address.
-void NodeProcess::look_for_old_members() {
-  replica::Peers& peers = member_->replica().peers();
-  if (member_->replica().options().old_addresses.empty()) return;
-  old_members_.start([this, &peers] { return old_places_ = peers.old_member_addresses(); },
-                     [this, &peers](const std::vector<replica::ProbeResult>& results) {
-                       for (std::size_t i = 0; i < results.size(); ++i) {
-                         const auto& there = results[i].answer;
-                         // Skip nodes that are not in an open cluster, because they may be waiting
-                         // to join ours.
-                         if (!there || there->state != net::Probed::State::kOpen) continue;
-                         peers.told_of_other_cluster(there->cluster_id, there->member.node,
-                                                     old_places_[i]);
-                       }
-                     });
 }
 
 void NodeProcess::end(replica::End why, const std::string& message) {

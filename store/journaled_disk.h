@@ -178,14 +178,16 @@ class JournaledDisk final : public Disk {
   void submit(bool free_space_first);
   void run_checkpoint(const std::shared_ptr<InFlight>& in_flight, bool free_space_first);
   void committed(const CommitResult& committed, std::chrono::nanoseconds took);
+  void note_compacted(const CommitResult& committed);
+  void store_rest();
+
+  // --- Little space (disk_space.cpp) -------------------------------------------------------------
   void space_freed(const CommitResult& committed);
   void full();
   void measured(const SpaceReport& space);
   /// Measures the space repeatedly while it is low, even if nothing is saved.
   void arm_watch();
   void watch_space();
-  void note_compacted(const CommitResult& committed);
-  void store_rest();
 
   // --- Reading (disk_read.cpp) -------------------------------------------------------------------
   const raft::Entry* in_memory(raft::Index index) const;

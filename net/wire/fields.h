@@ -23,7 +23,7 @@
 #include "net/wire/field_parts.h"
 #include "net/wire/handshake.h"
 #include "net/wire/raft_fields.h"
-#include "net/wire/status.h"
+#include "net/wire/status_fields.h"
 #include "raft/configuration.h"
 #include "services/ticket/change.h"
 #include "services/ticket/query.h"
@@ -89,81 +89,6 @@ void fields(A& wire, M& m) {
     wire.text("founder", m.founders[i], raft::Addresses::kMaxAddressBytes);
   }
   wire.prose("waits_for", m.waits_for);
-}
-
-// --- Messages between members, except Raft messages ----------------------------------------------
-
-template <class A, Like<ticket::PeakRate> M>
-void fields(A& wire, M& m) {
-  wire("day", m.day);
-  wire("busiest_minute", m.busiest_minute);
-  wire("busiest_minute_before", m.busiest_minute_before);
-}
-
-template <class A, Like<TlsReport> M>
-void fields(A& wire, M& m) {
-  wire("mode", m.mode);
-  wire.text("keys", m.keys, kKeyNamesBytesMax);
-  wire("settled", m.settled);
-}
-
-template <class A, Like<metrics::Answers> M>
-void fields(A& wire, M& m) {
-  wire("failed", m.failed);
-  for (auto& count : m.durations) {
-    wire("durations", count);
-  }
-}
-
-template <class A, Like<metrics::Traffic> M>
-void fields(A& wire, M& m) {
-  wire("seconds", m.seconds);
-  wire("outage", m.outage);
-  wire("tickets", m.tickets);
-  wire("failed", m.failed);
-  wire("p99_us", m.p99_us);
-}
-
-/// An element of a list of numbers.
-template <class A, Like<std::uint64_t> M>
-void fields(A& wire, M& number) {
-  wire("number", number);
-}
-
-template <class A, Like<MemberStatus> M>
-void fields(A& wire, M& m) {
-  wire("applied_index", m.applied_index);
-  wire.fixed("digest", m.digest);
-  wire("sequences", m.sequences);
-  wire("free_bytes", m.free_bytes);
-  wire("space_low", m.space_low);
-  wire("newest_format", m.newest_format);
-  wire("durability", m.durability);
-  wire("addresses", m.addresses);
-  if (wire.since(3)) {
-    wire("uptime_us", m.uptime_us);
-    wire("disk_short", m.disk_short);
-    wire.text("version", m.version, kVersionTextBytesMax);
-    wire("last_backup_s", m.last_backup_s);
-    wire("pace", m.peak_rate);
-    wire("tls", m.tls);
-    wire("answers", m.answers);
-    wire.text("access", m.access, kVersionTextBytesMax);
-    wire("certificate_end_s", m.certificate_end_s);
-  }
-  if (wire.since(4)) {
-    wire("certificate_misfits", m.certificate_misfits);
-  }
-  if (wire.since(5)) {
-    wire.fixed("counters_hash", m.counters_hash);
-    wire.text("mistaken_counter", m.mistaken_counter, ticket::kMaxNameBytes);
-  }
-  if (wire.since(6)) {
-    wire("verified_s", m.verified_s);
-    wire("verify_interval_s", m.verify_interval_s);
-    wire("repairs", m.repairs);
-    wire.list("repaired_s", m.repaired_s, kRepairsShownMax);
-  }
 }
 
 // --- Requests ------------------------------------------------------------------------------------
@@ -349,87 +274,6 @@ void fields(A& wire, M& m) {
   wire.require(bytes <= kFoundBytesMax, "the total length of the names exceeds 255000 bytes");
 }
 
-template <class A, Like<MemberView> M>
-void fields(A& wire, M& m) {
-  wire("member", m.member);
-  wire("match_index", m.match_index);
-  wire("last_heard_us", m.last_heard_us);
-  wire("status", m.status);
-  if (wire.since(3)) {
-    wire.prose("unreachable", m.unreachable);
-  }
-  if (wire.since(4)) {
-    wire("unlisted", m.unlisted);
-  }
-  if (wire.since(6)) wire.prose("behind", m.behind);
-}
-
-template <class A, Like<HeldLock> M>
-void fields(A& wire, M& m) {
-  constexpr std::size_t kTextBytesMax = 255;
-  wire.text("name", m.name, kTextBytesMax);
-  wire.text("owner", m.owner, kTextBytesMax);
-  wire.text("text", m.text, kTextBytesMax);
-  wire("number", m.number);
-  wire("since_ms", m.since_ms);
-  wire("waiting", m.waiting);
-  if (wire.since(5)) {
-    wire("expires_in_ms", m.expires_in_ms);
-    wire("never_expires", m.never_expires);
-  }
-}
-
-template <class A, Like<ServiceStatus> M>
-void fields(A& wire, M& m) {
-  wire("service", m.service);
-  wire.text("bytes", m.bytes, services::kMaxStatusBytes);
-  if (wire.since(6)) wire.text("added", m.added, services::kMaxStatusBytes);
-}
-
-template <class A, Like<StatusReply> M>
-void fields(A& wire, M& m) {
-  wire.fixed("cluster_id", m.cluster_id);
-  wire("self", m.self);
-  wire("role", m.role);
-  wire("term", m.term);
-  wire("leader", m.leader);
-  wire("commit_index", m.commit_index);
-  wire("applied_index", m.applied_index);
-  wire("last_index", m.last_index);
-  wire("compacted_index", m.compacted_index);
-  wire("configuration_index", m.configuration_index);
-  wire.fixed("digest", m.digest);
-  wire("sequences", m.sequences);
-  wire("keys", m.keys);
-  wire("beginning", m.beginning);
-  wire("map_bytes", m.map_bytes);
-  wire("used_bytes", m.used_bytes);
-  wire("free_bytes", m.free_bytes);
-  wire("space_low", m.space_low);
-  wire("journal_flushes", m.journal_flushes);
-  wire("checkpoints", m.checkpoints);
-  wire("checkpoint_bytes", m.checkpoint_bytes);
-  wire("last_checkpoint_bytes", m.last_checkpoint_bytes);
-  wire("snapshots_made", m.snapshots_made);
-  wire("snapshots_installed", m.snapshots_installed);
-  wire.text("version", m.version, kVersionTextBytesMax);
-  wire.list("members", m.members, raft::Configuration::kMaxMembers);
-  if (wire.since(3)) {
-    wire("log_format", m.log_format);
-    wire("tree_nodes", m.tree_nodes);
-    wire("tree_sessions", m.tree_sessions);
-    wire("tree_data_bytes", m.tree_data_bytes);
-    wire.prose("closed", m.closed);
-    wire("last_minute", m.last_minute);
-  }
-  if (wire.since(4)) {
-    wire("locks_held", m.locks_held);
-    wire("lock_waiters", m.lock_waiters);
-    wire.list("locks", m.locks, kLocksShownMax);
-  }
-  if (wire.since(5)) wire.list("services", m.services, kServicesMax);
-}
-
 template <class A, Like<MembersReply> M>
 void fields(A& wire, M& m) {
   wire("configuration", m.configuration);
@@ -478,13 +322,6 @@ void fields(A& wire, M& m) {
   wire.require(m.piece.offset <= m.piece.total_bytes &&
                    m.piece.data.size() <= m.piece.total_bytes - m.piece.offset,
                "the piece ends beyond total_bytes");
-}
-
-template <class A, Like<OverviewReply> M>
-void fields(A& wire, M& m) {
-  wire.require(wire.since(3), "the peer runs an older ticketd that lacks this message type");
-  wire("status", m.status);
-  wire.list("steps", m.steps, metrics::TrafficHistory::kSteps);
 }
 
 template <class A, Like<ForwardReply::Answer> M>

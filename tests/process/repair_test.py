@@ -260,7 +260,7 @@ class TooFewNodes(ProcessTest):
 class OldCopies(ProcessTest):
     def assert_stays_stopped(self, cluster, node, pattern):
         """Checks that the node exits, also when no other node runs. Returns its message."""
-        self.assertIn(node.rejoin(wait=False).wait_exit(), (1, DISK_FAILED))
+        self.assertEqual(1, node.rejoin(wait=False).wait_exit())
         for other in cluster.running:
             other.stop()
         self.assertFalse((node.directory / "member").exists(), "damage must not start a repair")

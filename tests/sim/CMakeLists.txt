@@ -40,7 +40,7 @@ if(NOT TICKETD_SANITIZE)
 endif()
 
 ticketd_test(sim
-  SOURCES unit/audit_test.cpp unit/calls_test.cpp
+  SOURCES unit/audit_test.cpp unit/calls_test.cpp unit/damaged_disk_test.cpp
           unit/durable_state_test.cpp unit/election_checks_test.cpp unit/file_test.cpp
           unit/lock_audit_test.cpp unit/oracle_test.cpp unit/parallel_test.cpp
           unit/partition_test.cpp unit/run_test.cpp unit/scenario_test.cpp
