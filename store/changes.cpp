@@ -2,8 +2,9 @@
 
 #include <algorithm>
 #include <bit>
-#include <functional>
 #include <utility>
+
+#include "store/records/key_order.h"
 
 namespace ticketd::store {
 namespace {
@@ -19,19 +20,23 @@ class HeapWalk final : public RecordWalk {
       const std::string_view key = entry.key.text;
       if (key.starts_with(range.prefix) && key > range.after) heap_.push_back(&entry);
     }
-    std::ranges::make_heap(heap_, std::greater(), key_of);
+    std::ranges::make_heap(heap_, Later());
   }
 
   std::optional<Change> next() override {
     if (heap_.empty()) return std::nullopt;
-    std::ranges::pop_heap(heap_, std::greater(), key_of);
+    std::ranges::pop_heap(heap_, Later());
     const Changes::Entry& entry = *heap_.back();
     heap_.pop_back();
     return Change{entry.key.text, entry.value};
   }
 
  private:
-  static std::string_view key_of(const Changes::Entry* entry) { return entry->key.text; }
+  struct Later {
+    bool operator()(const Changes::Entry* left, const Changes::Entry* right) const {
+      return compare_keys(left->key.text, right->key.text) > 0;
+    }
+  };
 
   std::vector<const Changes::Entry*> heap_;
 };

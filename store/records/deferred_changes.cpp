@@ -6,6 +6,7 @@
 
 #include "base/hash.h"
 #include "store/records/change_format.h"
+#include "store/records/key_order.h"
 
 namespace ticketd::store {
 namespace {
@@ -61,8 +62,8 @@ std::map<unsigned char, std::vector<Change>> by_kind(const Changes& changes) {
     kinds[static_cast<unsigned char>(key.text.front())].push_back({key.text, value});
   }
   for (auto& [kind, group] : kinds) {
-    if (std::ranges::is_sorted(group, {}, &Change::key)) continue;
-    std::ranges::sort(group, {}, &Change::key);
+    if (std::ranges::is_sorted(group, kKeyLess, &Change::key)) continue;
+    std::ranges::sort(group, kKeyLess, &Change::key);
   }
   return kinds;
 }

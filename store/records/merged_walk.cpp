@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "store/records/key_order.h"
+
 namespace ticketd::store {
 
 MergedWalk::MergedWalk(Walks walks, std::string prefix)
@@ -17,7 +19,7 @@ void MergedWalk::add_head(std::size_t walk) {
     return;
   }
   const auto place = std::ranges::partition_point(heads_, [&](const Head& head) {
-    const int order = head.change.key.compare(change->key);
+    const int order = compare_keys(head.change.key, change->key);
     return order != 0 ? order > 0 : head.walk < walk;
   });
   heads_.insert(place, {*change, walk});
@@ -30,7 +32,7 @@ std::optional<Change> MergedWalk::next() {
     const std::size_t walk = heads_.back().walk;
     heads_.pop_back();
     add_head(walk);
-  } while (!heads_.empty() && heads_.back().change.key == newest.key);
+  } while (!heads_.empty() && compare_keys(heads_.back().change.key, newest.key) == 0);
   return newest;
 }
 

@@ -9,6 +9,7 @@
 #include "base/hex.h"
 #include "services/limits.h"
 #include "store/records/change_format.h"
+#include "store/records/key_order.h"
 
 namespace ticketd::store {
 namespace {
@@ -16,6 +17,7 @@ namespace {
 /// A segment is cut into parts of this weight once it has half as much again. The weight of a
 /// record is its size plus kRecordWeight, because reading takes time for each record too.
 constexpr std::size_t kSegmentWeight = 4'096;
+constexpr std::size_t kSegmentWeightMax = kSegmentWeight * 3 / 2;
 constexpr std::size_t kRecordWeight = 32;
 /// No segment is larger, so more bytes mean damage.
 constexpr std::size_t kSegmentBytesMax = services::kMaxValueBytes + 2 * kSegmentWeight;
@@ -42,32 +44,39 @@ std::vector<Change> sorted(std::string_view encoded) {
   std::vector<Change> changes;
   std::ptrdiff_t in_order = 0;
   const auto merge = [&] {
-    std::ranges::inplace_merge(changes, changes.begin() + in_order, {}, &Change::key);
+    std::ranges::inplace_merge(changes, changes.begin() + in_order, kKeyLess, &Change::key);
     in_order = std::ssize(changes);
   };
   for (ByteReader in(encoded); const std::optional<Change> change = read_change(in);) {
-    if (!changes.empty() && change->key < changes.back().key) merge();
+    if (!changes.empty() && kKeyLess(change->key, changes.back().key)) merge();
     changes.push_back(*change);
   }
   merge();
   return changes;
 }
 
+/// Returns the records that come before `key`. Removes them from `records`, and also that of `key`.
+std::string_view take_until(std::string_view key, std::string_view& records) {
+  const std::string_view all = records;
+  for (ByteReader in(all); const std::optional<Change> record = read_change(in);) {
+    const int order = compare_keys(record->key, key);
+    if (order > 0) break;
+    const std::string_view before = all.substr(0, all.size() - records.size());
+    records = all.substr(all.size() - in.remaining());
+    if (order == 0) return before;
+  }
+  return all.substr(0, all.size() - records.size());
+}
+
 /// Writes the records that result from applying the sorted changes.
 void write_changed(std::string_view records, std::span<const Change> changes, ByteWriter& out) {
-  ByteReader in(records);
-  std::optional<Change> record = read_change(in);
   for (std::size_t i = 0; i < changes.size(); ++i) {
-    for (; record && record->key <= changes[i].key; record = read_change(in)) {
-      if (record->key.size() != changes[i].key.size() || record->key != changes[i].key) {
-        write_change(out, *record);
-      }
-    }
-    const bool is_replaced = i + 1 < changes.size() && changes[i + 1].key == changes[i].key;
+    if (!records.empty()) out.bytes(take_until(changes[i].key, records));
+    const bool is_replaced =
+        i + 1 < changes.size() && compare_keys(changes[i + 1].key, changes[i].key) == 0;
     if (changes[i].value && !is_replaced) write_change(out, changes[i]);
   }
-  if (record) write_change(out, *record);
-  out.bytes(in.bytes(in.remaining()));
+  out.bytes(records);
 }
 
 /// Writes the records after `after` and up to `last`. Returns false if it stopped at `bytes_max`.
@@ -76,7 +85,7 @@ bool write_records(const StateView& table, std::string_view after, std::string_v
   constexpr std::string_view kAfterRows("\0\xff\xff\xff", 4);
   const auto walk = table.walk({{}, std::string(std::max(after, kAfterRows))});
   while (const std::optional<Change> record = walk->next()) {
-    if (record->key > last) break;
+    if (kKeyLess(last, record->key)) break;
     if (out.size() + record->value->size() > bytes_max) return false;
     write_change(out, *record);
   }
@@ -147,13 +156,14 @@ void Segments::extend(const StateView& table, std::size_t bytes, ByteWriter& row
 std::string_view Segments::append(std::string_view records, ByteWriter& rows) {
   std::size_t weight_left = records.size();
   for (ByteReader in(records); read_change(in);) weight_left += kRecordWeight;
+  if (weight_left <= kSegmentWeightMax) return records;
   std::size_t weight = 0;
   std::string_view previous;
   ByteReader in(records);
   for (std::size_t left = in.remaining(); const std::optional<Change> record = read_change(in);
        left = in.remaining()) {
     const std::size_t added = left - in.remaining() + kRecordWeight;
-    if (weight > 0 && weight + added > kSegmentWeight && weight_left > kSegmentWeight * 3 / 2) {
+    if (weight > 0 && weight + added > kSegmentWeight && weight_left > kSegmentWeightMax) {
       set(key_between(previous, record->key), records.substr(0, records.size() - left), rows);
       records.remove_prefix(records.size() - left);
       weight_left -= std::exchange(weight, 0);
@@ -174,8 +184,8 @@ Result<Segments> Segments::changed(const StateView& table, std::string_view chan
     const std::optional<Segment> segment = find(first->key);
     if (!segment) break;
     if (Status intact = segment->read(table, before); !intact) return intact.error();
-    const auto end = std::find_if(first, all.end(),
-                                  [&](const Change& each) { return each.key > segment->last; });
+    const auto end = std::find_if(
+        first, all.end(), [&](const Change& each) { return kKeyLess(segment->last, each.key); });
     after = ByteWriter(after.take());
     write_changed(before, {first, end}, after);
     if (after.size() > 0 || segment->last == kEnd) {

@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "store/records/change_format.h"
+#include "store/records/key_order.h"
 
 namespace ticketd::store {
 namespace {
@@ -34,7 +35,7 @@ std::shared_ptr<const SortedRun> SortedRun::of(std::string bytes) {
       run->index_.push_back(run->bytes_.size() - in.remaining());
     }
     const std::optional<Change> change = read_change(in);
-    if (!change || change->key <= previous) return nullptr;
+    if (!change || !kKeyLess(previous, change->key)) return nullptr;
     previous = change->key;
     hashes.push_back(HashedKey(change->key).hash);
   }

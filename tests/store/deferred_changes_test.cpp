@@ -13,7 +13,9 @@
 #include "base/hash.h"
 #include "base/random.h"
 #include "store/overlay.h"
+#include "store/records/change_format.h"
 #include "store/records/key_filter.h"
+#include "store/records/key_order.h"
 #include "tests/services/map_records.h"
 #include "tests/store/map_table.h"
 
@@ -270,6 +272,40 @@ TEST_CASE_FIXTURE(DeferringTable, "after many failed lookups, new keys of that k
     checkpoint();
     scan(100);
     CHECK(uncached('k') <= 20);
+  }
+}
+
+TEST_CASE("keys of any length are ordered like unsigned bytes") {
+  Random random(1);
+  const auto random_key = [&] {
+    std::string key(random.below(12), 'a');
+    for (char& byte : key) byte = random.chance(1, 6) ? static_cast<char>(random.below(256)) : byte;
+    return key;
+  };
+  for (int i = 0; i < 10'000; ++i) {
+    const std::string left = random_key();
+    const std::string right = random_key();
+    REQUIRE(kKeyLess(left, right) == (left < right));
+    REQUIRE((compare_keys(left, right) == 0) == (left == right));
+  }
+}
+
+TEST_CASE("short and long changes have the same encoding") {
+  for (std::size_t key_bytes = 1; key_bytes < 132; ++key_bytes) {
+    for (std::size_t value_bytes = 0; value_bytes < 132; ++value_bytes) {
+      const std::string key(key_bytes, 'k');
+      const std::string value(value_bytes, 'v');
+      ByteWriter written;
+      write_change(written, {key, value});
+      write_change(written, {key, std::nullopt});
+      ByteWriter expected;
+      expected.string(key);
+      expected.varint(value_bytes + 1);
+      expected.bytes(value);
+      expected.string(key);
+      expected.varint(0);
+      REQUIRE(written.view() == expected.view());
+    }
   }
 }
 
