@@ -10,8 +10,8 @@ ticketd_library(store
           journaling/journal.cpp journaling/journal_file.cpp journaling/journal_format.cpp
           journaling/journal_replay.cpp journaling/recovery.cpp
           lmdb/checkpoint.cpp lmdb/database.cpp lmdb/lmdb_engine.cpp lmdb/log_table.cpp
-          lmdb/pages.cpp lmdb/read_opened.cpp lmdb/record_walk.cpp lmdb/schema.cpp
-          lmdb/scrubber.cpp lmdb/verify.cpp lmdb/verify_records.cpp
+          lmdb/page_ends.cpp lmdb/pages.cpp lmdb/read_opened.cpp lmdb/record_walk.cpp
+          lmdb/schema.cpp lmdb/scrubber.cpp lmdb/verify.cpp lmdb/verify_records.cpp
           snapshot/backup_format.cpp snapshot/directory_snapshots.cpp snapshot/snapshot_format.cpp
           snapshot/snapshots.cpp snapshot/staging.cpp
   LINKS base metrics raft services LMDB::LMDB)

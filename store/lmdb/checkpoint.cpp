@@ -11,6 +11,7 @@
 #include "store/files/file.h"
 #include "store/files/layout.h"
 #include "store/lmdb/log_table.h"
+#include "store/lmdb/page_ends.h"
 #include "store/records/change_format.h"
 
 namespace ticketd::store {
@@ -71,6 +72,7 @@ void put_changes(WriteTransaction& transaction, Table state, std::string_view ch
   ByteReader in(changes);
   while (const std::optional<Change> change = read_change(in)) {
     if (change->value) {
+      end_page_at(change->key, transaction, state);
       cursor.put(change->key, *change->value);
     } else {
       transaction.remove(state, change->key);

@@ -105,6 +105,7 @@ class Cursor {
   bool first() { return move(MDB_FIRST); }
   bool last() { return move(MDB_LAST); }
   bool next() { return move(MDB_NEXT); }
+  bool previous() { return move(MDB_PREV); }
   /// Moves to the first record whose key is at least `key`.
   bool seek(std::string_view key);
 
