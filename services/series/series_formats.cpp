@@ -98,6 +98,7 @@ std::string simplified(std::string_view text) {
   for (char& letter : simple) {
     if (letter >= 'A' && letter <= 'Z') letter = static_cast<char>(letter - 'A' + 'a');
   }
+  if (std::ranges::all_of(text, [](unsigned char byte) { return byte < 0x80; })) return simple;
   for (const auto& [from, to] : kReplacements) {
     for (std::size_t at = simple.find(from); at != std::string::npos; at = simple.find(from, at)) {
       simple.replace(at, from.size(), to);
@@ -106,7 +107,7 @@ std::string simplified(std::string_view text) {
   return simple;
 }
 
-bool is_numeral(char character) { return character >= '0' && character <= '9'; }
+constexpr auto is_numeral = [](char character) { return character >= '0' && character <= '9'; };
 bool is_small_letter(char character) { return character >= 'a' && character <= 'z'; }
 
 /// Returns true if `word` can be a part of a date, a time or a number at this place.
@@ -171,9 +172,33 @@ std::string csv_cell(std::string_view given, char separator) {
   return cell.find_first_of("\",; ") == std::string::npos ? cell : '"' + cell + '"';
 }
 
+/// The bytes that are never escaped or quoted.
+constexpr std::array<bool, 256> kPlainBytes = [] {
+  std::array<bool, 256> plain{};
+  for (std::size_t byte = '!'; byte <= '~'; ++byte) plain[byte] = true;
+  for (const char sign : {'"', '\'', ',', ';', '\\'}) plain[static_cast<std::size_t>(sign)] = false;
+  return plain;
+}();
+
+/// Returns true if csv_cell() would return `text` as it is. Much faster than that function.
+bool is_plain_cell(std::string_view text) {
+  if (text.empty()) return true;
+  if (!std::ranges::all_of(text, [](unsigned char byte) { return kPlainBytes[byte]; }))
+    return false;
+  if (kFormulaSigns.find(text.front()) != std::string_view::npos) return false;
+  // The letter Z after a digit, as in a time, is no part of a value.
+  const bool is_time = text.size() > 1 && text.back() == 'Z' && is_numeral(text[text.size() - 2]);
+  return is_time || !looks_like_a_value(text);
+}
+
 std::string csv_row(std::initializer_list<std::string_view> cells, char separator) {
+  constexpr std::size_t kUsualRowBytes = 200;
   std::string row;
-  for (const std::string_view cell : cells) row += csv_cell(cell, separator) + separator;
+  row.reserve(kUsualRowBytes);
+  for (const std::string_view cell : cells) {
+    is_plain_cell(cell) ? row += cell : row += csv_cell(cell, separator);
+    row += separator;
+  }
   row.pop_back();
   return row;
 }
@@ -312,7 +337,7 @@ std::string RegisterCsv::row(const Document& document) const {
 std::string RegisterCsv::end_of_row(const std::string& date, std::string_view fingerprint,
                                     std::string_view imported) const {
   std::string end;
-  if (has_details_) end = separator_ + date + separator_ + csv_cell(fingerprint, separator_);
+  if (has_details_) end = separator_ + date + separator_ + csv_row({fingerprint}, separator_);
   if (has_imports_) (end += separator_) += imported;
   return end + "\r\n";
 }
