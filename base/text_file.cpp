@@ -1,12 +1,13 @@
 #include "base/text_file.h"
 
+#include <sys/stat.h>
+
 #include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstdint>
 #include <cstdio>
 #include <cstring>
-#include <memory>
 
 #include "base/escaped.h"
 
@@ -46,35 +47,64 @@ Result<std::string> from_utf16(std::string_view bytes, bool is_big_endian) {
 
 }  // namespace
 
-Result<std::string> read_text_file(const std::string& path, std::size_t bytes_max) {
-  const auto close = [](std::FILE* file) { std::fclose(file); };
-  const std::unique_ptr<std::FILE, decltype(close)> file(std::fopen(path.c_str(), "re"), close);
-  if (!file) return Error{"cannot open '" + path + "': " + std::strerror(errno)};
-  std::string text;
-  std::array<char, 4096> bytes{};
-  while (const std::size_t count = std::fread(bytes.data(), 1, bytes.size(), file.get())) {
-    text.append(bytes.data(), count);
-    if (text.size() > bytes_max) {
-      return Error{"'" + path + "' is larger than " + std::to_string(bytes_max >> 20) +
-                   " MiB: check that it is the right file"};
-    }
+Result<TextFile> TextFile::open(const std::string& path, std::size_t bytes_max) {
+  std::FILE* const opened = std::fopen(path.c_str(), "re");
+  if (opened == nullptr) return Error{"cannot open '" + path + "': " + std::strerror(errno)};
+  TextFile file;
+  file.path_ = path;
+  file.file_.reset(opened, [](std::FILE* each) { std::fclose(each); });
+  file.bytes_max_ = bytes_max;
+  if (struct stat status{}; ::fstat(::fileno(opened), &status) == 0 && S_ISREG(status.st_mode)) {
+    file.size_ = static_cast<std::size_t>(status.st_size);
   }
-  if (std::ferror(file.get()) != 0) {
-    return Error{"cannot read '" + path + "': " + std::strerror(errno)};
+  if (Status fits = file.check_size(); !fits) return fits.error();
+  return file;
+}
+
+Status TextFile::check_size() const {
+  if (size() <= bytes_max_) return {};
+  return Error{"'" + path_ + "' is larger than " + std::to_string(bytes_max_ >> 20) +
+               " MiB: check that it is the right file"};
+}
+
+Result<std::string> TextFile::read(std::size_t bytes) {
+  std::string text;
+  std::array<char, 4096> part{};
+  while (const std::size_t count =
+             std::fread(part.data(), 1, std::min(part.size(), bytes - text.size()), file_.get())) {
+    text.append(part.data(), count);
+    bytes_read_ += count;
+    if (Status fits = check_size(); !fits) return fits.error();
+  }
+  if (std::ferror(file_.get()) != 0) {
+    return Error{"cannot read '" + path_ + "': " + std::strerror(errno)};
   }
   return text;
 }
 
-Result<std::string> plain_text(std::string_view saved) {
+Result<std::string> read_text_file(const std::string& path, std::size_t bytes_max) {
+  Result<TextFile> file = TextFile::open(path, bytes_max);
+  return file ? file->read(std::string::npos) : file.error();
+}
+
+bool is_utf16(std::string_view beginning) {
   // Without a byte order mark, UTF-16 shows in the zero byte of its first ASCII character.
-  const bool has_zero = saved.size() >= 2 && (saved[0] == '\0') != (saved[1] == '\0');
+  const bool has_zero = beginning.size() >= 2 && (beginning[0] == '\0') != (beginning[1] == '\0');
+  return has_zero || beginning.starts_with("\xff\xfe") || beginning.starts_with("\xfe\xff");
+}
+
+Result<std::string> plain_text(std::string_view saved) {
   Result<std::string> converted = std::string();
-  if (has_zero || saved.starts_with("\xff\xfe") || saved.starts_with("\xfe\xff")) {
+  if (is_utf16(saved)) {
     converted = from_utf16(saved, saved[0] == '\0' || saved.starts_with("\xfe\xff"));
     if (!converted) return converted;
     saved = *converted;
   }
   if (saved.starts_with("\xef\xbb\xbf")) saved.remove_prefix(3);
+  return with_line_feeds(saved);
+}
+
+std::string with_line_feeds(std::string_view saved) {
   std::string text;
   text.reserve(saved.size());
   while (!saved.empty()) {

@@ -1,7 +1,10 @@
 // Reads text files that people edit.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
+#include <cstdio>
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -12,12 +15,37 @@ namespace ticketd {
 /// Default size limit, which is ample for files that are edited by hand.
 inline constexpr std::size_t kTextBytesMax = 1 << 20;
 
+/// A file or a pipe that is read in parts.
+class TextFile {
+ public:
+  /// Here or in read(), fails if the file is larger than `bytes_max`.
+  static Result<TextFile> open(const std::string& path, std::size_t bytes_max);
+  /// Returns fewer than `bytes` bytes only at the end.
+  Result<std::string> read(std::size_t bytes);
+  std::size_t bytes_read() const { return bytes_read_; }
+  /// For a pipe, returns bytes_read().
+  std::size_t size() const { return std::max(size_, bytes_read_); }
+
+ private:
+  Status check_size() const;
+
+  std::string path_;
+  std::shared_ptr<std::FILE> file_;
+  std::size_t bytes_max_ = 0;
+  std::size_t size_ = 0;
+  std::size_t bytes_read_ = 0;
+};
+
 /// Reads the whole file, which may be a pipe. Fails if it is larger than `bytes_max`.
 Result<std::string> read_text_file(const std::string& path, std::size_t bytes_max = kTextBytesMax);
 
 /// Normalizes text from any editor: converts UTF-16 to UTF-8, removes a byte order mark, and
 /// replaces CR LF and CR with "\n". Fails for invalid UTF-16.
 Result<std::string> plain_text(std::string_view saved);
+/// Returns true if a file that begins like this is UTF-16.
+bool is_utf16(std::string_view beginning);
+/// Replaces CR LF and CR with "\n".
+std::string with_line_feeds(std::string_view saved);
 
 /// Returns the first character of `text` that is invisible or looks like a space, such as a
 /// no-break space that was copied from a web page. Returns an empty view if there is none.

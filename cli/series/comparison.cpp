@@ -1,6 +1,5 @@
 #include "cli/series/comparison.h"
 
-#include <iterator>
 #include <tuple>
 
 #include "base/escaped.h"
@@ -47,7 +46,7 @@ std::string Difference::text(const series::Numbering& numbering) const {
            in_single_quotes(document->reference);
   }
   if (kind == Kind::kListedTwice) {
-    return "listed twice: " + used + " is also on line " + std::to_string(std::prev(listed)->line);
+    return "listed twice: " + used + " is also on line " + std::to_string(twin->line);
   }
   if (kind == Kind::kVoidOnlyInList) {
     return "void only in the list: " + used + " is issued in the register";
@@ -62,12 +61,17 @@ std::string Difference::text(const series::Numbering& numbering) const {
                                                     : " was not imported");
 }
 
+void RegisterComparison::advance() {
+  previous_ = std::exchange(current_, std::exchange(next_, std::nullopt));
+  if (unpacked_ < list_.size()) next_ = list_[unpacked_++];
+}
+
 bool RegisterComparison::compare_next(const series::Document* document) {
   using enum Difference::Kind;
   using series::State;
-  const Listed& listed = rest_.front();
-  rest_ = rest_.subspan(1);
-  const Listed* previous = std::exchange(previous_, &listed);
+  advance();
+  const Listed& listed = *current_;
+  const Listed* previous = previous_ ? &*previous_ : nullptr;
   const bool is_in_period = document != nullptr && listed.place.period == document->period;
   if (listed.place.number < numbering_.definition().start ||
       (is_in_period && document->state == State::kBefore)) {
@@ -79,7 +83,7 @@ bool RegisterComparison::compare_next(const series::Document* document) {
   // A line without a reference sorts first. It may be the same document, or a second one.
   if (has_same_number && (is_repeated || previous->reference.empty()) && is_document(*previous) &&
       is_document(listed)) {
-    report_({kListedTwice, &listed});
+    report_({kListedTwice, &listed, nullptr, previous});
   }
   if (!is_in_period || listed.place.number != document->number) {
     if (!is_repeated) report_({kUnknown, &listed});
@@ -106,8 +110,8 @@ bool RegisterComparison::compare_next(const series::Document* document) {
 
 void RegisterComparison::add(const series::Document& document) {
   bool is_listed = false;
-  while (!rest_.empty() && std::tie(rest_.front().place.period, rest_.front().place.number) <=
-                               std::tie(document.period, *document.number)) {
+  while (next_ && std::tie(next_->place.period, next_->place.number) <=
+                      std::tie(document.period, *document.number)) {
     is_listed = compare_next(&document) || is_listed;
   }
   if (is_listed) return;
@@ -118,7 +122,7 @@ void RegisterComparison::add(const series::Document& document) {
 }
 
 void RegisterComparison::finish() {
-  while (!rest_.empty()) compare_next(nullptr);
+  while (next_) compare_next(nullptr);
 }
 
 }  // namespace ticketd::cli

@@ -1,9 +1,10 @@
 // Compares the register of a series with the application's list, in one pass over both.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <span>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -29,10 +30,12 @@ struct Difference {
   std::string text(const series::Numbering& numbering) const;
 
   Kind kind = Kind::kUnused;
-  /// Null for kUnused. For kListedTwice, the element before it is the other line.
+  /// Null for kUnused. All pointers are valid only during the report.
   const Listed* listed = nullptr;
-  /// Null if the register lacks the number, and for kListedTwice. Valid only during the report.
+  /// Null if the register lacks the number, and for kListedTwice.
   const series::Document* document = nullptr;
+  /// The other line of kListedTwice.
+  const Listed* twin = nullptr;
 };
 
 /// Call add() with each line of the register, in order, and then finish().
@@ -41,9 +44,10 @@ class RegisterComparison {
   using Report = std::function<void(const Difference&)>;
 
   /// `list` must be in the order of the register. It and `numbering` must outlive this object.
-  RegisterComparison(std::span<const Listed> list, const series::Numbering& numbering,
-                     Report report)
-      : rest_(list), numbering_(numbering), report_(std::move(report)) {}
+  RegisterComparison(const PackedList& list, const series::Numbering& numbering, Report report)
+      : list_(list), numbering_(numbering), report_(std::move(report)) {
+    advance();
+  }
 
   void add(const series::Document& document);
   void finish();
@@ -57,11 +61,16 @@ class RegisterComparison {
   /// Compares the next line of the list with the next line of the register, which may be null.
   /// Returns true if the list's line has that number, and a reference.
   bool compare_next(const series::Document* document);
+  void advance();
 
-  std::span<const Listed> rest_;
+  const PackedList& list_;
   const series::Numbering& numbering_;
   const Report report_;
-  const Listed* previous_ = nullptr;
+  /// Three consecutive lines of the list. `next_` is unset at its end.
+  std::optional<Listed> previous_;
+  std::optional<Listed> current_;
+  std::optional<Listed> next_;
+  std::size_t unpacked_ = 0;
   std::uint64_t from_before_ = 0;
   std::uint64_t unlisted_voids_ = 0;
 };

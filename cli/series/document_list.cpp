@@ -3,7 +3,6 @@
 #include <sys/stat.h>
 
 #include <algorithm>
-#include <tuple>
 #include <utility>
 
 #include "base/escaped.h"
@@ -12,6 +11,7 @@
 #include "cli/options/values.h"
 #include "cli/progress.h"
 #include "cli/series/list_cells.h"
+#include "cli/series/list_text.h"
 #include "net/access/file.h"
 #include "services/series/words.h"
 
@@ -23,23 +23,31 @@ constexpr int kSampleLines = 200;
 
 class DocumentReader {
  public:
-  DocumentReader(std::string_view text, const ListRules& rules) : text_(text), rules_(rules) {
+  DocumentReader(ListText::Source source, const ListRules& rules)
+      : text_(std::move(source)), rules_(rules) {
     for (const auto& [name, numbering] : rules.numberings) {
       series_.emplace(name, OneSeries{list_.series[name], NumberReader(numbering)});
     }
   }
 
   Result<DocumentList> read() {
+    while (!text_.is_complete() && std::ranges::count(text_.rest(), '\n') < kSampleLines) {
+      if (Status more = text_.read_more(); !more) return more.error();
+    }
     if (Status chosen = choose_layout(); !chosen) return chosen.error();
-    Progress progress;
-    for (std::string_view rest = text_; !rest.empty();) {
-      ++line_number_;
+    while (!text_.is_complete() || !text_.rest().empty()) {
+      std::string_view rest = text_.rest();
       // Files that were joined with `cat` have a byte order mark in the middle.
       if (rest.starts_with("\ufeff")) rest.remove_prefix(3);
       const std::string_view line = columns_.take_record(rest);
+      if (rest.empty() && !text_.is_complete()) {  // the record may go on
+        if (Status more = text_.read_more(); !more) return more.error();
+        continue;
+      }
+      ++line_number_;
       if (Status read = read_line(line); !read) return Error{at_line(read.error().message)};
       line_number_ += static_cast<std::size_t>(std::ranges::count(line, '\n'));
-      progress.show("read", text_.size() - rest.size(), text_.size(), "bytes");
+      text_.keep(rest.size());
     }
     if (Status complete = finish(); !complete) return complete.error();
     return std::move(list_);
@@ -54,7 +62,7 @@ class DocumentReader {
   // --- The layout --------------------------------------------------------------------------------
 
   Status choose_layout() {
-    std::string_view rest = text_;
+    std::string_view rest = text_.rest();
     std::optional<ListColumns> named;
     for (int line = 0; line < kSampleLines && !rest.empty() && !named; ++line) {
       const auto header = ListColumns::of_header(take_line(rest));
@@ -81,7 +89,7 @@ class DocumentReader {
     bool is_tie = false;
     for (const std::string_view separator : kListSeparators) {
       int valid = 0, split = 0, decimals = 0;
-      std::string_view rest = text_;
+      std::string_view rest = text_.rest();
       for (int line = 0; line < kSampleLines && !rest.empty(); ++line) {
         const auto cells = ListColumns(separator).split(take_line(rest));
         if (!cells || cells->size() < 2) continue;
@@ -272,7 +280,7 @@ class DocumentReader {
     if (const Status read = read_details(row, columns_, *listed); !read && !one.list.bad_details) {
       one.list.bad_details = Error{at_line(read.error().message)};
     }
-    one.list.documents.push_back(*std::move(listed));
+    one.list.documents.add(*listed);
     return {};
   }
 
@@ -282,7 +290,7 @@ class DocumentReader {
           "the list has no line with a reference and a number: check the command that wrote it. "
           "If there are no documents, give a list with only the header reference,number"};
     }
-    if (!text_.ends_with('\n')) {
+    if (!text_.ends_with_newline()) {
       const std::string cut =
           "the last line does not end with a newline, so the list may be truncated";
       if (rules_.must_be_complete) return Error{cut + ". If it is complete, add the newline"};
@@ -302,11 +310,7 @@ class DocumentReader {
     if (unnamed_ > 0) {
       list_.warnings.push_back("numbers without a reference: " + std::to_string(unnamed_));
     }
-    for (auto& [name, one] : list_.series) {
-      std::ranges::sort(one.documents, {}, [](const Listed& each) {
-        return std::tie(each.place.period, each.place.number, each.reference, each.line);
-      });
-    }
+    for (auto& [name, one] : list_.series) one.documents.sort();
     return {};
   }
 
@@ -330,13 +334,13 @@ class DocumentReader {
     return {};
   }
 
-  const std::string_view text_;
+  ListText text_;
   const ListRules& rules_;
   DocumentList list_;
   /// The keys point into rules_.
   std::map<std::string_view, OneSeries> series_;
   ListColumns columns_{","};
-  std::string_view header_;
+  std::string header_;
   /// True if a header with the names of the columns is among the first lines.
   bool has_named_columns_ = false;
   /// True if a header with other names suggests that the first column has the numbers.
@@ -373,18 +377,30 @@ void ListRules::add(const std::vector<series::Summary>& summaries) {
 }
 
 Result<DocumentList> parse_documents(std::string_view saved, const ListRules& rules) {
-  const Result<std::string> text = table_text(saved);
-  if (!text) return text.error();
-  return DocumentReader(*text, rules).read();
+  const auto take = [&saved](std::size_t bytes) -> Result<std::string> {
+    const std::string_view part = saved.substr(0, bytes);
+    saved.remove_prefix(part.size());
+    return std::string(part);
+  };
+  return DocumentReader(take, rules).read();
 }
 
 Result<DocumentList> read_documents(const std::string& path, const ListRules& rules) {
   const std::string file = path == "-" ? "/dev/stdin" : path;
-  const Result<std::string> saved = read_text_file(file, kDocumentListBytesMax);
+  Result<TextFile> saved = TextFile::open(file, kDocumentListBytesMax);
   if (!saved) return saved.error();
-  Result<DocumentList> list = parse_documents(*saved, rules);
+  std::optional<Progress> progress(std::in_place);
+  bool is_readable = true;
+  const auto take = [&](std::size_t bytes) {
+    Result<std::string> part = saved->read(bytes);
+    is_readable = part.ok();
+    progress->show("read", saved->bytes_read(), saved->size(), "bytes");
+    return part;
+  };
+  Result<DocumentList> list = DocumentReader(take, rules).read();
+  progress.reset();
   const std::string in_file = "'" + path + "': ";
-  if (!list) return Error{in_file + list.error().message};
+  if (!list) return is_readable ? Error{in_file + list.error().message} : list.error();
   for (const std::string& warning : list->warnings) print_note(in_file + warning);
   struct stat status {};
   if (::stat(file.c_str(), &status) == 0 && S_ISREG(status.st_mode) && status.st_mtime >= 0) {

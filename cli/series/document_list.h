@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "cli/series/packed_list.h"
 #include "services/series/numbering.h"
 #include "services/series/request.h"
 
@@ -23,30 +24,10 @@ inline constexpr std::size_t kDocumentListBytesMax = std::size_t{2} << 30;
 /// Part of the error for a number that no format of its series prints.
 inline constexpr std::string_view kNotInFormat = " is not a number in the format ";
 
-struct Listed {
-  series::Place place;
-  /// Empty if the line has only a number.
-  std::string reference{};
-  std::size_t line = 0;
-  series::State state = series::State::kIssued;
-  /// True if the number was written without its format. `imprint` is a guess then.
-  bool is_bare = false;
-  series::Imprint imprint{};
-  /// Unset if the list lacks the column.
-  std::optional<series::Date> date{};
-  std::optional<std::string> fingerprint{};
-
-  /// Returns the text of the number, as far as the line tells it.
-  std::string text(const series::Numbering& numbering) const {
-    return numbering.text(place.period, place.number,
-                          {is_bare && date ? *date : imprint.date, imprint.format});
-  }
-};
-
 /// The lines of one series.
 struct SeriesList {
   /// In the order of the register. A line that the file repeats is repeated here.
-  std::vector<Listed> documents;
+  PackedList documents;
   /// The references that are void, and have no number in the list.
   std::set<std::string> unnumbered_voids;
   /// The reason of each void, by its reference.

@@ -44,7 +44,7 @@ Status InsertionPlan::make() {
 
 /// A column with such a date has another meaning, such as the day on which a payment is due.
 void InsertionPlan::ignore_future_dates() {
-  for (const Listed& listed : list_.documents) {
+  for (const Listed& listed : list_.documents.all()) {
     if (bad_details_ || !listed.date) continue;
     const Status is_due = check_not_future(summary_.definition, *listed.date, shown_.now_s);
     if (!is_due) bad_details_ = Error{on_line(listed) + " has a date in the future"};
@@ -86,7 +86,7 @@ Status InsertionPlan::compare() {
 /// An import into a period without documents first continues it after the highest number. So no
 /// take can get one of the old numbers, even if the import is interrupted.
 void InsertionPlan::find_continuations() {
-  for (const Listed& listed : list_.documents) {
+  for (const Listed& listed : list_.documents.all()) {
     const auto& [label, number] = listed.place;
     const series::Period* period = period_named(label);
     const bool has_lines =
@@ -116,7 +116,7 @@ void InsertionPlan::note(const Difference& difference) {
       if (++changed_ == 1) first_changed_ = difference.text(numbering_);
       return;
     case kListedTwice:
-      if (const Listed* other = std::prev(listed);
+      if (const Listed* other = difference.twin;
           listed->reference == other->reference && listed->state != other->state) {
         return contradict(difference.text(numbering_) + ", and only one of them is void");
       }
@@ -164,7 +164,8 @@ void InsertionPlan::add(const Listed& listed) {
     }
     lost_ += skipped;
   }
-  additions_.push_back(&listed);
+  const Listed& added = added_lines_.emplace_back(listed);
+  additions_.push_back(&added);
   if (listed.state == series::State::kVoid && is_import()) {
     ++imported_voids_;
   } else if (listed.state == series::State::kVoid) {
@@ -172,7 +173,7 @@ void InsertionPlan::add(const Listed& listed) {
   }
   if (listed.reference.empty()) {
     ++lost_;
-  } else if (const auto [other, is_new] = references_.emplace(listed.reference, &listed); !is_new) {
+  } else if (const auto [other, is_new] = references_.emplace(added.reference, &added); !is_new) {
     contradict(series::in_single_quotes(listed.reference) + " has both " + on_line(*other->second) +
                " and " + on_line(listed));
   }
@@ -224,7 +225,7 @@ Status InsertionPlan::check_additions() {
 /// The register may have a number for such a reference, which the application never saw.
 Status InsertionPlan::find_unnumbered_voids() {
   std::set<std::string_view> unknown(list_.unnumbered_voids.begin(), list_.unnumbered_voids.end());
-  for (const Listed& listed : list_.documents) {
+  for (const Listed& listed : list_.documents.all()) {
     if (unknown.erase(listed.reference) == 0 || listed.state == series::State::kVoid) continue;
     contradict(series::in_single_quotes(listed.reference) + " has " + on_line(listed) +
                ", but another line says that it is void");

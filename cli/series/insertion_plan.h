@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
 #include <string>
@@ -106,6 +107,8 @@ class InsertionPlan {
   std::map<std::string, std::uint64_t> before_;
   /// The number to continue after, for each period that needs a Continue.
   std::map<std::string, std::uint64_t> continuations_;
+  /// The lines of the list that additions_ and references_ point to.
+  std::deque<Listed> added_lines_;
   /// In the order of the register.
   std::vector<const Listed*> additions_;
   std::unordered_map<std::string_view, const Listed*> references_;

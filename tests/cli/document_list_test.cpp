@@ -3,9 +3,11 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <array>
 #include <chrono>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -36,7 +38,7 @@ std::string documents_in(const std::string& saved, const ListRules& rules = kInv
   std::string text;
   for (const auto& [name, one] : list->series) {
     if (rules.is_for_all) text += " " + name + ":";
-    for (const Listed& each : one.documents) {
+    for (const Listed& each : one.documents.all()) {
       text +=
           " " + each.place.period + "/" + std::to_string(each.place.number) + "=" + each.reference;
       if (each.state == series::State::kBefore) text += "(before)";
@@ -251,6 +253,60 @@ TEST_CASE("a list's date and fingerprint are compared with the register's, if it
            {"date,date", "2026-03-31,2026-03-31", "two columns"}}) {
     const std::string report = report_for(columns, cells);
     CHECK_MESSAGE(report.find(expected) != std::string::npos, report);
+  }
+}
+
+TEST_CASE("a long list is read in parts, wherever they end") {
+  Random random(1);
+  for (const std::string line_end : {"\n", "\r\n", "\r"}) {
+    std::string rows;
+    std::string expected;
+    for (int number = 1; number <= 1'500; ++number) {
+      const std::string reference = "r" + std::to_string(number);
+      const std::string address = "\"street" + line_end + std::string(random.below(60), 'x') + "\"";
+      rows += "\ufeff" + reference + "," + std::to_string(number) + "," + address + line_end;
+      expected += " /" + std::to_string(number) + "=" + reference;
+    }
+    // The shift moves the end of a part through a whole row, and so between CR and LF.
+    for (std::size_t shift = 0; shift < 90; shift += line_end == "\r\n" ? 1U : 15U) {
+      const std::string saved = "reference,number,a" + std::string(shift, 'a') + line_end + rows;
+      if (shift % 15 == 0) REQUIRE(documents_in(saved, kBareNumbers) == expected.substr(1));
+      REQUIRE(documents_in(saved + "r,x," + line_end, kBareNumbers).starts_with("line 3002: "));
+    }
+  }
+}
+
+TEST_CASE("a packed list keeps every field, and sorts like the register") {
+  Random random(1);
+  const auto text = [&random]() -> std::string {
+    const std::array<std::string, 5> texts{"", "b", "9f2c", "2c5ea4c0-4067-11e9-8bad-9b1deb4d3b7d",
+                                           std::string(128, 'z')};
+    return texts.at(random.below(texts.size()));
+  };
+  const auto fields = [](const Listed& each) {
+    return std::tie(each.place.period, each.place.number, each.reference, each.line, each.state,
+                    each.is_bare, each.imprint.date, each.imprint.format, each.date,
+                    each.fingerprint);
+  };
+  PackedList packed;
+  std::vector<Listed> plain;
+  for (std::size_t line = 0; line < 3'000; ++line) {
+    Listed& listed = plain.emplace_back(Listed{{text(), random.below(50) << 57},
+                                               text(),
+                                               line,
+                                               static_cast<series::State>(random.below(5)),
+                                               random.chance(1, 2),
+                                               {{random.below(1 << 20)}, random.below(20)}});
+    if (random.chance(1, 2)) listed.date = series::Date{random.below(3)};
+    if (random.chance(1, 2)) listed.fingerprint = text();
+    packed.add(listed);
+  }
+  packed.sort();
+  std::ranges::sort(plain, {}, fields);
+  REQUIRE(packed.size() == plain.size());
+  for (std::size_t i = 0; i < plain.size(); ++i) {
+    const Listed unpacked = packed[i];
+    REQUIRE((fields(unpacked) == fields(plain[i])));
   }
 }
 

@@ -1,0 +1,73 @@
+#include "cli/series/packed_list.h"
+
+#include <algorithm>
+#include <tuple>
+
+#include "base/bytes.h"
+#include "services/series/records.h"
+
+namespace ticketd::cli {
+namespace {
+
+constexpr std::size_t kBlockBytes = 64 << 10;
+/// Bits of the first byte. The state has the lower ones.
+constexpr unsigned kIsBare = 0x20, kHasDate = 0x40, kHasFingerprint = 0x80;
+
+std::string packed_fields(const Listed& listed) {
+  ByteWriter out;
+  out.u8(static_cast<std::uint8_t>(static_cast<unsigned>(listed.state) |
+                                   (listed.is_bare ? kIsBare : 0) | (listed.date ? kHasDate : 0) |
+                                   (listed.fingerprint ? kHasFingerprint : 0)));
+  out.string(series::packed(listed.reference));
+  out.varint(listed.line);
+  out.varint(listed.imprint.date.packed);
+  out.varint(listed.imprint.format);
+  if (listed.date) out.varint(listed.date->packed);
+  if (listed.fingerprint) out.string(series::PackedFingerprint::of(*listed.fingerprint).bytes);
+  return out.take();
+}
+
+}  // namespace
+
+void PackedList::add(const Listed& listed) {
+  const auto [period, is_new] = period_positions_.try_emplace(
+      listed.place.period, static_cast<std::uint32_t>(periods_.size()));
+  if (is_new) periods_.push_back(listed.place.period);
+  const std::string fields = packed_fields(listed);
+  if (blocks_.empty() || blocks_.back().size() + fields.size() > kBlockBytes) {
+    if (!blocks_.empty()) blocks_.back().shrink_to_fit();
+    blocks_.emplace_back();
+  }
+  entries_.push_back({listed.place.number, period->second,
+                      static_cast<std::uint32_t>(blocks_.size() - 1),
+                      static_cast<std::uint32_t>(blocks_.back().size())});
+  blocks_.back() += fields;
+}
+
+Listed PackedList::unpack(const Entry& entry) const {
+  ByteReader in(std::string_view(blocks_[entry.block]).substr(entry.offset));
+  const unsigned first = in.u8();
+  Listed listed{.place = {periods_[entry.period], entry.number},
+                .reference = series::unpacked(in.bytes(in.varint())),
+                .line = in.varint(),
+                .state = static_cast<series::State>(first % kIsBare),
+                .is_bare = (first & kIsBare) != 0,
+                .imprint = {{in.varint()}, in.varint()}};
+  if ((first & kHasDate) != 0) listed.date = series::Date{in.varint()};
+  if ((first & kHasFingerprint) != 0) {
+    listed.fingerprint = series::PackedFingerprint{std::string(in.bytes(in.varint()))}.text();
+  }
+  return listed;
+}
+
+void PackedList::sort() {
+  std::ranges::sort(entries_, [this](const Entry& left, const Entry& right) {
+    if (left.period != right.period) return periods_[left.period] < periods_[right.period];
+    if (left.number != right.number) return left.number < right.number;
+    const Listed one = unpack(left);
+    const Listed other = unpack(right);
+    return std::tie(one.reference, one.line) < std::tie(other.reference, other.line);
+  });
+}
+
+}  // namespace ticketd::cli

@@ -1,0 +1,73 @@
+// The documents of an application's list, in little memory.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+#include <ranges>
+#include <string>
+#include <vector>
+
+#include "services/series/numbering.h"
+#include "services/series/register.h"
+
+namespace ticketd::cli {
+
+struct Listed {
+  series::Place place;
+  /// Empty if the line has only a number.
+  std::string reference{};
+  std::size_t line = 0;
+  series::State state = series::State::kIssued;
+  /// True if the number was written without its format. `imprint` is a guess then.
+  bool is_bare = false;
+  series::Imprint imprint{};
+  /// Unset if the list lacks the column.
+  std::optional<series::Date> date{};
+  std::optional<std::string> fingerprint{};
+
+  /// Returns the text of the number, as far as the line tells it.
+  std::string text(const series::Numbering& numbering) const {
+    return numbering.text(place.period, place.number,
+                          {is_bare && date ? *date : imprint.date, imprint.format});
+  }
+};
+
+/// A sequence of Listed. One whose reference is a UUID takes about 50 bytes.
+class PackedList {
+ public:
+  void add(const Listed& listed);
+  /// Sorts by period, number, reference and line.
+  void sort();
+
+  std::size_t size() const { return entries_.size(); }
+  bool empty() const { return entries_.empty(); }
+  Listed operator[](std::size_t index) const { return unpack(entries_[index]); }
+  auto all() const {
+    return std::views::iota(std::size_t{0}, size()) |
+           std::views::transform([this](std::size_t index) { return (*this)[index]; });
+  }
+
+ private:
+  struct Entry {
+    std::uint64_t number = 0;
+    /// A position in periods_.
+    std::uint32_t period = 0;
+    /// Where the other fields begin.
+    std::uint32_t block = 0;
+    std::uint32_t offset = 0;
+  };
+
+  Listed unpack(const Entry& entry) const;
+
+  /// Unlike a vector, grows without a copy.
+  std::deque<Entry> entries_;
+  std::vector<std::string> blocks_;
+  std::vector<std::string> periods_;
+  std::map<std::string, std::uint32_t, std::less<>> period_positions_;
+};
+
+}  // namespace ticketd::cli
