@@ -33,6 +33,15 @@ class Compare(ProcessTest):
                          r"\n\| verifies itself \| \d+ \|.*\n\| is damaged.* \| \d+ \|")
         self.assertRegex(done.stdout, r"its own MiB \|\n.*\n(\| \d \| [1-9]\d* \|\n){3}")
 
+    def test_cost_compares_a_series_with_a_plain_sequence(self):
+        done = subprocess.run(
+            [sys.executable, "-B", ROOT / "bench/cost", "--only", "series", "--rounds", "1",
+             "--filled", "20000", "--cycle", "200", "--seconds", "0.1", "--ticketd", TICKETD,
+             "--directory", self.new_cluster().directory / "cost"],
+            capture_output=True, text=True, check=False)
+        self.assertEqual(0, done.returncode, done.stderr)
+        self.assertRegex(done.stdout, r"\| Result \|\n.*\n(\| [^|]+ \| [\d.]+ \|\n){8}$")
+
 
 if __name__ == "__main__":
     main()
