@@ -52,18 +52,24 @@ class Prepared:  # pylint: disable=too-few-public-methods
         for _ in range(4):
             self.application.add_to_every_service(node, 60)
             self._copy()
-        while self._fullness(node) < fullness:
-            self.application.add_nodes(node, 10, random.randrange(20_000))
+        while (used := self._fullness(node)) < fullness:
+            checkpoints = self._metric(node, "checkpoint_duration_seconds_count")
+            self.application.add_nodes(node, 5, random.randrange(20_000))
+            if used > 0.75:  # only a checkpoint measures the space, and at 0.9 writes are refused
+                wait_until(lambda before=checkpoints: before < self._metric(
+                    node, "checkpoint_duration_seconds_count"), "a checkpoint")
         assert not self.application.wrong_answers, self.application.wrong_answers
         for node in cluster.running:
             assert node.stop() == 0
         self._copy()
 
     @staticmethod
-    def _fullness(node):
-        used = re.search(r"^ticketd_database_used_bytes (\S+)", ask(node, ["GET /metrics"])[0][1],
-                         re.MULTILINE)
-        return float(used[1]) / (DATABASE_MB << 20)
+    def _metric(node, name):
+        page = ask(node, ["GET /metrics"])[0][1]
+        return float(re.search(rf"^ticketd_{name} (\S+)", page, re.MULTILINE)[1])
+
+    def _fullness(self, node):
+        return self._metric(node, "database_used_bytes") / (DATABASE_MB << 20)
 
     def _copy(self):
         self.copies.insert(0, self.cluster.directory / f"copy{len(self.copies)}")

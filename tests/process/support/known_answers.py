@@ -127,7 +127,9 @@ class Application:
 
     def add_nodes(self, node, count, size):
         nodes = {f"/{self._new_name()}": self.random.randbytes(size) for _ in range(count)}
-        ask(node, [(Op.CREATE, path, data) for path, data in nodes.items()])
+        creations = [(Op.CREATE, path, data) for path, data in nodes.items()]
+        for creation, answer in zip(creations, ask(node, creations)):
+            self._check(answer[0] in ("ok", "NodeExists"), creation, answer)
         reads = [(Op.GET_DATA, path) for path in nodes]
         for read, data, answer in zip(reads, nodes.values(), ask(node, reads)):
             self._check(answer[0] == "ok" and answer[1][0] == data, read, answer)
