@@ -1,9 +1,9 @@
-"""The table `series` of bench/cost: a series beside a plain sequence, at the rates of most users."""
+"""The table `series` of bench/cost: a series beside a plain sequence, at users' rates."""
 
 import argparse
+import contextlib
 import csv
 import os
-import resource
 import statistics
 import subprocess
 import time
@@ -33,8 +33,9 @@ def one_client(given: argparse.Namespace, cluster: Cluster) -> list[list[str]]:
                          for kind in (PLAIN, SERIES.options))
         shares.append(series["operations_per_second"] / plain["operations_per_second"])
         delays.append(series["latency_us"]["p99"] / plain["latency_us"]["p99"])
-    return [["One client: rate, as a share of the plain one", f"{statistics.median(shares):.2f}"],
-            ["One client: 99th percentile, times the plain one", f"{statistics.median(delays):.1f}"]]
+    share, delay = statistics.median(shares), statistics.median(delays)
+    return [["One client: rate, as a share of the plain one", f"{share:.2f}"],
+            ["One client: 99th percentile, times the plain one", f"{delay:.1f}"]]
 
 
 def low_rate(given: argparse.Namespace, records: Records) -> list[str]:
@@ -60,41 +61,39 @@ def many_clients(given: argparse.Namespace, records: Records, pipeline: int) -> 
             f"{2 * rate / (before + plain_rate()):.2f}"]
 
 
-def usage_of(cluster: Cluster, output: Path, *words: str | Path) -> resource.struct_rusage:
-    """Runs a command for series, and returns what it has used."""
-    command = [cluster.binary, "series", *words, "--peer", cluster.peer[cluster.leader()]]
+def usage_of(cluster: Cluster, output: Path, *words: str) -> tuple[float, int]:
+    """Runs a command for series. Returns its processor time in µs, and its memory in bytes."""
+    command = [str(cluster.binary), "series", *words, "--peer", cluster.peer[cluster.leader()]]
     with open(output, "wb") as file, subprocess.Popen(command, stdout=file) as process:
         _, status, used = os.wait4(process.pid, 0)
     if status != 0:
         raise Failed(f"`series {words[0]}` has failed")
-    return used
+    return (used.ru_utime + used.ru_stime) * 1e6, used.ru_maxrss * 1024
 
 
 def commands(records: Records) -> list[list[str]]:
     cluster, lines = records.cluster, records.count()
     register, own = cluster.directory / "register.csv", cluster.directory / "list.csv"
-    listed = usage_of(cluster, register, "list", "a", "--csv")
+    listing_us, _ = usage_of(cluster, register, "list", "a", "--csv")
     with (open(register, encoding="utf-8-sig", newline="") as rows,
           open(own, "w", encoding="utf-8") as file):
         file.writelines(f"{row['reference']},{row['text']}\n" for row in csv.DictReader(rows))
-    checked = usage_of(cluster, cluster.directory / "report", "check", "a", own)
+    _, check_bytes = usage_of(cluster, cluster.directory / "report", "check", "a", str(own))
     return [["`series list --csv`: µs of the command's processor time for a line",
-             f"{(listed.ru_utime + listed.ru_stime) * 1e6 / lines:.1f}"],
-            ["`series check`: bytes of memory for a line", f"{checked.ru_maxrss * 1024 / lines:.0f}"]]
+             f"{listing_us / lines:.1f}"],
+            ["`series check`: bytes of memory for a line", f"{check_bytes / lines:.0f}"]]
 
 
 def room(given: argparse.Namespace, directory: Path) -> list[str]:
     size_mib = max(1, FULL_MIB * given.filled // 1_000_000)
     with given.cluster(directory / "full", node_options=("--db-size", size_mib)) as cluster:
         records = Records(cluster, SERIES, given.cycle)
-        count, step = -1, size_mib * 200
+        count, step = -1, ("--pipeline", 16, "--requests", size_mib * 200)
         # A refusal may end when the nodes have merged their changes, and compacted their logs.
         while count < (count := records.count()):
-            try:
-                while not any(records.take(64, 16, "--requests", step)["failures"].values()):
+            with contextlib.suppress(Failed):  # the load fails if it gets no number at all
+                while not any(run(cluster, SERIES.options, 64, *step)["failures"].values()):
                     pass
-            except Failed:
-                pass
             records.wait_until_idle()
             time.sleep(given.seconds / 2)
     return ["Bytes of `--db-size` for a document whose reference is a UUID",
@@ -113,5 +112,5 @@ def cost_of_series(given: argparse.Namespace, directory: Path) -> None:
         say("series: 64 clients")
         rows += [many_clients(given, records, pipeline) for pipeline in (1, 16)]
     say("series: until the database is full")
-    show(given, f"A series with {given.filled:,} references or more, on three nodes", ["", "Result"],
+    show(given, f"A series with {given.filled:,} references or more", ["", "Result"],
          [*rows, room(given, directory), *of_commands])

@@ -176,7 +176,8 @@ std::string csv_cell(std::string_view given, char separator) {
 constexpr std::array<bool, 256> kPlainBytes = [] {
   std::array<bool, 256> plain{};
   for (std::size_t byte = '!'; byte <= '~'; ++byte) plain[byte] = true;
-  for (const char sign : {'"', '\'', ',', ';', '\\'}) plain[static_cast<std::size_t>(sign)] = false;
+  for (const char sign : {'"', '\'', ',', ';', '\\'})
+    plain[static_cast<unsigned char>(sign)] = false;
   return plain;
 }();
 
@@ -186,7 +187,7 @@ bool is_plain_cell(std::string_view text) {
   if (!std::ranges::all_of(text, [](unsigned char byte) { return kPlainBytes[byte]; }))
     return false;
   if (kFormulaSigns.find(text.front()) != std::string_view::npos) return false;
-  // The letter Z after a digit, as in a time, is no part of a value.
+  // A spreadsheet leaves text alone that ends with a digit and Z, as a time does.
   const bool is_time = text.size() > 1 && text.back() == 'Z' && is_numeral(text[text.size() - 2]);
   return is_time || !looks_like_a_value(text);
 }

@@ -13,7 +13,7 @@ namespace {
 
 /// Only one of this many consecutive keys is examined.
 constexpr unsigned kExaminedEvery = 16;
-/// What LMDB adds to a record, at least.
+/// LMDB adds at least this much to a record.
 constexpr std::size_t kNodeBytes = 10;
 /// Covers the headers of a page and of a record.
 constexpr std::size_t kMarginBytes = 32;

@@ -55,7 +55,7 @@ std::vector<Change> sorted(std::string_view encoded) {
   return changes;
 }
 
-/// Returns the records that come before `key`. Removes them from `records`, and also that of `key`.
+/// Removes the records up to and including `key` from `records`. Returns the ones before `key`.
 std::string_view take_until(std::string_view key, std::string_view& records) {
   const std::string_view all = records;
   for (ByteReader in(all); const std::optional<Change> record = read_change(in);) {

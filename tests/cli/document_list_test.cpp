@@ -262,16 +262,18 @@ TEST_CASE("a long list is read in parts, wherever they end") {
     std::string rows;
     std::string expected;
     for (int number = 1; number <= 1'500; ++number) {
-      const std::string reference = "r" + std::to_string(number);
-      const std::string address = "\"street" + line_end + std::string(random.below(60), 'x') + "\"";
-      rows += "\ufeff" + reference + "," + std::to_string(number) + "," + address + line_end;
-      expected += " /" + std::to_string(number) + "=" + reference;
+      const std::string digits = std::to_string(number);
+      rows.append("\ufeffr").append(digits).append(",").append(digits).append(",\"street");
+      rows.append(line_end).append(random.below(60), 'x').append("\"").append(line_end);
+      expected.append(" /").append(digits).append("=r").append(digits);
     }
     // The shift moves the end of a part through a whole row, and so between CR and LF.
     for (std::size_t shift = 0; shift < 90; shift += line_end == "\r\n" ? 1U : 15U) {
-      const std::string saved = "reference,number,a" + std::string(shift, 'a') + line_end + rows;
+      std::string saved = "reference,number,a";
+      saved.append(shift, 'a').append(line_end).append(rows);
       if (shift % 15 == 0) REQUIRE(documents_in(saved, kBareNumbers) == expected.substr(1));
-      REQUIRE(documents_in(saved + "r,x," + line_end, kBareNumbers).starts_with("line 3002: "));
+      saved.append("r,x,").append(line_end);
+      REQUIRE(documents_in(saved, kBareNumbers).starts_with("line 3002: "));
     }
   }
 }
