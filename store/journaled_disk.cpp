@@ -13,6 +13,11 @@ namespace {
 
 /// Maximum time from a write to the end of the next flush, at durability medium.
 constexpr std::chrono::milliseconds kFlushInterval(200);
+/// While saves keep coming, a checkpoint waits for this many intervals, but not longer than this.
+constexpr int kIntervalsMax = 10;
+constexpr std::chrono::microseconds kWaitMax = std::chrono::seconds(1);
+/// More changes share pages well enough, and would no longer fit into the processor's cache.
+constexpr std::size_t kChangesToWaitMax = 4'096;
 /// A checkpoint is due once the changed records in memory exceed this number or size.
 constexpr std::size_t kChangesMax = 65'536;
 constexpr std::size_t kChangeBytesMax = 16 << 20;
@@ -204,14 +209,25 @@ void JournaledDisk::arm_alarm() {
     return;
   }
   alarm_armed_ = true;
+  wait_for_checkpoint(std::chrono::microseconds(0));
+}
+
+/// Each checkpoint rewrites some pages, and its flush delays the journal's. So while saves keep
+/// coming, collect more of them. At durability low only checkpoints flush, so they cannot wait.
+void JournaledDisk::wait_for_checkpoint(std::chrono::microseconds waited) {
   const std::chrono::microseconds interval(options_.checkpoint_interval_us);
-  checkpointer_.set_alarm(interval, [this] {
-    post_to_loop([this] {
-      alarm_armed_ = false;
-      checkpoint_due_ = true;
-      begin_if_due();
-    });
-  });
+  const bool may_wait_again = options_.durability != Durability::kLow && !space_.low &&
+                              waited + 2 * interval <= std::min(kIntervalsMax * interval, kWaitMax);
+  const auto ring = [=, this, sequence = journal_.last_sequence()] {
+    if (may_wait_again && !space_.full && journal_.last_sequence() != sequence &&
+        overlay_->changes() < kChangesToWaitMax) {
+      return wait_for_checkpoint(waited + interval);
+    }
+    alarm_armed_ = false;
+    checkpoint_due_ = true;
+    begin_if_due();
+  };
+  checkpointer_.set_alarm(interval, [this, ring] { post_to_loop(ring); });
 }
 
 bool JournaledDisk::has_unstored() const {

@@ -2,6 +2,7 @@
 // checkpoint.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -38,7 +39,7 @@ class JournaledDisk final : public Disk {
 
   struct Options {
     /// A checkpoint begins once the journal has grown by `checkpoint_bytes`, or once a record has
-    /// waited `checkpoint_interval_us` for a checkpoint.
+    /// waited `checkpoint_interval_us` for a checkpoint. Further saves prolong that wait.
     std::uint64_t checkpoint_bytes = 0;
     std::uint64_t checkpoint_interval_us = 0;
     /// Approximate size of the record cache.
@@ -167,6 +168,7 @@ class JournaledDisk final : public Disk {
   /// Adds the save to the next batch, and updates the state of the log.
   void remember(raft::Save save);
   void arm_alarm();
+  void wait_for_checkpoint(std::chrono::microseconds waited);
   bool can_begin_checkpoint() const { return !in_flight_ && !overlay_->unsettled(); }
   bool has_unstored() const;
   bool has_work() const;

@@ -105,10 +105,11 @@ void Drills::hang_successor() {
   }
   cut(links_of(laggards));
   // Compaction takes two checkpoints: the first stores the entries, and the second discards them.
+  constexpr Micros kCheckpointWaitMax = 1'000'000;
   const std::uint64_t log_tail = std::exchange(simulation_.knobs.log_tail, 0);
   for (int checkpoints = 0; checkpoints < 2; ++checkpoints) {
     require_service("a minority is cut off", {&leader});
-    simulation_.run_for(simulation_.knobs.checkpoint_interval + kAtOnce);
+    simulation_.run_for(kCheckpointWaitMax + kAtOnce);
   }
   simulation_.knobs.log_tail = log_tail;
   heal(links_of(laggards));
