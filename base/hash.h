@@ -9,4 +9,7 @@ namespace ticketd {
 /// formats, so it must never change.
 std::uint64_t hash64(std::string_view bytes, std::uint64_t seed = 0);
 
+/// Faster for short input. Use it only for tables in memory, because it may change.
+std::uint64_t quick_hash(std::string_view bytes);
+
 }  // namespace ticketd

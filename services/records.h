@@ -39,6 +39,9 @@ class Records {
   /// Returns true if find(key) will not block on the disk. Any record can be evicted at any time,
   /// but a record is always cached right after put().
   virtual bool is_cached(std::string_view key) = 0;
+  /// A hint that this record will be read soon. If a batch first announces all of its keys, the
+  /// processor loads their memory in parallel.
+  virtual void expect(std::string_view /*key*/) {}
   /// Called if records contradict each other, which can happen while they have no checksums. The
   /// process aborts if this returns.
   virtual void found_damage(const std::string& /*what*/) {}

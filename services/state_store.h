@@ -26,6 +26,7 @@ class StateStore {
   std::optional<std::string> find(std::string_view key) const { return records_.find(key); }
   std::vector<Record> list(const Range& range) const { return records_.list(range); }
   bool is_cached(std::string_view key) const { return records_.is_cached(key); }
+  void expect(std::string_view key) const { records_.expect(key); }
   /// See Records::found_damage().
   [[noreturn]] void found_damage(const std::string& what) const;
 

@@ -36,6 +36,7 @@ class Overlay : public services::Records {
   void remove(std::string_view key) override;
   std::vector<services::Record> list(const services::Range& range) override;
   bool is_cached(std::string_view key) override;
+  void expect(std::string_view key) override;
   void found_damage(const std::string& what) override;
 
   /// Loads the record into the cache. If it does not exist, the cache remembers that. Nothing is

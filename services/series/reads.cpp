@@ -59,6 +59,16 @@ class MissingRecords {
     }
   }
 
+  /// Call this after the last add().
+  void follow_references() {
+    for (const auto& [id, reference] : references_) {
+      const auto link = cached<Link>(link_key(id, reference));
+      if (!link || !link->number) continue;
+      is_cached(line_key(id, link->period, *link->number));
+      is_cached(period_key(id, link->period));
+    }
+  }
+
  private:
   bool is_cached(std::string_view key) {
     if (state_.is_cached(key)) return true;
@@ -93,14 +103,14 @@ class MissingRecords {
   }
 
   void add_reference(std::string_view reference) {
-    const auto link = cached<Link>(link_key(*id_, reference));
-    if (!link || !link->number) return;
-    is_cached(line_key(*id_, link->period, *link->number));
-    is_cached(period_key(*id_, link->period));
+    state_.expect(link_key(*id_, reference));
+    references_.emplace_back(*id_, reference);
   }
 
   const services::StateStore& state_;
   std::vector<std::string>& keys_;
+  /// Each with the id of its series.
+  std::vector<std::pair<std::uint64_t, std::string_view>> references_;
   /// The series and the period of the previous request.
   std::string_view name_;
   std::optional<std::uint64_t> id_;
@@ -212,6 +222,7 @@ void add_missing(const services::StateStore& state, std::span<const Request> req
   for (const Request& request : requests) {
     std::visit([&missing](const auto& typed) { missing.add(typed); }, request);
   }
+  missing.follow_references();
 }
 
 services::Range periods_for_reformat(std::uint64_t id) { return page_of(Show{}, id); }

@@ -336,7 +336,11 @@ void BatchCommand::missing(const services::StateStore& state,
       keys.push_back(std::move(key));
     }
   };
-  std::uint64_t old_keys = 0;
+  std::vector<std::string> record_keys;  // of the operations that have an idempotency key
+  for (const Operation& operation : batch_.operations) {
+    if (!operation.key.empty()) record_keys.push_back(idempotency_key(operation.key));
+  }
+  for (const std::string& key : record_keys) state.expect(key);
   const std::string* previous = nullptr;
   for (const Operation& operation : batch_.operations) {
     if (operation.kind == Kind::kRaiseBeginning) {
@@ -346,11 +350,9 @@ void BatchCommand::missing(const services::StateStore& state,
       add_if_missing(sequence_key(operation.sequence));
     }
     previous = &operation.sequence;
-    if (operation.key.empty()) {
-      continue;
-    }
-    old_keys += kForgottenForEach;
-    std::string key = idempotency_key(operation.key);
+  }
+  const std::uint64_t old_keys = kForgottenForEach * record_keys.size();
+  for (std::string& key : record_keys) {
     if (!state.is_cached(key)) {
       keys.push_back(std::move(key));
     } else if (const auto stored = state.find(key)) {

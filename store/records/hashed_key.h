@@ -2,13 +2,14 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <string_view>
+
+#include "base/hash.h"
 
 namespace ticketd::store {
 
 struct HashedKey {
-  explicit HashedKey(std::string_view key) : text(key), hash(std::hash<std::string_view>{}(key)) {}
+  explicit HashedKey(std::string_view key) : text(key), hash(quick_hash(key)) {}
   bool operator==(std::string_view other) const { return text == other; }
 
   std::string_view text;

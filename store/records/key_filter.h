@@ -20,6 +20,8 @@ class KeyFilter {
     Block& block = blocks_[block_of(hash)];
     for (std::size_t i = 0; i < kWords; ++i) block.words[i] |= bit_of(hash, i);
   }
+  /// Lets the processor load the memory for this hash.
+  void expect(std::uint64_t hash) const { __builtin_prefetch(&blocks_[block_of(hash)]); }
   bool may_contain(std::uint64_t hash) const {
     const Block& block = blocks_[block_of(hash)];
     std::uint64_t missing = 0;

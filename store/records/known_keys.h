@@ -57,6 +57,7 @@ class KnownKeys {
   bool is_absent(const HashedKey& key) const {
     return covered_[kind_of(key.text)] && !filter_.may_contain(key.hash);
   }
+  void expect(const HashedKey& key) const { filter_.expect(key.hash); }
   /// Call this for each record that is written, and remove() for each one that is removed.
   void add(const HashedKey& key);
   void remove(std::string_view key) { removed_ += covered_[kind_of(key)] ? 1U : 0U; }
