@@ -19,6 +19,8 @@ constexpr std::size_t kStepGrowthMax = 32;
 constexpr raft::Micros kPausePerStep = 9;
 constexpr raft::Micros kPauseMin = 1'000;
 constexpr raft::Micros kPauseMax = 250'000;
+/// A new cluster gets its checksums within this time, and need not verify its first records again.
+constexpr raft::Micros kNewRecordsAge = 60'000'000;
 
 }  // namespace
 
@@ -28,7 +30,8 @@ Verifier::Verifier(const Context& context, const Peers& peers, Applier& applier,
       peers_(peers),
       applier_(applier),
       machines_(machines),
-      had_checksums_(context.disk.counters().has_checksums) {
+      had_checksums_(context.disk.counters().has_checksums),
+      began_empty_(applier.state_store().position().index.value == 0) {
   applied(applier.state_store().position());
   if (context.options.verify_interval > 0) due_ = context.began + context.options.verify_after;
 }
@@ -84,7 +87,8 @@ void Verifier::expire(raft::Time now) {
   // Checksums for old records show only that these have not changed since.
   if (!had_checksums_ && context_.disk.counters().has_checksums) {
     had_checksums_ = true;
-    if (context_.options.verify_interval > 0) begin_again();
+    const bool has_old_records = !began_empty_ || now - context_.began > kNewRecordsAge;
+    if (has_old_records && context_.options.verify_interval > 0) begin_again();
   }
   if (!next_deadline() || now < *due_) return;
   if (differing_.empty() && is_indispensable()) {

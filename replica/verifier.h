@@ -54,6 +54,7 @@ class Verifier {
   /// The members whose digest was different when it could last be compared.
   std::set<raft::MemberId> differing_;
   bool had_checksums_;
+  const bool began_empty_;
 
   Stage stage_ = Stage::kIdle;
   /// True if there is a reason to verify what the current verification may have passed already.
