@@ -85,7 +85,7 @@ def commands(records: Records) -> list[list[str]]:
 
 
 def room(given: argparse.Namespace, directory: Path) -> list[str]:
-    size_mib = max(1, FULL_MIB * given.filled // 1_000_000)
+    size_mib = max(10, FULL_MIB * given.filled // 1_000_000)
     with given.cluster(directory / "full", node_options=("--db-size", size_mib)) as cluster:
         records = Records(cluster, SERIES, given.cycle)
         count, step = -1, ("--pipeline", 16, "--requests", size_mib * 200)

@@ -13,9 +13,6 @@ namespace {
 
 /// Maximum time from a write to the end of the next flush, at durability medium.
 constexpr std::chrono::milliseconds kFlushInterval(200);
-/// While saves keep coming, a checkpoint waits for this many intervals, but not longer than this.
-constexpr int kIntervalsMax = 10;
-constexpr std::chrono::microseconds kWaitMax = std::chrono::seconds(1);
 /// More changes share pages well enough, and would no longer fit into the processor's cache.
 constexpr std::size_t kChangesToWaitMax = 4'096;
 /// A checkpoint is due once the changed records in memory exceed this number or size.
@@ -216,8 +213,9 @@ void JournaledDisk::arm_alarm() {
 /// coming, collect more of them. At durability low only checkpoints flush, so they cannot wait.
 void JournaledDisk::wait_for_checkpoint(std::chrono::microseconds waited) {
   const std::chrono::microseconds interval(options_.checkpoint_interval_us);
-  const bool may_wait_again = options_.durability != Durability::kLow && !space_.low &&
-                              waited + 2 * interval <= std::min(kIntervalsMax * interval, kWaitMax);
+  const std::chrono::microseconds wait_max(options_.checkpoint_wait_max_us);
+  const bool may_wait_again =
+      options_.durability != Durability::kLow && !space_.low && waited + 2 * interval <= wait_max;
   const auto ring = [=, this, sequence = journal_.last_sequence()] {
     if (may_wait_again && !space_.full && journal_.last_sequence() != sequence &&
         overlay_->changes() < kChangesToWaitMax) {

@@ -39,7 +39,7 @@ class JournaledDisk final : public Disk {
 
   struct Options {
     /// A checkpoint begins once the journal has grown by `checkpoint_bytes`, or once a record has
-    /// waited `checkpoint_interval_us` for a checkpoint. Further saves prolong that wait.
+    /// waited `checkpoint_interval_us` for a checkpoint.
     std::uint64_t checkpoint_bytes = 0;
     std::uint64_t checkpoint_interval_us = 0;
     /// Approximate size of the record cache.
@@ -52,6 +52,8 @@ class JournaledDisk final : public Disk {
     /// Keys are scanned for the filter once there was a failed lookup for this many bytes of the
     /// database. Until then the lookups are cheaper than the scan.
     std::uint64_t scanned_bytes_per_miss = 64 << 10;
+    /// While saves keep coming, and change few records, a checkpoint may wait this long.
+    std::uint64_t checkpoint_wait_max_us = 0;
   };
   /// The objects that a JournaledDisk uses. They must outlive the JournaledDisk.
   struct Parts {

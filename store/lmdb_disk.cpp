@@ -20,6 +20,8 @@
 namespace ticketd::store {
 namespace {
 
+/// At low rates, a checkpoint waits for up to this many intervals.
+constexpr std::uint64_t kCheckpointIntervalsMax = 10;
 /// Writing a snapshot for a lagging member must leave at least map_bytes / kSpareDivisor free on
 /// the disk. This is half of the free space that a node needs to issue tickets (checkpoint.cpp). A
 /// backup must never stop tickets, so its snapshot must leave Snapshots::kOrderedSpareFactor times
@@ -147,6 +149,7 @@ Impl::Impl(DirectoryLock lock, DiskOptions options, Post post, const MakeWriter&
   JournaledDisk::Options disk_options;
   disk_options.checkpoint_bytes = options_.checkpoint_bytes;
   disk_options.checkpoint_interval_us = options_.checkpoint_interval_us;
+  disk_options.checkpoint_wait_max_us = kCheckpointIntervalsMax * options_.checkpoint_interval_us;
   disk_options.durability = options_.durability;
   disk_options.machines = options_.machines;
   disk_options.deferred_bytes = std::min(kDeferredBytesMax, options_.map_bytes / kDeferredDivisor);

@@ -13,11 +13,11 @@ namespace ticketd::sim {
 namespace {
 
 constexpr const char* kNames[] = {
-    "loss",       "duplicates", "reorder",   "delay",    "clogs",     "partitions", "damage",
-    "breaks",     "crashes",    "stops",     "pauses",   "slow-disk", "hung-disk",  "io-errors",
-    "full-disk",  "wipes",      "clocks",    "membership", "transfers", "tiny-limits", "compaction",
-    "bad-files",  "cold-state", "slow-loop", "give-ups",
-    "bit-rot",    "power-cuts", "usurpers", "upgrades", "data-rot"};
+    "loss",      "duplicates",  "reorder",    "delay",     "clogs",      "partitions",
+    "damage",    "breaks",      "crashes",    "stops",     "pauses",     "slow-disk",
+    "hung-disk", "io-errors",   "full-disk",  "wipes",     "clocks",     "membership",
+    "transfers", "tiny-limits", "compaction", "bad-files", "cold-state", "slow-loop",
+    "give-ups",  "bit-rot",     "power-cuts", "usurpers",  "upgrades",   "data-rot"};
 static_assert(std::size(kNames) == kFaults);
 
 unsigned permille(Random& random, unsigned high) {
@@ -214,6 +214,7 @@ void draw_disk(const Plan& plan, Knobs& knobs) {
   knobs.write_min = log_uniform(random, 50, 500);
   knobs.write_max = knobs.write_min + log_uniform(random, 10, 2'000);
   knobs.checkpoint_interval = log_uniform(random, 20'000, 1'000'000);
+  knobs.checkpoint_wait_max = stream(plan.seed, "checkpoint-wait").below(500'000);
   Random slow = stream(plan.seed, "slow-disk");
   if (plan.faults.has(Fault::kSlowDisk)) {
     knobs.slow_write_permille = permille(slow, 200);
@@ -300,8 +301,7 @@ void draw_load(const Plan& plan, Knobs& knobs) {
   knobs.count_max = log_uniform(random, 1, 5);
   knobs.allow_delete = plan.seed % 4 == 0;
   Random keys = stream(plan.seed, "keys");
-  knobs.key_reuse_permille =
-      keys.chance(1, 2) ? 0 : static_cast<unsigned>(keys.between(1, 400));
+  knobs.key_reuse_permille = keys.chance(1, 2) ? 0 : static_cast<unsigned>(keys.between(1, 400));
   if (keys.chance(1, 3)) knobs.key_age_us = log_uniform(keys, 1'000'000, 60'000'000);
   knobs.read_back_permille = permille(keys, 500);
   Random distinct = stream(plan.seed, "distinct counts");

@@ -146,6 +146,7 @@ struct Knobs {
   unsigned slow_write_permille = 0;
   Micros slow_write_max = 0;
   Micros checkpoint_interval = 100'000;
+  Micros checkpoint_wait_max = 0;
   /// How many applied entries a checkpoint leaves in the log.
   std::uint64_t log_tail = 100'000;
   unsigned bad_file_permille = 0;

@@ -105,11 +105,12 @@ void Drills::hang_successor() {
   }
   cut(links_of(laggards));
   // Compaction takes two checkpoints: the first stores the entries, and the second discards them.
-  constexpr Micros kCheckpointWaitMax = 1'000'000;
+  const Micros wait =
+      std::max(simulation_.knobs.checkpoint_interval, simulation_.knobs.checkpoint_wait_max);
   const std::uint64_t log_tail = std::exchange(simulation_.knobs.log_tail, 0);
   for (int checkpoints = 0; checkpoints < 2; ++checkpoints) {
     require_service("a minority is cut off", {&leader});
-    simulation_.run_for(kCheckpointWaitMax + kAtOnce);
+    simulation_.run_for(wait + kAtOnce);
   }
   simulation_.knobs.log_tail = log_tail;
   heal(links_of(laggards));

@@ -17,8 +17,14 @@ constexpr std::size_t kEntriesPerSector = 8;
 constexpr Micros kColdCachePeriod = 1'000'000;
 
 store::JournaledDisk::Options options_of(const Knobs& knobs) {
-  return {knobs.checkpoint_bytes, knobs.checkpoint_interval, knobs.cache_bytes, knobs.durability,
-          &replica::machines(), knobs.deferred_bytes, knobs.scanned_bytes_per_miss};
+  return {knobs.checkpoint_bytes,
+          knobs.checkpoint_interval,
+          knobs.cache_bytes,
+          knobs.durability,
+          &replica::machines(),
+          knobs.deferred_bytes,
+          knobs.scanned_bytes_per_miss,
+          knobs.checkpoint_wait_max};
 }
 
 }  // namespace
