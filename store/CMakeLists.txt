@@ -1,8 +1,8 @@
 ticketd_library(store
   SOURCES as_owner.cpp batch.cpp changes.cpp checked_engine.cpp directory.cpp disk_install.cpp
           disk_prefetch.cpp disk_read.cpp disk_space.cpp journaled_disk.cpp lmdb_disk.cpp
-          member_file.cpp open.cpp overlay.cpp read_only.cpp record_cache.cpp restoration.cpp worker.cpp
-          records/deferred_changes.cpp records/known_keys.cpp
+          member_file.cpp open.cpp overlay.cpp read_only.cpp record_cache.cpp restoration.cpp
+          worker.cpp records/deferred_changes.cpp records/known_keys.cpp
           records/merged_walk.cpp records/segments.cpp records/sorted_run.cpp
           files/durable.cpp files/file.cpp files/file_system.cpp files/mapping_faults.cpp
           files/page_cache.cpp files/permissions.cpp files/restart.cpp files/rlimits.cpp

@@ -25,10 +25,12 @@ Total MemberReport::metric(std::string_view name, std::uint64_t expected, Total:
   return {name, std::stoull(metrics.substr(at + start.size(), 20)), expected, kind};
 }
 
-bool TotalsChecks::is_current(const Process& process) const {
+/// The status reads records, so the process may meet damage here.
+bool TotalsChecks::read_if_current(Process& process, Totals& totals) const {
   return process.up() && !process.durable().has_met_damage &&
          !simulation_.oracle.is_replacing_log(process.index()) &&
-         process.replica().position().index == simulation_.oracle.reference.last();
+         process.replica().position().index == simulation_.oracle.reference.last() &&
+         process.until_damage([&] { totals = totals_of(process); });
 }
 
 Totals TotalsChecks::totals_of(Process& process) const {
@@ -82,14 +84,15 @@ void TotalsChecks::add_members(const MemberReport& report, Totals& totals) const
 
 void TotalsChecks::check_counters() {
   for (const auto& process : simulation_.processes()) {
-    if (!is_current(*process)) continue;
+    Totals totals;
+    if (!read_if_current(*process, totals)) continue;
     const replica::Replica& member = process->replica();
     Sample now{process->life(),
                member.position().index.value - member.counters().entries_applied,
                member.node().current_term(),
                member.node().leader().has_value(),
                member.leads(),
-               totals_of(*process)};
+               std::move(totals)};
     const auto [before, is_first] = samples_.try_emplace(process->index());
     if (!is_first) compare(*process, before->second, now);
     before->second = std::move(now);
@@ -115,8 +118,9 @@ std::string TotalsChecks::wrong_gauge() const {
   for (const auto& process : simulation_.processes()) {
     if (!process->up()) continue;
     const std::string who = "process " + std::to_string(process->index());
-    if (!is_current(*process)) return who + " lags";
-    for (const Total& total : totals_of(*process)) {
+    Totals totals;
+    if (!read_if_current(*process, totals)) return who + " lags";
+    for (const Total& total : totals) {
       if (total.kind != Total::Kind::kGauge || total.shown == total.expected) continue;
       return who + " shows " + std::to_string(total.shown) + " for " + std::string(total.name) +
              ", expected " + std::to_string(total.expected);

@@ -67,7 +67,7 @@ class TotalsChecks {
     Totals totals;
   };
 
-  bool is_current(const Process& process) const;
+  bool read_if_current(Process& process, Totals& totals) const;
   Totals totals_of(Process& process) const;
   void add_members(const MemberReport& report, Totals& totals) const;
   static void compare(const Process& process, const Sample& before, const Sample& now);
