@@ -323,6 +323,8 @@ void Operators::promote() {
     if (!process->up() || !stays_learner(process->node_id())) continue;
     store::Identity& identity = process->durable().identity;
     if (!simulation_.is_member(*process) || !learners_random_.chance(1, 2)) continue;
+    // Damage to a permanent learner has not counted against the majority.
+    if (is_lost(process->durable().member())) continue;
     ++simulation_.statistics.promotions;
     promoted_.insert(process->durable().member());
     identity.learner = false;
