@@ -22,7 +22,7 @@ ticketd_test(store_crash
           io_error_test.cpp large_records_test.cpp rot_test.cpp seal_test.cpp
   LINKS store_fixture store
   LABELS store
-  TIMEOUT 600)
+  TIMEOUT 300)
 
 # With sanitizers, only these tests run long enough to repay the time for optimizing.
 if(TICKETD_SANITIZE)
