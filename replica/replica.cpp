@@ -54,6 +54,7 @@ Replica::Replica(ReplicaOptions options, Services& services, const store::Opened
                       serve(call, std::move(respond));
                     }),
       membership_(context_, peers_, leader_calls_, waits_),
+      upgrades_(context_, peers_, leader_calls_, waits_),
       verifier_(context_, peers_, applier_, machines_),
       report_(context_, peers_, leader_calls_, services_, verifier_),
       next_report_(loop.now()) {
@@ -299,7 +300,7 @@ void Replica::report_to_members() {
   report_.send();
   verifier_.compare_digests();
   leader_calls_.watch_majority();
-  membership_.follow_formats();
+  upgrades_.follow();
   peers_.probe_all();
 }
 

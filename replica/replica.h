@@ -21,6 +21,7 @@
 #include "replica/disk_event.h"
 #include "replica/leader_calls.h"
 #include "replica/loop.h"
+#include "replica/members/format_upgrades.h"
 #include "replica/members/membership.h"
 #include "replica/members/peers.h"
 #include "replica/reads.h"
@@ -50,8 +51,9 @@ struct ReplicaCounters {
 /// Node hands its pending work to the disk, the transport and the Applier. Whenever one of these
 /// finishes a job, another turn is scheduled.
 ///
-/// Peers keeps track of the other members, Membership changes the cluster, LeaderCalls sends
-/// requests to the leader, Report gathers the status, and Verifier looks for damage.
+/// Peers keeps track of the other members, Membership changes the cluster, FormatUpgrades activates
+/// log formats, LeaderCalls sends requests to the leader, Report gathers the status, and Verifier
+/// looks for damage.
 ///
 /// Owned by LocalMember. Call start(), shut_down() and close() in this order. After close(), the
 /// replica makes no more calls and ignores late completions. Everything passed to the constructor
@@ -199,6 +201,7 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   Waits waits_;
   LeaderCalls leader_calls_;
   Membership membership_;
+  FormatUpgrades upgrades_;
   Verifier verifier_;
   Report report_;
 

@@ -187,7 +187,7 @@ void Replica::on_message(raft::Envelope envelope) {
 
 void Replica::on_status(raft::MemberId from, const net::MemberStatus& status) {
   if (context_.has_ended()) return;
-  membership_.warn_of_old_program(from, status);
+  upgrades_.warn_of_old_program(from, status);
   peers_.reported(from, status);
   leader_calls_.watch_majority();
   verifier_.compare_digests();
@@ -236,6 +236,8 @@ void Replica::serve(const net::Call& call, net::Responder respond) {
             std::is_same_v<Typed, net::QueryCall> || std::is_same_v<Typed, net::BackupCall>;
         if constexpr (kIsOther) {
           callbacks_.other_call(call, std::move(respond));
+        } else if constexpr (std::is_same_v<Typed, net::UpgradeCall>) {
+          upgrades_.answer(typed, respond);
         } else if constexpr (requires { membership_.answer(typed, respond); }) {
           membership_.answer(typed, std::move(respond));
         } else {

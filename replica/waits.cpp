@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "replica/context.h"
 
 namespace ticketd::replica {
 
@@ -20,6 +21,18 @@ void Waits::add(std::function<bool()> attempt, raft::Micros timeout, std::functi
                 For what) {
   waits_.push_back({std::move(attempt), host_.now() + timeout, std::move(expired), what});
   host_.wake();
+}
+
+void Waits::confirm(raft::Index index, std::function<bool()> is_so, std::string done,
+                    const std::string& what, raft::Micros timeout, const net::Responder& respond) {
+  const std::string lost = "leadership was lost before " + what + " was confirmed";
+  add(
+      [this, index, is_so = std::move(is_so), done = std::move(done), lost, respond] {
+        if (host_.state().position().index < index) return false;
+        is_so() ? respond(net::DoneReply{done}) : respond(error(Reason::kNoLeader, lost));
+        return true;
+      },
+      timeout, [respond, lost] { respond(error(Reason::kUnknown, lost)); }, For::kEntry);
 }
 
 net::Responder Waits::answer_in_time(net::Responder respond, raft::Micros timeout,

@@ -58,19 +58,6 @@ std::string fault_of(const net::JoinCall& call, const raft::Configuration& confi
 /// Waits until the entry at `index` has been applied. If is_so() then returns true, the change took
 /// effect, and the response is the message `done`. Otherwise another leader has overwritten the
 /// entry, and the response is an error. `what` names the change in that error.
-void Membership::await_change(raft::Index index, std::function<bool()> is_so, std::string done,
-                              const std::string& what, const net::Responder& respond) {
-  const std::string lost = "leadership was lost before " + what + " was confirmed";
-  waits_.add(
-      [this, index, is_so = std::move(is_so), done = std::move(done), lost, respond] {
-        if (context_.host.state().position().index < index) return false;
-        is_so() ? respond(net::DoneReply{done}) : respond(error(Reason::kNoLeader, lost));
-        return true;
-      },
-      context_.options.request_timeout, [respond, lost] { respond(error(Reason::kUnknown, lost)); },
-      Waits::For::kEntry);
-}
-
 void Membership::answer(const net::MembersCall&, net::Responder respond) {
   if (auto refusal = leader_.not_leading()) return respond(*refusal);
   if (waits_.refuse(respond)) return;
@@ -141,8 +128,7 @@ void Membership::begin_removal(const raft::Member& member, raft::Index expected,
         "cannot remove a member before the cluster is complete: " + context_.host.why_closed()));
   }
   if (member.id == context_.self() && configuration.voter_count() > 1) {
-    // The caller will retry, and be redirected to the new leader.
-    return hand_over(std::nullopt, respond, true);
+    return hand_over_before_removal(respond);
   }
   if (member.voter && configuration.voter_count() == 1) {
     return respond(leader_.refusal(raft::Refusal::kLastVoter, member.id.node));
@@ -161,6 +147,24 @@ void Membership::begin_removal(const raft::Member& member, raft::Index expected,
       [this, respond, node = member.id.node] {
         respond(leader_.refusal(raft::Refusal::kNoLiveQuorum, node));
       });
+}
+
+/// The caller will retry, and be redirected to the new leader. A removed member learns nothing
+/// more, so the answer waits for the results of this leader's last entries.
+void Membership::hand_over_before_removal(const net::Responder& respond) {
+  const auto chosen = context_.node.transfer_leadership(context_.now(), std::nullopt);
+  if (!chosen) return respond(leader_.refusal(chosen.refusal(), context_.self().node));
+  const auto ask_again = [respond] {
+    respond(error(Reason::kBusy,
+                  "this node is the leader, and must transfer leadership first; try again"));
+  };
+  waits_.add(
+      [this, ask_again, term = context_.node.current_term()] {
+        if (context_.host.state().position().term <= term) return false;
+        ask_again();
+        return true;
+      },
+      context_.options.raft.election_timeout_max, ask_again);
 }
 
 bool Membership::heard_majority_since(const raft::Configuration& next, raft::Time since) const {
@@ -186,9 +190,9 @@ void Membership::remove(raft::MemberId member, raft::Index expected,
   const auto is_gone = [this, member] {
     return context_.committed_members().find(member) == nullptr;
   };
-  await_change(proposed->index, is_gone,
-               "node " + std::to_string(member.node.value) + " was removed", "the removal",
-               respond);
+  waits_.confirm(proposed->index, is_gone,
+                 "node " + std::to_string(member.node.value) + " was removed", "the removal",
+                 context_.options.request_timeout, respond);
 }
 
 void Membership::answer(const net::TransferCall& call, const net::Responder& respond) {
@@ -205,28 +209,9 @@ void Membership::answer(const net::TransferCall& call, const net::Responder& res
     }
     target = member->id;
   }
-  hand_over(target, respond, false);
-}
-
-void Membership::hand_over(std::optional<raft::MemberId> target, const net::Responder& respond,
-                           bool then_ask_again) {
   const auto chosen = context_.node.transfer_leadership(context_.now(), target);
   if (!chosen) {
     return respond(leader_.refusal(chosen.refusal(), target ? target->node : context_.self().node));
-  }
-  if (then_ask_again) {
-    // A removed member learns nothing more. So first wait for the results of its last entries.
-    const auto ask_again = [respond] {
-      respond(error(Reason::kBusy,
-                    "this node is the leader, and must transfer leadership first; try again"));
-    };
-    return waits_.add(
-        [this, ask_again, term = context_.node.current_term()] {
-          if (context_.host.state().position().term <= term) return false;
-          ask_again();
-          return true;
-        },
-        context_.options.raft.election_timeout_max, ask_again);
   }
   waits_.add(
       [this, respond] {
@@ -371,87 +356,6 @@ void Membership::follow() {
       committed.index.value > self.incarnation.value && !context_.host.leads()) {
     context_.end(End::kRemoved, "this node was removed from the cluster");
   }
-}
-
-// --- The log format ------------------------------------------------------------------------------
-
-/// Returns the reason why `format` cannot be activated now, such as a member that must be upgraded
-/// first. Returns an empty string if it can be activated.
-std::string Membership::obstacle_to(raft::LogFormat format) const {
-  // Refuse if space is low. The entry that activates the format bypasses the journal and goes
-  // straight to the database. If it did not fit there, it would block all later entries.
-  if (std::string lack = context_.host.lack_of_space(); !lack.empty()) return lack;
-  for (const raft::Member& member : context_.members().members()) {
-    if (member.id == context_.self()) continue;
-    const std::string node = "node " + std::to_string(member.id.node.value);
-    const net::MemberStatus* status = peers_.book().status(member.id);
-    // A member that is down may return with a different release.
-    if (status == nullptr || !peers_.is_present(member.id)) {
-      return node +
-             " does not respond, and may still run an older ticketd: start it or remove it from "
-             "the cluster, then try again";
-    }
-    if (status->newest_format < format) {
-      return node + " runs " + (status->version.empty() ? "an older ticketd" : status->version) +
-             ", which only reads log formats up to " + std::to_string(status->newest_format) +
-             ", not " + std::to_string(format) + ": upgrade it first";
-    }
-  }
-  return {};
-}
-
-/// Tracks how long all members have been able to read a newer format. Followers track this too, so
-/// that the wait does not restart when the leader changes.
-void Membership::follow_formats() {
-  const raft::Configuration& configuration = context_.members();
-  raft::LogFormat common = context_.options.newest_format;
-  for (const raft::Member& member : configuration.members()) {
-    if (member.id == context_.self()) continue;
-    const net::MemberStatus* status = peers_.book().status(member.id);
-    common = std::min(common, status == nullptr ? raft::kOldestLogFormat : status->newest_format);
-  }
-  const raft::Time now = context_.now();
-  if (std::exchange(common_format_, common) != common) common_since_ = now;
-  const bool due =
-      context_.options.upgrade_after && now >= common_since_ + *context_.options.upgrade_after;
-  if (!due || common <= configuration.log_format() || !context_.node.ready_to_serve()) return;
-  if (obstacle_to(common).empty() && context_.node.raise_log_format(now, common)) {
-    logger::info("activating log format {}: all members have supported it for long enough", common);
-  }
-}
-
-/// Warns if the member cannot read the active log format. The warning is repeated only if the
-/// member is upgraded and later downgraded.
-void Membership::warn_of_old_program(raft::MemberId member, const net::MemberStatus& status) const {
-  const raft::LogFormat in_force = context_.committed_members().log_format();
-  if (status.newest_format >= in_force) return;
-  const net::MemberStatus* before = peers_.book().status(member);
-  if (before != nullptr && before->newest_format < in_force) return;
-  logger::warn(
-      "member {} runs an older ticketd, which cannot read the current log format {}: it receives "
-      "no more data until it is restarted with the newer ticketd",
-      member.node.value, in_force);
-}
-
-void Membership::answer(const net::UpgradeCall&, const net::Responder& respond) {
-  if (auto refusal = leader_.not_leading()) return respond(*refusal);
-  const raft::LogFormat format = context_.options.newest_format;
-  const std::string name = "log format " + std::to_string(format);
-  if (context_.committed_members().log_format() >= format) {
-    return respond(net::DoneReply{name + " is already active"});
-  }
-  if (std::string obstacle = obstacle_to(format); !obstacle.empty()) {
-    return respond(error(Reason::kRefused, std::move(obstacle)));
-  }
-  if (waits_.refuse(respond)) return;
-  const auto proposed = context_.node.raise_log_format(context_.now(), format);
-  if (!proposed) return respond(leader_.refusal(proposed.refusal(), context_.self().node));
-  const LogEvent event("log_format", {{"format", std::uint64_t{format}}});
-  logger::info("activating log format {}", format);
-  const auto in_force_here = [this, format] {
-    return context_.committed_members().log_format() >= format;
-  };
-  await_change(proposed->index, in_force_here, name + " is now active", "the upgrade", respond);
 }
 
 }  // namespace ticketd::replica

@@ -1,8 +1,8 @@
-// Changes of the cluster: its members, its leader and its log format.
+// Changes of the cluster: its members and its leader.
 #pragma once
 
 #include <cstdint>
-#include <functional>
+#include <optional>
 #include <string>
 
 #include "net/transport.h"
@@ -14,20 +14,12 @@
 namespace ticketd::replica {
 
 /// Changes the cluster at the request of operators, joiners and members: nodes join, leave and are
-/// promoted, leadership is handed over, and a new log format is activated. Also tracks how this
-/// node itself joins and leaves. Owned by a Replica. Use only on the event loop's thread.
-///
-/// A new log format is activated by a configuration entry, once every member can read it. Until
-/// then, members can be downgraded. A member that is downgraded just before the activation receives
-/// no more entries, and the others log a warning.
+/// promoted, and leadership is handed over. Also tracks how this node itself joins and leaves.
+/// Owned by a Replica. Use only on the event loop's thread.
 class Membership {
  public:
   Membership(const Context& context, Peers& peers, const LeaderCalls& leader, Waits& waits)
-      : context_(context),
-        peers_(peers),
-        leader_(leader),
-        waits_(waits),
-        common_since_(context.began) {}
+      : context_(context), peers_(peers), leader_(leader), waits_(waits) {}
 
   // --- Calls on the peer port --------------------------------------------------------------------
   void answer(const net::MembersCall& call, net::Responder respond);
@@ -35,7 +27,6 @@ class Membership {
   void answer(const net::RemoveCall& call, const net::Responder& respond);
   void answer(const net::TransferCall& call, const net::Responder& respond);
   void answer(const net::LeaveCall& call, const net::Responder& respond);
-  void answer(const net::UpgradeCall& call, const net::Responder& respond);
 
   // --- From other front ends, at the leader ------------------------------------------------------
   /// Answers once the learner with that node id has become a voter. The leader promotes it when it
@@ -62,23 +53,13 @@ class Membership {
   /// Call this after each turn. Ends the replica if the cluster has removed this node.
   void follow();
 
-  // --- The log format ----------------------------------------------------------------------------
-  /// Call this a few times a second.
-  void follow_formats();
-  /// Call this before Peers::reported().
-  void warn_of_old_program(raft::MemberId member, const net::MemberStatus& status) const;
-
  private:
-  std::string obstacle_to(raft::LogFormat format) const;
   bool keeps_up_as_learner() const;
   void begin_removal(const raft::Member& member, raft::Index expected,
                      const net::Responder& respond);
   void remove(raft::MemberId member, raft::Index expected, const net::Responder& respond);
   bool heard_majority_since(const raft::Configuration& next, raft::Time since) const;
-  void hand_over(std::optional<raft::MemberId> target, const net::Responder& respond,
-                 bool then_ask_again);
-  void await_change(raft::Index index, std::function<bool()> is_so, std::string done,
-                    const std::string& what, const net::Responder& respond);
+  void hand_over_before_removal(const net::Responder& respond);
 
   const Context& context_;
   Peers& peers_;
@@ -87,9 +68,6 @@ class Membership {
   bool voting_ = false;
   bool learning_ = false;
   raft::Time leaving_until_;
-  /// The newest log format that all members can read, and the time when this node learned of it.
-  raft::LogFormat common_format_ = raft::kOldestLogFormat;
-  raft::Time common_since_;
 };
 
 }  // namespace ticketd::replica

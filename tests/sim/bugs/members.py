@@ -96,18 +96,19 @@ BUGS = (
         ("--faults", "full-disk,crashes", "--operations", "100")),
     Bug("format-raised-over-an-old-member",
         "a new log format is activated although a member cannot read it", (
-        Edit("replica/members/membership.cpp", "    if (status->newest_format < format) {\n",
+        Edit("replica/members/format_upgrades.cpp",
+             "    if (status->newest_format < format) {\n",
              "    if (status->newest_format < format && member.id.node.value % 2 == 0) {\n"),)),
     Bug("format-raised-over-a-silent-member",
         "a member that has not reported its release counts as upgraded", (
-        Edit("replica/members/membership.cpp",
+        Edit("replica/members/format_upgrades.cpp",
              "    if (status == nullptr || !peers_.is_present(member.id)) {\n",
              "    if (status == nullptr) continue;\n    if (!peers_.is_present(member.id)) {\n"),)),
     Bug("old-joiner-admitted", "a new member need not be able to read the log format", (
         Edit("replica/members/membership.cpp",
              "  if (call.newest_format < configuration.log_format()) {\n", "  if (false) {\n"),)),
     Bug("upgrade-wait-survives-a-downgrade", "the wait for a new format does not start again", (
-        Edit("replica/members/membership.cpp",
+        Edit("replica/members/format_upgrades.cpp",
              "if (std::exchange(common_format_, common) != common)",
              "if (std::exchange(common_format_, std::max(common_format_, common)) < common)"),),
         ("--faults", "upgrades,stops", "--nodes", "3", "--operations", "1000", "--clients", "1")),
@@ -118,7 +119,7 @@ BUGS = (
              "        !call.learner) {"),), MEMBERSHIP_CHANGES),
     Bug("upgrade-ignores-learners",
         "a log format is activated that a learner cannot read", (
-            Edit("replica/members/membership.cpp",
+            Edit("replica/members/format_upgrades.cpp",
                  "continue;\n    const std::string node = ",
                  "continue;\n    if (!member.voter) continue;\n    const std::string node = "),),
         WITH_LEARNER),

@@ -1,0 +1,95 @@
+#include "replica/members/format_upgrades.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <utility>
+
+#include "base/log_event.h"
+#include "base/logger.h"
+
+namespace ticketd::replica {
+
+using services::Reason;
+
+/// Returns the reason why `format` cannot be activated now, such as a member that must be upgraded
+/// first. Returns an empty string if it can be activated.
+std::string FormatUpgrades::obstacle_to(raft::LogFormat format) const {
+  // Refuse if space is low. The entry that activates the format bypasses the journal and goes
+  // straight to the database. If it did not fit there, it would block all later entries.
+  if (std::string lack = context_.host.lack_of_space(); !lack.empty()) return lack;
+  for (const raft::Member& member : context_.members().members()) {
+    if (member.id == context_.self()) continue;
+    const std::string node = "node " + std::to_string(member.id.node.value);
+    const net::MemberStatus* status = peers_.book().status(member.id);
+    // A member that is down may return with a different release.
+    if (status == nullptr || !peers_.is_present(member.id)) {
+      return node +
+             " does not respond, and may still run an older ticketd: start it or remove it from "
+             "the cluster, then try again";
+    }
+    if (status->newest_format < format) {
+      return node + " runs " + (status->version.empty() ? "an older ticketd" : status->version) +
+             ", which only reads log formats up to " + std::to_string(status->newest_format) +
+             ", not " + std::to_string(format) + ": upgrade it first";
+    }
+  }
+  return {};
+}
+
+/// Tracks how long all members have been able to read a newer format. Followers track this too, so
+/// that the wait does not restart when the leader changes.
+void FormatUpgrades::follow() {
+  const raft::Configuration& configuration = context_.members();
+  raft::LogFormat common = context_.options.newest_format;
+  for (const raft::Member& member : configuration.members()) {
+    if (member.id == context_.self()) continue;
+    const net::MemberStatus* status = peers_.book().status(member.id);
+    common = std::min(common, status == nullptr ? raft::kOldestLogFormat : status->newest_format);
+  }
+  const raft::Time now = context_.now();
+  if (std::exchange(common_format_, common) != common) common_since_ = now;
+  const bool due =
+      context_.options.upgrade_after && now >= common_since_ + *context_.options.upgrade_after;
+  if (!due || common <= configuration.log_format() || !context_.node.ready_to_serve()) return;
+  if (obstacle_to(common).empty() && context_.node.raise_log_format(now, common)) {
+    logger::info("activating log format {}: all members have supported it for long enough", common);
+  }
+}
+
+/// Warns if the member cannot read the active log format. The warning is repeated only if the
+/// member is upgraded and later downgraded.
+void FormatUpgrades::warn_of_old_program(raft::MemberId member,
+                                         const net::MemberStatus& status) const {
+  const raft::LogFormat in_force = context_.committed_members().log_format();
+  if (status.newest_format >= in_force) return;
+  const net::MemberStatus* before = peers_.book().status(member);
+  if (before != nullptr && before->newest_format < in_force) return;
+  logger::warn(
+      "member {} runs an older ticketd, which cannot read the current log format {}: it receives "
+      "no more data until it is restarted with the newer ticketd",
+      member.node.value, in_force);
+}
+
+void FormatUpgrades::answer(const net::UpgradeCall&, const net::Responder& respond) {
+  if (auto refusal = leader_.not_leading()) return respond(*refusal);
+  const raft::LogFormat format = context_.options.newest_format;
+  const std::string name = "log format " + std::to_string(format);
+  if (context_.committed_members().log_format() >= format) {
+    return respond(net::DoneReply{name + " is already active"});
+  }
+  if (std::string obstacle = obstacle_to(format); !obstacle.empty()) {
+    return respond(error(Reason::kRefused, std::move(obstacle)));
+  }
+  if (waits_.refuse(respond)) return;
+  const auto proposed = context_.node.raise_log_format(context_.now(), format);
+  if (!proposed) return respond(leader_.refusal(proposed.refusal(), context_.self().node));
+  const LogEvent event("log_format", {{"format", std::uint64_t{format}}});
+  logger::info("activating log format {}", format);
+  const auto in_force_here = [this, format] {
+    return context_.committed_members().log_format() >= format;
+  };
+  waits_.confirm(proposed->index, in_force_here, name + " is now active", "the upgrade",
+                 context_.options.request_timeout, respond);
+}
+
+}  // namespace ticketd::replica
