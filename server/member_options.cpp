@@ -34,6 +34,15 @@ replica::ReplicaOptions replica_options_of(const NodeOptions& options, const sto
   return replica;
 }
 
+net::TcpOptions peer_options_of(const NodeOptions& options) {
+  net::TcpOptions peer;
+  peer.host = options.host;
+  peer.port = options.raft_port;
+  peer.election_timeout = options.election_timeout;
+  peer.seed = replica::random_id();
+  return peer;
+}
+
 replica::ServiceOptions service_options_of(const NodeOptions& options) {
   const auto milliseconds = [](std::chrono::milliseconds time) {
     return static_cast<std::uint32_t>(time.count());

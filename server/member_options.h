@@ -1,6 +1,7 @@
-// Converts the options of a node into options for its replica and services.
+// Converts the options of a node into options for its replica, its services and its peer port.
 #pragma once
 
+#include "net/tcp_transport.h"
 #include "replica/replica.h"
 #include "replica/services.h"
 #include "server/run.h"
@@ -13,6 +14,8 @@ namespace ticketd::server {
 replica::ReplicaOptions replica_options_of(const NodeOptions& options, const store::Opened& opened,
                                            std::uint64_t verified_s);
 replica::ServiceOptions service_options_of(const NodeOptions& options);
+/// Does not set security and permissions.
+net::TcpOptions peer_options_of(const NodeOptions& options);
 ticket::KeyLimits key_limits_of(const NodeOptions& options);
 
 }  // namespace ticketd::server

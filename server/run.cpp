@@ -1,6 +1,5 @@
 #include "server/run.h"
 
-#include <algorithm>
 #include <asio/executor_work_guard.hpp>
 #include <asio/io_context.hpp>
 #include <asio/post.hpp>
@@ -24,12 +23,12 @@
 #include "server/front_ends.h"
 #include "server/join/admission.h"
 #include "server/join/advertised.h"
-#include "server/join/host_advice.h"
 #include "server/join/join_progress.h"
 #include "server/join/list_watch.h"
 #include "server/join/member_disk.h"
 #include "server/join/old_member_search.h"
 #include "server/join/prober.h"
+#include "server/manager_reports.h"
 #include "server/member_options.h"
 #include "server/security/certificate_expiry.h"
 #include "server/security/client_security.h"
@@ -41,6 +40,7 @@
 #include "server/security/trusted_authorities.h"
 #include "server/service_manager.h"
 #include "server/signals.h"
+#include "server/start_warnings.h"
 #include "server/status/monitor.h"
 #include "server/status/stall_watch.h"
 #include "store/files/durable.h"
@@ -51,16 +51,6 @@
 namespace ticketd::server {
 
 namespace {
-
-/// Returns the node's role for status messages, such as "leader in term 2".
-std::string role_in_words(replica::Replica& replica) {
-  const raft::Node& node = replica.node();
-  const std::string term = " in term " + std::to_string(node.current_term().value);
-  if (replica.leads()) return "leader" + term;
-  const auto leader = node.leader();
-  return leader ? "follower of node " + std::to_string(leader->node.value) + term
-                : "no leader" + term;
-}
 
 int exit_code(replica::End why) {
   return why == replica::End::kRemoved ? kExitRemoved : kExitError;
@@ -101,7 +91,7 @@ class NodeProcess {
   void make_member();
   void note_members();
   void log_serving() const;
-  void tell_service_manager();
+  NodeState state();
   void end(replica::End why, const std::string& message);
   void leave();
   void stop(int code);
@@ -119,7 +109,7 @@ class NodeProcess {
   Permissions permissions_{context_, begin_.how == Begin::How::kByList};
   Monitor monitor_{options_, stalls_, *permissions_.guard()};
   ServiceManager manager_;
-  asio::steady_timer manager_timer_{context_};
+  ManagerReports manager_reports_{context_, manager_, [this] { return state(); }};
   asio::steady_timer shutdown_timer_{context_};
 
   std::shared_ptr<net::TcpTransport> transport_;
@@ -200,19 +190,8 @@ Result<raft::Addresses> NodeProcess::listen() {
   if (begin_.how != Begin::How::kByList) {  // otherwise the list determines the node's address
     if (auto reachable = check_advertised(options_); !reachable) return reachable.error();
   }
-  net::TcpOptions peer_options;
-  for (const std::string& warning : host_warnings(options_.host, options_.advertise)) {
-    logger::warn("{}", warning);
-  }
-  if (const std::string warning =
-          access_warning(options_.security, begin_.how == Begin::How::kByList);
-      !warning.empty()) {
-    logger::warn("{}", warning);
-  }
-  peer_options.host = options_.host;
-  peer_options.port = options_.raft_port;
-  peer_options.election_timeout = options_.election_timeout;
-  peer_options.seed = std::random_device{}();
+  warn_of_addresses_and_access(options_, begin_);
+  net::TcpOptions peer_options = peer_options_of(options_);
   if (auto secured = peer_security_.open(options_.security); !secured) return secured.error();
   signals_.on_hang_up([this] { reloads_.reload_now(); });
   peer_options.security = peer_security_.now();
@@ -268,7 +247,7 @@ net::Probed NodeProcess::probed() const {
 /// starts the nodes one at a time would wait forever for the first node.
 void NodeProcess::wait_for_others() {
   if (serving_) serving_();
-  tell_service_manager();
+  manager_reports_.send();
 }
 
 void NodeProcess::forget_cluster() {
@@ -338,13 +317,7 @@ int NodeProcess::run() {
     client_security_.change(options.security);
     peer_security_.change(options.security);
   });
-  if (is_exposed(options_)) {
-    logger::warn(
-        "anyone who can reach the peer port, {}, has full access. To protect the port, create a "
-        "key with `ticketd key`, then set --cluster-key and `--peer-tls require`. To accept the "
-        "risk, set --open-access",
-        disk_.addresses().peer);
-  }
+  warn_of_open_peer_port(options_, disk_.addresses().peer);
   replica::Replica& replica = member_->replica();
   monitor_.set({&replica, &*disk_, transport_.get(), &member_->tickets()});
   stalls_.start();
@@ -353,7 +326,7 @@ int NodeProcess::run() {
   replica.start();
   front_ends_.start(*member_, *services_);
   log_serving();
-  tell_service_manager();
+  manager_reports_.send();
   if (begin_.how == Begin::How::kByList) {
     list_watch_.emplace(
         context_, options_, peer_security_, replica,
@@ -378,24 +351,11 @@ int NodeProcess::run() {
   return exit_code_;
 }
 
-/// Runs periodically on the event loop, so that a watchdog notices if the loop hangs.
-void NodeProcess::tell_service_manager() {
-  if (!manager_.listens()) return;
-  if (leaves_ || stopping_) manager_.ask_for_time();
-  if (stopping_ && !begins_again()) {
-    manager_.tell("STOPPING=1\nSTATUS=stopping");
-  } else {
-    // Report READY even without a leader, because the first of three nodes may wait a long time for
-    // the second.
-    manager_.tell("READY=1\nSTATUS=" +
-                  (member_ ? role_in_words(member_->replica()) : "waiting for " + waits_for_));
-  }
-  if (manager_.watchdog()) manager_.alive();
-  manager_timer_.expires_after(
-      std::min(kManagerInterval, manager_.watchdog().value_or(kManagerInterval) / 2));
-  manager_timer_.async_wait([this](asio::error_code error) {
-    if (!error) tell_service_manager();
-  });
+NodeState NodeProcess::state() {
+  return {.replica = member_ ? &member_->replica() : nullptr,
+          .waits_for = waits_for_,
+          .needs_time = leaves_ || stopping_,
+          .exits = stopping_ && !begins_again()};
 }
 
 void NodeProcess::log_serving() const {
@@ -436,7 +396,7 @@ void NodeProcess::leave() {
   if (stopping_ || options_.shutdown_delay.count() == 0) return stop(kExitOk);
   logger::info("shutting down in {} s; no longer reporting ready", options_.shutdown_delay.count());
   monitor_.leave();
-  tell_service_manager();
+  manager_reports_.send();
   shutdown_timer_.expires_after(options_.shutdown_delay);
   shutdown_timer_.async_wait([this](asio::error_code error) {
     if (!error) stop(kExitOk);
@@ -450,7 +410,7 @@ void NodeProcess::stop(int code) {
   old_members_.stop();
   exit_code_ = code;
   if (join_progress_) join_progress_->stop();
-  tell_service_manager();
+  manager_reports_.send();
   // The replica shuts down first but keeps running until the front ends are closed, so that it can
   // still redirect the last requests to the new leader.
   member_->replica().shut_down([this] { front_ends_.close([this] { finish(); }); });
