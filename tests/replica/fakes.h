@@ -99,6 +99,7 @@ class FakeDisk : public store::Disk {
   std::size_t largest_prefetch = 0;  // number of records in one call
   store::SpaceReport& space_report() { return space_; }
   raft::Micros flush = 300;
+  store::DiskCounters counted;
 
   void save(raft::Save save, Done done) override;
   services::Records& state() override { return memory_; }
@@ -120,7 +121,7 @@ class FakeDisk : public store::Disk {
     later(prefetch_time, [done = std::move(done)] { done(true); });
   }
   store::SpaceReport space() const override { return space_; }
-  store::DiskCounters counters() const override { return {}; }
+  store::DiskCounters counters() const override { return counted; }
   void close() override {}
 
  private:

@@ -87,6 +87,26 @@ TEST_CASE("only the node with a changed or missing record stops, although no cli
   }
 }
 
+TEST_CASE("records are verified again when they get checksums, unless the node is new") {
+  enum Age : std::uint8_t { kNew, kRunsForMinutes, kRestarted };
+  for (const Age age : {kNew, kRunsForMinutes, kRestarted}) {
+    CAPTURE(age);
+    Cluster cluster;
+    cluster.verify_interval = 3'600 * kSecond;
+    cluster.bootstrap(1);
+    cluster.take(cluster.await_leader());
+    if (age == kRunsForMinutes) cluster.world.run_for(120 * kSecond);
+    if (age == kRestarted) {
+      cluster.at(1).disk->checkpoint(1'000);
+      cluster.crash(1);
+      cluster.restart(1);
+    }
+    cluster.at(1).disk->counted.has_checksums = true;
+    cluster.world.run_for(2 * kSecond);
+    CHECK(cluster.at(1).verifications == (age == kNew ? 0 : 1));
+  }
+}
+
 TEST_CASE("a node does not look for damage while the majority depends on it") {
   Verifying cluster(kSecond);
   cluster.change_while_stopped(2, [](DurableState& durable) { durable.records.erase("s1600"); });

@@ -293,6 +293,34 @@ TEST_CASE("broken connections between members never leave a request with an unkn
   CHECK(after_break > 0);
 }
 
+TEST_CASE(
+    "while saves keep coming, checkpoints wait for a limited time, except at durability low") {
+  const auto checkpoints_in_10_s = [](Durability durability) {
+    Overrides calm;
+    calm.calm = true;
+    calm.operations = 5'000;
+    const Plan plan = draw_plan(1, calm);
+    Knobs knobs = draw_knobs(plan);
+    knobs.think_time_max = 40'000;
+    knobs.durability = durability;
+    knobs.half_bytes = knobs.checkpoint_bytes = 8 << 20;
+    knobs.checkpoint_wait_max = 1'000'000;
+    Simulation simulation(plan, knobs, nullptr);
+    std::vector<std::uint64_t> counts;
+    for (const Micros at : {3'000'000U, 13'000'000U}) {
+      simulation.events.after(at, [&] {
+        counts.push_back(simulation.process(0).replica().report().status().checkpoints);
+      });
+    }
+    simulation.run();
+    return counts.at(1) - counts.at(0);
+  };
+  const std::uint64_t waiting = checkpoints_in_10_s(Durability::kHigh);
+  CHECK(waiting >= 8);
+  CHECK(waiting <= 12);
+  CHECK(checkpoints_in_10_s(Durability::kLow) >= 60);
+}
+
 TEST_CASE("events are ordered by time, then by insertion") {
   Random random(7);
   EventQueue queue;
