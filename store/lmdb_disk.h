@@ -23,7 +23,7 @@ struct DiskOptions {
   /// 8.
   std::uint64_t log_tail_bytes = 0;
   /// A checkpoint begins once the journal has grown by `checkpoint_bytes`, or once a record has
-  /// waited `checkpoint_interval_us` for a checkpoint.
+  /// waited `checkpoint_interval_us` for a checkpoint. At low rates it may wait ten times as long.
   std::uint64_t checkpoint_bytes = 4 << 20;
   std::uint64_t checkpoint_interval_us = 100'000;
   Durability durability = Durability::kHigh;

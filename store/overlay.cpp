@@ -31,6 +31,7 @@ Overlay::Overlay(std::unique_ptr<StateView> view, std::uint64_t generation, std:
 
 std::optional<std::string> Overlay::find(std::string_view key) {
   const HashedKey hashed(key);
+  current_->expect(hashed);  // a record that is read is often changed next
   if (known_keys_.is_absent(hashed)) {
     return std::nullopt;
   }
