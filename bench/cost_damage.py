@@ -90,7 +90,8 @@ def cost_of_damage(given: argparse.Namespace, cluster: Cluster) -> None:
     say("references: a repair")
     restart_as_leader(cluster, place)
     began, ended = "restarted because of damaged data", "the repair is complete"
-    with ThreadPoolExecutor() as pool:
+    with ThreadPoolExecutor(1) as pool:
+        pool.submit(time.sleep, given.seconds / 2)  # the clients must be running first
         damage = pool.submit(damage_first_line, cluster, place, lambda: logged(began))
         cells = latencies(cluster, given.seconds,
                           lambda: damage.done() and (damage.exception() or logged(ended)))
