@@ -263,8 +263,8 @@ void Process::stop() {
           transport_->close();
           disk_->close();
         });
-        if (!is_closed) return;
         simulation_.clients.check_answers();
+        if (!is_closed) return;
         simulation_.calls.process_ended(*this, true);
         simulation_.log(*this, "stops");
         take_down();
