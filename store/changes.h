@@ -35,9 +35,7 @@ class Changes {
   const Value* find(const HashedKey& key) const;
   void set(const HashedKey& key, Value value);
   /// Lets the processor load the memory that set() will need for this key.
-  void expect(const HashedKey& key) const {
-    __builtin_prefetch(&slots_[key.hash & (slots_.size() - 1)]);
-  }
+  void expect(const HashedKey& key) const { load_early(&slots_[key.hash & (slots_.size() - 1)]); }
   std::size_t size() const { return entries_.size(); }
   /// Total size of the keys and values.
   std::size_t bytes() const { return bytes_; }

@@ -17,4 +17,10 @@ struct HashedKey {
   std::uint64_t hash;
 };
 
+/// Lets the processor load the memory to which a hash has led, without waiting for it.
+inline void load_early(const void* address) {
+  __builtin_prefetch(address);
+  asm volatile("");  // otherwise GCC finds that the caller has no effect, and drops its calls
+}
+
 }  // namespace ticketd::store

@@ -6,6 +6,8 @@
 #include <cstdint>
 #include <vector>
 
+#include "store/records/hashed_key.h"
+
 namespace ticketd::store {
 
 /// A set of key hashes that never misses a member. It also reports other hashes, but fewer than 1 %
@@ -21,7 +23,7 @@ class KeyFilter {
     for (std::size_t i = 0; i < kWords; ++i) block.words[i] |= bit_of(hash, i);
   }
   /// Lets the processor load the memory for this hash.
-  void expect(std::uint64_t hash) const { __builtin_prefetch(&blocks_[block_of(hash)]); }
+  void expect(std::uint64_t hash) const { load_early(&blocks_[block_of(hash)]); }
   bool may_contain(std::uint64_t hash) const {
     const Block& block = blocks_[block_of(hash)];
     std::uint64_t missing = 0;
