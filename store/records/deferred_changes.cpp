@@ -15,7 +15,7 @@ namespace {
 constexpr std::size_t kRecordsPerDenseChange = 4;
 /// A checkpoint may have one scattered change for this many of Policy::bytes_max, and still count
 /// as quiet. Then writing is cheap, so merging begins.
-constexpr std::uint64_t kBytesPerQuietChange = 128 << 10;
+constexpr std::uint64_t kBytesPerQuietChange = 1 << 20;
 /// Merging takes at most about this many checkpoints.
 constexpr std::uint64_t kSlices = 128;
 /// A checkpoint merges at least this many bytes for each byte that it defers.
