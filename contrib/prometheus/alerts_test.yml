@@ -157,23 +157,37 @@ tests:
         exp_alerts: [{exp_labels: {job: t, severity: warning}, exp_annotations: {summary: "A period has used nine tenths of its numbers: run `ticketd series list --nearly-full`, and raise the max"}}]
       - {eval_time: 25m, alertname: TicketdSeriesNearlyFull, exp_alerts: []}
   # Series grow by 288 bytes a day. Node a has room for 89 days, and node b for 91. Node c belongs to
-  # a cluster that is short of space, but has no series.
+  # a cluster that is short of space, but has no series. Node d uses half as much again as the
+  # estimate, and has room for 89 such days. Node e holds much else, and has room for 2 x 91 days.
   - interval: 5m
     input_series:
       - {series: 'ticketd_series_bytes{job="t",instance="a"}', values: '0+1x320'}
       - {series: 'ticketd_database_size_bytes{job="t",instance="a"}', values: '100000x320'}
+      - {series: 'ticketd_database_used_bytes{job="t",instance="a"}', values: '0+1x320'}
       - {series: 'ticketd_database_free_bytes{job="t",instance="a"}', values: '35632x320'}
       - {series: 'ticketd_series_bytes{job="t",instance="b"}', values: '0+1x320'}
       - {series: 'ticketd_database_size_bytes{job="t",instance="b"}', values: '100000x320'}
+      - {series: 'ticketd_database_used_bytes{job="t",instance="b"}', values: '0+1x320'}
       - {series: 'ticketd_database_free_bytes{job="t",instance="b"}', values: '36208x320'}
+      - {series: 'ticketd_series_bytes{job="t",instance="d"}', values: '0+1x320'}
+      - {series: 'ticketd_database_size_bytes{job="t",instance="d"}', values: '100000x320'}
+      - {series: 'ticketd_database_used_bytes{job="t",instance="d"}', values: '0+1.5x320'}
+      - {series: 'ticketd_database_free_bytes{job="t",instance="d"}', values: '48448x320'}
+      - {series: 'ticketd_series_bytes{job="t",instance="e"}', values: '0+1x320'}
+      - {series: 'ticketd_database_size_bytes{job="t",instance="e"}', values: '100000x320'}
+      - {series: 'ticketd_database_used_bytes{job="t",instance="e"}', values: '30000x320'}
+      - {series: 'ticketd_database_free_bytes{job="t",instance="e"}', values: '62416x320'}
       - {series: 'ticketd_series_bytes{job="u",instance="c"}', values: '0x320'}
       - {series: 'ticketd_database_size_bytes{job="u",instance="c"}', values: '100000x320'}
+      - {series: 'ticketd_database_used_bytes{job="u",instance="c"}', values: '95000x320'}
       - {series: 'ticketd_database_free_bytes{job="u",instance="c"}', values: '5000x320'}
     alert_rule_test:
       - {eval_time: 24h, alertname: TicketdSeriesFillDatabase, exp_alerts: []}
       - eval_time: 26h
         alertname: TicketdSeriesFillDatabase
-        exp_alerts: [{exp_labels: {job: t, instance: a, severity: warning}, exp_annotations: {summary: "Series will fill the database within 90 days: raise --db-size, and check that the disk has room"}}]
+        exp_alerts:
+          - {exp_labels: {job: t, instance: a, severity: warning}, exp_annotations: {summary: "Series will fill the database within 90 days: raise --db-size, and check that the disk has room"}}
+          - {exp_labels: {job: t, instance: d, severity: warning}, exp_annotations: {summary: "Series will fill the database within 90 days: raise --db-size, and check that the disk has room"}}
   # A cluster serves only series, and slowly.
   - interval: 1m
     input_series:

@@ -81,6 +81,9 @@ struct MemberStatus {
   std::uint64_t repairs = 0;
   /// Unix times of the repairs in the last week, oldest first. At most kRepairsShownMax.
   std::vector<std::uint64_t> repaired_s{};
+  /// The sender's --db-size, and how much of it is in use. 0 if it does not report them.
+  std::uint64_t map_bytes = 0;
+  std::uint64_t used_bytes = 0;
 
   bool operator==(const MemberStatus&) const = default;
 };

@@ -82,6 +82,8 @@ void fields(A& wire, M& m) {
     wire("verify_interval_s", m.verify_interval_s);
     wire("repairs", m.repairs);
     wire.list("repaired_s", m.repaired_s, kRepairsShownMax);
+    wire("map_bytes", m.map_bytes);
+    wire("used_bytes", m.used_bytes);
   }
 }
 

@@ -115,6 +115,8 @@ net::MemberStatus Report::own_status() const {
   status.applied_index = context_.host.state().position().index;
   status.digest = context_.host.state().position().digest;
   services_.describe(status);
+  status.map_bytes = space.map_bytes;
+  status.used_bytes = space.used_bytes;
   status.free_bytes = space.free_bytes;
   status.space_low = space.low || space.full;
   status.newest_format = context_.options.newest_format;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <utility>
 
 #include "base/json.h"
 #include "base/times.h"
@@ -21,36 +22,56 @@ constexpr double kForecastMaxS = 100.0 * 365 * 86'400;
 constexpr std::uint64_t kRateSpanMinS = 3'600;
 /// Requests are refused once less than this part of --db-size is free.
 constexpr std::uint64_t kSpareDivisor = 10;
+/// Pages are at least half full. What a member uses beyond that belongs to other services.
+constexpr double kUsedPerEstimatedMax = 2;
 
 series::Totals series_totals(const net::StatusReply& node) {
   return series::decode_record<series::Totals>(node.status_of(series::kServiceNumber))
       .value_or(series::Totals{});
 }
 
-/// Returns the Unix time at which the node runs out of space, if the series keep growing as in the
-/// last one or two days.
-std::optional<std::uint64_t> full_at_s(const net::StatusReply& node, std::uint64_t now_s) {
+/// Returns how many bytes of Totals::bytes still fit into a member's database. That estimate is the
+/// same on all members, and assumes well filled pages. So compare it with what the member uses.
+double room_for_series(const auto& space, const series::Totals& totals) {
+  const std::uint64_t room =
+      space.free_bytes - std::min(space.free_bytes, space.map_bytes / kSpareDivisor);
+  const double used_per_estimated =
+      static_cast<double>(space.used_bytes) / static_cast<double>(totals.bytes);
+  return static_cast<double>(room) / std::clamp(used_per_estimated, 1.0, kUsedPerEstimatedMax);
+}
+
+struct Forecast {
+  raft::NodeId node;
+  std::uint64_t full_s = 0;
+};
+
+/// Returns the member that runs out of space first, if the series keep growing as in the last one
+/// or two days.
+std::optional<Forecast> forecast(const net::StatusReply& node, std::uint64_t now_s) {
   const series::Totals totals = series_totals(node);
   if (totals.bytes <= totals.older.bytes) return std::nullopt;
+  std::pair fullest(room_for_series(node, totals), node.self.node);
+  for (const net::MemberView& view : node.members) {
+    if (!view.status || view.status->map_bytes == 0) continue;
+    fullest = std::min(fullest, {room_for_series(*view.status, totals), view.member.id.node});
+  }
   const std::uint64_t span_s =
       std::max(now_s - std::min(now_s, totals.older.time_s), kRateSpanMinS);
-  const std::uint64_t room =
-      node.free_bytes - std::min(node.free_bytes, node.map_bytes / kSpareDivisor);
-  const double left_s = static_cast<double>(room) * static_cast<double>(span_s) /
+  const double left_s = fullest.first * static_cast<double>(span_s) /
                         static_cast<double>(totals.bytes - totals.older.bytes);
   if (left_s > kForecastMaxS) return std::nullopt;
-  return now_s + static_cast<std::uint64_t>(left_s);
+  return Forecast{fullest.second, now_s + static_cast<std::uint64_t>(left_s)};
 }
 
 Json series_json(const net::StatusReply& node) {
   const series::Totals totals = series_totals(node);
-  const std::optional<std::uint64_t> full_s = full_at_s(node, now_s());
+  const std::optional<Forecast> first = forecast(node, now_s());
   return {{"declared", totals.series},
           {"paused", totals.paused_series},
           {"issued", totals.counts.issued},
           {"void", totals.counts.voids},
           {"lost", totals.counts.lost},
-          {"full_at", full_s ? Json(utc(*full_s)) : Json()},
+          {"full_at", first ? Json(utc(first->full_s)) : Json()},
           {"nearly_full", totals.nearly_full_series}};
 }
 
@@ -156,12 +177,11 @@ std::string open_pause_note(const net::StatusReply& node) {
 }
 
 std::string growth_note(const net::StatusReply& node, std::uint64_t now_s) {
-  const std::optional<std::uint64_t> full_s = full_at_s(node, now_s);
-  if (!full_s || *full_s > now_s + kFullSoonS) return "";
-  const std::string time = utc(*full_s);
-  return "at the current rate, series fill the database of node " + number(node.self.node) +
-         " on " + time.substr(0, time.find('T')) +
-         ": raise --db-size, and check that the disk has room";
+  const std::optional<Forecast> first = forecast(node, now_s);
+  if (!first || first->full_s > now_s + kFullSoonS) return "";
+  const std::string time = utc(first->full_s);
+  return "at the current rate, series fill the database of node " + number(first->node) + " on " +
+         time.substr(0, time.find('T')) + ": raise --db-size, and check that the disk has room";
 }
 
 /// The form is not live, so that an update keeps what the user is typing. Without a series there is

@@ -20,7 +20,7 @@ std::string pause_note(const net::StatusReply& node);
 std::string open_pause_note(const net::StatusReply& node);
 /// Returns a sentence about series that will soon reach their max, or an empty string.
 std::string range_note(const net::StatusReply& node);
-/// Returns a sentence with the date if the series will soon have filled the node's database.
+/// Returns a sentence with the date if the series will soon have filled a member's database.
 /// Otherwise returns an empty string.
 std::string growth_note(const net::StatusReply& node, std::uint64_t now_s);
 

@@ -28,6 +28,40 @@ TEST_CASE("the warning about a full database has the date, and comes 90 days bef
   CHECK(growth_note(growing(1'100'000, 86'400), kTodayS).empty());
 }
 
+TEST_CASE("the date follows what the fullest member really uses") {
+  net::StatusReply node = growing(1'000'000, 86'400);
+  net::MemberView& view = node.members.emplace_back();
+  view.member.id.node = raft::NodeId(3);
+  net::MemberStatus& other = view.status.emplace();
+  other.map_bytes = node.map_bytes;
+  other.free_bytes = node.free_bytes;
+  const auto warns = [&node](std::string_view text) {
+    return growth_note(node, kTodayS).find(text) != std::string::npos;
+  };
+  SUBCASE("pages as full as estimated leave 100 days") {
+    other.used_bytes = 1'000'500;
+    CHECK(growth_note(node, kTodayS).empty());
+  }
+  SUBCASE("half as many pages again leave 66 days") {
+    other.used_bytes = 1'500'750;
+    CHECK(warns(" of node 3 on 2027-03-03: "));
+  }
+  SUBCASE("the records of other services at most halve the time") {
+    other.used_bytes = 800'000'000;
+    CHECK(warns(" of node 3 on 2027-02-15: "));
+  }
+  SUBCASE("a member has a smaller database") {
+    other.map_bytes = 100'000'000;
+    other.free_bytes = 20'000'000;
+    CHECK(warns(" of node 3 on 2027-01-06: "));
+  }
+  SUBCASE("a member of an older release does not report its size") {
+    other.map_bytes = 0;
+    other.free_bytes = 1;
+    CHECK(growth_note(node, kTodayS).empty());
+  }
+}
+
 TEST_CASE("a short burst, an idle series or a node without series causes no warning") {
   CHECK(growth_note(growing(10'000, 1), kTodayS).empty());
   CHECK(growth_note(growing(0, 86'400), kTodayS).empty());
