@@ -375,8 +375,8 @@ class SuggestedCommands(ProcessTest):
                           FORMAT="N{number}")
         self.assert_exit(0, self.node.ticketd(*resume))
 
-    @follows(options="token", credentials="token", file="token", cluster_key="key", start_warnings="key",
-             list_entry="key")
+    @follows(options="token", credentials="token", file="token", cluster_key="key",
+             start_warnings="key", list_entry="key")
     def test_tokens_and_keys_are_created(self):
         self.file.write_text("nonsense\n", encoding="utf-8")
         for words in (["token"], ["next", "--token-file", self.file],
