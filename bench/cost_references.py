@@ -41,6 +41,12 @@ def rate_row(count: int, found: Any, empty: Any) -> list[str]:
             f"{found['written_bytes']:,.0f}"]
 
 
+def show_memory(given: argparse.Namespace, end: str, peaks_kib: list[int]) -> None:
+    show(given, f"The most memory of each node, from the empty series to {end}",
+         ["Node", "its own MiB"],
+         [[str(node), f"{kib / 1024:.0f}"] for node, kib in enumerate(peaks_kib, 1)])
+
+
 def cost_by_references(given: argparse.Namespace, directory: Path) -> None:
     rounds = given.rounds or 3
     options = room_for(given.references + (4 + 2 * rounds) * given.cycle * SERIES.cycle)
@@ -65,7 +71,6 @@ def cost_by_references(given: argparse.Namespace, directory: Path) -> None:
         show(given, "The leader is killed under load, and started again",
              ["References", "deferred MiB", "seconds until it serves"], rows)
         records.wait_until_idle()
+        show_memory(given, "the last restart", peaks_kib)
         cost_of_damage(given, cluster)
-    show(given, "The most memory of each node, from the empty series to the end of the repair",
-         ["Node", "its own MiB"],
-         [[str(node), f"{kib / 1024:.0f}"] for node, kib in enumerate(peaks_kib, 1)])
+        show_memory(given, "the end of the repair", peaks_kib)
