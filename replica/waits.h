@@ -32,7 +32,8 @@ class Waits {
   /// `timeout`, or before the replica is closed, `expired` is called instead.
   void add(std::function<bool()> attempt, raft::Micros timeout, std::function<void()> expired,
            For what = For::kState);
-  /// Answers with `done` if `is_so` once the entry at `index` is applied. `what` names the change.
+  /// Answers with `done` if is_so() once the entry at `index` is applied. Otherwise another leader
+  /// has overwritten the entry, and the answer is an error. `what` names the change in that error.
   void confirm(raft::Index index, std::function<bool()> is_so, std::string done,
                const std::string& what, raft::Micros timeout, const net::Responder& respond);
   /// Wraps `respond` so that it is called only once. If there is no answer within `timeout`,

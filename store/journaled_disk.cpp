@@ -13,7 +13,7 @@ namespace {
 
 /// Maximum time from a write to the end of the next flush, at durability medium.
 constexpr std::chrono::milliseconds kFlushInterval(200);
-/// More changes share pages well enough, and would no longer fit into the processor's cache.
+/// This many changes share pages well enough, so waiting for more gains nothing.
 constexpr std::size_t kChangesToWaitMax = 16'384;
 /// A checkpoint is due once the changed records in memory exceed this number or size.
 constexpr std::size_t kChangesMax = 65'536;

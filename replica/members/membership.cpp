@@ -55,9 +55,6 @@ std::string fault_of(const net::JoinCall& call, const raft::Configuration& confi
 
 }  // namespace
 
-/// Waits until the entry at `index` has been applied. If is_so() then returns true, the change took
-/// effect, and the response is the message `done`. Otherwise another leader has overwritten the
-/// entry, and the response is an error. `what` names the change in that error.
 void Membership::answer(const net::MembersCall&, net::Responder respond) {
   if (auto refusal = leader_.not_leading()) return respond(*refusal);
   if (waits_.refuse(respond)) return;
