@@ -47,7 +47,7 @@ groups:
         # The growth of a whole day, so that a short burst does not dominate it. Requests are
         # refused once less than a tenth of the database is free. The registers may take up to twice
         # their estimated size, so it is compared with what the node uses.
-        expr: (ticketd_series_bytes - ticketd_series_bytes offset 1d > 0) * 90 * clamp(ticketd_database_used_bytes / ticketd_series_bytes, 1, 2) > ticketd_database_free_bytes - ticketd_database_size_bytes / 10
+        expr: (ticketd_series_bytes - ticketd_series_bytes offset 1d > 0) * 90 * clamp_max(clamp_min(ticketd_database_used_bytes / ticketd_series_bytes, 1), 2) > ticketd_database_free_bytes - ticketd_database_size_bytes / 10
         for: 1h
         labels: {severity: warning}
         annotations: {summary: "Series will fill the database within 90 days: raise --db-size, and check that the disk has room"}
