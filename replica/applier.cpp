@@ -106,10 +106,14 @@ bool Applier::decode_next() {
 }
 
 /// Starts to load the records that the first entry needs and that are not cached. Returns false if
-/// all needed records are cached, so that the entry can be applied now.
+/// the entry can be applied now.
 bool Applier::cache_first() {
   if (next_ == nullptr || rounds_ == kRoundsMax || bytes_ > kWaitingBytesMax) return false;
   std::vector<std::string> keys;
+  if (disk_.is_behind()) {
+    owner_.cache(std::move(keys), begin_caching());  // ends when the disk has caught up
+    return true;
+  }
   next_->missing(state_store_, keys);
   if (keys.empty()) {
     // The range comes last, because it may depend on the other records.

@@ -127,6 +127,9 @@ class Disk {
   /// Call this after applying entries to state(). The next checkpoint stores the state with this
   /// position. All entries up to that position must have been saved.
   virtual void applied(const AppliedState& applied) = 0;
+  /// Returns true while too many changes wait for a checkpoint. Saves and prefetches wait until
+  /// that ends, and further entries should too.
+  virtual bool is_behind() const = 0;
 
   /// Reads the entries [from, to] for a follower. A large range is cut short, but `done` gets at
   /// least one entry. `done` gets an empty list if `from` has been compacted or is beyond the end

@@ -190,6 +190,7 @@ void JournaledDisk::switched(const CommitResult& committed) {
   ++counters_.snapshots_installed;
   done->file.reset();
   snapshots_.discard_received();
+  post_prefetch();
   done->done(done->header.state);
 }
 

@@ -55,7 +55,7 @@ void JournaledDisk::start_prefetch(Prefetch prefetch) {
 }
 
 void JournaledDisk::post_prefetch() {
-  if (prefetching_ || waiting_prefetches_.empty()) {
+  if (prefetching_ || waiting_prefetches_.empty() || is_behind()) {
     return;
   }
   prefetching_ = true;

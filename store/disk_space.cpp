@@ -27,6 +27,8 @@ void JournaledDisk::full() {
   overlay_->renew();
   checkpoint_due_ = true;
   alarm_armed_ = false;
+  start_waiting_save();
+  post_prefetch();
   checkpointer_.set_alarm(kFullRetry, [this] { post_to_loop([this] { submit(true); }); });
 }
 

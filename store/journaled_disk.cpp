@@ -15,8 +15,7 @@ namespace {
 constexpr std::chrono::milliseconds kFlushInterval(200);
 /// This many changes share pages well enough, so waiting for more gains nothing.
 constexpr std::size_t kChangesToWaitMax = 16'384;
-/// A checkpoint is due once the changed records in memory exceed this number or size.
-constexpr std::size_t kChangesMax = 65'536;
+/// Like Options::changes_max, for the size of the changed records.
 constexpr std::size_t kChangeBytesMax = 16 << 20;
 /// A page of 4 KiB for a change of 16 bytes.
 constexpr std::uint64_t kGrowthPerDeferredByte = 256;
@@ -78,11 +77,11 @@ void JournaledDisk::start_waiting_save() {
     }
     return;
   }
-  if (!journal_.fits(waiting_save_->save)) {
+  if (!journal_.fits(waiting_save_->save) || is_behind()) {
     checkpoint_due_ = true;
     begin_if_due();
   }
-  if (journal_.fits(waiting_save_->save)) {
+  if (journal_.fits(waiting_save_->save) && !is_behind()) {
     write_waiting_save();
   }
 }
@@ -193,13 +192,20 @@ void JournaledDisk::applied(const AppliedState& applied) {
   applied_index_ = applied.position.index;
   may_defer_ = applied.configuration.configuration.log_format() >= kDeferringSince;
   scan_if_due();
-  if (overlay_->changes() >= kChangesMax || overlay_->change_bytes() >= kChangeBytesMax) {
-    checkpoint_due_ = true;
-  }
+  if (changes_fill(1)) checkpoint_due_ = true;
   begin_if_due();
   start_waiting_save();
   arm_alarm();
 }
+
+bool JournaledDisk::changes_fill(std::size_t checkpoints) const {
+  return overlay_->changes() >= checkpoints * options_.changes_max ||
+         overlay_->change_bytes() >= checkpoints * kChangeBytesMax;
+}
+
+/// Without this limit, a slow checkpoint would make the next one larger and still slower. On a full
+/// disk no checkpoint ends, and reads must go on.
+bool JournaledDisk::is_behind() const { return changes_fill(2) && !space_.full; }
 
 void JournaledDisk::arm_alarm() {
   if (alarm_armed_ || space_.full || !has_work()) {
@@ -279,6 +285,7 @@ void JournaledDisk::begin_checkpoint(Done done) {
   journal_.turn();
   in_flight_ = std::make_shared<InFlight>(gather(std::move(done)));
   submit(false);
+  post_prefetch();
 }
 
 void JournaledDisk::submit(bool free_space_first) {

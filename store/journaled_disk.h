@@ -54,6 +54,8 @@ class JournaledDisk final : public Disk {
     std::uint64_t scanned_bytes_per_miss = 64 << 10;
     /// While saves keep coming, and change few records, a checkpoint may wait this long.
     std::uint64_t checkpoint_wait_max_us = 0;
+    /// A checkpoint is due at this many changed records. At twice as many the disk is_behind().
+    std::size_t changes_max = 65'536;
   };
   /// The objects that a JournaledDisk uses. They must outlive the JournaledDisk.
   struct Parts {
@@ -84,6 +86,7 @@ class JournaledDisk final : public Disk {
   void prefetch(std::vector<std::string> keys, Done done) override;
   void prefetch(services::Range range, Done done) override;
   void applied(const AppliedState& applied) override;
+  bool is_behind() const override;
   void fetch(const raft::FetchEntries& request, std::function<void(raft::Entries)> done) override;
   void fetch(const raft::FetchChunk& request,
              std::function<void(std::optional<raft::SnapshotChunk>)> done) override;
@@ -172,6 +175,8 @@ class JournaledDisk final : public Disk {
   void arm_alarm();
   void wait_for_checkpoint(std::chrono::microseconds waited);
   bool can_begin_checkpoint() const { return !in_flight_ && !overlay_->unsettled(); }
+  /// Returns true if the changes in memory would fill this many checkpoints.
+  bool changes_fill(std::size_t checkpoints) const;
   bool has_unstored() const;
   bool has_work() const;
   void begin_if_due();

@@ -100,12 +100,14 @@ class FakeDisk : public store::Disk {
   store::SpaceReport& space_report() { return space_; }
   raft::Micros flush = 300;
   store::DiskCounters counted;
+  bool behind = false;
 
   void save(raft::Save save, Done done) override;
   services::Records& state() override { return memory_; }
   void prefetch(std::vector<std::string> keys, Done done) override;
   void prefetch(services::Range range, Done done) override;
   void applied(const store::AppliedState& applied) override { applied_ = applied; }
+  bool is_behind() const override { return behind; }
   void fetch(const raft::FetchEntries& request, std::function<void(raft::Entries)> done) override;
   void fetch(const raft::FetchChunk& request,
              std::function<void(std::optional<raft::SnapshotChunk>)> done) override;

@@ -76,6 +76,21 @@ TEST_CASE("a leader prefetches records while the entry that needs them is being 
   CHECK(cluster.world.now() - asked < 15'000);
 }
 
+TEST_CASE("a member applies no entry while its disk is behind, and goes on afterward") {
+  Sequences cluster;
+  cluster.done(take("a"));
+  cluster.settle();
+  auto& follower = cluster.at(cluster.await_leader() % 3 + 1);
+  const raft::Index applied = follower.replica->position().index;
+  follower.disk->behind = true;
+  cluster.done(take("a"));
+  cluster.world.run_for(200'000);
+  CHECK(follower.replica->position().index == applied);
+  follower.disk->behind = false;
+  cluster.settle();
+  CHECK(follower.replica->position().index > applied);
+}
+
 TEST_CASE("a long lookup reads its records in parts, so that it does not hold up log entries") {
   Sequences cluster;
   cluster.done(take("name-7", 5));

@@ -245,6 +245,7 @@ void draw_disk(const Plan& plan, Knobs& knobs) {
   if (deferring.chance(1, 2)) {
     knobs.scanned_bytes_per_miss = 500'000'000 / log_uniform(deferring, 1, 100);
   }
+  if (deferring.chance(1, 8)) knobs.changes_max = log_uniform(deferring, 2, 50);
   Random verifying = stream(plan.seed, "verifying");
   if (plan.faults.has(Fault::kDataRot) || verifying.chance(1, 4)) {
     knobs.verify_interval = log_uniform(verifying, kSecond / 2, 30 * kSecond);

@@ -155,6 +155,7 @@ struct Knobs {
   /// See store::JournaledDisk::Options. By default, nothing is deferred or scanned.
   std::uint64_t deferred_bytes = 0;
   std::uint64_t scanned_bytes_per_miss = 1;
+  std::size_t changes_max = 65'536;
   /// The nodes' option --verify-interval, or 0.
   Micros verify_interval = 0;
   unsigned crash_on_write_permille = 0;

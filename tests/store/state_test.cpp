@@ -142,6 +142,34 @@ TEST_CASE("any number of prefetches can be pending, and they complete in order")
   CHECK(done == expected);
 }
 
+TEST_CASE("saves and prefetches wait while too many changes wait for a running checkpoint") {
+  TemporaryDirectory directory;
+  DiskOptions options = small_options(directory.path());
+  options.map_bytes = 100 << 20;
+  TestReplica replica(options);
+  LmdbDisk& disk = replica.disk();
+  const auto change = [&](std::size_t records) {
+    for (std::size_t i = 0; i < records; ++i) disk.state().put("s" + std::to_string(i), "1");
+    disk.applied(replica.applied());
+  };
+  replica.append_and_apply({configuration_entry(1, 1, 1)});
+  replica.checkpoint();
+  // The checkpoint that this begins cannot end until the loop runs.
+  change(65'536);
+  const std::uint64_t checkpoints = disk.counters().checkpoints;
+  change(131'071);
+  CHECK_FALSE(disk.is_behind());
+  change(131'072);
+  CHECK(disk.is_behind());
+  std::vector<std::uint64_t> checkpoints_when_done;
+  const auto note = [&] { checkpoints_when_done.push_back(disk.counters().checkpoints); };
+  disk.save(save_of({take_entry(2, 1, {"a"})}), note);
+  disk.prefetch(Keys{"sa"}, note);
+  replica.loop().run_until([&] { return checkpoints_when_done.size() == 2; });
+  CHECK(std::ranges::min(checkpoints_when_done) > checkpoints);
+  CHECK_FALSE(disk.is_behind());
+}
+
 TEST_CASE("no prefetch completes after the disk was closed") {
   TemporaryDirectory directory;
   TestReplica replica(small_options(directory.path()));

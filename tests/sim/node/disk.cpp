@@ -24,7 +24,8 @@ store::JournaledDisk::Options options_of(const Knobs& knobs) {
           &replica::machines(),
           knobs.deferred_bytes,
           knobs.scanned_bytes_per_miss,
-          knobs.checkpoint_wait_max};
+          knobs.checkpoint_wait_max,
+          knobs.changes_max};
 }
 
 }  // namespace
