@@ -9,7 +9,6 @@
 #include "base/digest.h"
 #include "base/percent.h"
 #include "http/answers.h"
-#include "http/exchange.h"
 #include "http/parser/text.h"
 #include "net/serve/slow_requests.h"
 
@@ -110,7 +109,8 @@ void Connection::take(std::string_view& input) {
 
 void Connection::answer(const Request& request, const Route& route, Framing framing) {
   Exchange exchange(*this, request, route, framing);
-  if (const auto refusal = check_permission(exchange, route)) {
+  if (auto refusal = check_permission(exchange, route)) {
+    if (route.advise_refused != nullptr) route.advise_refused(exchange, *refusal);
     return exchange.answer(*refusal, route.counted);
   }
   if (connection_.refusal() && !route.is_essential) {
@@ -200,6 +200,19 @@ bool Connection::begin_answer(std::uint64_t place, metrics::Outcome outcome) {
 
 void Connection::write_answer(std::uint64_t place, const Response& response) {
   pipeline_.answer_written(place, written(response, pipeline_.framing(place)));
+}
+
+void Connection::write_part(std::uint64_t place, std::string bytes, Reply::NextPart next) {
+  if (next == nullptr) return pipeline_.answer_written(place, std::move(bytes));
+  pipeline_.answer_partly(place, std::move(bytes));
+  next_parts_.emplace(place, std::move(next));
+}
+
+[[gnu::noinline]] void Connection::ask_for_part() {
+  if (!pipeline_.is_first(next_parts_.begin()->first)) return;
+  const auto waiting = next_parts_.extract(next_parts_.begin());
+  connection_.call_begun();
+  waiting.mapped()(Reply(*this, waiting.key()));
 }
 
 [[gnu::noinline]] void Connection::log_slow(serve::SlowRequests& slow, std::uint64_t place) {

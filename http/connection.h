@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -9,6 +10,7 @@
 #include <vector>
 
 #include "base/metrics/requests.h"
+#include "http/exchange.h"
 #include "http/options.h"
 #include "http/parser/parser.h"
 #include "http/pipeline.h"
@@ -59,6 +61,7 @@ class Connection final : public serve::Protocol {
   void write_ready(std::string& out) override {
     pipeline_.take_ready(out, owner_.writer(), owner_.counted_requests(connection_.transport()),
                          connection_.batch_time());
+    if (!next_parts_.empty() && out.empty()) ask_for_part();
   }
   void send_close_reason(serve::Reason why) override;
   /// The essential routes work even while the server refuses clients.
@@ -86,6 +89,9 @@ class Connection final : public serve::Protocol {
   /// connection has ended, in which case no response is needed.
   bool begin_answer(std::uint64_t place, metrics::Outcome outcome);
   void write_answer(std::uint64_t place, const Response& response);
+  /// `next` is null for the last part.
+  void write_part(std::uint64_t place, std::string bytes, Reply::NextPart next);
+  void ask_for_part();
   /// May destroy the connection.
   void end_answer() { connection_.call_ended(); }
   [[gnu::cold, gnu::noinline]] void log_slow(serve::SlowRequests& slow, std::uint64_t place);
@@ -98,6 +104,8 @@ class Connection final : public serve::Protocol {
   std::string authorization_;
   Parser parser_;
   Pipeline pipeline_;
+  /// The responses in parts that are not asking for a part at the moment, by their places.
+  std::map<std::uint64_t, Reply::NextPart> next_parts_;
 };
 
 }  // namespace ticketd::http

@@ -33,6 +33,30 @@ void Reply::redirect(Status status, std::string_view address) const {
   connection_->end_answer();
 }
 
+void Reply::send_first_part(const Response& response, NextPart next) const {
+  if (connection_->begin_answer(place_, metrics::Outcome::kDone)) {
+    const Framing framing = connection_->pipeline_.framing(place_);
+    connection_->write_part(place_, connection_->written(response, framing),
+                            framing.without_body ? nullptr : std::move(next));
+  }
+  connection_->end_answer();
+}
+
+void Reply::send_part(std::string_view part, NextPart next) const {
+  if (connection_->connection_.serving()) {
+    std::string bytes;
+    ResponseWriter::write_part(bytes, part, next == nullptr,
+                               connection_->pipeline_.framing(place_));
+    connection_->write_part(place_, std::move(bytes), std::move(next));
+  }
+  connection_->end_answer();
+}
+
+void Reply::break_off() const {
+  connection_->connection_.discard();
+  connection_->end_answer();
+}
+
 bool Reply::client_has_left() const { return connection_->connection_.client_has_left(); }
 
 // --- The request ---------------------------------------------------------------------------------

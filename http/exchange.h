@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string_view>
 
@@ -20,6 +21,9 @@ class Connection;
 /// thread. The connection stays alive until then, even if the client has disconnected.
 class Reply {
  public:
+  /// Gets a new Reply once the client has taken the previous part. Not called if the client leaves.
+  using NextPart = std::function<void(const Reply& reply)>;
+
   Reply(Connection& connection, std::uint64_t place) : connection_(&connection), place_(place) {}
 
   void send(const Response& response, metrics::Outcome outcome = metrics::Outcome::kDone) const;
@@ -28,6 +32,13 @@ class Reply {
   /// Redirects the client to the leader at `address` (HOST:PORT), which is empty if the leader has
   /// no HTTP address.
   void redirect(Status status, std::string_view address) const;
+  /// Sends a response with Response::is_partial. For each Reply that `next` gets, call send_part()
+  /// or break_off().
+  void send_first_part(const Response& response, NextPart next) const;
+  /// `next` is null for the last part.
+  void send_part(std::string_view part, NextPart next) const;
+  /// Closes the connection. The client notices that the body is incomplete.
+  void break_off() const;
   /// Returns true if the client has closed or half-closed the connection. The request must still be
   /// answered.
   bool client_has_left() const;

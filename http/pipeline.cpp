@@ -42,6 +42,11 @@ void Pipeline::answer_written(std::uint64_t place, std::string bytes) {
   slot.text = std::move(bytes);
 }
 
+void Pipeline::answer_partly(std::uint64_t place, std::string bytes) {
+  Slot& slot = answer(place, Slot::State::kPart, bytes.size());
+  slot.text = std::move(bytes);
+}
+
 Pipeline::Slot& Pipeline::answer(std::uint64_t place, Slot::State state, std::size_t held_bytes) {
   Slot& slot = ring_.at(place);
   ENSURE(slot.state == Slot::State::kWaiting);
@@ -63,6 +68,11 @@ void Pipeline::close_after_last() { ring_.back().framing.persistent = false; }
       out.append(slot.text);
     }
     requests.answered(slot.counted, now);
+    if (slot.state == Slot::State::kPart) [[unlikely]] {
+      slot.state = Slot::State::kWaiting;
+      slot.counted = {};
+      return;
+    }
     pop();
   }
 }

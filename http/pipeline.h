@@ -38,6 +38,10 @@ class Pipeline {
   /// Answers the request. Call one of these two functions, once.
   void answer_ticket(std::uint64_t place, std::uint64_t number);
   void answer_written(std::uint64_t place, std::string bytes);
+  /// Adds a part of the response. The request is pending again once take_ready() has taken it.
+  void answer_partly(std::uint64_t place, std::string bytes);
+  /// Returns true if all earlier responses were taken.
+  bool is_first(std::uint64_t place) const { return place + ring_.size() == ring_.end(); }
 
   /// Makes the last response announce that the connection ends. Requires !empty().
   void close_after_last();
@@ -57,7 +61,7 @@ class Pipeline {
 
  private:
   struct Slot {
-    enum class State : std::uint8_t { kWaiting, kTicket, kWritten };
+    enum class State : std::uint8_t { kWaiting, kTicket, kWritten, kPart };
     State state = State::kWaiting;
     Framing framing;
     metrics::Request counted;

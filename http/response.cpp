@@ -1,9 +1,11 @@
 #include "http/response.h"
 
 #include <array>
+#include <charconv>
 #include <cstring>
 
 #include "base/check.h"
+#include "base/percent.h"
 
 namespace ticketd::http {
 
@@ -105,6 +107,21 @@ std::string_view media_type(ContentType type) {
       return "text/plain; version=0.0.4; charset=utf-8";
   }
   UNREACHABLE("unknown content type");
+}
+
+/// Returns the value of Content-Disposition (RFC 6266), with the name in ASCII and in UTF-8.
+[[gnu::noinline]] std::string attachment(std::string name) {
+  constexpr std::string_view kUnsafe = "\"%*/:;<>?\\|\x7f";
+  for (char& byte : name) {
+    const bool is_control = static_cast<unsigned char>(byte) < ' ';
+    if (is_control || kUnsafe.find(byte) != std::string_view::npos) byte = '_';
+  }
+  std::string ascii = name;
+  for (char& byte : ascii) {
+    if (static_cast<unsigned char>(byte) >= 0x80) byte = '_';
+  }
+  return "attachment; filename=\"" + ascii + '"' +
+         (ascii == name ? "" : "; filename*=UTF-8''" + query_encoded(name));
 }
 
 }  // namespace
@@ -240,12 +257,37 @@ void ResponseWriter::set_time(std::time_t now) {
   if (!response.body.empty()) {
     write_header(out, "Content-Type", media_type(response.type));
   }
+  if (!response.file_name.empty()) {
+    write_header(out, "Content-Disposition", attachment(response.file_name));
+  }
+  if (response.is_partial) {
+    ENSURE(!framing.http10 || response.partial_bytes > 0);
+    framing.http10 ? write_header(out, "Content-Length", Decimal(response.partial_bytes).view())
+                   : write_header(out, "Transfer-Encoding", "chunked");
+    out.append("\r\n").flush();
+    if (!framing.without_body) write_part(bytes, response.body, false, framing);
+    return;
+  }
   write_header(out, "Content-Length", Decimal(response.body.size()).view());
   out.append("\r\n");
   if (!framing.without_body) {
     out.append(response.body);
   }
   out.flush();
+}
+
+[[gnu::noinline]] void ResponseWriter::write_part(std::string& bytes, std::string_view part,
+                                                  bool is_last, Framing framing) {
+  if (framing.http10) {
+    bytes.append(part);
+    return;
+  }
+  if (!part.empty()) {  // an empty chunk would end the body
+    std::array<char, 16> size;
+    bytes.append(size.data(), std::to_chars(size.begin(), size.end(), part.size(), 16).ptr);
+    bytes.append("\r\n").append(part).append("\r\n");
+  }
+  if (is_last) bytes.append("0\r\n\r\n");
 }
 
 }  // namespace ticketd::http

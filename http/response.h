@@ -49,6 +49,13 @@ struct Response {
   bool replayed = false;
   /// Value of the Ticketd-Applied-Index header.
   std::optional<std::uint64_t> applied_index{};
+  /// If not empty, browsers save the body as a file with this name. May be any UTF-8 text.
+  std::string file_name{};
+  /// True if the body is only the first part (see Reply::send_part()).
+  bool is_partial = false;
+  /// The size of all parts. Required for HTTP/1.0, which has no chunks: its clients would take a
+  /// lost connection for the end of the body.
+  std::uint64_t partial_bytes = 0;
 };
 
 /// The properties of a response that depend on the request's headers and method.
@@ -67,7 +74,7 @@ struct Framing {
 /// Interim answer to `Expect: 100-continue`.
 inline constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
 
-/// Writes responses, always as HTTP/1.1 and with a Content-Length.
+/// Writes responses, always as HTTP/1.1, and with a Content-Length or in chunks.
 class ResponseWriter {
  public:
   /// `server` is the value of the Server header.
@@ -80,6 +87,8 @@ class ResponseWriter {
   /// as POST, whose responses are not cached by default (RFC 9110, 9.3.3).
   void write_ticket(std::string& bytes, std::uint64_t number, Framing framing) const;
   void write(std::string& bytes, const Response& response, Framing framing) const;
+  /// Continues a partial response.
+  static void write_part(std::string& bytes, std::string_view part, bool is_last, Framing framing);
 
  private:
   std::string server_;

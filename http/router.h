@@ -39,6 +39,8 @@ struct Route {
   bool has_names_in_parameters = false;
   /// The operation under which the metrics count a request that lacks the permission.
   const metrics::Operation* counted = nullptr;
+  /// Optional. May rewrite the response to a request that lacks the permission.
+  void (*advise_refused)(const Exchange& exchange, Response& refusal) = nullptr;
   /// If true, this route works even while the node refuses other requests.
   bool is_essential = false;
   /// The service's own operations that `answer` counts. The metrics list them from the start.

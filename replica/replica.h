@@ -117,6 +117,9 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   // --- For front ends ----------------------------------------------------------------------------
   /// Sends the call to the leader, which may be this member (see LeaderCalls).
   void ask_leader(net::Call call, raft::Micros timeout, net::Responder done);
+  /// Calls `done(true)` once this member has applied everything that was acknowledged before the
+  /// call, so that reading its state is linearizable. Calls `done(false)` if that takes too long.
+  void catch_up(raft::Micros timeout, std::function<void(bool is_current)> done);
   /// Returns the error for requests that only the leader can answer, or nullopt if this member
   /// leads.
   std::optional<net::ErrorReply> not_leading() const { return leader_calls_.not_leading(); }

@@ -10,6 +10,7 @@
 #include "net/wire/retry_rules.h"
 #include "replica/members/founding.h"
 #include "replica/replica.h"
+#include "replica/tickets/reply_conversion.h"
 #include "services/limits.h"
 
 namespace ticketd::replica {
@@ -148,6 +149,24 @@ std::string Replica::lack_of_space() {
 void Replica::ask_leader(net::Call call, raft::Micros timeout, net::Responder done) {
   const bool idempotent = net::is_idempotent(call);
   leader_calls_.ask(std::move(call), timeout, idempotent, std::move(done));
+}
+
+/// The leaders of all releases answer a read of sequences with their applied index.
+void Replica::catch_up(raft::Micros timeout, std::function<void(bool is_current)> done) {
+  const auto answered = [this, exists = lifetime_.token(), deadline = now() + timeout,
+                         done = std::move(done)](const net::Reply& reply) {
+    const ticket::QueryAnswer answer = to_query_answer(reply);
+    const auto* result = std::get_if<ticket::QueryResult>(&answer);
+    if (!exists || result == nullptr) return done(false);
+    const auto attempt = [this, done, index = raft::Index(result->applied_index)] {
+      if (position().index < index) return false;
+      done(true);
+      return true;
+    };
+    if (attempt() || waits_.refuse([&done](const net::Reply& /*busy*/) { done(false); })) return;
+    waits_.add(attempt, deadline - std::min(deadline, now()), [done] { done(false); });
+  };
+  ask_leader(net::QueryCall{ticket::Lookup{{""}}, false, 0}, timeout, answered);
 }
 
 void Replica::ask_leader(const services::StateMachine& machine, std::string request,

@@ -12,6 +12,6 @@ ticketd_library(server COLD
           security/peer_permissions.cpp security/reloads.cpp security/security_check.cpp
           security/trusted_authorities.cpp service_manager.cpp signals.cpp status/monitor.cpp
           status/monitor_metrics.cpp status/monitor_status.cpp status/process_figures.cpp
-          status/series_search.cpp status/stall_watch.cpp
-  LINKS replica hosts access status http redis zookeeper net store ticket tree raft serve tls metrics base
-        Asio::Asio)
+          status/stall_watch.cpp
+  LINKS replica hosts access status register http redis zookeeper net store ticket tree raft serve tls
+        metrics base Asio::Asio)

@@ -14,7 +14,7 @@
 #include "http/routes/tickets.h"
 #include "net/serve/limits.h"
 #include "server/join/advertised.h"
-#include "server/status/series_search.h"
+#include "server/register/routes.h"
 
 namespace ticketd::server {
 
@@ -159,7 +159,10 @@ void FrontEnds::start(replica::LocalMember& member, replica::Services& services)
   std::vector<http::Route> routes = http::ticket_routes(member.tickets(), http_->options());
   std::ranges::move(http::lock_routes(services.locks), std::back_inserter(routes));
   std::ranges::move(http::series_routes(services.series), std::back_inserter(routes));
-  monitor_.set(series_search(services.series));
+  const register_pages::Source source{services.series,
+                                      std::bind_front(&replica::Replica::catch_up, &replica)};
+  std::ranges::move(register_pages::routes(source), std::back_inserter(routes));
+  monitor_.set(std::bind_front(register_pages::write_status_section, source));
   http_->start(std::move(routes));
   if (redis_) {
     redis_->start(member.tickets(), redis_operations_.emplace(replica),

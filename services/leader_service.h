@@ -71,11 +71,6 @@ class LeaderService : public Proposer<Request, Outcome> {
     begin_call(std::move(changes), host().now() + host().timeout(), std::move(done));
   }
 
-  /// Answers a read from this member's state, which may be old. Needs no leader.
-  void read_here(Request request, Done done) {
-    load_and_read(std::move(request), host().now() + host().timeout(), std::move(done));
-  }
-
   bool serve(std::string_view bytes, raft::Micros timeout,
              std::function<void(LeaderReply)> reply) final {
     std::vector<Request> asked = decode_requests(bytes, requests_);
@@ -149,6 +144,15 @@ class LeaderService : public Proposer<Request, Outcome> {
   }
 
   // --- For a subclass to call --------------------------------------------------------------------
+  /// A read that never leaves this member. Its functions take the place of needs_of() and read().
+  struct LocalRead {
+    std::function<Needs()> needs;
+    std::function<Answer()> answer;
+  };
+  /// Answers from this member's state, which may be old. Needs no leader.
+  void read_here(LocalRead read, Done done) {
+    load_and_read(std::move(read), host().now() + host().timeout(), std::move(done));
+  }
   using Proposer<Request, Outcome>::host;
   /// Ends with close(). The leader's replies may arrive later.
   const Lifetime& lifetime() const { return lifetime_; }
@@ -310,8 +314,11 @@ class LeaderService : public Proposer<Request, Outcome> {
       done(Refusal{Reason::kNoLeader, "leadership was lost; try again"});
     });
   }
+  Needs needs_of(const LocalRead& local) const { return local.needs(); }
+  Answer read(const LocalRead& local) { return local.answer(); }
   /// A confirmed read stays linearizable while it waits, because the state only gets newer.
-  void load_and_read(Request request, raft::Time deadline, Done done, int rounds = 0) {
+  template <class Read>
+  void load_and_read(Read request, raft::Time deadline, Done done, int rounds = 0) {
     Needs needs = rounds < kLoadingRoundsMax ? needs_of(request) : Needs{};
     const bool has_keys = !needs.keys.empty();
     if (!has_keys && !needs.range) return done(read(request));

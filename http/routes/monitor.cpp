@@ -47,6 +47,21 @@ void show_status(const Exchange& exchange, Monitor& monitor) {
   monitor.status_page(exchange, std::move(sequences), done);
 }
 
+/// Takes a person who may only read to the register, because "/" has led here.
+void lead_to_register(const Exchange& exchange, Response& refusal) {
+  if (refusal.status != Status::kForbidden ||
+      !exchange.request().accept.prefers(Media::kHtml, Media::kJson) ||
+      !exchange.principal().may_for_some_name(access::Permission::kRead)) {
+    return;
+  }
+  refusal.body =
+      "<!doctype html><html lang=\"en\"><meta http-equiv=\"refresh\" content=\"0;url=register\">"
+      "<title>ticketd</title><p>The status needs the permission observe. You may read "
+      "<a href=\"register\">the register</a>.</p></html>\n";
+  refusal.type = ContentType::kHtml;
+  refusal.policy = "default-src 'none'; frame-ancestors 'none'";
+}
+
 }  // namespace
 
 std::vector<Route> monitor_routes(Monitor& monitor) {
@@ -70,6 +85,7 @@ std::vector<Route> monitor_routes(Monitor& monitor) {
   });
   Route status = get("/status", [&monitor](Exchange& exchange) { show_status(exchange, monitor); });
   metrics.needs = status.needs = access::Permission::kObserve;
+  status.advise_refused = lead_to_register;
   metrics.is_essential = live.is_essential = ready.is_essential = true;
   return {std::move(description), std::move(metrics), std::move(live), std::move(ready),
           std::move(status)};

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "http/exchange.h"
+#include "http/routes/series_csv.h"
 #include "http/routes/series_responses.h"
 #include "http/routes/strict_parameters.h"
 #include "services/series/checks.h"
@@ -182,18 +183,14 @@ void read_register(const Exchange& exchange, series::Series& service) {
   Call call(exchange, {"period", "after", "limit", "separator"});
   const auto after = call.number("after", 0, series::kNumberMax);
   series::Numbers request{call.name(), call.period(), after ? *after + 1 : 0, call.limit()};
-  const std::string separator = call.text("separator").value_or("comma");
-  if (separator != "comma" && separator != "semicolon") {
-    call.fail("separator must be comma or semicolon");
-  }
+  const char separator = separator_in(call);
   if (exchange.request().accept.prefers(Media::kJson, Media::kCsv)) {
     return call.ask(service, request, page_of_numbers, request.limit);
   }
   if (call.refuse(request)) return;
   const bool has_limit = call.text("limit").has_value();
   if (!has_limit) request.limit = series::kPageMax;
-  send_csv(service, exchange.later(&series::kReadOperation, kRegisterBytesMax), request, has_limit,
-           separator == "comma" ? ',' : ';');
+  send_csv(exchange, service, {request, has_limit, separator});
 }
 
 void show(const Exchange& exchange, series::Series& service) {

@@ -9,8 +9,6 @@
 
 namespace ticketd::http {
 
-/// Maximum size of a register that is sent as one CSV file.
-inline constexpr std::size_t kRegisterBytesMax = 8 << 20;
 /// Upper bound for a document, a period or a series in a response, with all texts escaped.
 inline constexpr std::size_t kElementBytes = 8 << 10;
 

@@ -1,13 +1,11 @@
 #include "http/routes/series_responses.h"
 
-#include <memory>
 #include <string_view>
 #include <utility>
 #include <variant>
 
 #include "base/json.h"
 #include "http/answers.h"
-#include "http/routes/series.h"
 #include "services/series/series_formats.h"
 #include "services/series/words.h"
 
@@ -63,48 +61,6 @@ Response not_done(const Outcome& outcome, bool wants_json) {
   response.type = ContentType::kUtf8;
   return response;
 }
-
-/// Asks for one page after the other.
-struct CsvDownload {
-  void ask() && {
-    series::Series& asked = *service;
-    const series::Numbers request = numbers;
-    asked.ask(request, std::move(*this));
-  }
-
-  void operator()(const series::Answer& answer) {
-    const auto* page = std::get_if<Outcome>(&answer);
-    if (page == nullptr || page->is_refused()) return respond(reply, answer, nullptr, false);
-    if (body->empty()) {
-      csv = series::RegisterCsv(page->periods, separator);
-      *body = csv.header();
-    }
-    for (const series::Document& document : page->documents) *body += csv.row(document);
-    if (body->size() > kRegisterBytesMax) {
-      const std::string command = series::command_for("list", numbers.series, "", " --csv");
-      return reply.send(as_text(line("the register is too large for one response: add after and "
-                                     "limit, or run " +
-                                     command),
-                                Status::kBadRequest),
-                        metrics::Outcome::kRefused);
-    }
-    if (!page->more || has_limit) {
-      return reply.send({.body = std::move(*body), .type = ContentType::kCsv});
-    }
-    numbers.from = *page->documents.back().number + 1;
-    std::move(*this).ask();
-  }
-
-  series::Series* service;
-  Reply reply;
-  series::Numbers numbers;
-  bool has_limit;
-  char separator;
-  /// The first page decides the columns.
-  series::RegisterCsv csv{{}};
-  /// Shared, because the service copies this object.
-  std::shared_ptr<std::string> body = std::make_shared<std::string>();
-};
 
 }  // namespace
 
@@ -190,11 +146,6 @@ void respond(const Reply& reply, const series::Answer& answer, const Format& for
     return response;
   };
   reply.send(response_to(answer, of_outcome, kRepeatAdvice), series::counted_as(answer));
-}
-
-void send_csv(series::Series& service, const Reply& reply, const series::Numbers& numbers,
-              bool has_limit, char separator) {
-  CsvDownload{&service, reply, numbers, has_limit, separator}.ask();
 }
 
 }  // namespace ticketd::http::series_handlers

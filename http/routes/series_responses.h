@@ -25,9 +25,5 @@ Response found_number(const std::string& text, const Outcome& outcome, bool want
 
 void respond(const Reply& reply, const series::Answer& answer, const Format& format,
              bool wants_json);
-/// Reads and sends the register as CSV. Without a limit it collects all pages, because a file that
-/// ends early would look complete.
-void send_csv(series::Series& service, const Reply& reply, const series::Numbers& numbers,
-              bool has_limit, char separator);
 
 }  // namespace ticketd::http::series_handlers

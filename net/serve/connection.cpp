@@ -133,8 +133,7 @@ void Connection::write_soon() {
 void Connection::advance() {
   const auto may_go_on = [this](bool wrote) {
     const Load load = protocol_->load();
-    if (!input_.empty()) return !full(load);
-    return wrote && out_.empty() && load.requests > 0;
+    return (!input_.empty() && !full(load)) || (wrote && out_.empty() && load.requests > 0);
   };
   bool wrote = false;
   do {

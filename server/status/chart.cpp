@@ -79,20 +79,23 @@ struct Chart {
   /// Labels of the vertical axis, at its top, middle and bottom.
   std::string top, middle, bottom;
   std::string summary;
+  /// Labels of the horizontal axis.
+  std::string left = "15 min ago", right = "now";
 };
 
-Html drawn(const Chart& chart, const std::vector<metrics::Traffic>& steps, const Heights& heights) {
+/// `outages` is an SVG path.
+Html drawn(const Chart& chart, const Heights& heights, const std::string& outages) {
   Html out;
   out << "<figure><figcaption><b>" << chart.title << "</b> <span>" << chart.now
-      << "</span></figcaption><div class=\"plot\"><svg viewBox=\"0 0 " << steps.size()
+      << "</span></figcaption><div class=\"plot\"><svg viewBox=\"0 0 " << heights.size()
       << " 100\" preserveAspectRatio=\"none\" role=\"img\" aria-label=\"" << chart.summary
-      << "\"><path class=\"grid\" d=\"M0 0H" << steps.size() << "M0 50H" << steps.size()
-      << "M0 100H" << steps.size() << "\"/><path class=\"out\" d=\"" << outages(steps)
+      << "\"><path class=\"grid\" d=\"M0 0H" << heights.size() << "M0 50H" << heights.size()
+      << "M0 100H" << heights.size() << "\"/><path class=\"out\" d=\"" << outages
       << "\"/><path class=\"line\" d=\"" << path(heights)
       << "\"/></svg><p aria-hidden=\"true\"><span>" << chart.top << "</span><span>" << chart.middle
-      << "</span><span>" << chart.bottom
-      << "</span></p></div><p class=\"axis\" aria-hidden=\"true\"><span>15 min ago</span><span>now"
-         "</span></p></figure>";
+      << "</span><span>" << chart.bottom << "</span></p></div><p class=\"axis\" "
+      << "aria-hidden=\"true\"><span>" << chart.left << "</span><span>" << chart.right
+      << "</span></p></figure>";
   return out;
 }
 
@@ -107,9 +110,10 @@ Html tickets(const std::vector<metrics::Traffic>& steps, const metrics::Traffic&
   }
   const std::string now = rate(last_minute.tickets_per_second());
   return drawn(
-      {"Tickets per second", now + " in the last minute", rate(scale), rate(scale / 2), "0",
+      {"Tickets per second", now + " on average over the last minute", rate(scale), rate(scale / 2),
+       "0",
        now + " tickets/s in the last minute; the 15-minute peak is " + rate(most) + " tickets/s"},
-      steps, heights);
+      heights, outages(steps));
 }
 
 Html latencies(const std::vector<metrics::Traffic>& steps, const metrics::Traffic& last_minute) {
@@ -126,7 +130,7 @@ Html latencies(const std::vector<metrics::Traffic>& steps, const metrics::Traffi
       last_minute.p99_us ? latency(*last_minute.p99_us) + " in the last minute" : "no requests";
   return drawn({"99 % of responses within", now, "1 s", "10 ms", "0.1 ms",
                 now + "; the 15-minute peak is " + latency(most)},
-               steps, heights);
+               heights, outages(steps));
 }
 
 }  // namespace
@@ -142,6 +146,23 @@ Html charts(const std::vector<metrics::Traffic>& steps, const metrics::Traffic& 
         << " of these 15 minutes.</p>";
   }
   return out;
+}
+
+Html chart(const Growth& growth) {
+  constexpr std::int64_t kSteps = 120;
+  const std::vector<std::int64_t>& times = growth.times;
+  const auto total = static_cast<double>(growth.total);
+  const double scale = round_scale(total);
+  Heights heights{0};
+  for (std::int64_t step = 0; step <= kSteps; ++step) {
+    const std::int64_t time = times.front() + (times.back() - times.front()) * step / kSteps;
+    const auto parts = static_cast<double>(std::ranges::upper_bound(times, time) - times.begin());
+    heights.emplace_back(total / scale * parts / static_cast<double>(times.size()));
+  }
+  const std::string now = rate(total) + " in all";
+  return drawn({growth.title, now, rate(scale), rate(scale / 2), "0",
+                now + ", from " + growth.first + " to " + growth.last, growth.first, growth.last},
+               heights, "");
 }
 
 }  // namespace ticketd::status

@@ -83,9 +83,10 @@ Health health_of(const StatusView& view) {
       return {Level::kDown, "issuing no numbers: " + name_of(member) + " is short of space"};
     }
   }
-  if (!faults.empty()) return {Level::kAtRisk, lacking(voters, faults)};
+  const Level troubled = are_all_paused(leader) ? Level::kPaused : Level::kAtRisk;
+  if (!faults.empty()) return {troubled, lacking(voters, faults)};
   if (std::string paused = pause_note(leader); !paused.empty()) {
-    return {Level::kAtRisk, std::move(paused)};
+    return {troubled, std::move(paused)};
   }
   const std::string of = std::to_string(voters);
   const std::size_t spare = voters == 0 ? 0 : (voters - 1) / 2;

@@ -19,6 +19,8 @@ struct Health {
     kHealthy,
     /// The cluster issues numbers, as far as this node knows, but something is wrong.
     kAtRisk,
+    /// The cluster works, but every series is paused.
+    kPaused,
     kDown,
   };
   Level level = Level::kDown;

@@ -37,22 +37,30 @@ Banner banner_of(Health::Level level) {
       return {"well", "\u2713", "All is well", "12683a"};
     case Health::Level::kAtRisk:
       return {"risk", "!", "Needs attention", "f7c948"};
+    case Health::Level::kPaused:
+      return {"down", "\u2715", "All series are paused", "b3261e"};
     case Health::Level::kDown:
       break;
   }
   return {"down", "\u2715", "Out of service", "b3261e"};
 }
 
-/// Returns text such as "2026-12-20 07:12:03 UTC".
-std::string time_of_day(std::uint64_t unix_s) {
-  std::string text = utc(unix_s);
-  std::replace(text.begin(), text.end(), 'T', ' ');
-  return text.substr(0, text.find('Z')) + " UTC";
-}
-
 std::string as_sentence(std::string text) {
   if (!text.empty() && text[0] >= 'a' && text[0] <= 'z') text[0] = static_cast<char>(text[0] - 32);
   return text + ".";
+}
+
+/// Formats text between backticks as commands.
+Html with_commands(std::string_view text) {
+  Html out;
+  while (true) {
+    const std::size_t begin = text.find('`');
+    const std::size_t end = text.find('`', begin + 1);
+    out << visible(text.substr(0, begin), false);
+    if (begin == std::string_view::npos || end == std::string_view::npos) return out;
+    out << "<code>" << visible(text.substr(begin + 1, end - begin - 1), false) << "</code>";
+    text.remove_prefix(end + 1);
+  }
 }
 
 Html head(const Banner& banner, const Page& page) {
@@ -76,8 +84,8 @@ Html head(const Banner& banner, const Page& page) {
 Html sentence(const Banner& banner, const Health& health) {
   Html out;
   out << "<header id=\"health\" data-live class=\"" << banner.style << "\"><i aria-hidden=\"true\">"
-      << banner.sign << "</i><h1>" << banner.words << "</h1><p>" << as_sentence(health.sentence)
-      << "</p></header>";
+      << banner.sign << "</i><h1>" << banner.words << "</h1><p>"
+      << with_commands(as_sentence(health.sentence)) << "</p></header>";
   return out;
 }
 
@@ -95,19 +103,6 @@ Html node_line(const StatusView& view, std::uint64_t now_s) {
   }
   out << "</p>";
   return out;
-}
-
-/// Formats text between backticks as commands.
-Html with_commands(std::string_view text) {
-  Html out;
-  while (true) {
-    const std::size_t begin = text.find('`');
-    const std::size_t end = text.find('`', begin + 1);
-    out << visible(text.substr(0, begin), false);
-    if (begin == std::string_view::npos || end == std::string_view::npos) return out;
-    out << "<code>" << visible(text.substr(begin + 1, end - begin - 1), false) << "</code>";
-    text.remove_prefix(end + 1);
-  }
 }
 
 Html notes(const StatusView& view, std::uint64_t now_s) {
@@ -284,7 +279,7 @@ std::string html_of(const Page& page) {
   }
   out << (page.listing.limit == 0 ? Html() : sequences(page))
       << "</main><footer id=\"time\" data-live>As of " << time_of_day(page.now_s)
-      << ". For programs: <a href=\"metrics\">metrics</a>, <a href=\"openapi.json\">API "
+      << " UTC. For programs: <a href=\"metrics\">metrics</a>, <a href=\"openapi.json\">API "
          "description</a>.</footer><script>";
   out.raw(page_script()) << "</script></body></html>\n";
   return out.take();

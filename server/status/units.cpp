@@ -1,8 +1,11 @@
 #include "server/status/units.h"
 
+#include <algorithm>
 #include <array>
 #include <cmath>
 #include <cstdio>
+
+#include "base/times.h"
 
 namespace ticketd::status {
 
@@ -39,6 +42,12 @@ std::string format_age(std::uint64_t ms) {
 std::string latency(std::uint64_t us) {
   const double ms = static_cast<double>(us) / 1000;
   return ms < 999.5 ? short_number(ms) + " ms" : short_number(ms / 1000) + " s";
+}
+
+std::string time_of_day(std::uint64_t unix_s) {
+  std::string text = utc(unix_s);
+  std::ranges::replace(text, 'T', ' ');
+  return text.substr(0, text.find('Z'));
 }
 
 std::string rate(double per_second) {

@@ -22,6 +22,8 @@ std::string size(std::uint64_t bytes);
 std::string format_age(std::uint64_t ms);
 /// Returns text such as "0.9 ms", "12 ms" or "1.2 s".
 std::string latency(std::uint64_t us);
+/// Returns text such as "2026-12-20 07:12:03", in UTC.
+std::string time_of_day(std::uint64_t unix_s);
 /// Returns text such as "0.5", "17" or "12,345".
 std::string rate(double per_second);
 

@@ -1,5 +1,5 @@
 ticketd_library(series
-  SOURCES changes.cpp checks.cpp collisions.cpp date.cpp edits.cpp encoding.cpp format.cpp
-          insertion.cpp numbering.cpp open_series.cpp reads.cpp records.cpp refusals.cpp
-          series.cpp series_formats.cpp state_machine.cpp words.cpp
+  SOURCES accounts.cpp changes.cpp checks.cpp collisions.cpp date.cpp edits.cpp encoding.cpp
+          format.cpp insertion.cpp numbering.cpp open_series.cpp reads.cpp records.cpp refusals.cpp
+          scan.cpp searches.cpp series.cpp series_formats.cpp state_machine.cpp words.cpp
   LINKS services raft metrics base)

@@ -158,8 +158,12 @@ void Edits::count(OpenSeries& series, StoredPeriod& period, const Line& line, bo
 
 void Edits::take_sample() {
   const Sample now{batch_.wall_clock_s, bytes_before_};
-  if (now.bytes == 0 || now.time_s < totals_.older.time_s) totals_.older = totals_.newer = now;
+  if (now.bytes == 0 || now.time_s < totals_.older.time_s) {
+    totals_.older = totals_.newer = now;
+    totals_.oldest = {};
+  }
   if (now.time_s >= totals_.newer.time_s + kSampleAgeS) {
+    if (batch_.version > 1) totals_.oldest = totals_.older;
     totals_.older = std::exchange(totals_.newer, now);
   }
 }

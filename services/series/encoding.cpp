@@ -299,7 +299,8 @@ void fields(auto& io, Is<Totals> auto& totals) {
   io.number(totals.bytes);
   io.nested(totals.older);
   io.nested(totals.newer);
-  io.added(totals.paused_s, totals.series_paused_by_operator, totals.nearly_full_series);
+  io.added(totals.paused_s, totals.series_paused_by_operator, totals.nearly_full_series,
+           totals.oldest);
 }
 
 void fields(auto& io, Is<Place> auto& place) {
@@ -355,6 +356,18 @@ void fields(auto& io, Is<Line> auto& line) {
     io.nested(line.voided);
   }
   io.added(line.imprint.date, line.imprint.format, line.fingerprint, line.is_imported);
+}
+
+/// Follows the function above. Only the first byte of added() says whether the line is imported.
+bool is_simply_issued(std::string_view line) {
+  constexpr std::uint8_t kImportedBit = 1 << 3;
+  ByteReader in(line);
+  if (in.u8() != static_cast<std::uint8_t>(State::kIssued)) return false;
+  in.string(services::kFieldBytesMax);  // the reference
+  in.varint();                          // the time
+  in.string(services::kFieldBytesMax);  // the user
+  const bool is_recovered = in.u8() != 0;
+  return !is_recovered && (in.at_end() || (in.u8() & kImportedBit) == 0);
 }
 
 bool needs_second_version(const Request& request) {

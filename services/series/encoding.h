@@ -63,5 +63,8 @@ template <class Record>
 std::optional<Record> decode_record(std::string_view bytes);
 
 inline constexpr services::Codec<Outcome> kOutcomeCodec{encode, decode_outcome};
+/// Returns true if an encoded Line is issued, but neither imported nor recovered. Much faster than
+/// decoding it.
+bool is_simply_issued(std::string_view line);
 
 }  // namespace ticketd::series

@@ -70,13 +70,7 @@ std::optional<Document> OpenSeries::find(const services::StateStore& state,
                                          std::string_view reference) const {
   const auto link = find_record<Link>(state, link_key(stored.id, reference));
   if (!link) return std::nullopt;
-  if (!link->number) {
-    return Document{.state = State::kVoid,
-                    .reference = std::string(reference),
-                    .recorded = link->voided,
-                    .reason = link->reason,
-                    .voided = link->voided};
-  }
+  if (!link->number) return void_without_number(reference, *link);
   auto line = find_record<Line>(state, line_key(stored.id, link->period, *link->number));
   if (!line || unpacked(line->packed_reference) != reference) {
     state.found_damage("a reference leads to a line that does not name it");
@@ -95,8 +89,8 @@ std::optional<Document> OpenSeries::find_number(const services::StateStore& stat
   if (!line) return std::nullopt;
   Document found = document(place.period, place.number, *std::move(line));
   // Without a document, nobody knows in which format and with which date it was printed.
-  return found.text == text || found.reference.empty() ? std::optional(std::move(found))
-                                                       : std::nullopt;
+  const bool fits = found.text == text || text.empty() || found.reference.empty();
+  return fits ? std::optional(std::move(found)) : std::nullopt;
 }
 
 std::optional<Place> OpenSeries::number_like(std::string_view reference) const {
@@ -167,6 +161,14 @@ std::optional<Outcome> OpenSeries::refuse_period(const Take& take) const {
   return Outcome{Verdict::kUnfit, "series " + in_single_quotes(name) +
                                       " derives the period from the date, so the request must "
                                       "have a date instead of a period"};
+}
+
+Document void_without_number(std::string_view reference, const Link& link) {
+  return {.state = State::kVoid,
+          .reference = std::string(reference),
+          .recorded = link.voided,
+          .reason = link.reason,
+          .voided = link.voided};
 }
 
 Outcome with_document(Verdict verdict, Document document, std::string message) {

@@ -32,7 +32,8 @@ struct OpenSeries {
   Period period(std::string label, const StoredPeriod& record) const;
   Document document(std::string_view period, std::uint64_t number, Line line) const;
   std::optional<Document> find(const services::StateStore& state, std::string_view reference) const;
-  /// Returns the document at the place if it has this text. `period` is the place's record.
+  /// Returns the document at the place if it has this text, or if `text` is empty. `period` is the
+  /// place's record.
   std::optional<Document> find_number(const services::StateStore& state,
                                       const std::optional<StoredPeriod>& period, const Place& place,
                                       std::string_view text) const;
@@ -57,6 +58,7 @@ struct OpenSeries {
   Numbering numbering;
 };
 
+Document void_without_number(std::string_view reference, const Link& link);
 Outcome no_series(std::string_view name);
 Outcome with_document(Verdict verdict, Document document, std::string message = {});
 

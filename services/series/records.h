@@ -33,6 +33,8 @@ inline constexpr std::size_t kNearlyFullPeriodsMax = 32;
 struct Sample {
   std::uint64_t time_s = 0;
   std::uint64_t bytes = 0;
+
+  bool operator==(const Sample&) const = default;
 };
 
 struct Totals {
@@ -57,6 +59,8 @@ struct Totals {
   std::uint64_t series_paused_by_operator = 0;
   /// Number of series whose StoredSeries::nearly_full is not empty.
   std::uint64_t nearly_full_series = 0;
+  /// The previous value of `older`, which tells a burst from steady growth. Needs log format 7.
+  Sample oldest{};
 };
 
 struct StoredSeries {

@@ -87,6 +87,7 @@ struct Counts {
   std::uint64_t voids = 0;
   std::uint64_t lost = 0;
 
+  std::uint64_t documents() const { return issued + voids; }
   bool is_empty() const { return issued == 0 && voids == 0 && lost == 0; }
   bool operator==(const Counts&) const = default;
 };

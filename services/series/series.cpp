@@ -21,6 +21,7 @@ namespace {
 
 /// The code of a Take, its date, and the lengths of its five texts.
 constexpr std::size_t kTakeFramingBytesMax = 15;
+constexpr std::size_t kScansMax = 128;
 
 }  // namespace
 
@@ -40,6 +41,33 @@ void Series::replaced(raft::Index index) {
 void Series::load_totals() {
   host().cache(std::vector{std::string(kTotalsKey)},
                [this] { totals_ = totals_of(host().state()); });
+}
+
+void Series::run(std::shared_ptr<Scan> scan, raft::Micros time_max, Done done) {
+  if (scans_.size() >= kScansMax) {
+    return done(services::Refusal{services::Reason::kBusy, "too many pending reads; try again"});
+  }
+  scans_.push_back({std::move(scan), host().now() + time_max, std::move(done)});
+  if (scans_.size() == 1) step_first_scan();
+}
+
+void Series::step_first_scan() {
+  const auto needs = [this] { return scans_.front().scan->needs(host().state()); };
+  const auto step = [this] {
+    const RunningScan& first = scans_.front();
+    return Outcome{.more = first.scan->step(host().state(), host().now() >= first.late)};
+  };
+  read_here({needs, step}, [this](const Answer& answer) {
+    const auto* outcome = std::get_if<Outcome>(&answer);
+    if (outcome == nullptr) {
+      for (const RunningScan& each : std::exchange(scans_, {})) each.done(answer);
+      return;
+    }
+    // The scan stays first until `done` has returned, because that may run another one.
+    outcome->more ? scans_.push_back(std::move(scans_.front())) : scans_.front().done(answer);
+    scans_.pop_front();
+    if (!scans_.empty()) step_first_scan();
+  });
 }
 
 /// Numbers, voids and closings are final. Only a recovery undoes a Resume, and it makes a new
@@ -145,6 +173,7 @@ std::string Series::status() const {
   Totals shown = totals_;
   // Earlier releases cannot read these.
   shown.paused_s = shown.series_paused_by_operator = shown.nearly_full_series = 0;
+  shown.oldest = {};
   return shown.series == 0 && !shown.is_paused ? "" : encode(shown);
 }
 

@@ -3,12 +3,15 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 
 #include "services/leader_service.h"
 #include "services/series/request.h"
+#include "services/series/scan.h"
 #include "services/series/state_machine.h"
 
 // Compiled once, in series.cpp, and not in every file that uses the service.
@@ -40,6 +43,11 @@ class Series final : public services::LeaderService<Request, Outcome> {
   /// Number of new numbers in the entries that this member has applied since it started.
   std::uint64_t numbers_applied() const { return numbers_applied_; }
 
+  /// Runs the scan on this member's state, which may be old, and asks it to end after `time_max`.
+  /// All scans take turns, so other work never waits for more than one step. `done` gets an empty
+  /// Outcome, or a Refusal.
+  void run(std::shared_ptr<Scan> scan, raft::Micros time_max, Done done);
+
   const services::StateMachine& machine() const override { return machine_; }
   void start(services::Host& host) override;
   void replaced(raft::Index index) override;
@@ -49,6 +57,12 @@ class Series final : public services::LeaderService<Request, Outcome> {
   std::string added_status() const override;
 
  private:
+  struct RunningScan {
+    std::shared_ptr<Scan> scan;
+    raft::Time late;
+    Done done;
+  };
+
   services::Effect effect_of(const Request& request) const override;
   std::optional<std::size_t> size_in_group(const Request& request) const override;
   bool adapt_to_log_format(Request& request) const override;
@@ -61,12 +75,15 @@ class Series final : public services::LeaderService<Request, Outcome> {
   Entry make_entry(Group& group, std::uint64_t time_us) override;
   void on_applied(services::LogPosition place, const services::Command& command) override;
   void load_totals();
+  void step_first_scan();
 
   const Options options_;
   const StateMachine machine_{};
   /// A copy for the status and the metrics, which must not wait for the disk.
   Totals totals_;
   std::uint64_t numbers_applied_ = 0;
+  /// The first one is taking a step.
+  std::deque<RunningScan> scans_;
 };
 
 /// Returns true if the outcome has what request.h promises for the request. A client that gets it

@@ -28,19 +28,7 @@ constexpr std::string_view kWeekdayNames =
     " mon tue wed thu fri sat sun monday tuesday wednesday thursday friday saturday sunday"
     " mo di mi do fr sa so montag dienstag mittwoch donnerstag freitag samstag sonntag ";
 
-std::string state_name(State state) {
-  return std::string(kStateWords.at(static_cast<std::size_t>(state)));
-}
-
-/// Returns what an auditor must know about the number. May be empty.
-std::string explanation(const Document& document) {
-  if (document.state == State::kVoid) return document.reason;
-  if (document.state == State::kBefore) return "all numbers up to this one are from before ticketd";
-  if (document.state == State::kLost) return "lost in a recovery";
-  if (document.state == State::kGap) return "missing among the imported documents";
-  if (document.is_imported) return "imported";
-  return document.is_recovered ? std::string(kRecoveredReason) : "";
-}
+std::string state_name(State state) { return std::string(word_for(state)); }
 
 Json or_null(const std::string& text) { return text.empty() ? Json() : Json(text); }
 
@@ -66,12 +54,6 @@ Json with_closing(Json json, const std::optional<Stamp>& closed) {
 std::string state_text(const Summary& summary) {
   return std::string(summary.is_paused || summary.is_paused_by_operator ? ", paused" : "") +
          (summary.closed ? ", closed\n" : "\n");
-}
-
-std::string grouped(std::uint64_t count) {
-  std::string text = std::to_string(count);
-  for (std::size_t at = text.size(); at > 3;) text.insert(at -= 3, ",");
-  return text;
 }
 
 /// Returns text such as ", 12 imported, 1 missing", or an empty string.
@@ -205,6 +187,15 @@ std::string csv_row(std::initializer_list<std::string_view> cells, char separato
 }
 
 }  // namespace
+
+std::string explanation(const Document& document) {
+  if (document.state == State::kVoid) return document.reason;
+  if (document.state == State::kBefore) return "all numbers up to this one are from before ticketd";
+  if (document.state == State::kLost) return "lost in a recovery";
+  if (document.state == State::kGap) return "missing among the imported documents";
+  if (document.is_imported) return "imported";
+  return document.is_recovered ? std::string(kRecoveredReason) : "";
+}
 
 Json json_for(const Document& document) {
   Json json{{"number", or_null(number_of(document))}, {"text", or_null(document.text)},

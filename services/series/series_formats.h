@@ -10,6 +10,9 @@
 
 namespace ticketd::series {
 
+/// Returns what an auditor must know about the number. May be empty. It is part of the CSV.
+std::string explanation(const Document& document);
+
 /// Numbers of a series are strings, because JavaScript rounds large integers.
 Json json_for(const Document& document);
 Json json_for(const Period& period);

@@ -53,6 +53,12 @@ std::string text_of(const Definition& definition) {
   return text + (definition.has_ordered_dates ? ", dates ordered" : "");
 }
 
+std::string grouped(std::uint64_t count) {
+  std::string text = std::to_string(count);
+  for (std::size_t at = text.size(); at > 3;) text.insert(at -= 3, ",");
+  return text;
+}
+
 std::string text_of(const Counts& counts) {
   return std::to_string(counts.issued) + " issued, " + std::to_string(counts.voids) + " void" +
          (counts.lost == 0 ? "" : ", " + std::to_string(counts.lost) + " lost");

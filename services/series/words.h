@@ -3,6 +3,7 @@
 #pragma once
 
 #include <array>
+#include <cstdint>
 #include <set>
 #include <string>
 #include <string_view>
@@ -26,6 +27,9 @@ inline constexpr std::string_view kRecoveredReason = "added after a recovery";
 /// Indexed by State.
 inline constexpr std::array<std::string_view, 5> kStateWords{"issued", "void", "lost", "before",
                                                              "gap"};
+inline std::string_view word_for(State state) {
+  return kStateWords.at(static_cast<std::size_t>(state));
+}
 /// The values of `restart`, indexed by Restart.
 inline constexpr std::array<std::string_view, 4> kRestartWords{"never", "yearly", "monthly",
                                                                "daily"};
@@ -50,6 +54,8 @@ std::string command_for(std::string_view action, std::string_view series,
 bool shows_restart(const Definition& definition);
 /// Returns text such as "format INV-{number}, start 1, max 999".
 std::string text_of(const Definition& definition);
+/// Returns text such as "4,698".
+std::string grouped(std::uint64_t count);
 /// Returns text such as "12 issued, 1 void". Mentions lost numbers only if there are any.
 std::string text_of(const Counts& counts);
 /// Says that the series is paused, and how to resume it.

@@ -17,6 +17,7 @@ ticketd_test(http
     server_answers_test.cpp
     server_close_test.cpp
     server_limits_test.cpp
+    server_parts_test.cpp
     server_pipelining_test.cpp
     server_robustness_test.cpp
     server_routes_test.cpp

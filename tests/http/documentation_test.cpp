@@ -9,7 +9,6 @@
 #include "http/answers.h"
 #include "http/openapi.h"
 #include "http/options.h"
-#include "http/routes/series.h"
 #include "http/status.h"
 #include "services/series/date.h"
 #include "services/series/register.h"
@@ -122,7 +121,6 @@ TEST_CASE("docs/series.md lists every limit with its value") {
   CHECK(limit(text, "a fingerprint") == bytes(series::kFingerprintBytesMax));
   CHECK(limit(text, "a number") == std::to_string(series::kNumberMax));
   CHECK(limit(text, "numbers, periods or series on a page") == std::to_string(series::kPageMax));
-  CHECK(limit(text, "a CSV file over HTTP") == bytes(kRegisterBytesMax));
 }
 
 /// Returns the part of the page before its first section.

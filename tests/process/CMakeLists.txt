@@ -90,6 +90,7 @@ process_test(redis)
 process_test(redis_comparison)
 process_test(redis_counters)
 process_test(redis_locks)
+process_test(register long)
 process_test(status_page long)
 process_test(zookeeper_limits)
 # These take the same steps in every build.

@@ -42,6 +42,15 @@ class Compare(ProcessTest):
         self.assertEqual(0, done.returncode, done.stderr)
         self.assertRegex(done.stdout, r"\| Result \|\n.*\n(\| [^|]+ \| [\d.]+ \|\n){8}$")
 
+    def test_cost_loads_each_page_of_the_register(self):
+        done = subprocess.run(
+            [sys.executable, "-B", ROOT / "bench/cost", "--only", "pages", "--filled", "2000",
+             "--seconds", "0.1", "--ticketd", TICKETD,
+             "--directory", self.new_cluster().directory / "cost"],
+            capture_output=True, text=True, check=False)
+        self.assertEqual(0, done.returncode, done.stderr)
+        self.assertRegex(done.stdout, r"\| none .*\n(\| [^|]+( \| [\d.,]+){5} \|\n){9}$")
+
 
 if __name__ == "__main__":
     main()

@@ -299,11 +299,11 @@ class OwnCluster(SeriesTest):
         unknown = sum(str(error).startswith("UNKNOWN") for error in errors)
         self.assertIn(last - 1 - len(numbers), range(unknown + 1))
 
-    def test_a_full_database_is_announced_with_its_date_and_leaves_no_gap(self):
+    def test_a_burst_is_no_forecast_and_a_full_database_leaves_no_gap(self):
         node = self.new_cluster(1, "--db-size", 10)[1]
         self.ask("PUT", node)
         self.take_all(node, [str(uuid.uuid4()) for _ in range(300)])
-        self.assertRegex(node.ticketd("status").out, r"fill the database of node 1 on \d{4}-\d\d-")
+        self.assertNotIn("fill the database", node.ticketd("status").out)
         answers = []
         with Connection(node.http_endpoint) as connection:
             while not answers or answers[-1].status == 200:

@@ -108,7 +108,7 @@ class StatusPage(ProcessTest):
             status = json.loads(curl(self.follower.url + "status").body)["last_minute"]
             return status["tickets_per_second"] and status["p99_ms"]
         wait_until(counted, "tickets a second")
-        self.assertRegex(page(self.follower).texts["traffic"], r"[\d.]+ in the last minute")
+        self.assertRegex(page(self.follower).texts["traffic"], r"[\d.]+ on average over the last")
 
 
 @unittest.skipIf(NO_BROWSER, NO_BROWSER)
@@ -159,6 +159,9 @@ class InABrowser(ProcessTest):
         self.browser.run("document.getElementById('prefix').value = 'ord'")
         self.leader.kill()
         self.shows("health", f"At risk, one more failure stops the cluster: node {self.leader.id}")
+        wait_until(lambda: self.browser.run(
+            "new Set([...document.querySelectorAll('#members tbody tr')]"
+            ".map(row => getComputedStyle(row).backgroundColor)).size") == 2, "a row in color")
         self.assertEqual("prefix", self.browser.run("document.activeElement.id"))
         self.assertEqual("ord", self.browser.run("document.activeElement.value"))
         self.follower.kill()

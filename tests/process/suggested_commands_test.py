@@ -339,19 +339,6 @@ class SuggestedCommands(ProcessTest):
                                   FILE=self.cluster.directory / "backup")
         self.assertIn("1 series", saved.out)
 
-    @follows(series_responses="series list")
-    def test_a_register_that_is_too_large_for_http(self):
-        self.node.start()
-        long = r"\x01" * 250  # each takes one byte in the database, but four in the CSV
-        lines = "".join(f"{long}{number},{number}\n" for number in range(1, 8_001))
-        self.file.write_text("reference,number\n" + lines, encoding="utf-8")
-        for words in (("create", "s"), ("import", "s", self.file)):
-            self.assert_exit(0, self.node.ticketd("series", *words))
-        refusal = curl(self.node.url + "series/s/numbers")
-        self.assertEqual(400, refusal.status)
-        register = self.assert_works(refusal.text, "series list", node=self.node).out
-        self.assertEqual(8_001, register.count("\n"))
-
     @follows(words="series resume", series="series resume, series list",
              document_list="series reformat")
     def test_a_paused_series_a_full_one_and_a_lost_format(self):

@@ -91,6 +91,24 @@ TEST_CASE("a member applies no entry while its disk is behind, and goes on after
   CHECK(follower.replica->position().index > applied);
 }
 
+TEST_CASE("a follower has caught up only when it has applied what was acknowledged before") {
+  Sequences cluster;
+  cluster.settle();
+  auto& follower = cluster.at(cluster.await_leader() % 3 + 1);
+  const auto catches_up = [&](raft::Micros behind_for) {
+    follower.disk->behind = true;
+    cluster.done(take("a"));
+    cluster.world.after(behind_for, [&] { follower.disk->behind = false; });
+    std::optional<bool> is_current;
+    follower.replica->catch_up(500'000, [&](bool answer) { is_current = answer; });
+    REQUIRE(cluster.world.run_until([&] { return is_current.has_value(); }));
+    CHECK(follower.disk->behind != is_current);
+    return is_current.value();
+  };
+  CHECK(catches_up(200'000));
+  CHECK_FALSE(catches_up(900'000));
+}
+
 TEST_CASE("a long lookup reads its records in parts, so that it does not hold up log entries") {
   Sequences cluster;
   cluster.done(take("name-7", 5));

@@ -41,5 +41,11 @@ TEST_CASE("the ticket axis of a chart ends at a round number above the maximum")
   CHECK(charts({Traffic{}}, {}).take().find("<span>1</span><span>0.5</span>") != std::string::npos);
 }
 
+TEST_CASE("a total rises by an equal part at each of its times") {
+  const std::string markup = chart({"Documents", 100, {0, 30, 30, 120}, "March", "June"}).take();
+  CHECK(markup.find("d=\"M0 100H1V75H31V25H121V0H122\"") != std::string::npos);
+  CHECK(markup.find("100 in all, from March to June") != std::string::npos);
+}
+
 }  // namespace
 }  // namespace ticketd::status

@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "base/digest.h"
+#include "services/series/encoding.h"
 #include "tests/server/status/views.h"
 
 namespace ticketd::status {
@@ -116,6 +117,18 @@ TEST_CASE("health is shown by words and a symbol, not only by a color") {
   const std::string markup = html_of(shown);
   CHECK(has(markup, "class=\"down\"><i aria-hidden=\"true\">\u2715</i><h1>Out of service</h1>"));
   CHECK(has(markup, "no leader responded"));
+}
+
+TEST_CASE("the banner formats a command, and is red if all series are paused") {
+  const auto banner = [](std::uint64_t paused) {
+    Page shown = page();
+    shown.view.leader->services.push_back(
+        {series::kServiceNumber, encode(series::Totals{.series = 2, .paused_series = paused})});
+    return between(html_of(shown), "<header", "</header>");
+  };
+  CHECK(has(banner(1), "class=\"risk\""));
+  CHECK(has(banner(2), "class=\"down\""));
+  CHECK(has(banner(2), "run <code>ticketd series resume NAME FILE</code>"));
 }
 
 TEST_CASE("the page lists silent members first") {

@@ -1,4 +1,4 @@
-// Series in the status. tests/process/series_test.py tests the search on the page.
+// Series in the status.
 #include "server/status/series.h"
 
 #include <doctest/doctest.h>
@@ -11,25 +11,30 @@ namespace {
 /// 2026-12-27T00:00:00Z.
 constexpr std::uint64_t kTodayS = 1'798'329'600;
 
-/// A node with room for 100 MB, whose series have grown by `bytes` in the last `span_s` seconds.
-net::StatusReply growing(std::uint64_t bytes, std::uint64_t span_s) {
+/// A node with room for 100 MB, whose series have grown by so many bytes in the last two days.
+net::StatusReply growing(std::uint64_t yesterday, std::uint64_t today) {
   net::StatusReply node;
   node.map_bytes = 1'000'000'000;
   node.free_bytes = 200'000'000;
-  const series::Totals totals{.series = 1, .bytes = 500 + bytes, .older = {kTodayS - span_s, 500}};
+  const series::Totals totals{.series = 1,
+                              .bytes = yesterday + today,
+                              .older = {kTodayS - 86'400, yesterday},
+                              .oldest = {kTodayS - 2 * 86'400, 0}};
   node.services.push_back({series::kServiceNumber, encode(totals)});
   return node;
 }
 
+net::StatusReply growing(std::uint64_t daily) { return growing(daily, daily); }
+
 TEST_CASE("the warning about a full database has the date, and comes 90 days before it") {
-  CHECK(growth_note(growing(10'000'000, 86'400), kTodayS).find(" on 2027-01-06: raise --db-size") !=
+  CHECK(growth_note(growing(10'000'000), kTodayS).find(" on 2027-01-06: raise --db-size") !=
         std::string::npos);
-  CHECK_FALSE(growth_note(growing(1'120'000, 86'400), kTodayS).empty());
-  CHECK(growth_note(growing(1'100'000, 86'400), kTodayS).empty());
+  CHECK_FALSE(growth_note(growing(1'120'000), kTodayS).empty());
+  CHECK(growth_note(growing(1'100'000), kTodayS).empty());
 }
 
 TEST_CASE("the date follows what the fullest member really uses") {
-  net::StatusReply node = growing(1'000'000, 86'400);
+  net::StatusReply node = growing(1'000'000);
   net::MemberView& view = node.members.emplace_back();
   view.member.id.node = raft::NodeId(3);
   net::MemberStatus& other = view.status.emplace();
@@ -39,11 +44,11 @@ TEST_CASE("the date follows what the fullest member really uses") {
     return growth_note(node, kTodayS).find(text) != std::string::npos;
   };
   SUBCASE("pages as full as estimated leave 100 days") {
-    other.used_bytes = 1'000'500;
+    other.used_bytes = 2'000'000;
     CHECK(growth_note(node, kTodayS).empty());
   }
   SUBCASE("half as many pages again leave 66 days") {
-    other.used_bytes = 1'500'750;
+    other.used_bytes = 3'000'000;
     CHECK(warns(" of node 3 on 2027-03-03: "));
   }
   SUBCASE("the records of other services at most halve the time") {
@@ -62,9 +67,10 @@ TEST_CASE("the date follows what the fullest member really uses") {
   }
 }
 
-TEST_CASE("a short burst, an idle series or a node without series causes no warning") {
-  CHECK(growth_note(growing(10'000, 1), kTodayS).empty());
-  CHECK(growth_note(growing(0, 86'400), kTodayS).empty());
+TEST_CASE("a burst on one day, an idle series or a node without series causes no warning") {
+  CHECK(growth_note(growing(1'000, 90'000'000), kTodayS).empty());
+  CHECK(growth_note(growing(90'000'000, 1'000), kTodayS).empty());
+  CHECK(growth_note(growing(0), kTodayS).empty());
   CHECK(growth_note({}, kTodayS).empty());
   CHECK(pause_note({}).empty());
 }

@@ -244,7 +244,7 @@ TEST_CASE("pages of the register, of periods and of series continue where the la
   CHECK((second.series.at(0).name == "sa" && !second.more));
 }
 
-TEST_CASE("the rate of growth is measured over the last one or two days") {
+TEST_CASE("the rate of growth is measured over the last one or two days, and the day before") {
   Declared series;
   for (int hour = 0; hour < 100; ++hour) {
     series.take("r" + std::to_string(hour));
@@ -252,11 +252,13 @@ TEST_CASE("the rate of growth is measured over the last one or two days") {
     const std::uint64_t hours = (series.wall_clock_s - totals.older.time_s) / 3'600;
     CHECK((hour < 24 || (hours >= 24 && hours < 48)));
     CHECK(totals.bytes > totals.older.bytes);
+    CHECK((hour < 48 || totals.older.time_s - totals.oldest.time_s == 86'400));
     series.wall_clock_s += 3'600;
   }
   series.wall_clock_s = 5;
   series.take("the clock went back");
   CHECK(totals_of(series.state).older.time_s == 5);
+  CHECK(totals_of(series.state).oldest == Sample{});
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 
 #include <deque>
 
+#include "services/series/searches.h"
 #include "tests/services/tree/alone.h"
 
 namespace ticketd::series {
@@ -16,17 +17,44 @@ struct SlowDisk : tree::Alone {
   void cache(services::Range /*range*/, std::function<void()> done) override {
     loads.push_back(std::move(done));
   }
+  raft::LogFormat log_format() const override { return raft::kNewestLogFormat; }
+  void ask_leader(const services::StateMachine& /*machine*/, std::string request,
+                  raft::Micros timeout, bool /*idempotent*/,
+                  std::function<void(services::LeaderReply)> done) override {
+    leader->serve(request, timeout, std::move(done));
+  }
+
+  Series* leader = nullptr;
   std::vector<std::function<void()>> loads;
 };
 
-TEST_CASE("a read waits for the disk, and is answered exactly once even if the member closes") {
+/// A member that reads from a slow disk, and collects the answers.
+struct SlowReads {
+  SlowReads() {
+    host.leader = &series;
+    series.start(host);
+  }
+  void list() {
+    series.ask(List{}, [this](Answer answer) { answers.push_back(std::move(answer)); });
+  }
+  void scan() {
+    series.run(
+        std::make_shared<NameSearch>(Selection{[](std::string_view) { return true; }}, "", 1),
+        1'000, [this](Answer answer) { answers.push_back(std::move(answer)); });
+  }
+  std::size_t refusals() const {
+    return static_cast<std::size_t>(std::ranges::count_if(answers, [](const Answer& each) {
+      return std::holds_alternative<services::Refusal>(each);
+    }));
+  }
+
   SlowDisk host;
-  Series series({});
-  series.start(host);
+  Series series{{}};
   std::vector<Answer> answers;
-  const auto list = [&] {
-    series.read_here(List{}, [&](Answer answer) { answers.push_back(std::move(answer)); });
-  };
+};
+
+TEST_CASE_FIXTURE(SlowReads,
+                  "a read waits for the disk, and is answered exactly once if the member closes") {
   list();
   list();
   CHECK(answers.empty());
@@ -34,17 +62,12 @@ TEST_CASE("a read waits for the disk, and is answered exactly once even if the m
   CHECK(std::holds_alternative<Outcome>(answers.at(0)));
   series.close();
   list();
-  REQUIRE(answers.size() == 3);
-  CHECK(std::holds_alternative<services::Refusal>(answers[1]));
-  CHECK(std::holds_alternative<services::Refusal>(answers[2]));
+  CHECK(answers.size() == 3);
+  CHECK(refusals() == 2);
 }
 
-TEST_CASE("a read times out if the disk hangs, and is not answered again when the disk returns") {
-  SlowDisk host;
-  Series series({});
-  series.start(host);
-  std::vector<Answer> answers;
-  series.read_here(List{}, [&](Answer answer) { answers.push_back(std::move(answer)); });
+TEST_CASE_FIXTURE(SlowReads, "a read times out if the disk hangs, and is not answered again") {
+  list();
   const raft::Time deadline = host.now() + host.timeout();
   CHECK(series.next_deadline() == deadline);
   series.tick(host.now());
@@ -56,20 +79,31 @@ TEST_CASE("a read times out if the disk hangs, and is not answered again when th
   CHECK(series.holds_nothing());
 }
 
-TEST_CASE("the records that reads wait for are limited, and the limit is released afterward") {
-  SlowDisk host;
-  Series series({});
-  series.start(host);
-  for (int round = 0; round < 2; ++round) {
-    int refused = 0;
-    for (int i = 0; i < 100; ++i) {
-      series.read_here(List{}, [&refused](const Answer& answer) {
-        refused += std::holds_alternative<services::Refusal>(answer) ? 1 : 0;
-      });
-    }
-    CHECK(refused == 35);
+TEST_CASE_FIXTURE(SlowReads, "the records that reads wait for are limited, until they are loaded") {
+  for (std::size_t round = 1; round <= 2; ++round) {
+    for (int i = 0; i < 100; ++i) list();
+    CHECK(refusals() == 35 * round);
     for (const auto& load : std::exchange(host.loads, {})) load();
   }
+}
+
+TEST_CASE_FIXTURE(SlowReads, "scans take turns, are limited, and are each answered once") {
+  for (int i = 0; i < 130; ++i) scan();
+  CHECK(refusals() == 2);
+  SUBCASE("the disk answers") {
+    while (!host.loads.empty()) {
+      REQUIRE(host.loads.size() == 1);
+      std::exchange(host.loads, {}).front()();
+    }
+    CHECK(refusals() == 2);
+  }
+  SUBCASE("the disk hangs") {
+    series.tick(host.now() + host.timeout());
+    host.loads.at(0)();
+    CHECK(refusals() == 130);
+  }
+  SUBCASE("the member closes") { series.close(); }
+  CHECK(answers.size() == 130);
 }
 
 /// Returns the answer to a request whose first reply is lost, and whose second has `second`.

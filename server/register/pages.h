@@ -1,0 +1,45 @@
+// Turns finished scans into the pages of the register. Does no I/O.
+#pragma once
+
+#include <string>
+
+#include "server/register/layout.h"
+#include "services/series/accounts.h"
+#include "services/series/searches.h"
+
+namespace ticketd::register_pages {
+
+/// What a user has asked a search for.
+struct Wanted {
+  std::string text;
+  /// Empty for all series.
+  std::string series{};
+  /// Where the previous page has ended. Empty on the first page.
+  std::string after{};
+};
+
+// --- series_pages.cpp. Each `after` is like Wanted::after ----------------------------------------
+Page all_series(const Visit& visit, const Wanted& wanted, const series::NameSearch& search);
+/// Both require that the series exists.
+Page one_series(const Visit& visit, const std::string& after, const series::PeriodScan& periods,
+                const series::SampleScan& samples);
+Page voids_without_number(const Visit& visit, const std::string& after,
+                          const series::UnnumberedScan& scan);
+Page no_such_series(const Visit& visit);
+/// Returns the section of the status page. `documents` has looked for `document`, unless that is
+/// empty.
+Html status_section(const Visit& visit, const series::NameSearch& search,
+                    const std::string& document, const series::DocumentSearch& documents);
+
+// --- period_page.cpp -----------------------------------------------------------------------------
+/// Requires that the series exists.
+Page one_period(const Visit& visit, const series::LineScan& scan);
+/// Returns text such as "invoices 2026".
+std::string title_of(const std::string& series, const std::string& period);
+
+// --- document_page.cpp ---------------------------------------------------------------------------
+Html cards(const Visit& visit, const series::DocumentSearch& search);
+Page found_documents(const Visit& visit, const Wanted& wanted,
+                     const series::DocumentSearch& search);
+
+}  // namespace ticketd::register_pages

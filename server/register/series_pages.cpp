@@ -1,0 +1,223 @@
+// The list of all series, and the pages about one series.
+#include <algorithm>
+#include <chrono>
+#include <utility>
+#include <vector>
+
+#include "server/register/pages.h"
+#include "server/status/chart.h"
+#include "server/status/units.h"
+#include "services/series/words.h"
+
+namespace ticketd::register_pages {
+
+namespace {
+
+Html link_to(const Visit& visit, const series::Summary& summary) {
+  return visit.link(text(summary.name), "/series", {{"series", summary.name}});
+}
+
+Html state_of(const series::Summary& summary) {
+  if (summary.is_paused) return Html() << "<mark>paused since a recovery</mark>";
+  if (summary.is_paused_by_operator) return Html() << "<mark>paused</mark>";
+  return words(summary.closed ? "closed" : "open");
+}
+
+Html last_number(const series::Summary& summary) {
+  if (!summary.last_text.empty()) return text(summary.last_text);
+  return words(summary.counts.is_empty() ? "none yet" : "");
+}
+
+/// Returns the document's own date if it has one, and otherwise when it got its number: in seconds
+/// since 1970, and as text.
+std::pair<std::int64_t, std::string> moment_of(const series::Document& document) {
+  using namespace std::chrono;
+  const series::Date date = document.date;
+  if (!date.is_set()) {
+    const std::uint64_t time_s = document.recorded.time_s;
+    return {static_cast<std::int64_t>(time_s), status::time_of_day(time_s)};
+  }
+  const sys_seconds midnight =
+      sys_days(year(static_cast<int>(date.year())) / month(date.month()) / day(date.day()));
+  return {midnight.time_since_epoch().count(), date.text()};
+}
+
+Html growth_section(const series::Summary& summary, const series::SampleScan& scan) {
+  if (scan.samples().empty() || scan.has_more()) return {};
+  std::vector<std::pair<std::int64_t, std::string>> moments;
+  for (const series::Document& sample : scan.samples()) moments.push_back(moment_of(sample));
+  std::ranges::sort(moments);
+  status::Growth growth{"Documents over time",
+                        summary.counts.documents(),
+                        {},
+                        moments.front().second,
+                        moments.back().second};
+  for (const auto& [time_s, label] : moments) growth.times.push_back(time_s);
+  return Html() << "<section id=\"growth\">" << status::chart(growth) << "</section>";
+}
+
+Html definition_section(const Visit& visit, const series::Summary& summary) {
+  const series::Definition& definition = summary.definition;
+  Html earlier;
+  for (const series::Definition& each : summary.earlier) {
+    earlier << "<p>" << text(each.format) << "</p>";
+  }
+  return Html() << "<section id=\"definition\">"
+                << facts({{"Format", text(definition.format)},
+                          {"Earlier formats", earlier},
+                          {"Starts at", count(definition.start)},
+                          {"Ends at",
+                           definition.max == series::kNumberMax ? Html() : count(definition.max)},
+                          {"Restarts", words(series::shows_restart(definition)
+                                                 ? series::word_for(definition.restart)
+                                                 : "")},
+                          {"Dates", words(definition.has_ordered_dates ? "in order" : "")},
+                          {"State", state_of(summary)},
+                          {"Closed", summary.closed ? stamp(*summary.closed) : Html()}})
+                << "<nav aria-label=\"More\">"
+                << visit.link(words("Voids without a number"), "/voids", {{"series", summary.name}})
+                << "</nav></section>";
+}
+
+Html periods_table(const Visit& visit, const std::string& name, const series::PeriodScan& scan) {
+  Table table({{"Period"},
+               {"First number"},
+               {"Last number"},
+               {"Issued", "n"},
+               {"Void", "n"},
+               {"Lost", "n"},
+               {"Imported", "n"},
+               {"Gaps", "n"},
+               {"Before ticketd", "n"},
+               {"State"}});
+  for (const auto& [period, first_text, before] : scan.accounts()) {
+    const Html label = period.label.empty() ? words("All numbers") : text(period.label);
+    table.add({visit.link(label, "/period", {{"series", name}, {"period", period.label}}),
+               text(first_text), text(period.last_text), count(period.counts.issued),
+               count(period.counts.voids), count(period.counts.lost),
+               count(period.contents.imported), count_if_any(period.contents.gaps),
+               count_if_any(before), words(period.closed ? "closed" : "open")});
+  }
+  return table.html("periods");
+}
+
+}  // namespace
+
+Page all_series(const Visit& visit, const Wanted& wanted, const series::NameSearch& search) {
+  Table table({{"Series"},
+               {"Format"},
+               {"Last number"},
+               {"Issued", "n"},
+               {"Void", "n"},
+               {"Lost", "n"},
+               {"State"}});
+  for (const series::Summary& each : search.found()) {
+    table.add({link_to(visit, each), text(each.definition.format), last_number(each),
+               count(each.counts.issued), count(each.counts.voids), count_if_any(each.counts.lost),
+               state_of(each)});
+  }
+  Page page{"All series"};
+  page.body << "<section>" << form(visit, "", {}, "Name contains", "name", wanted.text, "Search")
+            << table.html("all");
+  if (search.found().empty()) {
+    page.body << "<p>"
+              << (search.has_more()       ? words("No match so far. The next page searches on.")
+                  : !wanted.after.empty() ? words("No further series.")
+                  : !wanted.text.empty()  ? words("No series that you may read has such a name.")
+                                          : words("There is no series that you may read."))
+              << "</p>";
+  }
+  const auto to = [&](std::string_view label, const std::string& after) {
+    return visit.link(words(label), "", {{"name", wanted.text}, {"after", after}});
+  };
+  page.body << pager({wanted.after.empty() ? Html() : to("First page", ""),
+                      search.has_more() ? to("Next page", search.last()) : Html()})
+            << "</section>";
+  return page;
+}
+
+Page one_series(const Visit& visit, const std::string& after, const series::PeriodScan& periods,
+                const series::SampleScan& samples) {
+  const series::Summary summary = periods.summary();
+  Page page{summary.name};
+  page.body << definition_section(visit, summary) << growth_section(summary, samples)
+            << "<section><h2>Periods</h2>";
+  if (periods.has_more() || !after.empty()) {
+    page.body << form(visit, "/series", {{"series", summary.name}}, "Periods after", "after", after,
+                      "Show");
+  }
+  page.body << periods_table(visit, summary.name, periods);
+  if (periods.accounts().empty()) {
+    page.body << "<p>" << words(after.empty() ? "No number yet." : "No later period.") << "</p>";
+  }
+  const auto to = [&](std::string_view label, const std::string& last) {
+    return visit.link(words(label), "/series", {{"series", summary.name}, {"after", last}});
+  };
+  page.body << pager({after.empty() ? Html() : to("First page", ""),
+                      periods.has_more() ? to("Next page", periods.accounts().back().period.label)
+                                         : Html()})
+            << "</section>";
+  return page;
+}
+
+Page voids_without_number(const Visit& visit, const std::string& after,
+                          const series::UnnumberedScan& scan) {
+  const series::Summary summary = scan.summary();
+  std::vector<series::Document> voids = scan.voids();
+  std::ranges::stable_sort(voids, {}, [](const auto& each) { return each.voided.time_s; });
+  Table table({{"Reference"}, {"Reason"}, {"Voided"}});
+  for (const series::Document& each : voids) {
+    table.add({text(each.reference), text(each.reason), stamp(each.voided)});
+  }
+  Page page{"Voids without a number in " + summary.name, {link_to(visit, summary)}};
+  page.body << "<section><p>These references were voided before they had a number, and never get "
+               "one. They leave no gap.</p>"
+            << table.html("voids");
+  if (scan.has_more()) {
+    page.body << notice(words("This list is not complete. It continues on the next page."));
+  } else if (voids.empty()) {
+    page.body << "<p>" << words(visit.is_certain() ? "There are" : "This node knows")
+              << words(after.empty() ? " none." : " no more.") << "</p>";
+  }
+  const auto to = [&](std::string_view label, const std::string& last) {
+    return visit.link(words(label), "/voids", {{"series", summary.name}, {"after", last}});
+  };
+  page.body << pager({after.empty() ? Html() : to("First page", ""),
+                      scan.has_more() ? to("Next page", scan.last()) : Html()})
+            << "</section>";
+  return page;
+}
+
+Page no_such_series(const Visit& visit) {
+  Page page{.title = "Unknown series", .is_missing = true};
+  page.body << "<section><p>"
+            << words(visit.is_certain() ? "There is no series" : "This node knows no series")
+            << " with this name. See " << visit.link(words("all series"), "") << ".</p></section>";
+  return page;
+}
+
+/// The form is not live, so that an update keeps what the user is typing. Without a series there is
+/// only an empty element, which the page's script can replace.
+Html status_section(const Visit& visit, const series::NameSearch& search,
+                    const std::string& document, const series::DocumentSearch& documents) {
+  if (search.found().empty()) return Html() << "<div id=\"series\" data-live></div>";
+  Table table({{"Series"}, {"Last number"}, {"State"}});
+  for (const series::Summary& each : search.found()) {
+    table.add({link_to(visit, each), last_number(each), state_of(each)});
+  }
+  Html found = cards(visit, documents);
+  if (!document.empty()) {
+    found << "<p>" << words(documents.found().empty() ? "Nothing was found so far. " : "")
+          << visit.link(words("Search the whole register"), "/find", {{"document", document}})
+          << ".</p>";
+  }
+  return Html() << "<section id=\"series\"><h2>Series</h2><div id=\"series-rows\" data-live>"
+                << table.html("first-series") << "<p>"
+                << words(search.has_more() ? "These are the first series. " : "") << "Open "
+                << visit.link(words("the register"), "")
+                << " for all series, periods and voids.</p></div>"
+                << form(visit, "/find", {}, "Number or reference", "document", "", "Find")
+                << "<div id=\"documents\" data-live>" << found << "</div></section>";
+}
+
+}  // namespace ticketd::register_pages

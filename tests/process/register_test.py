@@ -1,0 +1,315 @@
+#!/usr/bin/python3
+"""The pages under /register, and the download of a register of any size."""
+
+import base64
+import hashlib
+import html
+import http.client
+import json
+import os
+import re
+import socket
+import unittest
+import uuid
+from pathlib import Path
+from urllib.parse import quote, urlencode, urljoin
+
+from support.browser import PROGRAM, Browser
+from support.harness import absent, main, wait_until
+from support.http_client import Connection, curl
+from support.series_case import SeriesTest
+from support.users import Users
+
+HTML = ("-H", "Accept: text/html")
+HOSTILE = '"><img src=x onerror=alert(1)>&a=/#'
+NO_BROWSER = "" if PROGRAM else absent("chromium")
+# Directory for screenshots, and for the printed page.
+SCREENSHOTS = os.environ.get("TICKETD_TEST_SCREENSHOTS")
+
+
+def get(node, path, *options, **parameters):
+    return curl(*HTML, *options, f"{node.url}register{path}?{urlencode(parameters)}")
+
+
+def words_of(response):
+    """Returns the text of a page's main part, with single spaces."""
+    main_part = re.sub("</?bdi[^>]*>", "", response.text.partition("<main>")[2])
+    return " ".join(html.unescape(re.sub("<[^>]*>", " ", main_part)).split())
+
+
+def links_of(url, response):
+    """Returns the URLs of a page's links by their labels."""
+    return {html.unescape(re.sub("<[^>]*>", "", label)): urljoin(url, html.unescape(target))
+            for target, label in re.findall('<a href="([^"]*)">(.*?)</a>', response.text)}
+
+
+def put_all(node, paths, *headers):
+    with Connection(node.http_endpoint) as connection:
+        for path in paths:
+            assert connection.request("PUT", f"/series/{path}", headers).status == 200, path
+
+
+class Pages(SeriesTest):
+    def crawl(self, node, *options):
+        """Returns every page that links lead to from /register, by its URL."""
+        pages, waiting = {}, {node.url + "register"}
+        while waiting:
+            url = waiting.pop()
+            pages[url] = curl(*HTML, *options, url)
+            self.assertEqual(200, pages[url].status, url)
+            waiting |= {link for link in links_of(url, pages[url]).values()
+                        if "/register" in link} - set(pages)
+        return pages
+
+    def fill_long(self, node):
+        """Makes a register of 10 MB, which is more than a socket holds."""
+        long = r"\x01" * 250  # each takes one byte in the database, but four in the CSV
+        file = self.write(node, "reference,number\n" +
+                          "".join(f"{long}{number},{number}\n" for number in range(1, 10_001)))
+        self.ask("PUT", node)
+        self.assert_exit(0, self.series(node, "import", file))
+
+    def test_all_links_work_and_users_text_stays_text(self):
+        node = self.new_cluster(1)[1]
+        name = quote(HOSTILE, safe="")
+        put_all(node, (f"{name}?format={quote('<img>{period}/{number}')}",
+                       f"{name}/refs/{name}?period={quote('<img>')}&fingerprint={name}",
+                       f"{name}/refs/{name}/void?reason={name}&fingerprint={name}",
+                       f"{name}/refs/{name}2/void?reason={name}",
+                       f"{name}/format?format={quote('<img/{period}/{number}')}"))
+        pages = self.crawl(node)
+        pages |= {path: get(node, path, series=HOSTILE, period="<img>", **{field: HOSTILE})
+                  for path, field in (("", "name"), ("/series", "after"), ("/period", "number"),
+                                      ("/period", "show"), ("/find", "document"))}
+        self.assertEqual({"", "/series", "/voids", "/period", "/csv", "/find"},
+                         {re.sub(r".*/register|\?.*", "", url) for url in pages})
+        for url, page in pages.items():
+            if "/csv" not in url:
+                self.assertNotRegex(page.text, "<img|<script", url)
+                self.assertIn("default-src 'none'", page.headers["content-security-policy"])
+        self.assertIn(f"{HOSTILE}2 {HOSTILE}", words_of(get(node, "/voids", series=HOSTILE)))
+        self.assertIn("Earlier formats <img>{period}/{number}",
+                      words_of(get(node, "/series", series=HOSTILE)))
+
+    def test_a_user_sees_only_the_series_that_it_may_read(self):
+        cluster = self.new_cluster()
+        users = Users(cluster.directory / "access", shop="take", auditor="read:open-*")
+        node = cluster.add(1, "--access", users.file).start()
+        put_all(node, [f"{name}{path}" for name in ("a-secret", "open-1", "z-secret")
+                       for path in ("", "/refs/order")], *users.bearer("shop"))
+        auditor, shop = (("-H", *users.bearer(name)) for name in ("auditor", "shop"))
+        found = get(node, "/find", *auditor, document="order")
+        self.assertIn("In open-1", words_of(found))
+        for page in (found, *self.crawl(node, *auditor).values()):
+            self.assertNotIn("secret", page.text)
+        for path in ("/series", "/voids", "/period", "/csv", "/find"):
+            self.assertEqual([401, 403, 403, 403], [
+                get(node, path, *user, series=name, document="order").status
+                for user, name in (((), "open-1"), (shop, "open-1"), (auditor, "a-secret"),
+                                   (auditor, "unknown"))], path)
+        refusal = curl(*HTML, *auditor, node.url + "status")
+        self.assertEqual((403, node.url + "register"),
+                         (refusal.status, links_of(node.url, refusal)["the register"]))
+        self.assertNotIn("<", curl(*auditor, node.url + "status").text)
+
+    def test_pages_of_series_and_of_numbers_lose_and_repeat_nothing(self):
+        node = self.new_cluster(1)[1]
+        put_all(node, [f"{self.name}?format=N{quote('{number}')}&start=5",
+                       *(f"shop-{number:03}" for number in range(230))])
+        self.assert_exit(0, self.series(node, "continue", 20))
+        self.take_all(node, [f"r{number}" for number in range(230)])
+
+        def follow(url, label, pattern):
+            found = []
+            while url:
+                page = curl(*HTML, url)
+                found.append(re.findall(pattern, words_of(page)))
+                url = links_of(url, page).get(label)
+            return found
+        names = follow(f"{node.url}register?name=SHOP", "Next page", r"shop-(\d+)")
+        self.assertEqual([f"{number:03}" for number in range(230)], sum(names, []))
+        first = f"{node.url}register/period?series={self.name}"
+        numbers = [str(number) for number in range(21, 251)]
+        self.assertEqual(numbers, sum(follow(first, "Next page", r"N(\d+) issued"), []))
+        last = links_of(first, curl(first))["Last page"]
+        self.assertEqual(set(numbers), set(sum(follow(last, "Previous page", r"N(\d+) issued"), [])))
+        self.assertIn("N5 to N20 (16) before", words_of(curl(first + "&show=exceptions")))
+        self.assertIn("251 is not among", words_of(curl(first + "&number=251")))
+        self.assertEqual([404, 404, 400, 400], [
+            get(node, "/series", series="unknown").status, curl(first + "&period=26").status,
+            curl(first + "&from=x").status, get(node, "/period").status])
+
+    def test_a_page_denies_a_document_only_if_it_has_looked_everywhere(self):
+        cluster = self.new_cluster(3)
+        follower, other = cluster.followers()
+        self.ask("PUT", follower)
+
+        def confirmed_search(document):
+            def attempt():
+                words = words_of(get(follower, "/find", document=document))
+                return "may be outdated" not in words and words
+            return wait_until(attempt, "a page that the leader has confirmed")
+        for number in range(20):
+            self.take(other, f"order-{number}")
+            self.assertIn("issued", confirmed_search(f"order-{number}"))
+        denial = "No series that you may read has a document"
+        self.assertIn(denial, confirmed_search("unknown"))
+        cluster.leader().kill()
+        other.kill()
+        alone = words_of(get(follower, "/find", document="unknown"))
+        self.assertNotIn(denial, alone)
+        self.assertIn("may be outdated", alone)
+        self.assertIn("issued", words_of(get(follower, "/find", document="order-7")))
+        self.assertEqual(503, get(follower, "/csv", series=self.name).status)
+
+    def test_a_large_register_arrives_whole(self):
+        node = self.new_cluster(1)[1]
+        self.fill_long(node)
+        digest = self.series(node, "close", "--last", 10_000, "--yes").out.split()[-1]
+        for path in (f"register/csv?series={self.name}", f"series/{self.name}/numbers"):
+            for version in ("--http1.1", "--http1.0"):
+                response = curl(version, node.url + path)
+                self.assertEqual(version == "--http1.0", "content-length" in response.headers)
+                self.assertEqual(digest, hashlib.sha256(response.body).hexdigest())
+
+    def test_a_download_fails_if_it_would_be_wrong_or_incomplete(self):
+        node = self.new_cluster(1)[1]
+        self.fill_long(node)
+
+        def assert_fails(version, disturb):
+            with socket.socket() as connection:
+                connection.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
+                connection.connect(node.http_endpoint)
+                connection.sendall(f"GET /register/csv?series={self.name} HTTP/{version}\r\n"
+                                   "Host: test\r\n\r\n".encode())
+                response = http.client.HTTPResponse(connection)
+                response.begin()
+                self.assertEqual(200, response.status)
+                disturb()
+                self.assertRaises((http.client.IncompleteRead, ConnectionError), response.read)
+        assert_fails("1.0", lambda: self.ask("PUT", node, "/numbers/9999/void", reason="late"))
+        assert_fails("1.1", lambda: self.take(node, "dated", date="2026-01-05"))
+        assert_fails("1.0", node.kill)
+
+    def test_after_a_restore_no_page_denies_what_may_be_lost(self):
+        cluster = self.new_cluster(1)
+        backup = cluster.directory / "backup"
+        put_all(cluster[1], ("a", "a/refs/first"))
+        self.assert_exit(0, cluster[1].ticketd("backup", backup))
+        node = self.restore(cluster, backup)
+        pages = (("/find", {"document": "lost"}), ("/series", {"series": "lost"}),
+                 ("/voids", {"series": "a"}), ("/period", {"series": "a", "show": "exceptions"}))
+        for is_paused in (True, False):
+            for path, parameters in pages:
+                words = words_of(get(node, path, **parameters))
+                self.assertEqual(is_paused, "a recovery or a restore may have lost" in words, words)
+                self.assertEqual(is_paused, not re.search("There (is|are) no|No series", words))
+            self.assert_exit(0, node.ticketd("series", "resume", "--all", "--yes"))
+
+
+@unittest.skipIf(NO_BROWSER, NO_BROWSER)
+class InABrowser(SeriesTest):
+    def setUp(self):
+        self.name = "invoices"
+        cluster = self.new_cluster()
+        self.users = Users(cluster.directory / "access", shop="take read advance observe",
+                           auditor="read:invoices")
+        self.node = cluster.add(1, "--access", self.users.file).start()
+        references = [uuid.uuid4() for _ in range(300)]
+        put_all(self.node, [
+            f"invoices?format={quote('INV-{year}-{number:5}')}",
+            *(f"invoices/refs/{each}?date=2025-{1 + index // 25:02}-15"
+              for index, each in enumerate(references)),
+            *(f"invoices/refs/{each}/void?reason=payment+failed" for each in references[4::5]),
+            "invoices/refs/newest?date=2026-01-05",
+            *(f"shop-{number}" for number in range(41))], *self.users.bearer("shop"))
+        self.browser = Browser(self, cluster.directory / "browser")
+        self.browser.call("Network.enable")
+
+    def log_in(self, user):
+        name, value = self.users.bearer(user)[0].split(": ")
+        self.browser.call("Network.setExtraHTTPHeaders", headers={name: value})
+
+    def press(self, key, code, text=""):
+        for kind in ("keyDown", "keyUp"):
+            self.browser.call("Input.dispatchKeyEvent", type=kind, key=key, text=text,
+                              windowsVirtualKeyCode=code)
+
+    def follow(self, label):
+        """Uses only the keyboard."""
+        for _ in range(30):
+            self.press("Tab", 9)
+            if self.browser.run("document.activeElement.innerText") == label:
+                return self.press("Enter", 13, "\r")
+        return self.fail(f"no link {label!r}")
+
+    def arrives_at(self, title):
+        script = "document.readyState == 'complete' && document.title"
+        wait_until(lambda: self.browser.run(script) == f"{title} - ticketd", title)
+
+    def test_an_auditor_goes_from_the_status_to_the_voids_of_a_year_and_to_its_file(self):
+        token = self.node.directory.with_name("token")
+        token.write_text(self.users.secrets["shop"], "utf-8")
+        token.chmod(0o600)
+        closed = self.series(self.node, "close", "--period", 2025, "--last", 300, "--yes",
+                             "--token-file", token)
+        downloads = self.node.directory.with_name("downloads")
+        self.browser.call("Page.setDownloadBehavior", behavior="allow", downloadPath=str(downloads))
+        self.browser.call("Emulation.setScriptExecutionDisabled", value=True)
+        self.log_in("auditor")
+        self.browser.open(self.node.url + "status")
+        self.arrives_at("All series")
+        for label, title in (("invoices", "invoices"), ("2025", "invoices 2025"),
+                             ("Exceptions", "Exceptions in invoices 2025")):
+            self.follow(label)
+            self.arrives_at(title)
+        self.assertEqual([f"INV-2025-{number:05}" for number in range(5, 301, 5)],
+                         re.findall(r"(\S+)\s+void\s+payment failed", self.browser.text("numbers")))
+        printed = base64.b64decode(self.browser.call("Page.printToPDF")["data"])
+        self.assertIn(len(re.findall(rb"/Type /Page\b", printed)), (1, 2))
+        if SCREENSHOTS:
+            (Path(SCREENSHOTS) / "exceptions.pdf").write_bytes(printed)
+        self.follow("Download CSV")
+        file = downloads / "invoices-2025.csv"
+        wait_until(lambda: file.exists() and file.stat().st_size, "the download")
+        self.assertEqual(closed.out.split()[-1], hashlib.sha256(file.read_bytes()).hexdigest())
+
+    def test_the_status_page_is_short_and_leads_to_a_document(self):
+        self.log_in("shop")
+        self.browser.resize(360)
+        self.browser.open(self.node.url + "status")
+        self.assertLess(self.browser.run("document.documentElement.scrollHeight"), 3000)
+        self.browser.run("document.getElementById('document').focus()")
+        self.browser.call("Input.insertText", text="newest")
+        self.press("Enter", 13, "\r")
+        self.arrives_at("Find a document")
+        self.follow("invoices 2026")
+        self.arrives_at("invoices 2026")
+        self.assertIn("INV-2026-00001", self.browser.text("numbers"))
+
+    def test_all_pages_fit_phone_and_desktop_screens_under_their_policy(self):
+        self.log_in("shop")
+        pages = {"all": "", "series": "/series?series=invoices", "voids": "/voids?series=invoices",
+                 "numbers": "/period?series=invoices&period=2025",
+                 "exceptions": "/period?series=invoices&period=2025&show=exceptions",
+                 "document": "/find?document=INV-2025-00005"}
+        for name, path in pages.items():
+            url = f"{self.node.url}register{path}"
+            self.browser.open(url)
+            wait_until(lambda url=url: self.browser.run(
+                f"location.href == {json.dumps(url)} && document.readyState == 'complete'"), url)
+            backgrounds = set()
+            for width, scheme in ((360, "light"), (800, "dark"), (1400, "light")):
+                self.browser.resize(width)
+                self.browser.prefer(scheme)
+                self.assertLessEqual(self.browser.run("document.documentElement.scrollWidth"),
+                                     width, name)
+                backgrounds.add(self.browser.run("getComputedStyle(document.body).backgroundColor"))
+                if SCREENSHOTS:
+                    self.browser.screenshot(Path(SCREENSHOTS) / f"register-{name}-{width}.png")
+            self.assertEqual(2, len(backgrounds))
+        self.assertEqual([], self.browser.complaints())
+
+
+if __name__ == "__main__":
+    main()

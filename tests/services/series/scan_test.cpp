@@ -1,0 +1,272 @@
+// The scans for the pages of the register, compared with plain reads.
+#include <doctest/doctest.h>
+
+#include <algorithm>
+#include <random>
+
+#include "services/series/accounts.h"
+#include "services/series/searches.h"
+#include "tests/services/series/applied.h"
+
+namespace ticketd::series {
+namespace {
+
+/// While a scan runs, fails the test for each record that the scan reads without having loaded it.
+struct UnloadedRecords : services::MapRecords {
+  std::optional<std::string> find(std::string_view key) override {
+    if (!is_cached(key)) FAIL("a scan has waited for the disk");
+    return MapRecords::find(key);
+  }
+  bool is_cached(std::string_view key) override { return !loaded || loaded->contains(key); }
+
+  std::optional<std::set<std::string, std::less<>>> loaded;
+};
+
+struct Scanned : Applied<UnloadedRecords> {
+  template <class Kind>
+  void run(Kind& scan, bool is_late = false) {
+    do {
+      records.loaded.emplace();
+      for (auto keys = scan.needs(state).keys; !keys.empty(); keys = scan.needs(state).keys) {
+        records.loaded->insert(keys.begin(), keys.end());
+      }
+    } while (scan.step(state, is_late));
+    records.loaded.reset();
+  }
+  void declare(const std::string& name, const std::string& format) {
+    REQUIRE(verdict(Declare{name, {format}}) == Verdict::kDone);
+  }
+  void take_many(std::size_t count, const std::string& period) {
+    for (std::size_t i = 0; i < count; ++i) apply_all({Take{"s", reference(), period}});
+  }
+  std::string reference() { return "r" + std::to_string(++references); }
+  std::vector<Document> all_lines(const std::string& period) {
+    std::vector<Document> all;
+    for (bool more = true; more;) {
+      const Outcome page = ask(Numbers{"s", period, all.empty() ? 0 : *all.back().number + 1});
+      all.insert(all.end(), page.documents.begin(), page.documents.end());
+      more = page.more;
+    }
+    return all;
+  }
+  /// Returns the documents that a search finds, as in "a:A-1 b:B-1".
+  std::string found(std::string_view text) {
+    DocumentSearch search({[](std::string_view) { return true; }}, text, 100);
+    run(search);
+    std::string all;
+    for (const auto& [name, document] : search.found()) {
+      all += (all.empty() ? "" : " ") + name + ":" + document.text;
+    }
+    return all;
+  }
+
+  std::size_t references = 0;
+};
+
+/// Fills period "26" with stretches of numbers in each state, in more lines than one step reads.
+void fill_at_random(Scanned& series, std::mt19937& random) {
+  series.declare("s", "{period}-{number}");
+  std::uint64_t last = random() % 2 * 40;
+  if (last > 0) series.ask(Continue{"s", "26", last});
+  while (last < 2 * kRecordsPerStep) {
+    const std::size_t count = 1 + random() % (random() % 4 == 0 ? 400 : 3);
+    const auto kind = random() % 6;
+    const Source source = kind % 2 == 0 ? Source::kImport : Source::kList;
+    Insert insert{"s", "26", source, {}};
+    for (std::size_t i = 0; i < count; ++i) {
+      Document line{.reference = kind < 2 ? "" : series.reference(), .number = ++last};
+      line.text = "26-" + std::to_string(last);
+      if (kind < 2) line.state = source == Source::kImport ? State::kGap : State::kLost;
+      if (random() % 2 == 0 && kind >= 2) line.date = Date::of(1970, 1, 1);
+      if (kind < 4) insert.documents.push_back(line);
+      if (kind >= 4) series.apply_all({Take{"s", line.reference, "26", "anna", line.date}});
+    }
+    if (kind < 4) REQUIRE(series.apply_all({insert}).at(0).verdict == Verdict::kDone);
+    if (kind >= 2) series.apply_all({VoidNumber{"s", "26-" + std::to_string(last), "canceled"}});
+  }
+}
+
+/// The simple twin of LineScan::Run: a word for each number that is not simply issued.
+using Exceptions = std::map<std::uint64_t, std::string>;
+
+void add_exception(Exceptions& all, const Document& line, std::uint64_t number) {
+  if (line.state == State::kIssued && !line.is_imported && !line.is_recovered) return;
+  const std::string word = std::to_string(static_cast<int>(line.state)) + line.reason +
+                           (line.is_imported ? " imported" : "") +
+                           (line.is_recovered ? " recovered" : "");
+  CHECK(all.emplace(number, word).second);
+}
+
+TEST_CASE("the pages of exceptions have each number that is not simply issued, exactly once") {
+  for (unsigned seed = 0; seed < 6; ++seed) {
+    CAPTURE(seed);
+    std::mt19937 random(seed);
+    Scanned series;
+    fill_at_random(series, random);
+    Exceptions expected, listed;
+    for (const Document& line : series.all_lines("26")) {
+      const std::uint64_t first = line.state == State::kBefore ? 1 : *line.number;
+      for (auto number = first; number <= *line.number; ++number) {
+        add_exception(expected, line, number);
+      }
+    }
+    for (std::optional<std::uint64_t> from = 0; from;) {
+      LineScan scan("s", {"26", *from, "", true, seed % 3 == 0 ? 5U : 1'000U});
+      series.run(scan, seed % 3 == 1);
+      for (const auto& [first, count, last_text] : scan.runs()) {
+        const std::uint64_t last = *first.number + count - 1;
+        for (auto number = *first.number; number <= last; ++number) {
+          add_exception(listed, first, number);
+        }
+        CHECK((count == 1 || last_text == "26-" + std::to_string(last)));
+      }
+      from = scan.has_more() ? std::optional(scan.next()) : std::nullopt;
+    }
+    CHECK(listed == expected);
+  }
+}
+
+TEST_CASE("consecutive imported numbers are one exception, and each void is its own") {
+  Scanned series;
+  series.declare("s", "{number}");
+  Insert insert{"s", "", Source::kImport, {}};
+  for (std::uint64_t number = 1; number <= 9; ++number) {
+    insert.documents.push_back(
+        {.reference = series.reference(), .number = number, .text = std::to_string(number)});
+  }
+  series.apply_all({insert, VoidNumber{"s", "4", "x"}, VoidNumber{"s", "5", "x"}});
+  LineScan scan("s", {"", 0, "", true, 100});
+  series.run(scan);
+  std::vector<std::uint64_t> counts;
+  for (const LineScan::Run& run : scan.runs()) counts.push_back(run.count);
+  CHECK(counts == std::vector<std::uint64_t>{3, 1, 1, 4});
+}
+
+TEST_CASE("a jump takes digits or a whole number, which may be of another period") {
+  Scanned series;
+  series.declare("s", "INV-{period}-{number:3}");
+  series.take_many(5, "25");
+  series.take_many(3, "26");
+  const auto first_after_jump = [&series](const std::string& typed) {
+    LineScan scan("s", {"26", 0, typed, false, 100});
+    series.run(scan);
+    return scan.has_number() ? scan.runs().at(0).first.text : "none";
+  };
+  CHECK(first_after_jump("2") == "INV-26-002");
+  CHECK(first_after_jump(" inv-25-004 ") == "INV-25-004");
+  for (const char* typed : {"0", "4", "x", "INV-27-001", "18446744073709551615"}) {
+    CHECK(first_after_jump(typed) == "none");
+  }
+}
+
+TEST_CASE("a period's account begins at start, also if that number is from before ticketd") {
+  Scanned series;
+  series.ask(Declare{"s", {"{period}-{number}", 10}});
+  series.ask(Continue{"s", "25", 14});
+  series.take_many(2, "25");
+  series.take_many(1, "26");
+  PeriodScan first("s", "", 1), second("s", "25", 1), unknown("t", "", 1);
+  for (PeriodScan* scan : {&first, &second, &unknown}) series.run(*scan);
+  CHECK((first.has_more() && !second.has_more() && unknown.lacks_series()));
+  CHECK(first.accounts().at(0).first_text == "25-10");
+  CHECK(first.accounts().at(0).before == 5);
+  CHECK(second.accounts().at(0).first_text == "26-10");
+  CHECK(second.accounts().at(0).before == 0);
+}
+
+TEST_CASE("samples are spread evenly from the first document to the last one") {
+  Scanned series;
+  series.declare("s", "{period}-{number}");
+  series.take_many(3, "25");
+  series.take_many(6, "26");
+  const auto sampled = [&series](std::uint64_t count) {
+    SampleScan scan("s", count);
+    series.run(scan);
+    std::string all;
+    for (const Document& each : scan.samples()) all += each.text + " ";
+    return all;
+  };
+  CHECK(sampled(3) == "25-1 26-2 26-6 ");
+  CHECK(sampled(100) == "25-1 25-2 25-3 26-1 26-2 26-3 26-4 26-5 26-6 ");
+}
+
+TEST_CASE("the pages of voids without a number have each of them once, even if time runs out") {
+  Scanned series;
+  series.declare("s", "{number}");
+  series.take_many(2 * kRecordsPerStep, "");
+  series.ask(Void{"s", "r7", "has a number"});
+  const std::multiset<std::string> voided{"6f1c2a7e-5b0d-4c3e-9a41-2d8e7f60b1c9", "a", "r5x", "z"};
+  for (const std::string& reference : voided) series.ask(Void{"s", reference, "abandoned"});
+  for (const bool is_late : {false, true}) {
+    std::multiset<std::string> listed;
+    for (std::optional<std::string> after = ""; after;) {
+      UnnumberedScan scan("s", *after, is_late ? 100 : 1);
+      series.run(scan, is_late);
+      for (const Document& each : scan.voids()) listed.insert(each.reference);
+      after = scan.has_more() ? std::optional(scan.last()) : std::nullopt;
+    }
+    CHECK(listed == voided);
+  }
+}
+
+TEST_CASE("a document is found by its reference, and by its number in any format") {
+  Scanned series;
+  series.declare("s", "A-{period}-{number}");
+  series.declare("t", "{number}");
+  series.apply_all({Take{"s", "Ab", "25"}, Reformat{"s", "B-{period}-{number}"},
+                    Take{"s", "uuid", "26"}, Take{"t", "uuid"}, Void{"t", "draft", "abandoned"}});
+  CHECK(series.found(" UUID\t") == "s:B-26-1 t:1");
+  CHECK(series.found("Ab") == "s:A-25-1");
+  CHECK(series.found("a-25-1") == "s:A-25-1");
+  CHECK(series.found("1") == "s:B-26-1 t:1");
+  CHECK(series.found("draft") == "t:");
+  series.apply_all({Reformat{"t", "T-{number}"}, Take{"t", "second"}});
+  CHECK(series.found("2") == "t:T-2");
+  for (const char* text : {"B-25-1", "A-24-1", "3", "", ".."}) CHECK(series.found(text) == "");
+}
+
+TEST_CASE("a search knows when it has not looked everywhere") {
+  Scanned series;
+  series.declare("s", "A-{period}-{number}");
+  series.take_many(2, "25");
+  series.take_many(1, "26");
+  const Selection all{[](std::string_view) { return true; }};
+  DocumentSearch digits(all, "2", 10), plain(all, "x", 10), paused(all, "x", 10);
+  series.run(digits);
+  series.run(plain);
+  series.recover();
+  series.run(paused);
+  CHECK((digits.found().empty() && digits.has_skipped_periods()));
+  CHECK_FALSE((plain.has_more() || plain.has_skipped_periods() || plain.awaits_resume()));
+  CHECK(paused.awaits_resume());
+}
+
+TEST_CASE("the pages of a search cover each selected series once, and never name another one") {
+  Scanned series;
+  std::vector<std::string> selected;
+  const auto is_selected = [](std::string_view name) { return name.ends_with("07"); };
+  for (std::size_t i = 1'000; i < 1'000 + 2 * kRecordsPerStep; ++i) {
+    const std::string name = "Shop-" + std::to_string(i);
+    series.apply_all({Declare{name}, Take{name, "order"}});
+    if (is_selected(name)) selected.push_back(name);
+  }
+  const auto all_pages = [&]<class Kind>(std::string_view text, bool is_late, auto name_of) {
+    std::vector<std::string> names;
+    for (std::optional<std::string> after = ""; after;) {
+      Kind search({is_selected, "", *after}, text, is_late ? 100 : 3);
+      series.run(search, is_late);
+      for (const auto& each : search.found()) names.push_back(std::invoke(name_of, each));
+      after = search.has_more() ? std::optional(search.last()) : std::nullopt;
+      CHECK((!after || is_selected(*after)));
+    }
+    return names;
+  };
+  for (const bool is_late : {false, true}) {
+    CHECK(all_pages.operator()<NameSearch>("hOP", is_late, &Summary::name) == selected);
+    CHECK(all_pages.operator()<DocumentSearch>("order", is_late, &DocumentSearch::Found::series) ==
+          selected);
+  }
+}
+
+}  // namespace
+}  // namespace ticketd::series
