@@ -76,7 +76,7 @@ struct Member {
 /// time.
 ///
 /// A cluster that several nodes bootstrap together is closed until all of them have joined. A
-/// closed cluster accepts no commands (docs/raft.md, "Founding").
+/// closed cluster accepts no commands (docs/internals/raft.md, "Founding").
 class Configuration {
  public:
   static constexpr std::size_t kMaxMembers = 32;

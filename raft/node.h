@@ -1,7 +1,7 @@
 // The Raft algorithm, without I/O, clocks or threads.
 //
 // "Raft" in comments is the paper "In Search of an Understandable Consensus Algorithm", and
-// "thesis" is Ongaro's. docs/raft.md lists where this implementation differs from them.
+// "thesis" is Ongaro's. docs/internals/raft.md lists where this implementation differs from them.
 #pragma once
 
 #include <memory>

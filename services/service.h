@@ -47,10 +47,10 @@ class Host {
   /// Returns true if this member is the leader.
   virtual bool leads() const = 0;
   virtual const StateStore& state() const = 0;
-  /// The active log format (docs/raft.md), which all members can read.
+  /// The active log format (docs/internals/raft.md), which all members can read.
   virtual raft::LogFormat log_format() const = 0;
-  /// Returns the reason why the cluster does not accept changes yet (docs/raft.md, "Founding").
-  /// Returns an empty string once the cluster is open.
+  /// Returns the reason why the cluster does not accept changes yet (docs/internals/raft.md,
+  /// "Founding"). Returns an empty string once the cluster is open.
   virtual std::string why_closed() const = 0;
   /// Returns an error message if free space is too low for requests that add data. Otherwise
   /// returns an empty string.

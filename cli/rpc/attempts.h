@@ -1,4 +1,4 @@
-// Decides whether the command line repeats a request to a service. See docs/requests.md.
+// Decides whether the command line repeats a request to a service. See docs/internals/requests.md.
 #pragma once
 
 #include <chrono>

@@ -1,4 +1,5 @@
-// Recognizes messages of the peer protocol (docs/protocol.md), so that faults can wait for them.
+// Recognizes messages of the peer protocol (docs/internals/protocol.md), so that faults can wait
+// for them.
 #pragma once
 
 #include <cstddef>

@@ -85,8 +85,8 @@ std::optional<std::uint64_t> compact_logs(FaultContext& context, const Nodes& no
   return std::nullopt;
 }
 
-/// Maps each file of an incoming snapshot (docs/storage.md) to the time when the file was last
-/// modified.
+/// Maps each file of an incoming snapshot (docs/internals/storage.md) to the time when the file was
+/// last modified.
 using SnapshotFiles = std::map<std::filesystem::path, std::filesystem::file_time_type>;
 SnapshotFiles snapshot_files(const Cluster& cluster, std::uint32_t node) {
   SnapshotFiles files;

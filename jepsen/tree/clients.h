@@ -1,5 +1,5 @@
 // The tree clients. Each is a coroutine that runs from the beginning of the run to its end.
-// docs/jepsen.md says what each workload tests.
+// docs/internals/jepsen.md says what each workload tests.
 #pragma once
 
 #include <asio/awaitable.hpp>

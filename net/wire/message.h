@@ -1,5 +1,5 @@
-// All messages on the peer port, as typed values. docs/protocol.md and net/wire/fields.h describe their
-// encoding.
+// All messages on the peer port, as typed values. docs/internals/protocol.md and net/wire/fields.h
+// describe their encoding.
 #pragma once
 
 #include <variant>

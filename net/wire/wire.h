@@ -1,4 +1,5 @@
-// The frame header and the limits of the peer protocol. docs/protocol.md describes the format.
+// The frame header and the limits of the peer protocol. docs/internals/protocol.md describes the
+// format.
 #pragma once
 
 #include <cstddef>

@@ -1,6 +1,7 @@
 // Decides whether a node that was started with a --cluster list joins an existing cluster,
 // bootstraps a new one, or waits. Depends only on the answers of the nodes on the list.
-// docs/raft.md explains why nodes with the same list never end up with two working clusters.
+// docs/internals/raft.md explains why nodes with the same list never end up with two working
+// clusters.
 #pragma once
 
 #include <cstddef>
@@ -47,7 +48,7 @@ struct Verdict {
     /// temporary, for instance because of a DNS error.
     kRefuse,
     /// Bootstrap a new cluster. It accepts no requests until all initial members have joined
-    /// (docs/raft.md).
+    /// (docs/internals/raft.md).
     kFound,
     /// Join the cluster that `contacts` belong to.
     kJoin,

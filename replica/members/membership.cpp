@@ -119,7 +119,8 @@ void Membership::begin_removal(const raft::Member& member, raft::Index expected,
   if (waits_.refuse(respond)) return;
   const raft::Configuration& configuration = context_.members();
   if (!configuration.is_open()) {
-    // Every initial member must stay a voter until the cluster opens for requests (docs/raft.md).
+    // Every initial member must stay a voter until the cluster opens for requests
+    // (docs/internals/raft.md).
     return respond(error(
         Reason::kRefused,
         "cannot remove a member before the cluster is complete: " + context_.host.why_closed()));

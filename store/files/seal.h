@@ -3,7 +3,7 @@
 //
 // The seal is a small file beside the database. After each write it contains the database's inode
 // and change time (ctime). Copying, restoring, truncating or editing the database changes one of
-// the two. docs/storage.md explains which failures break a seal.
+// the two. docs/internals/storage.md explains which failures break a seal.
 #pragma once
 
 #include <cstdint>

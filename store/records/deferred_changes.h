@@ -27,7 +27,8 @@ inline constexpr raft::LogFormat kDeferringSince = 6;
 /// A B-tree rewrites a page for each changed record, unless many changes share a page. So
 /// checkpoints defer scattered changes: they append them to the table as a sorted run, in rows of
 /// kReservedKind. When enough have been collected, later checkpoints merge them into the table in
-/// key order, a slice each, and the last one deletes their rows. docs/storage.md has the format.
+/// key order, a slice each, and the last one deletes their rows. docs/internals/storage.md has the
+/// format.
 ///
 /// The state is the table, overlaid with the runs from the oldest to the newest. This holds after
 /// every checkpoint, because merging a change does not alter the overlaid result.

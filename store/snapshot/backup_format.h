@@ -1,5 +1,5 @@
-// The format of a backup: a preface, then a snapshot (snapshot_format.h). docs/storage.md describes
-// it in detail.
+// The format of a backup: a preface, then a snapshot (snapshot_format.h). docs/internals/storage.md
+// describes it in detail.
 #pragma once
 
 #include <cstdint>

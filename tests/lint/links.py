@@ -35,7 +35,7 @@ def violations(root: Path) -> list[str]:
         if file.suffix == ".md":
             links, base = re.finditer(r"\]\((?!\w+:)([^)#\s]*)#?([^)\s]*)\)", text), file.parent
         else:
-            links, base = re.finditer(r"\b(docs/[\w-]+\.md)\b#?([\w-]*)", text), root
+            links, base = re.finditer(r"\b(docs/[\w/-]+\.md)\b#?([\w-]*)", text), root
         for link in links:
             target = base / link[1] if link[1] else file
             if is_broken(target, link[2]):

@@ -31,6 +31,7 @@ class Links(unittest.TestCase):
                            ("docs/a.md", "\n\n[b](run.md#gone)"),
                            ("README.md", "\n\n[b](run.md#running)"),
                            ("net/a.cpp", "\n\n// See docs/gone.md."),
+                           ("net/a.cpp", "\n\n// See docs/internals/gone.md."),
                            ("tests/net/a.cpp", '\n\n"see docs/run.md#gone"')):
             with self.subTest(path=path, text=text):
                 found = self.violations_of(path, text)

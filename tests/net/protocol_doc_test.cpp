@@ -1,4 +1,5 @@
-// Checks docs/protocol.md: the list of messages, the fields of the handshake, and the example.
+// Checks docs/internals/protocol.md: the list of messages, the fields of the handshake, and the
+// example.
 #include <doctest/doctest.h>
 
 #include <string>
@@ -13,7 +14,7 @@
 namespace ticketd::net {
 namespace {
 
-std::string page() { return markdown::read(TICKETD_SOURCE_DIR "/docs/protocol.md"); }
+std::string page() { return markdown::read(TICKETD_SOURCE_DIR "/docs/internals/protocol.md"); }
 
 /// Returns the text between `begin` and the next `end`, or an empty string.
 std::string between(const std::string& text, const std::string& begin, const std::string& end) {
@@ -70,10 +71,11 @@ void check_table() {
   Names names;
   const Message message = std::get<Message>(sample(name));
   fields(names, message);
-  CHECK_MESSAGE(difference(rows, names.all) == "", "the table of ", name, " in docs/protocol.md");
+  CHECK_MESSAGE(difference(rows, names.all) == "", "the table of ", name,
+                " in docs/internals/protocol.md");
 }
 
-TEST_CASE("docs/protocol.md lists every field of the handshake, in order") {
+TEST_CASE("docs/internals/protocol.md lists every field of the handshake, in order") {
   check_table<Hello>();
   check_table<ClientHello>();
   check_table<Welcome>();
@@ -81,23 +83,24 @@ TEST_CASE("docs/protocol.md lists every field of the handshake, in order") {
   check_table<Probed>();
 }
 
-TEST_CASE("docs/protocol.md lists every message") {
+TEST_CASE("docs/internals/protocol.md lists every message") {
   const std::string text = page();
   for (const Sample& each : samples()) {
     const std::string bytes = encoded(each.frame);
     const std::string type = to_string(type_of(each.frame));
     const std::string listed = "0x" + hex(bytes.substr(kTypeOffset, 1)) + type;
-    CHECK_MESSAGE(text.find(listed) != std::string::npos, "docs/protocol.md lacks ", listed);
+    CHECK_MESSAGE(text.find(listed) != std::string::npos, "docs/internals/protocol.md lacks ",
+                  listed);
     if (each.name != type) {  // requests and responses also have a kind, after the id
       const std::string kind =
           " " + std::to_string(int{bytes[kHeaderBytes + 1]}) + each.name.substr(type.size());
       CHECK_MESSAGE(between(text, listed, "\n").find(kind) != std::string::npos,
-                    "docs/protocol.md lacks", kind, " after ", listed);
+                    "docs/internals/protocol.md lacks", kind, " after ", listed);
     }
   }
 }
 
-TEST_CASE("the example in docs/protocol.md matches the encoded message") {
+TEST_CASE("the example in docs/internals/protocol.md matches the encoded message") {
   std::string bytes;
   std::string rows = between(page(), "```hex Hello\n", "```");
   for (std::size_t end; (end = rows.find('\n')) != std::string::npos; rows.erase(0, end + 1)) {
@@ -108,11 +111,11 @@ TEST_CASE("the example in docs/protocol.md matches the encoded message") {
   CHECK(bytes == hex(encoded(sample("Hello"))));
 }
 
-TEST_CASE("docs/protocol.md names the supported protocol versions") {
+TEST_CASE("docs/internals/protocol.md names the supported protocol versions") {
   const std::string said = "Version " + std::to_string(kProtocolVersion) + "; versions from " +
                            std::to_string(kOldestProtocolVersion) + " on";
   CHECK_MESSAGE(page().find("\n" + said) != std::string::npos,
-                "docs/protocol.md has no line that begins with: ", said);
+                "docs/internals/protocol.md has no line that begins with: ", said);
 }
 
 }  // namespace

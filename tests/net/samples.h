@@ -10,7 +10,7 @@
 namespace ticketd::net {
 
 struct Sample {
-  /// The name in docs/protocol.md, such as "Hello" or "Request Change".
+  /// The name in docs/internals/protocol.md, such as "Hello" or "Request Change".
   std::string name;
   Frame frame;
 };

@@ -23,7 +23,7 @@ PARTS, RATIO_MAX, TRIES = 16, 4, 3
 # Shorter times are mostly noise, and cannot stall a node.
 HARMLESS_MS = 10
 KIB, MIB = 1 << 10, 1 << 20
-# These numbers are from docs/protocol.md.
+# These numbers are from docs/internals/protocol.md.
 HELLO_FRAME, REQUEST_FRAME, HEADER_BYTES, VERSION_WITH_SERVICES = 0x02, 0x30, 20, 3
 QUERY_CALL, SERVICE_CALL = 2, 10
 PEER_REPLIES = {2: "QueryReply", 8: "ServiceReply"}

@@ -80,5 +80,5 @@ ticketd_script_test(sim_planted_bugs_fit
 ticketd_script_test(sim_scenarios
   COMMAND ${TICKETD_PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/scenarios_test.py
           $<TARGET_FILE:ticketd-sim> ${CMAKE_CURRENT_SOURCE_DIR}/scenarios
-          ${PROJECT_SOURCE_DIR}/docs/testing.md
+          ${PROJECT_SOURCE_DIR}/docs/internals/testing.md
   DEPENDS ticketd-sim LABELS sim harness)

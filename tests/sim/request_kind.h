@@ -64,7 +64,7 @@ struct RequestKind {
   /// Applies once the request has been served for the first time.
   Need need = Need::kSpace;
   std::function<void(Process&, Done)> ask;
-  /// True for a change that a member repeats if its answer is lost (docs/requests.md).
+  /// True for a change that a member repeats if its answer is lost (docs/internals/requests.md).
   bool is_repeated = false;
 };
 using RequestKinds = std::vector<RequestKind>;

@@ -1,5 +1,5 @@
-// The interface through which the simulator tests a service. docs/testing.md explains how to add a
-// workload.
+// The interface through which the simulator tests a service. docs/internals/testing.md explains how
+// to add a workload.
 #pragma once
 
 #include <cstdint>

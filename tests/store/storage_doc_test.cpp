@@ -1,4 +1,5 @@
-// Checks that the examples in docs/storage.md are exactly the bytes that the program writes.
+// Checks that the examples in docs/internals/storage.md are exactly the bytes that the program
+// writes.
 #include <doctest/doctest.h>
 
 #include <map>
@@ -190,8 +191,9 @@ Stored stored() {
 
 }  // namespace
 
-TEST_CASE("docs/storage.md shows the bytes that the program writes") {
-  const std::string page = read_text(std::string(TICKETD_SOURCE_DIR) + "/docs/storage.md");
+TEST_CASE("docs/internals/storage.md shows the bytes that the program writes") {
+  const std::string page =
+      read_text(std::string(TICKETD_SOURCE_DIR) + "/docs/internals/storage.md");
   REQUIRE_FALSE(page.empty());
   const Stored in_lmdb = stored();
   const std::map<std::string, std::string> expected = {
@@ -216,8 +218,9 @@ TEST_CASE("docs/storage.md shows the bytes that the program writes") {
   CHECK(shown.size() == expected.size());
 }
 
-TEST_CASE("docs/storage.md names every file of a data directory") {
-  const std::string page = read_text(std::string(TICKETD_SOURCE_DIR) + "/docs/storage.md");
+TEST_CASE("docs/internals/storage.md names every file of a data directory") {
+  const std::string page =
+      read_text(std::string(TICKETD_SOURCE_DIR) + "/docs/internals/storage.md");
   for (std::string_view name :
        {kLockFile, kDatabaseFile, kReadersFile, kNewDatabaseFile, kDestroyedFile, kSealFile,
         kJournalFile, kNewJournalFile, kIncomingFile, kInstallingFile, kRestoringFile, kMemberFile,

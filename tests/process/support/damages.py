@@ -1,4 +1,5 @@
-"""Damages the files of a node as a disk would, mostly where they are in use (docs/storage.md)."""
+"""Damages the files of a node as a disk would, mostly where they are in use. See
+docs/internals/storage.md."""
 
 import os
 import struct

@@ -32,7 +32,7 @@ class Fault(enum.Enum):
 LATE_REPLY_S = 0.7
 REFUSALS = {Fault.BUSY, Fault.NO_LEADER, Fault.NO_SPACE, Fault.FORBIDDEN}
 
-# These numbers are from docs/protocol.md.
+# These numbers are from docs/internals/protocol.md.
 _ERROR_CODES = {Fault.NO_LEADER: 2, Fault.BUSY: 4, Fault.NO_SPACE: 5, Fault.OUTCOME_UNKNOWN: 7,
                 Fault.FORBIDDEN: 11}
 _REFUSED_FRAME, _RESPONSE_FRAME = 0x04, 0x31

@@ -1,5 +1,5 @@
-"""A client for the peer port, written from docs/protocol.md. It pipelines requests for named
-sequences, which fills log and state faster than HTTP clients can."""
+"""A client for the peer port, written from docs/internals/protocol.md. It pipelines requests for
+named sequences, which fills log and state faster than HTTP clients can."""
 
 import re
 import socket

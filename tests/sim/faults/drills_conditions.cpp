@@ -200,7 +200,7 @@ Condition Drills::leaders_restart() {
           .restarts = true};
 }
 
-/// The other members wait for the next leader, and repeat what docs/requests.md lists.
+/// The other members wait for the next leader, and repeat what docs/internals/requests.md lists.
 Condition Drills::leader_is_dead() {
   // If the first election fails, requests may time out. Every member waits for at least this long.
   constexpr Micros kQuickElection = 150'000;
