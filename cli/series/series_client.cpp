@@ -54,7 +54,7 @@ series::Answer SeriesClient::attempt(series::Request& request) {
   auto* refusal = std::get_if<services::Refusal>(&answer);
   if (refusal == nullptr) return answer;
   if (refusal->why == Reason::kRefused) {
-    // A leader of an earlier release lacks this service, or this request.
+    // A leader older than 1.0.0 lacks this service, or this request.
     if (is_new && rewrite_for_first_version(request)) return attempt(request);
     refusal->message = services::kNeedsNewerFormat;
   } else if (refusal->why == Reason::kNoSpace || refusal->message == services::kNeedsNewerFormat) {

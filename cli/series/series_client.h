@@ -39,7 +39,7 @@ class SeriesClient {
                   const std::function<void(const series::Document&)>& on_document);
 
  private:
-  /// May rewrite the request for a leader of an earlier release.
+  /// May rewrite the request for a leader of release 0.1.0+1517.
   series::Answer attempt(series::Request& request);
 
   RpcClient& rpc_;

@@ -53,7 +53,7 @@ bool is_applicable(const Request& request) {
   return are_distinct(insert->documents) && std::ranges::all_of(insert->documents, fits_state);
 }
 
-/// Returns the Add that does the same in a series of an earlier release, which has neither dates
+/// Returns the Add that does the same in a series of release 0.1.0+1517, which has neither dates
 /// nor fingerprints.
 Add as_add(const Insert& insert) {
   Add add{insert.series, insert.period, {}, insert.user};

@@ -84,7 +84,7 @@ std::optional<Outcome> refuse_declaration(const std::optional<OpenSeries>& serie
       return differs("With that max, two numbers could print alike");
     }
   }
-  // Earlier releases send kNumberMax if `max` is merely omitted, which must not remove the limit.
+  // Release 0.1.0+1517 sends kNumberMax for an omitted `max`, which must not remove the limit.
   Definition raised = has;
   raised.max = wanted.max;
   const bool raises_max = wanted == raised && wanted.max > has.max && wanted.max != kNumberMax;

@@ -49,7 +49,7 @@ struct Declare {
   bool may_advance = true;
   /// An existing series keeps these parts. They have their default values in `definition`.
   Omitted omitted{};
-  /// True if the client has named the restart, or the order of dates. Earlier releases never do.
+  /// True if the client has named the restart, or the order of dates. Never before 1.0.0.
   bool names_restart = false;
   bool names_dates = false;
 
@@ -129,7 +129,7 @@ struct Used {
   std::string reference{};
 };
 
-/// The form of an Insert from Source::kList that earlier releases know.
+/// The form of an Insert from Source::kList that release 0.1.0+1517 knows.
 struct Add {
   std::string series;
   std::string period;

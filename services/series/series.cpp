@@ -171,7 +171,7 @@ void Series::write_metrics(metrics::Page& page) const {
 
 std::string Series::status() const {
   Totals shown = totals_;
-  // Earlier releases cannot read these.
+  // Release 0.1.0+1517 cannot read these.
   shown.paused_s = shown.series_paused_by_operator = shown.nearly_full_series = 0;
   shown.oldest = {};
   return shown.series == 0 && !shown.is_paused ? "" : encode(shown);

@@ -16,7 +16,7 @@
 
 namespace ticketd::store {
 
-/// Older releases would not update the checksums. They refuse a directory with this log format.
+/// Releases before 1.0.0 would not update the checksums. They refuse data with this log format.
 inline constexpr raft::LogFormat kSegmentsSince = 7;
 
 /// Divides the keys of the state table into consecutive ranges of about one page, and keeps a
