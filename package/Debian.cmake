@@ -6,6 +6,7 @@ set(CPACK_PACKAGE_VENDOR "the ticketd authors")
 # Sets the version of the program, and the maintainer from the environment.
 set(CPACK_PROJECT_CONFIG_FILE ${CMAKE_CURRENT_SOURCE_DIR}/debian/identity.cmake)
 set(CPACK_TICKETD ${PROJECT_BINARY_DIR}/ticketd)
+set(CPACK_TICKETD_SOURCE ${PROJECT_SOURCE_DIR})
 set(CPACK_PACKAGE_CONTACT "a local build <nobody@ticketd.invalid>")
 set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "unique, growing tickets from a Raft cluster")
 set(CPACK_PACKAGE_DESCRIPTION

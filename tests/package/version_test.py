@@ -69,6 +69,28 @@ class Version(unittest.TestCase):
         self.git("tag", "v1.3.0-rc1")
         self.assertEqual("1.3.0-rc1", self.described())
 
+    def packaged(self) -> str:
+        """Returns the version that the Debian package of a build would have."""
+        program, script = self.clone / "ticketd", self.clone / "print.cmake"
+        program.write_text(f"#!/bin/sh\necho ticketd {self.described()}\n", "utf-8")
+        program.chmod(0o755)
+        script.write_text(f'include("{ROOT}/package/debian/identity.cmake")\n'
+                          "message(${CPACK_PACKAGE_VERSION})\n", "utf-8")
+        return subprocess.run(
+            ["cmake", f"-DCPACK_TICKETD={program}", f"-DCPACK_TICKETD_SOURCE={self.clone}", "-P",
+             script], check=True, capture_output=True, text=True).stderr.strip()
+
+    @unittest.skipUnless(shutil.which("dpkg-shlibdeps"), "needs dpkg-dev")
+    def test_packages_from_before_at_and_after_the_first_tag_upgrade_each_other(self) -> None:
+        self.git("init")
+        self.commit()
+        before = self.packaged()
+        self.git("tag", "v0.1.0")
+        self.assertEqual("0.1.0", self.packaged())
+        self.commit()
+        for older, newer in ((before, "0.1.0"), ("0.1.0", self.packaged())):
+            subprocess.run(["dpkg", "--compare-versions", older, "lt", newer], check=True)
+
     def test_the_version_file_is_not_written_again_if_the_version_is_unchanged(self) -> None:
         self.described()
         before = self.output.stat().st_mtime_ns
