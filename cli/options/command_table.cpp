@@ -95,7 +95,7 @@ If you use no sequences, but only series, locks or the ZooKeeper tree, auto alwa
 moves by 10^12, in case a sequence was first used after the backup.
 
   ticketd restore tickets --path store1 --id 1 --forward auto
-  ticketd restore tickets --path store1 --id 1 --forward 5000000 --floor invoices.tsv
+  ticketd restore tickets --path store1 --id 1 --forward 5000000 --floor numbers.tsv
 
 From then on, named sequences that are not in the backup start at --forward. Idempotency
 keys that are newer than the backup count as new, and ZooKeeper sessions end. Series are paused

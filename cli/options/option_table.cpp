@@ -90,7 +90,7 @@ Tools                                   Data
   version    print the version
   help       explain a command
 Example:  ticketd start --id 1     runs a cluster of one node, in ./store
-          ticketd next invoices    takes a number, in a second terminal
+          ticketd next rows        takes a number, in a second terminal
 `ticketd help COMMAND` explains a command. `ticketd --help-all` has all options.
 )";
 

@@ -106,7 +106,7 @@ inline constexpr OptionRow kOptions[] = {
     {kNode, "redis_forward", 0, nullptr, nullptr, FIELD(node.redis_forward),
      "as a follower, forward Redis requests to the leader instead of replying MOVED"},
     {kNode, "redis_counters", 0, "KEYS", nullptr, FIELD(node.redis_counters, .repeats = true),
-     "Redis keys that are counters for INCR instead of locks, such as invoices,number_range:*. "
+     "Redis keys that are counters for INCR instead of locks, such as orders,number_range:*. "
      "Use the same list on every node"},
     {kNode, "web_pages", 0, "SITE", nullptr, FIELD(node.web_pages, .repeats = true),
      "let web pages of this site, such as http://shop.example, use the HTTP interface; may be "
