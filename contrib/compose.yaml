@@ -1,6 +1,9 @@
 # A cluster of three nodes on one machine. See docs/installing.md, "Containers". In a clone:
 #
 #   docker compose -f contrib/compose.yaml up -d
+#   curl -sf --retry 9 --retry-all-errors http://127.0.0.1:8000/readyz
+#   curl -X PUT -d 'format=INV-{number:5}' http://127.0.0.1:8000/series/invoices
+#   curl -X PUT "http://127.0.0.1:8000/series/invoices/refs/$(cat /proc/sys/kernel/random/uuid)"
 name: ticketd
 
 x-node: &node

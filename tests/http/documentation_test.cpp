@@ -126,9 +126,14 @@ TEST_CASE("docs/series.md lists every limit with its value") {
 /// Returns the part of the page before its first section.
 std::string overview(const std::string& text) { return text.substr(0, text.find("\n## ")); }
 
-TEST_CASE("the overview in docs/http-api.md lists exactly the program's routes") {
+TEST_CASE("docs/http-api.md and docs/series-api.md list exactly the program's routes") {
   const std::vector<std::string> names = markdown::names(overview(page()));
-  const std::set<std::string> named(names.begin(), names.end());
+  std::set<std::string> named(names.begin(), names.end());
+  // The page about series says once that HEAD works wherever GET does.
+  for (const auto& name : markdown::names(markdown::section(page("series-api.md"), "## HTTP"))) {
+    named.insert(name);
+    if (name.starts_with("GET ")) named.insert("HEAD " + name.substr(4));
+  }
   std::set<std::string> routes;
   for (const Route& route : all_routes()) {
     for (const Method method : methods_of(route)) {

@@ -56,7 +56,24 @@ class FirstCluster(unittest.TestCase):
             for line in expected:
                 self.assertIn(line, printed.splitlines(), f"{commands}\nprinted\n{printed}")
         url, user = re.search(r"<(https://\S+)>.*log in as `(\w+)`", text, re.DOTALL).groups()
-        self.assertRegex(self.open_page(url, user), r"(?s)<html.*invoices")
+        for path in ("/status", "/register"):
+            self.assertRegex(self.open_page(url.replace("/status", path), user),
+                             r"(?s)<html.*invoices")
+        self.follow_checklist(text)
+
+    def follow_checklist(self, text: str) -> None:
+        """Issues an invoice that the backup lacks. Then runs the nightly check, and rehearses a
+        restore while the cluster is running."""
+        check, = re.findall(r"^ +ticketd series check .*\n.*\n", text, re.MULTILINE)
+        rehearsal, = blocks(section("docs/recovery.md", "Rehearse a restore"))
+        printed = self.network.type(f"""PATH={BUILD}:$PATH
+            cd tickets
+            cp ../{WITH_TLS[0]}/var/lib/ticketd-backup/hour-* backup
+            number=$(ssh root@{WITH_TLS[0]} ticketd series take invoices a --date 2026-03-31)
+            printf 'reference,number\\na,%s\\n' "$number" > invoices.csv
+            {check}{rehearsal}""")
+        for line in ("differences: 0", "last number: INV-2026-00001"):
+            self.assertIn(line, printed.splitlines(), printed)
 
     def open_page(self, url: str, user: str) -> str:
         """Logs in like a browser, and checks certificates as strictly as Python 3.13 does."""

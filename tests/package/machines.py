@@ -19,10 +19,22 @@ sys.path.insert(0, str(ROOT / "tests/process"))
 from support import isolation  # pylint: disable=import-error,wrong-import-position
 
 SYSTEMCTL = r"""#!/bin/sh -e
-[ "$*" = "enable --now ticketd" ]
-unit=/lib/systemd/system/ticketd.service
+units=/lib/systemd/system
+setting() { sed -n "s/^$1=//p" "$unit"; }
 cd /
-exec runuser -u "$(sed -n 's/^User=//p' $unit)" -- $(sed -n 's/^ExecStart=//p' $unit) --daemonize
+case "$*" in
+"enable --now ticketd")
+    unit=$units/ticketd.service
+    exec runuser -u "$(setting User)" -- $(setting ExecStart) --daemonize ;;
+"enable --now ticketd-backup.timer")
+    exec test -f $units/ticketd-backup.timer ;;
+"start ticketd-backup")
+    unit=$units/ticketd-backup.service
+    export STATE_DIRECTORY="/var/lib/$(setting StateDirectory)"
+    install -d -o "$(setting User)" "$STATE_DIRECTORY"
+    exec runuser -u "$(setting User)" -- sh -c "$(setting ExecStart | sed s/%%/%/)" ;;
+esac
+exit 1
 """
 # A file next to these scripts, named after the machine, contains the pid of its first process.
 SSH = r"""#!/bin/bash -e

@@ -59,7 +59,8 @@ def wait_no_problem(find_problem):
 class RequestTable(unittest.TestCase):
     def test_the_table_has_every_route_and_every_command_for_data(self):
         asked = [request.text.partition("?")[0] for request in HTTP_REQUESTS]
-        for row in markdown.rows("docs/http-api.md"):
+        for row in [*markdown.rows("docs/http-api.md"),
+                    *markdown.rows("docs/series-api.md", "## HTTP")]:
             for route in re.findall(r"`((?:GET|PUT|POST|DELETE) /\S*)`", row[0]):
                 pattern = re.sub(r"\\{\w+\\}", "[^/]+", re.escape(route))
                 self.assertTrue(any(re.fullmatch(pattern, each) for each in asked), route)
