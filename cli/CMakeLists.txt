@@ -13,6 +13,7 @@ ticketd_library(cli COLD
   SOURCES console.cpp log_format.cpp progress.cpp
           commands/backup_file.cpp commands/bench_view.cpp commands/commands.cpp
           commands/commands_backup.cpp commands/commands_bench.cpp commands/commands_client.cpp
+          commands/commands_found.cpp
           commands/commands_copy.cpp commands/commands_drop_verify.cpp
           commands/commands_export_import.cpp commands/commands_leave.cpp
           commands/commands_recover.cpp commands/commands_restore.cpp commands/commands_run.cpp

@@ -97,10 +97,10 @@ class Exchange {
     return {};
   }
 
-  Result<Probed> probe(Clock::time_point deadline) {
+  Result<Probed> probe(const Probe& message, Clock::time_point deadline) {
     decoder_.expect(Expected::kProbeAnswer);
     std::string bytes;
-    encode(Probe{}, bytes, version_);
+    encode(message, bytes, version_);
     Result<Frame> answer = say(bytes, deadline);
     if (!answer) {
       return answer.error();
@@ -357,7 +357,7 @@ Outcome request(const std::shared_ptr<std::optional<Exchange>>& kept, const std:
 }
 
 Result<Probed> probe_at(const std::string& name, const asio::ip::tcp::endpoint& endpoint,
-                        Patience patience, const Security& security) {
+                        Patience patience, const Security& security, const Probe& message) {
   std::optional<Exchange> exchange;
   const auto probe_in = [&](std::uint8_t version) -> Result<Probed> {
     exchange.emplace(name, version, security, security.dials_tls());
@@ -367,7 +367,7 @@ Result<Probed> probe_at(const std::string& name, const asio::ip::tcp::endpoint& 
     if (Status secured = exchange->secure(patience.next()); !secured) {
       return secured.error();
     }
-    return exchange->probe(patience.next());
+    return exchange->probe(message, patience.next());
   };
   for (std::uint8_t version = kProtocolVersion; version >= kOldestVersionOfProbes; --version) {
     Result<Probed> probed = probe_in(version);
@@ -394,7 +394,7 @@ Result<Probed> probe_at(const std::string& name, const asio::ip::tcp::endpoint& 
 }  // namespace
 
 Result<std::vector<ProbedAt>> probe(const std::string& address, Clock::time_point handshake_by,
-                                    const Security& security) {
+                                    const Security& security, Probe message) {
   const Patience patience{handshake_by - Clock::now(), handshake_by + kHandshakeTime};
   const Result<Endpoints> endpoints = resolve_by(address, handshake_by);
   if (!endpoints) {
@@ -409,9 +409,9 @@ Result<std::vector<ProbedAt>> probe(const std::string& address, Clock::time_poin
     answers.push_back({endpoint.address(), Error{"too many addresses to try them all"}});
   }
   for (std::size_t i = 0; i < std::min(answers.size(), kProbesMax); ++i) {
-    const auto ask_there = [&address, &patience, &security, &endpoint = (*endpoints)[i],
+    const auto ask_there = [&address, &patience, &security, message, &endpoint = (*endpoints)[i],
                             &node = answers[i].node] {
-      node = probe_at(address, endpoint, patience, security);
+      node = probe_at(address, endpoint, patience, security, message);
     };
     try {
       threads.emplace_back(ask_there);

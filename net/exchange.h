@@ -57,7 +57,7 @@ struct ProbedAt {
 /// to no cluster. Fails if HOST does not resolve. Members that are too old to support Probe are
 /// reported with the state kOpen. As in ask(), each step gets the time until `handshake_by`.
 Result<std::vector<ProbedAt>> probe(const std::string& address, Clock::time_point handshake_by,
-                                    const Security& security);
+                                    const Security& security, Probe message = {});
 
 /// Checks that the process at HOST:PORT is alive, like GET /livez. Connects, sends nothing, and
 /// waits for the node to close the connection. So this needs no key or permission.

@@ -162,16 +162,16 @@ Status Session::learn_rights(const ClientHello& hello) {
   return {};
 }
 
-void Session::take(const Probe&) {
+void Session::take(const Probe& probe) {
   stage_ = Stage::kRefused;
-  if (const std::optional<Probed> answer = core_->probed()) {
+  if (const std::optional<Probed> answer = core_->probed(probe)) {
     connection_->send(*answer, kUnreadBytesMax);
   }
   connection_->finish(Clock::now() + kGoodbye);
 }
 
 void Session::refuse_at_start() {
-  const std::optional<Probed> state = core_->probed();
+  const std::optional<Probed> state = core_->probed({});
   std::string reason = "this node is starting";
   if (state && !state->waits_for.empty()) {
     reason = "this node is waiting for " + state->waits_for;

@@ -77,7 +77,7 @@ class TcpTransport : public Transport {
 
   /// Answers Probes from now on, even before start(). Until start(), other connections are refused
   /// with a reason. `probed` returns the answer, and must be callable until close().
-  virtual void answer_probes(std::function<Probed()> probed) = 0;
+  virtual void answer_probes(std::function<Probed(const Probe&)> probed) = 0;
   /// Refuses connections until start(), and tells the callers that this node is waiting to join.
   virtual void turn_away() = 0;
   /// Starts to accept and dial connections. `events` must remain valid until close() has returned.

@@ -55,7 +55,7 @@ Status TransportCore::listen() {
 
 std::uint16_t TransportCore::port() const { return listener_->port(); }
 
-void TransportCore::answer_probes(std::function<Probed()> probed) {
+void TransportCore::answer_probes(std::function<Probed(const Probe&)> probed) {
   probed_ = std::move(probed);
   turn_away();
 }

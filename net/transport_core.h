@@ -48,7 +48,7 @@ class TransportCore final : public TcpTransport,
 
   // --- TcpTransport ------------------------------------------------------------------------------
   std::uint16_t port() const override;
-  void answer_probes(std::function<Probed()> probed) override;
+  void answer_probes(std::function<Probed(const Probe&)> probed) override;
   void turn_away() override;
   void start(TransportEvents& events) override;
   void set_self(Hello prototype) override;
@@ -86,7 +86,9 @@ class TransportCore final : public TcpTransport,
   bool knows_itself() const { return self_ && events_ != nullptr; }
   bool is_open() const { return !closed_; }
   /// Returns the answer to a Probe, or nullopt if this node does not answer Probes.
-  std::optional<Probed> probed() const { return probed_ ? std::optional(probed_()) : std::nullopt; }
+  std::optional<Probed> probed(const Probe& probe) const {
+    return probed_ ? std::optional(probed_(probe)) : std::nullopt;
+  }
 
   /// Calls `event` from the loop, or from close() if that comes first. Use this for callbacks, so
   /// that the transport never reenters its owner.
@@ -156,7 +158,7 @@ class TransportCore final : public TcpTransport,
   bool closed_ = false;
 
   TransportEvents* events_ = nullptr;
-  std::function<Probed()> probed_;
+  std::function<Probed(const Probe&)> probed_;
   bool accepts_ = false;
   std::optional<Hello> self_;
   std::shared_ptr<serve::Listener> listener_;

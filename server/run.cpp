@@ -86,6 +86,7 @@ class NodeProcess {
   Result<raft::Addresses> listen();
   void run_aside(const std::function<void()>& job);
   net::Probed probed() const;
+  void answer_probes();
   void wait_for_others();
   void forget_cluster();
   void make_member();
@@ -136,7 +137,7 @@ class NodeProcess {
                    peer_security_,
                    process_,
                    [this](const std::function<void()>& job) { run_aside(job); },
-                   {.opened = [this] { transport_->answer_probes([this] { return probed(); }); },
+                   {.opened = [this] { answer_probes(); },
                     .needs_others = [this] { wait_for_others(); },
                     .waits =
                         [this](const std::string& reason) {
@@ -243,6 +244,13 @@ net::Probed NodeProcess::probed() const {
   return self;
 }
 
+void NodeProcess::answer_probes() {
+  transport_->answer_probes([this](const net::Probe& probe) {
+    if (probe.permits_founding) disk_.permit_founding();
+    return probed();
+  });
+}
+
 /// Reports that the node has started, although it has no cluster yet. Otherwise a script that
 /// starts the nodes one at a time would wait forever for the first node.
 void NodeProcess::wait_for_others() {
@@ -321,7 +329,7 @@ int NodeProcess::run() {
   replica::Replica& replica = member_->replica();
   monitor_.set({&replica, &*disk_, transport_.get(), &member_->tickets()});
   stalls_.start();
-  transport_->answer_probes([this] { return probed(); });
+  answer_probes();
   transport_->start(replica);
   replica.start();
   front_ends_.start(*member_, *services_);

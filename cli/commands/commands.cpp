@@ -134,6 +134,12 @@ struct Runner {
   int operator()(const RemoveCommand& command) const {
     return ask(command, change_time(command.target.timeout), remove);
   }
+  int operator()(const RemoveUnlistedCommand& command) const {
+    return ask(command, change_time(command.target.timeout), remove_unlisted);
+  }
+  int operator()(const FoundCommand& command) const {
+    return as_member([&](const net::Security& read) { return found(command, read); });
+  }
   int operator()(const TransferCommand& command) const {
     return ask(command, change_time(command.target.timeout), transfer);
   }

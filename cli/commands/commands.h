@@ -17,6 +17,7 @@ inline constexpr int kExitLockError = 125;
 
 /// `read_again` is called on SIGHUP to parse the options again.
 int run(const RunCommand& command, const ReadAgain& read_again);
+int found(const FoundCommand& command, const net::Security& security);
 int leave(const LeaveCommand& command, RpcClient& rpc);
 int drop(const DropCommand& command);
 int recover(const RecoverCommand& command, const net::Security& security);
@@ -32,6 +33,7 @@ int list(const ListCommand& command, RpcClient& rpc);
 int status(const StatusCommand& command, RpcClient& rpc);
 int live(const LiveCommand& command);
 int remove(const RemoveCommand& command, RpcClient& rpc);
+int remove_unlisted(const RemoveUnlistedCommand& command, RpcClient& rpc);
 int transfer(const TransferCommand& command, RpcClient& rpc);
 int upgrade(const UpgradeCommand& command, RpcClient& rpc);
 /// Calls `on_barred` if a member refused the connection because the key is missing or wrong.

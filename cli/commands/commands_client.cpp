@@ -61,6 +61,11 @@ Result<FoundMember> member_of(RpcClient& rpc, const Addresses& contacts, raft::N
   return found;
 }
 
+std::string removal_text(const raft::Member& member) {
+  return node_name(member.id.node) + " (" + member.addresses.peer +
+         ") was removed from the cluster; to destroy its data, run `ticketd drop` there\n";
+}
+
 /// Returns the address that `status --live` checks.
 Result<std::string> address_to_check(const LiveCommand& command) {
   const Target& target = command.target;
@@ -128,8 +133,36 @@ int remove(const RemoveCommand& command, RpcClient& rpc) {
       return fail(removed.error());
     }
   }
-  return print(node_name(command.node) + " (" + found->member.addresses.peer +
-               ") was removed from the cluster; to destroy its data, run `ticketd drop` there\n");
+  return print(removal_text(found->member));
+}
+
+int remove_unlisted(const RemoveUnlistedCommand& command, RpcClient& rpc) {
+  const Addresses& list = command.target.cluster;
+  const Result<Addresses> contacts = contacts_of(command.target);
+  if (!contacts) return fail(contacts.error());
+  const Result<raft::Configuration> configuration = read_members(rpc, *contacts);
+  if (!configuration) return fail(without_leader(rpc, configuration.error()));
+  std::vector<raft::Member> unlisted;
+  Addresses not_voting = list;
+  for (const raft::Member& member : configuration->members()) {
+    const bool is_listed = std::ranges::find(list, member.addresses.peer) != list.end();
+    if (!is_listed && !member.stays_learner()) unlisted.push_back(member);
+    if (member.voter) std::erase(not_voting, member.addresses.peer);
+  }
+  if (unlisted.empty()) return print("all voters are on the --cluster list\n");
+  // A mistyped list must not remove the members that it means.
+  if (!not_voting.empty()) {
+    return fail(Error{"nothing was removed, because " + not_voting.front() +
+                      " is on the --cluster list, but is not a voter; the members are " +
+                      list_members(*configuration)});
+  }
+  for (const raft::Member& member : unlisted) {
+    rpc.renew();
+    if (Status removed = remove_member(rpc, list, member.id); !removed)
+      return fail(removed.error());
+    if (const int code = print(removal_text(member)); code != server::kExitOk) return code;
+  }
+  return server::kExitOk;
 }
 
 int transfer(const TransferCommand& command, RpcClient& rpc) {

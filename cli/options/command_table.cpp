@@ -27,6 +27,15 @@ copy of everything but never votes; joining again without --learner makes it a v
   ticketd join tickets-1.example:9000 --id 2 --replace
   ticketd join tickets-1.example:9000 --id 4 --learner
 )"},
+    {CommandName::kFound, "found", "", "let the empty nodes of --cluster start a new cluster",
+     R"(Nodes with --found no never start a new cluster by themselves, so lost disks cannot make
+the numbers start over. This command lets them do it once. It waits until all nodes of --cluster
+run, and returns when the cluster is open. If a node has data, it changes nothing.
+
+Use it only for the first start. After all disks were lost, see `ticketd restore --help`.
+
+  ticketd found --config /etc/ticketd/ticketd.conf
+)"},
     {CommandName::kLeave, "leave", "", "remove this node from its cluster, then destroy its data",
      R"(Removes the node in --path from its cluster, and destroys its data once the cluster has
 confirmed the removal. The node may be stopped or running; if it is running, it shuts down. If no
@@ -157,6 +166,7 @@ one page and not on another.
 removed node is running, it exits with code 3 once it learns of this. Its data stays.
 
   ticketd remove 3 --peer 127.0.0.1:9000
+  ticketd remove --unlisted --cluster tickets-1:9000,tickets-2:9000,tickets-3:9000
 )"},
     {CommandName::kTransfer, "transfer", "ID", "make a member the leader",
      R"(Asks the leader to hand over to the voter with this id, and waits until that node leads.

@@ -11,6 +11,7 @@ enum class CommandName : std::uint8_t {
   kRejoin,
   kStart,
   kJoin,
+  kFound,
   kLeave,
   kDrop,
   kRecover,
@@ -56,8 +57,8 @@ inline constexpr CommandSet kClientCommands =
 /// Commands that default to the node of the installed service. `leave` is not one of them, because
 /// it destroys data without asking for confirmation.
 inline constexpr CommandSet kInstalledServiceCommands =
-    kClientCommands |
-    only(CommandName::kDrop, CommandName::kRecover, CommandName::kVerify, CommandName::kRestore);
+    kClientCommands | only(CommandName::kDrop, CommandName::kRecover, CommandName::kVerify,
+                           CommandName::kRestore, CommandName::kFound);
 
 struct CommandRow {
   CommandName name;

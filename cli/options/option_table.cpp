@@ -85,9 +85,9 @@ Tools                                   Data
   key        create a cluster key         backup    back up a running cluster
   token      create a user's token        restore   make a cluster from a backup
   config     print a node's options       recover   make a cluster from one node
-  bench      measure a cluster            verify    check a stopped node's data
-  copy-tree  copy from ZooKeeper          drop      destroy a node's data
-  version    print the version
+  bench      measure a cluster            found     make a cluster from nothing
+  copy-tree  copy from ZooKeeper          verify    check a stopped node's data
+  version    print the version            drop      destroy a node's data
   help       explain a command
 Example:  ticketd start --id 1     runs a cluster of one node, in ./store
           ticketd next rows        takes a number, in a second terminal

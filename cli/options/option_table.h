@@ -209,6 +209,8 @@ inline constexpr OptionRow kOptions[] = {
     {membership(only(kRecover, kRestore)), "floor", 0, "LIST", nullptr, FIELD(restore.floor),
      "file with the last issued numbers of some sequences, in a form that `import` reads. "
      "These sequences continue after those numbers instead of using --forward"},
+    {client(only(kRemove)), "unlisted", 0, nullptr, nullptr, kNoField,
+     "instead of one ID, remove all voters that are not on the --cluster list"},
     {client(only(kBackup)), "verify", 0, nullptr, nullptr, kNoField,
      "check an existing backup instead of making one"},
     {client(only(kImport, kCopyTree, kSeries)), "dry_run", 0, nullptr, nullptr,

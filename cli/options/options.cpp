@@ -179,6 +179,15 @@ Command status_command(Values& values) {
   return LiveCommand{target(values), was_typed(given, "path")};
 }
 
+Command remove_command(Values& values) {
+  const Given& given = values.given;
+  if (!given.flag("unlisted")) return RemoveCommand{target(values), node_argument(values)};
+  if (given.argument) values.wrong("--unlisted cannot be combined with an ID");
+  if (!given.has("cluster"))
+    values.wrong("--unlisted needs the --cluster list of the nodes to keep");
+  return RemoveUnlistedCommand{target(values)};
+}
+
 TokenCommand token_command(Values& values) {
   const std::string name = values.given.argument.value_or("");
   const std::string fault = access::user_name_error(name);
@@ -193,6 +202,9 @@ Command command_of(Values& values) {
     case CommandName::kStart:
     case CommandName::kJoin:
       return run_command(values);
+    case CommandName::kFound:
+      if (!given.has("cluster")) values.wrong("found needs the --cluster list of the nodes");
+      return FoundCommand{values.fields.node.cluster};
     case CommandName::kLeave:
       return LeaveCommand{directory(values), values.timeout()};
     case CommandName::kDrop:
@@ -223,7 +235,7 @@ Command command_of(Values& values) {
     case CommandName::kStatus:
       return status_command(values);
     case CommandName::kRemove:
-      return RemoveCommand{target(values), node_argument(values)};
+      return remove_command(values);
     case CommandName::kTransfer:
       return TransferCommand{target(values), node_argument(values)};
     case CommandName::kUpgrade:

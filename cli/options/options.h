@@ -199,6 +199,15 @@ struct RemoveCommand {
   raft::NodeId node;
 };
 
+/// Shrinks the cluster to Target::cluster.
+struct RemoveUnlistedCommand {
+  Target target;
+};
+
+struct FoundCommand {
+  std::vector<std::string> cluster;
+};
+
 struct TransferCommand {
   Target target;
   raft::NodeId node;
@@ -277,7 +286,7 @@ using Command =
                  NextCommand, GetCommand, ListCommand, StatusCommand, LiveCommand, RemoveCommand,
                  TransferCommand, UpgradeCommand, BenchCommand, CopyTreeCommand, TokenCommand,
                  HelpCommand, VersionCommand, ConfigCommand, KeyCommand, LockCommand, UnlockCommand,
-                 SeriesCommand>;
+                 SeriesCommand, RemoveUnlistedCommand, FoundCommand>;
 
 /// The token with which the user of a client command authenticates, instead of a cluster key.
 struct TokenOptions {

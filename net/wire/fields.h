@@ -70,8 +70,9 @@ void fields(A& wire, M& m) {
 }
 
 template <class A, Like<Probe> M>
-void fields(A& wire, M&) {
+void fields(A& wire, M& m) {
   wire.require(wire.since(3), "the peer runs an older ticketd that lacks this message type");
+  if (wire.since(6)) wire("permits_founding", m.permits_founding);
 }
 
 template <class A, Like<Probed> M>

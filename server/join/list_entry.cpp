@@ -54,11 +54,13 @@ std::optional<std::size_t> own_list_index(const NodeOptions& options) {
 
 ListEntry::ListEntry(const NodeOptions& options, const PeerSecurity& security,
                      std::uint64_t process, RunBlocking run_blocking,
-                     std::function<void(const std::string&)> waits)
+                     std::function<void(const std::string&)> waits,
+                     std::function<bool()> take_permission)
     : options_(options),
       security_(security),
       run_blocking_(std::move(run_blocking)),
-      waits_(std::move(waits)) {
+      waits_(std::move(waits)),
+      take_permission_(std::move(take_permission)) {
   node_.self.process = process;
   node_.self.founders = options.cluster;
   node_.place = own_list_index(options);
@@ -98,6 +100,10 @@ Status ListEntry::check_protection() {
   for (const replica::ProbeResult& each : probe(options_.cluster)) {
     if (each.answer && each.answer->state != State::kEmpty) return {};
   }
+  return unprotected();
+}
+
+Error ListEntry::unprotected() const {
   return Error{
       "the new cluster is unprotected: anyone who can reach port " +
       std::to_string(options_.raft_port) + " of " + options_.host +
@@ -124,7 +130,12 @@ Result<replica::Verdict> ListEntry::next_step() {
   while (true) {
     std::vector<replica::ProbeResult> results = probe(options_.cluster);
     const bool settled = results.size() > 1 || is_settled(results.front());
+    const bool is_permitted = take_permission_();
+    node_.may_found = options_.found || is_permitted;
     replica::Verdict verdict = replica::decide_by_list(node_, results);
+    if (verdict.act == replica::Verdict::Act::kFound && is_permitted && is_exposed(options_)) {
+      return unprotected();
+    }
     if (verdict.act != replica::Verdict::Act::kRefuse) wrong_since_.reset();
     if (verdict.act == replica::Verdict::Act::kFound && !settled) {
       wait_for(std::to_string(kWrongAtMost.count()) + " s, to check whether " +

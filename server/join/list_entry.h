@@ -34,8 +34,10 @@ class ListEntry {
 
   /// `process` is the random id that this process reports to probes. `waits` is called with the
   /// reason for waiting whenever that changes, and with an empty string when the wait is over.
+  /// `take_permission` returns true if `ticketd found` has asked since its previous call.
   ListEntry(const NodeOptions& options, const PeerSecurity& security, std::uint64_t process,
-            RunBlocking run_blocking, std::function<void(const std::string&)> waits);
+            RunBlocking run_blocking, std::function<void(const std::string&)> waits,
+            std::function<bool()> take_permission);
 
   /// Returns true if the node on this disk has never been a member of an open cluster, and so must
   /// call enter().
@@ -64,6 +66,7 @@ class ListEntry {
   /// between nodes. Sets `result.shared` if a different node has ever answered at the address.
   bool is_settled(replica::ProbeResult& result);
   void wait_for(const std::string& reason);
+  Error unprotected() const;
   Status found(store::LmdbDisk& disk, std::size_t place, const raft::Addresses& addresses);
   /// Returns nullopt if the node cannot join now.
   std::optional<net::JoinReply> ask(const replica::Verdict& verdict,
@@ -74,6 +77,7 @@ class ListEntry {
   replica::ListedNode node_;
   const RunBlocking run_blocking_;
   const std::function<void(const std::string&)> waits_;
+  const std::function<bool()> take_permission_;
   std::string reason_;
   Clock::time_point logged_at_;
   /// The time at which probes first showed that two listed addresses lead to the same node.

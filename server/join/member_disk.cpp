@@ -105,7 +105,8 @@ Status MemberDisk::open_database(store::DirectoryLock lock) {
 /// Follows the --cluster list: determines this node's address, and joins or founds a cluster.
 /// Returns false if the node was a member already.
 Result<bool> MemberDisk::enter_by_list() {
-  ListEntry entry(options_, security_, process_, run_blocking_, callbacks_.waits);
+  ListEntry entry(options_, security_, process_, run_blocking_, callbacks_.waits,
+                  [this] { return std::exchange(is_founding_permitted_, false); });
   // Answer Probes only after the disk is open. Otherwise a member could be taken for an empty node.
   callbacks_.opened();
   const auto addresses_at = [this](const std::string& own) {

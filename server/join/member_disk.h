@@ -52,6 +52,8 @@ class MemberDisk {
   /// to advertise, unless a --cluster list overrides them.
   Status open(store::DirectoryLock lock, const std::string& local,
               const raft::Addresses& listening);
+  /// See net::Probe::permits_founding. The permission ends with the current round of probes.
+  void permit_founding() { is_founding_permitted_ = true; }
   /// Returns true if open() failed because the node was removed from its cluster.
   bool was_removed() const { return was_removed_; }
 
@@ -101,6 +103,7 @@ class MemberDisk {
   std::vector<net::Peer> contacts_;
   bool is_joining_ = false;
   bool was_removed_ = false;
+  bool is_founding_permitted_ = false;
 };
 
 }  // namespace ticketd::server

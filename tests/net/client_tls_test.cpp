@@ -36,7 +36,8 @@ class NodeThread {
  public:
   explicit NodeThread(const Security& security) : node_(loop_, 1, options(security)) {
     node_.answer = [](const Call&) { return DoneReply{"done"}; };
-    node_.transport().answer_probes([] { return Probed{7, Probed::State::kOpen, 1, {}, {}, ""}; });
+    node_.transport().answer_probes(
+        [](const Probe&) { return Probed{7, Probed::State::kOpen, 1, {}, {}, ""}; });
     thread_ = std::thread([this] {
       while (!stop_) {
         loop_.restart();

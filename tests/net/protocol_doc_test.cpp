@@ -80,6 +80,7 @@ TEST_CASE("docs/internals/protocol.md lists every field of the handshake, in ord
   check_table<ClientHello>();
   check_table<Welcome>();
   check_table<Refused>();
+  check_table<Probe>();
   check_table<Probed>();
 }
 

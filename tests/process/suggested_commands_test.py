@@ -45,6 +45,7 @@ NOT_FOLLOWED = {
         "commands_drop_verify": "restore", "lmdb_disk": "restore"},
     "durability_test.py runs it after a power cut": {"admission": "recover"},
     "repair_test.py runs it": {"repair": "join, recover, restore"},
+    "cluster_test.py runs it": {"founding": "found"},
     "upgrade_test.py runs it": {"membership": "upgrade"},
     "the tests of series run it": {
         "commands_series": "series void",

@@ -1,0 +1,45 @@
+// found: lets the empty nodes of a --cluster list start a new cluster, once.
+#include <chrono>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "base/escaped.h"
+#include "cli/commands/commands.h"
+#include "cli/console.h"
+#include "cli/rpc/membership.h"
+#include "net/exchange.h"
+#include "server/join/prober.h"
+
+namespace ticketd::cli {
+
+int found(const FoundCommand& command, const net::Security& security) {
+  using State = net::Probed::State;
+  constexpr std::chrono::seconds kPermitTimeout{2};
+  bool has_permitted = false;
+  for (std::string said;; std::this_thread::sleep_for(kBetweenPolls)) {
+    const std::vector<replica::ProbeResult> results = server::probe_all(command.cluster, security);
+    std::string awaited;
+    for (std::size_t i = 0; i < results.size(); ++i) {
+      const std::string& address = command.cluster[i];
+      const std::optional<net::Probed>& node = results[i].answer;
+      if (node && node->state == State::kOpen) {
+        return print(has_permitted ? "the new cluster is open\n"
+                                   : "nothing was changed: " + address + " has a cluster\n");
+      }
+      if (!awaited.empty() || (node && node->state == State::kEmpty)) continue;
+      awaited = node ? "the cluster to open" : address + ": " + escaped(results[i].silence);
+    }
+    if (awaited.empty()) {
+      // Only the first node starts a cluster. It checks the others again.
+      (void)net::probe(command.cluster.front(), net::Clock::now() + kPermitTimeout, security,
+                       {.permits_founding = true});
+      has_permitted = true;
+      awaited = command.cluster.front() + " to start the cluster; if that takes long, see its log";
+    }
+    if (std::exchange(said, awaited) != awaited) print_note("waiting for " + awaited);
+  }
+}
+
+}  // namespace ticketd::cli
