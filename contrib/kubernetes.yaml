@@ -1,9 +1,53 @@
-# A cluster of three nodes. See docs/installing.md, "Containers". First create its key:
+# A cluster of three nodes, for those who do not use Helm. See docs/kubernetes.md, "Without Helm".
+# This file is the output of:
 #
-#   ticketd key > cluster.key && kubectl create secret generic tickets-key --from-file=cluster.key
+#   helm template tickets contrib/helm/ticketd --no-hooks --set newCluster=false,existingSecret=tickets
+---
+# Source: ticketd/templates/nodes.yaml
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: tickets
+  labels:
+    app.kubernetes.io/name: ticketd
+    app.kubernetes.io/instance: tickets
+spec: {maxUnavailable: 1, selector: {matchLabels: {app: tickets}}}
+---
+# Source: ticketd/templates/backups.yaml
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: tickets-backups
+  labels:
+    app.kubernetes.io/name: ticketd
+    app.kubernetes.io/instance: tickets
+  annotations: {helm.sh/resource-policy: keep}
+spec:
+  accessModes: [ReadWriteOnce]
+  resources: {requests: {storage: 20Gi}}
+---
+# Source: ticketd/templates/services.yaml
+# For clients. Contains only nodes that are ready.
 apiVersion: v1
 kind: Service
-metadata: {name: tickets-peers}
+metadata:
+  name: tickets
+  labels:
+    app.kubernetes.io/name: ticketd
+    app.kubernetes.io/instance: tickets
+spec:
+  selector: {app: tickets}
+  ports:
+    - {name: http, port: 8000}
+---
+# Source: ticketd/templates/services.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: tickets-peers
+  labels:
+    app.kubernetes.io/name: ticketd
+    app.kubernetes.io/instance: tickets
 spec:
   clusterIP: None
   # Members must find each other before they are ready.
@@ -11,66 +55,152 @@ spec:
   selector: {app: tickets}
   ports: [{name: peer, port: 9000}]
 ---
-# For clients. Contains only nodes that are ready.
-apiVersion: v1
-kind: Service
-metadata: {name: tickets}
-spec:
-  selector: {app: tickets}
-  ports: [{name: http, port: 8000}]
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata: {name: tickets}
-spec: {maxUnavailable: 1, selector: {matchLabels: {app: tickets}}}
----
+# Source: ticketd/templates/nodes.yaml
 apiVersion: apps/v1
 kind: StatefulSet
-metadata: {name: tickets}
+metadata:
+  name: tickets
+  labels:
+    app.kubernetes.io/name: ticketd
+    app.kubernetes.io/instance: tickets
+  annotations: {ticketd/replicas: "3"}
 spec:
   serviceName: tickets-peers
   replicas: 3
-  # The cluster starts only when all nodes are running.
+  # No node is ready until a majority runs.
   podManagementPolicy: Parallel
+  # A restarted node must be ready for this long before the next one restarts.
+  minReadySeconds: 3
   selector: {matchLabels: {app: tickets}}
   template:
-    metadata: {labels: {app: tickets}}
+    metadata:
+      labels:
+        app: tickets
+        app.kubernetes.io/name: ticketd
+        app.kubernetes.io/instance: tickets
     spec:
-      # Do not set variables such as TICKETS_PORT=tcp://...
+      # Nodes share a machine only if there are fewer machines than nodes.
+      topologySpreadConstraints:
+        - topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: DoNotSchedule
+          maxSkew: 1
+          labelSelector: {matchLabels: {app: tickets}}
+        - topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: ScheduleAnyway
+          maxSkew: 1
+          labelSelector: {matchLabels: {app: tickets}}
+      automountServiceAccountToken: false
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 30
       securityContext:
         runAsNonRoot: true
         runAsUser: 990
         runAsGroup: 990
         fsGroup: 990
-        # Otherwise each new pod changes the owner of every file, and ticketd then checks the whole
-        # database.
+        # Otherwise a new pod changes the owner of each file, and ticketd checks all data.
         fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      volumes:
+        - name: secrets
+          projected:
+            defaultMode: 0440
+            sources:
+              - secret:
+                  name: tickets
+                  items: [{key: cluster.key, path: cluster.key}, {key: access, path: access}]
       containers:
         - name: ticketd
-          # Built with package/Dockerfile.
-          image: ticketd
-          args:
-            - --cluster=tickets-0.tickets-peers:9000,tickets-1.tickets-peers:9000,tickets-2.tickets-peers:9000
-            - --cluster-key=/etc/ticketd/cluster.key
-            - --shutdown-delay=5s
-            # Add this once the cluster is running, so that empty volumes can never start over at 1.
-            # - --found=no
-          ports: [{containerPort: 8000}, {containerPort: 9000}]
+          image: ticketd:1.0.0
+          resources: {"limits":{"memory":"2Gi"},"requests":{"cpu":"250m","memory":"512Mi"}}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: secrets, mountPath: /etc/ticketd, readOnly: true}
+            - {name: data, mountPath: /var/lib/ticketd}
+          env:
+            - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: TICKETD_CLUSTER, value: "tickets-0.tickets-peers:9000,tickets-1.tickets-peers:9000,tickets-2.tickets-peers:9000"}
+            - {name: TICKETD_CLUSTER_KEY, value: /etc/ticketd/cluster.key}
+            - {name: TICKETD_ACCESS, value: "/etc/ticketd/access"}
+            - {name: TICKETD_ADVERTISE, value: "$(POD).tickets-peers"}
+            - {name: TICKETD_DB_SIZE, value: "1G"}
+            - {name: TICKETD_FOUND, value: "no"}
+            - {name: TICKETD_REDIRECT, value: "proxy"}
+            - {name: TICKETD_SHUTDOWN_DELAY, value: "5s"}
+          ports: [{name: http, containerPort: 8000}, {name: peer, containerPort: 9000}]
+          # After a crash, a node checks all its data before it answers.
+          startupProbe:
+            httpGet: {path: /livez, port: http, scheme: HTTP}
+            periodSeconds: 2
+            failureThreshold: 1800
           livenessProbe:
-            httpGet: {path: /livez, port: 8000}
+            httpGet: {path: /livez, port: http, scheme: HTTP}
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
-          readinessProbe: {httpGet: {path: /readyz, port: 8000}, periodSeconds: 2}
-          volumeMounts:
-            - {name: data, mountPath: /var/lib/ticketd}
-            # Without subPath, which would hide a replaced key.
-            - {name: key, mountPath: /etc/ticketd, readOnly: true}
-      volumes:
-        - name: key
-          secret: {secretName: tickets-key, defaultMode: 0440}
+          readinessProbe:
+            httpGet: {path: /readyz, port: http, scheme: HTTP}
+            periodSeconds: 2
   volumeClaimTemplates:
     - metadata: {name: data}
-      spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 2Gi}}}
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources: {requests: {storage: 4Gi}}
+---
+# Source: ticketd/templates/backups.yaml
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: tickets-backup
+  labels:
+    app.kubernetes.io/name: ticketd
+    app.kubernetes.io/instance: tickets
+spec:
+  schedule: "17 * * * *"
+  suspend: false
+  concurrencyPolicy: Forbid
+  jobTemplate:
+    spec:
+      backoffLimit: 2
+      template:
+        metadata:
+          labels:
+            app.kubernetes.io/name: ticketd
+            app.kubernetes.io/instance: tickets
+        spec:
+          restartPolicy: Never
+          automountServiceAccountToken: false
+          enableServiceLinks: false
+          securityContext:
+            runAsNonRoot: true
+            runAsUser: 990
+            runAsGroup: 990
+            fsGroup: 990
+            # Otherwise a new pod changes the owner of each file, and ticketd checks all data.
+            fsGroupChangePolicy: OnRootMismatch
+            seccompProfile: {type: RuntimeDefault}
+          volumes:
+            - name: secrets
+              projected:
+                defaultMode: 0440
+                sources:
+                  - secret:
+                      name: tickets
+                      items: [{key: cluster.key, path: cluster.key}, {key: access, path: access}]
+            - {name: backups, persistentVolumeClaim: {claimName: tickets-backups}}
+          containers:
+            - name: ticketd
+              image: ticketd:1.0.0
+              resources: {"limits":{"memory":"2Gi"},"requests":{"cpu":"250m","memory":"512Mi"}}
+              securityContext:
+                allowPrivilegeEscalation: false
+                readOnlyRootFilesystem: true
+                capabilities: {drop: [ALL]}
+              volumeMounts:
+                - {name: secrets, mountPath: /etc/ticketd, readOnly: true}
+                - {name: backups, mountPath: /backups}
+              command: ["sh","-c","exec ticketd backup /backups/hour-`date +%H`"]
+              env:
+                - {name: TICKETD_CLUSTER, value: "tickets-0.tickets-peers:9000,tickets-1.tickets-peers:9000,tickets-2.tickets-peers:9000"}
+                - {name: TICKETD_CLUSTER_KEY, value: /etc/ticketd/cluster.key}

@@ -95,6 +95,7 @@ process_test(status_page long)
 process_test(zookeeper_limits)
 # These take the same steps in every build.
 process_test(client_isolation once)
+process_test(chart once)
 process_test(checker once)
 process_test(client_renewal once)
 process_test(command once)

@@ -1,0 +1,30 @@
+{{- if not .Values.existingSecret }}
+{{- /* An upgrade keeps the key and the tokens that exist. */}}
+{{- $known := lookup "v1" "Secret" .Release.Namespace .Release.Name | dig "data" dict }}
+{{- $files := dict }}
+{{- $prefixes := dict "cluster.key" "ck_" }}
+{{- range $user, $_ := .Values.users }}
+{{- $_ := set $prefixes (print "token-" $user) "tkt_" }}
+{{- end }}
+{{- range $file, $prefix := $prefixes }}
+{{- $new := randBytes 32 | replace "+" "-" | replace "/" "_" | trimSuffix "=" | print $prefix }}
+{{- $_ := set $files $file (get $known $file | b64dec | default $new) }}
+{{- end }}
+{{- $access := "" }}
+{{- range $user, $permissions := .Values.users }}
+{{- $hash := get $files (print "token-" $user) | sha256sum }}
+{{- $access = printf "%s%s sha256:%s %s\n" $access $user $hash $permissions }}
+{{- end }}
+apiVersion: v1
+kind: Secret
+metadata:
+  name: {{ .Release.Name }}
+  labels:
+    {{- include "ticketd.labels" . | nindent 4 }}
+  annotations: {helm.sh/resource-policy: keep}
+data:
+  access: {{ b64enc $access | quote }}
+  {{- range $file, $content := $files }}
+  {{ $file }}: {{ b64enc $content }}
+  {{- end }}
+{{- end }}

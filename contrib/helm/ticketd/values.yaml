@@ -1,0 +1,54 @@
+# See docs/kubernetes.md.
+
+# 3, 5 or 7. Change it with `helm upgrade`, never with `kubectl scale`.
+replicas: 3
+
+image:
+  # Built with package/Dockerfile.
+  repository: ticketd
+  # Default: the version of this chart.
+  tag: ""
+  pullSecrets: []
+
+# If true, `helm install` starts a new cluster, unless a volume has data. Set it to false to restore
+# a backup instead. An upgrade never starts a new cluster.
+newCluster: true
+# If true, the nodes stop, and each volume gets a pod for `ticketd recover` and `ticketd restore`.
+maintenance: false
+
+# The users and their permissions. Each gets a token in the Secret. Set a user to null to remove it.
+users:
+  app: take read
+  auditor: read
+  monitoring: observe
+# The name of your own Secret with the files `cluster.key` and `access`. It replaces `users`.
+existingSecret: ""
+# The name of a Secret of the type kubernetes.io/tls. It turns on TLS for clients.
+tlsSecret: ""
+
+# Serve the Redis protocol at port 6379, and ZooKeeper's at 2181.
+redis: false
+zookeeper: false
+# Further node options, such as `log-format: json`.
+options: {}
+
+# The option --db-size, and the size of each node's volume.
+dbSize: 1G
+storage:
+  size: 4Gi
+  # Default: that of the Kubernetes cluster.
+  className: ""
+
+backup:
+  # A backup replaces the one from the same hour of an earlier day. "" makes none.
+  schedule: "17 * * * *"
+  size: 20Gi
+  # Best a class whose volumes do not fail together with those of the nodes.
+  className: ""
+
+resources:
+  requests: {cpu: 250m, memory: 512Mi}
+  limits: {memory: 2Gi}
+nodeSelector: {}
+tolerations: []
+podAnnotations: {}
