@@ -40,6 +40,10 @@ install(FILES ${CMAKE_CURRENT_BINARY_DIR}/ticketd.fish
         DESTINATION ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/ticketd.conf ${dashboard}
         DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
+# The manual keeps the layout of the repository, so that its links work.
+install(FILES ../README.md ../LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR})
+install(DIRECTORY ../docs ../examples ../contrib DESTINATION ${CMAKE_INSTALL_DOCDIR}
+        USE_SOURCE_PERMISSIONS PATTERN __pycache__ EXCLUDE)
 install(FILES sysusers.conf DESTINATION lib/sysusers.d RENAME ticketd.conf)
 install(FILES ticketd-backup.timer DESTINATION lib/systemd/system)
 install(FILES ${PROJECT_SOURCE_DIR}/contrib/prometheus/alerts.yml
@@ -50,7 +54,6 @@ install(SCRIPT by_prefix.cmake)
 include(Debian.cmake)
 
 add_custom_target(tarball
-  COMMAND ${CMAKE_COMMAND} -DPROGRAM=$<TARGET_FILE:ticketd-portable> -DSOURCE=${PROJECT_SOURCE_DIR}
-          -DBUILD=${PROJECT_BINARY_DIR} -DSTRIP=${CMAKE_STRIP}
-          -P ${CMAKE_CURRENT_SOURCE_DIR}/tarball.cmake
+  COMMAND ${CMAKE_COMMAND} -DPROGRAM=$<TARGET_FILE:ticketd-portable> -DBUILD=${PROJECT_BINARY_DIR}
+          -DSTRIP=${CMAKE_STRIP} -P ${CMAKE_CURRENT_SOURCE_DIR}/tarball.cmake
   DEPENDS ticketd-portable installable VERBATIM)

@@ -2,7 +2,7 @@
 # or a newer glibc. The program runs anywhere; the systemd units expect it in /usr/local.
 # SOURCE_DATE_EPOCH makes the tarball reproducible.
 #
-#   cmake -DPROGRAM=ticketd-portable -DSOURCE=DIR -DBUILD=DIR -DSTRIP=strip -P tarball.cmake
+#   cmake -DPROGRAM=ticketd-portable -DBUILD=DIR -DSTRIP=strip -P tarball.cmake
 execute_process(COMMAND ${PROGRAM} --version OUTPUT_VARIABLE version COMMAND_ERROR_IS_FATAL ANY)
 string(REGEX REPLACE "^ticketd ([^ \n]+).*$" "\\1" version "${version}")
 execute_process(COMMAND uname -m OUTPUT_VARIABLE machine OUTPUT_STRIP_TRAILING_WHITESPACE)
@@ -31,7 +31,6 @@ foreach(file ${root}/bin/ticketd ${installed})
   endif()
 endforeach()
 
-file(INSTALL ${SOURCE}/LICENSE DESTINATION ${root}/share/doc/ticketd)
 # Redistributed libraries must come with their licenses.
 foreach(library ${libraries})
   file(REAL_PATH ${library} real)

@@ -23,7 +23,11 @@ COMMON = {"bin/ticketd", "share/man/man1/ticketd.1.gz", "share/man/man5/ticketd.
           "share/fish/vendor_completions.d/ticketd.fish", "lib/sysusers.d/ticketd.conf",
           "lib/systemd/system/ticketd.service", "share/doc/ticketd/examples/ticketd.conf",
           "share/doc/ticketd/examples/grafana-dashboard.json", "share/ticketd/alerts.yml",
-          "lib/systemd/system/ticketd-backup.service", "lib/systemd/system/ticketd-backup.timer"}
+          "lib/systemd/system/ticketd-backup.service", "lib/systemd/system/ticketd-backup.timer",
+          "share/doc/ticketd/README.md", "share/doc/ticketd/LICENSE",
+          *(f"share/doc/ticketd/{path.relative_to(ROOT)}"
+            for folder in ("docs", "examples", "contrib") for path in (ROOT / folder).rglob("*")
+            if path.is_file() and "__pycache__" not in path.parts)}
 
 
 class Install(unittest.TestCase):
