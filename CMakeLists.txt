@@ -10,6 +10,7 @@ list(PREPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/cmake)
 include(CompilerCache)
 
 include(Sanitizers)
+include(Hardening)
 include(Dependencies)
 include(Targets)
 enable_testing()

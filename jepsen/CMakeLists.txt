@@ -38,6 +38,8 @@ add_dependencies(ticketd-jepsen ticketd-shim)
 add_library(ticketd-shim MODULE shim/clock_calls.cpp shim/disk.cpp shim/disk_calls.cpp
                                 shim/undo_log.cpp)
 target_compile_options(ticketd-shim PRIVATE -fno-sanitize=all -fno-exceptions -fno-rtti)
+# With _FORTIFY_SOURCE, the headers define open() and pread() themselves.
+target_compile_options(ticketd-shim PRIVATE "SHELL:-U _FORTIFY_SOURCE")
 target_link_options(ticketd-shim PRIVATE -fno-sanitize=all)
 target_link_libraries(ticketd-shim PRIVATE ticketd_options ${CMAKE_DL_LIBS})
 set_target_properties(ticketd-shim PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})

@@ -35,7 +35,7 @@ void give(int in, const std::string& name, const struct stat& directory) {
   if (::fstat(file, &status) == 0 && S_ISREG(status.st_mode) && status.st_uid == 0 &&
       status.st_nlink == 1) {
     // Ignore a failure, because the node will report any file that it cannot use.
-    (void)::fchownat(file, "", directory.st_uid, directory.st_gid, AT_EMPTY_PATH);
+    (void)!::fchownat(file, "", directory.st_uid, directory.st_gid, AT_EMPTY_PATH);
   }
   ::close(file);
 }

@@ -54,7 +54,7 @@ struct Prepared {
   const auto step = [&](bool done) {
     if (done) return;
     const int error = errno;
-    static_cast<void>(::write(prepared.failure, &error, sizeof error));
+    static_cast<void>(!::write(prepared.failure, &error, sizeof error));
     ::_exit(127);
   };
   step(::setpgid(0, 0) == 0);

@@ -178,7 +178,7 @@ void Router::deliver(std::size_t link, const unsigned char* packet, std::size_t 
     watched = watch_ && watch_->from == link / tuns_.size() && watch_->test(packet, bytes);
   }
   // If the host cannot take the packet now, the packet is lost, as on a real network.
-  static_cast<void>(::write(tuns_[link % tuns_.size()], packet, bytes));
+  static_cast<void>(!::write(tuns_[link % tuns_.size()], packet, bytes));
   if (!watched) return;
   const std::lock_guard lock(mutex_);
   if (watch_) watch_->seen = true;

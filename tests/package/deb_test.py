@@ -67,6 +67,16 @@ class Package(unittest.TestCase):
         self.assertNotEqual(0, done.returncode)
         self.assertIn("install dpkg-dev", done.stderr)
 
+    def test_the_packaged_program_is_hardened(self) -> None:
+        if "CMAKE_BUILD_TYPE:STRING=Debug" in (BUILD / "CMakeCache.txt").read_text("utf-8"):
+            self.skipTest("only optimized builds are hardened")
+        tree = self.directory / "files"
+        subprocess.run(["dpkg-deb", "-x", self.package, tree], check=True)
+        shown = subprocess.run(["readelf", "-Wld", "--dyn-syms", tree / "usr/bin/ticketd"],
+                               check=True, capture_output=True, text=True).stdout
+        self.assertEqual([], [mark for mark in (" PIE", "GNU_RELRO", "BIND_NOW", "__stack_chk_fail",
+                                                "printf_chk") if mark not in shown])
+
     def test_the_package_is_reproducible(self) -> None:
         again = make(self.directory / "second")
         self.assertEqual(self.package.read_bytes(), again.read_bytes())

@@ -226,7 +226,7 @@ TEST_CASE("a node that reads a damaged page exits with an error message") {
         replica.append_and_apply({take_entry(41, 1, {"a", "b", "c"})});
         replica.checkpoint();
       } catch (const std::exception& error) {
-        ::write(STDERR_FILENO, error.what(), std::string_view(error.what()).size());
+        (void)!::write(STDERR_FILENO, error.what(), std::string_view(error.what()).size());
         ::_exit(1);
       }
     });
