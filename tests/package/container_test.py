@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Builds the Dockerfile on a bare Debian 13, and runs the services of the Compose file.
+"""Builds the image of a release on a bare Debian 13, and runs the services of the Compose file.
 
 The build also checks that the program compiles with that system's GCC and libraries, and with the
 unsigned char of arm64. It does not optimize, which would take twice as long.
@@ -10,6 +10,7 @@ service gets namespaces of its own, on a read-only root."""
 import itertools
 import json
 import os
+import shutil
 import signal
 import subprocess
 import sys
@@ -19,6 +20,7 @@ import urllib.request
 from pathlib import Path
 
 from deb_test import ROOT
+from machines import write_program
 from root_test import require_mmdebstrap
 
 sys.path.insert(0, str(ROOT / "tests/process"))
@@ -45,16 +47,26 @@ ip link set lo up
 
 
 class Image:  # pylint: disable=too-few-public-methods
-    """The image of package/Dockerfile, unpacked in `root`."""
+    """The image that scripts/release builds, loaded from its archive and unpacked in `root`."""
 
-    def __init__(self, directory: Path, build: dict) -> None:
-        self._directory = directory
+    def __init__(self, directory: Path) -> None:
+        # This buildah keeps its images in the directory, also when the script calls it.
+        write_program(directory / "bin/buildah", f"""#!/bin/sh
+            exec {shutil.which("buildah")} --root={directory}/images --runroot={directory}/run \\
+                --storage-driver=overlay "$@"
+            """)
+        self._environment = {
+            **os.environ, "PATH": f"{directory}/bin:{os.environ['PATH']}", "TMPDIR": str(directory),
+            "BUILDAH_ISOLATION": "chroot", "TICKETD_DIST": str(directory / "dist")}
         self._import_base()
-        context = ROOT / "contrib" / build["context"]
-        self._buildah("build", "--isolation=chroot", "--format=docker", "--pull-never",
-                      "-f", context / build["dockerfile"], "-t", "ticketd", context)
-        self.config = json.loads(self._buildah("inspect", "ticketd"))["Docker"]["config"]
-        self.root = Path(self._buildah("mount", self._buildah("from", "--pull-never", "ticketd")))
+        self._run(ROOT / "scripts/release", "image")
+        (archive,) = (directory / "dist").iterdir()
+        name = f"ticketd:{archive.name.split('-')[1]}"
+        self._buildah("rmi", name)
+        self._buildah("pull", f"docker-archive:{archive}")
+        container = self._buildah("from", "--pull-never", name)
+        self.config = json.loads(self._buildah("inspect", container))["Docker"]["config"]
+        self.root = Path(self._buildah("mount", container))
 
     def _import_base(self) -> None:
         container = self._buildah("from", "scratch")
@@ -70,11 +82,12 @@ class Image:  # pylint: disable=too-few-public-methods
         self._buildah("commit", "--rm", container, BASE)
 
     def _buildah(self, *arguments) -> str:
-        done = subprocess.run(
-            ["buildah", f"--root={self._directory}/images", f"--runroot={self._directory}/run",
-             "--storage-driver=overlay", *arguments], check=False, text=True, capture_output=True,
-            stdin=subprocess.DEVNULL, env={**os.environ, "TMPDIR": str(self._directory)})
-        assert done.returncode == 0, f"buildah {arguments}:\n{done.stdout}\n{done.stderr}"
+        return self._run("buildah", *arguments)
+
+    def _run(self, *command) -> str:
+        done = subprocess.run(command, check=False, text=True, capture_output=True,
+                              stdin=subprocess.DEVNULL, env=self._environment)
+        assert done.returncode == 0, f"{command}:\n{done.stdout}\n{done.stderr}"
         return done.stdout.strip()
 
 
@@ -142,7 +155,10 @@ class Compose(unittest.TestCase):
         self.assertIsNone(isolation.enter_namespaces(mounts=True))
         self.assertIsNone(isolation.mount_tmpfs(self.directory, 4096))
         self.addCleanup(isolation.unmount, self.directory)
-        self.image = Image(self.directory, self.services["key"]["build"])
+        # Compose builds from the same context and Dockerfile as the script.
+        self.assertEqual({"context": "..", "dockerfile": "package/Dockerfile"},
+                         self.services["key"]["build"])
+        self.image = Image(self.directory)
 
         self.assertIsNone(isolation.enter_namespaces(network=True))
         for command in ("link add bridge type bridge", "address add 10.77.0.254/24 dev bridge",

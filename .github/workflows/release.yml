@@ -1,0 +1,65 @@
+# Builds a release, and attaches its files to the run. Every step that runs a command calls a script
+# that the tests also run (tests/package/release_test.py).
+name: release
+
+on:
+  push:
+    tags: ["v[0-9]*"]
+
+permissions:
+  contents: read
+
+jobs:
+  chart:
+    runs-on: ubuntu-24.04  # has helm
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v4
+        with: {persist-credentials: false}
+      - run: scripts/release check "$GITHUB_REF_NAME"
+      - run: scripts/release chart
+      - uses: actions/upload-artifact@v4
+        with: {name: chart, path: build/dist, if-no-files-found: error}
+
+  # A package needs the libraries of the Debian release that built it. The tarball from Debian 12
+  # also runs on newer systems.
+  packages:
+    needs: chart
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 60
+    strategy:
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+        debian: [bookworm, trixie]
+    # Debian with git, so that the checkout is a clone.
+    container: buildpack-deps:${{ matrix.debian }}-scm
+    steps:
+      - uses: actions/checkout@v4
+        with: {fetch-depth: 0, persist-credentials: false}
+      - run: scripts/package
+        env:  # git must read the tag, although the clone belongs to another user
+          GIT_CONFIG_COUNT: 1
+          GIT_CONFIG_KEY_0: safe.directory
+          GIT_CONFIG_VALUE_0: "*"
+      - uses: actions/upload-artifact@v4
+        with:
+          name: packages-${{ matrix.debian }}-${{ runner.arch }}
+          path: |
+            build/release/ticketd_*.deb
+            build/release/ticketd-dbgsym_*.ddeb
+            build/release/ticketd-*.tar.gz
+          if-no-files-found: error
+
+  image:
+    needs: chart
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 60
+    strategy:
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    steps:
+      - uses: actions/checkout@v4
+        with: {fetch-depth: 0, persist-credentials: false}
+      - run: scripts/release image
+      - uses: actions/upload-artifact@v4
+        with: {name: "image-${{ runner.arch }}", path: build/dist, if-no-files-found: error}

@@ -1,0 +1,91 @@
+#!/usr/bin/python3
+"""The workflow for a tag is valid and calls only tested scripts, and all parts of a release have
+the same version."""
+
+import os
+import re
+import shutil
+import subprocess
+import sys
+import tarfile
+import tempfile
+import unittest
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+sys.path.insert(0, str(ROOT / "tests/process"))
+
+import releases  # pylint: disable=import-error,wrong-import-position
+from support.packages import require  # pylint: disable=import-error,wrong-import-position
+
+WORKFLOW = ROOT / ".github/workflows/release.yml"
+
+
+def find(pattern, file):
+    """Returns the group of the pattern's only match in a file of the repository."""
+    (found,) = re.findall(pattern, (ROOT / file).read_text("utf-8"), re.MULTILINE)
+    return found
+
+
+def run(*command, **variables):
+    return subprocess.run(command, check=False, cwd=ROOT, env={**os.environ, **variables},
+                          text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+
+
+VERSION = find(r"^project\(ticketd VERSION (\S+)", "CMakeLists.txt")
+
+
+class Release(unittest.TestCase):
+    def setUp(self):
+        self.directory = Path(tempfile.mkdtemp(prefix="ticketd-test-"))
+        self.addCleanup(shutil.rmtree, self.directory)
+
+    def test_actionlint_accepts_the_workflows_and_finds_a_mistake(self):
+        require("actionlint", "actionlint")
+        done = run("actionlint", *WORKFLOW.parent.iterdir())
+        self.assertEqual((0, ""), (done.returncode, done.stdout))
+        wrong = self.directory / "wrong.yml"
+        wrong.write_text(WORKFLOW.read_text("utf-8").replace("matrix.debian", "matrix.os"), "utf-8")
+        self.assertIn('property "os" is not defined', run("actionlint", wrong).stdout)
+
+    def test_the_workflow_runs_only_commands_that_tests_run(self):
+        self.assertEqual(
+            ['scripts/release check "$GITHUB_REF_NAME"', "scripts/release chart",  # below
+             "scripts/package", "scripts/release image"],  # in container_test.py
+            re.findall(r"\brun: (.*)", WORKFLOW.read_text("utf-8")))
+
+    def test_a_tag_is_refused_unless_it_names_the_version(self):
+        self.assertEqual(0, run("scripts/release", "check", f"v{VERSION}").returncode)
+        for tag in ("v0.1.0", f"v{VERSION}1", VERSION, ""):
+            done = run("scripts/release", "check", tag)
+            self.assertEqual(1, done.returncode, tag)
+            self.assertIn(f"tag v{VERSION}", done.stdout)
+
+    def test_the_packaged_chart_and_its_image_have_the_version_of_the_program(self):
+        require("helm", "helm")
+        done = run("scripts/release", "chart", TICKETD_DIST=str(self.directory))
+        self.assertEqual(0, done.returncode, done.stdout)
+        chart = self.directory / f"ticketd-{VERSION}.tgz"
+        self.assertEqual([chart], list(self.directory.iterdir()))
+        with tarfile.open(chart) as archive:
+            self.assertIn(f"\nappVersion: {VERSION}\n",
+                          archive.extractfile("ticketd/Chart.yaml").read().decode())
+        rendered = run("helm", "template", chart).stdout
+        self.assertEqual({f"ticketd:{VERSION}"}, set(re.findall(r'image: "?([^"\s]+)', rendered)))
+
+    def test_the_table_of_releases_has_this_version_and_its_formats(self):
+        formats = find(rf"^\| `{re.escape(VERSION)}`[^|]*\| (\d+) \| (\d+) \|", "docs/upgrading.md")
+        self.assertEqual((find(r"kNewestLogFormat = (\d+)", "raft/log_format.h"),
+                          find(r"kProtocolVersion = (\d+)", "net/wire/protocol_version.h")),
+                         formats)
+
+    def test_the_table_of_releases_has_the_version_that_each_released_program_prints(self):
+        listed = re.findall(r"^\| `(\d.*?)`", (ROOT / "docs/upgrading.md").read_text("utf-8"),
+                            re.MULTILINE)
+        printed = [run(releases.unpack_program(name, self.directory), "--version").stdout.split()[1]
+                   for name in releases.NAMES]
+        self.assertEqual(printed, listed[:len(printed)])
+
+
+if __name__ == "__main__":
+    unittest.main()
