@@ -63,7 +63,6 @@ metadata:
   labels:
     app.kubernetes.io/name: ticketd
     app.kubernetes.io/instance: tickets
-  annotations: {ticketd/replicas: "3"}
 spec:
   serviceName: tickets-peers
   replicas: 3

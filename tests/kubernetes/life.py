@@ -19,6 +19,7 @@ from pathlib import Path
 from name_server import endpoints
 
 ROOT = Path(__file__).resolve().parents[2]
+INSTALL = "helm install tickets contrib/helm/ticketd"
 UPGRADE = "helm upgrade tickets contrib/helm/ticketd --reset-then-reuse-values --wait"
 TIMEOUT_S = 240
 
@@ -127,6 +128,12 @@ def lose_volumes(*ordinals):
         wait_until(lambda pod=pod: output_of(f"kubectl logs {pod}"), f"a new {pod}")
 
 
+def await_empty_nodes():
+    wait_until(lambda: "all nodes on the --cluster list are empty" in
+               output_of("kubectl logs tickets-0"), "the empty nodes to see each other")
+    run("kubectl logs --tail 1 tickets-0")
+
+
 def resize(replicas):
     run(f"{UPGRADE} --set replicas={replicas}")
     await_voters(replicas)
@@ -137,6 +144,7 @@ def repair(application, *commands):
     file = Path(os.environ["HOME"]) / "invoices.csv"
     with application.lock:
         run(f"{UPGRADE} --set maintenance=true")
+        assert "only running nodes" in run(f"{UPGRADE} --set replicas=5", fails=True)
         for command in commands:
             run(command)
         run(f"{UPGRADE} --set maintenance=false")
@@ -172,26 +180,38 @@ def steps(application):
     await_voters(3)
     yield "Two lost volumes"
     lose_volumes(0, 1)
+    run("helm rollback tickets 1 --no-hooks")
+    wait_until(lambda: "key founders" in output_of("kubectl events"), "the first Job to be stuck")
     repair(application,
            "kubectl exec tickets-maintenance-2 -- ticketd recover --forward 1000000 --yes")
     yield "A backup"
     backup = back_up("backup-now")
+    yield "Uninstalled and installed again"
+    run("helm uninstall tickets --wait")
+    assert "--set replicas=3" in run(f"{INSTALL} --wait --set replicas=5", fails=True)
+    run(f"{INSTALL} --wait")
+    await_voters(3)
     yield "All volumes lost"
     lose_volumes(0, 1, 2)
     count = len(application.numbers)
-    run(UPGRADE.removesuffix(" --wait"))
-    wait_until(lambda: "all nodes on the --cluster list are empty" in
-               output_of("kubectl logs tickets-0"), "the empty nodes to see each other")
-    run("kubectl logs --tail 1 tickets-0")
+    await_empty_nodes()
+    run("helm uninstall tickets --wait")
+    run("kubectl delete pvc --selector app=tickets")
+    assert "--set newCluster=false" in run(INSTALL, fails=True)
+    run(f"{INSTALL} --set newCluster=false")
+    await_empty_nodes()
     assert len(application.numbers) == count, "empty nodes have issued a number"
-    repair(application, "kubectl exec tickets-maintenance-0 -- ls -lt /backups",
-           f"kubectl exec tickets-maintenance-0 -- ticketd restore {backup} --id 1 --forward auto "
+    file = Path(os.environ["HOME"]) / "tickets.backup"
+    repair(application, "kubectl exec tickets-backups -- ls -lt /backups",
+           f"kubectl cp tickets-backups:{backup} {file}",
+           f"kubectl cp {file} tickets-maintenance-0:/tmp/backup",
+           "kubectl exec tickets-maintenance-0 -- ticketd restore /tmp/backup --id 1 --forward auto "
            "--yes")
 
 
 def live():
     print("== Install")
-    run("helm install tickets contrib/helm/ticketd --wait")
+    run(f"{INSTALL} --wait")
     await_voters(3)
     application = Application()
     for title in steps(application):

@@ -62,7 +62,8 @@ class Chart(ProcessTest):
     def test_ticketd_accepts_the_options_the_key_and_the_tokens(self):
         cluster = self.new_cluster()
         values = cluster.directory / "values.yaml"
-        values.write_text("options: {idempotency_keys: 3000000, hold-format: true, debug: no}\n",
+        values.write_text("options: {idempotency_keys: 3000000, hold-format: true, debug: no}\n"
+                          "users: {former: null}\n",
                           "ascii")
         objects = self.render("--set", EVERYTHING, "--values", values)
         files = {name: base64.b64decode(content)

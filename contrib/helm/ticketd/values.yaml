@@ -10,8 +10,7 @@ image:
   tag: ""
   pullSecrets: []
 
-# If true, `helm install` starts a new cluster, unless a volume has data. Set it to false to restore
-# a backup instead. An upgrade never starts a new cluster.
+# If true, the first `helm install` starts a new cluster. Set it to false to restore a backup instead.
 newCluster: true
 # If true, the nodes stop, and each volume gets a pod for `ticketd recover` and `ticketd restore`.
 maintenance: false

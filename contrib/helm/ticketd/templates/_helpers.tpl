@@ -3,11 +3,6 @@ app.kubernetes.io/name: ticketd
 app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end }}
 
-{{/* The number of replicas before this upgrade, or 0 if it is unknown. */}}
-{{- define "ticketd.previousReplicas" -}}
-{{ lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name | dig "metadata" "annotations" "ticketd/replicas" "0" }}
-{{- end }}
-
 {{/* What all pods have in common. It ends within `volumes`, so that a pod can add its own. */}}
 {{- define "ticketd.pod" -}}
 automountServiceAccountToken: false
@@ -55,13 +50,17 @@ volumeMounts:
   - {name: secrets, mountPath: /etc/ticketd, readOnly: true}
 {{- end }}
 
-{{/* Options are variables, because `kubectl exec` sees no arguments. These reach the cluster. */}}
-{{- define "ticketd.env" -}}
+{{- define "ticketd.peers" -}}
 {{- $peers := list }}
 {{- range until (int .Values.replicas) }}
 {{- $peers = append $peers (printf "%s-%d.%s-peers:9000" $.Release.Name . $.Release.Name) }}
-{{- end -}}
-- {name: TICKETD_CLUSTER, value: {{ join "," $peers | quote }}}
+{{- end }}
+{{- join "," $peers | quote }}
+{{- end }}
+
+{{/* Options are variables, because `kubectl exec` sees no arguments. These reach the cluster. */}}
+{{- define "ticketd.env" -}}
+- {name: TICKETD_CLUSTER, value: {{ include "ticketd.peers" . }}}
 - {name: TICKETD_CLUSTER_KEY, value: /etc/ticketd/cluster.key}
 {{- end }}
 
@@ -90,7 +89,7 @@ volumeMounts:
 {{- end }}
 {{- end }}
 
-{{/* The pod of a Job that runs `command`. With `backups`, it has their volume. */}}
+{{/* A pod that runs `command` once. With `backups`, it has their volume. `env` is optional. */}}
 {{- define "ticketd.jobPod" -}}
 metadata:
   labels:
@@ -108,5 +107,5 @@ spec:
         {{- end }}
       command: {{ toJson .command }}
       env:
-        {{- include "ticketd.env" .root | nindent 8 }}
+        {{- .env | default (include "ticketd.env" .root) | nindent 8 }}
 {{- end }}

@@ -1,32 +1,74 @@
-{{- if and .Release.IsInstall .Values.newCluster }}
-# The nodes never start a new cluster by themselves. This is no hook, because `helm install --wait`
-# runs hooks only when the nodes are ready. That also waits for the volume of the backups, which many
-# storage classes create only for a pod.
-apiVersion: batch/v1
-kind: Job
-metadata:
-  name: {{ .Release.Name }}-found
-  labels:
-    {{- include "ticketd.labels" . | nindent 4 }}
-spec:
-  template:
-    {{- include "ticketd.jobPod" (dict "root" . "command" (list "ticketd" "found") "backups" .Values.backup.schedule) | nindent 4 }}
+{{- $name := .Release.Name }}
+{{- $namespace := .Release.Namespace }}
+{{- $replicas := int .Values.replicas }}
+{{- /* 0 if this name was never installed, or if the chart is only rendered. */}}
+{{- $previous := lookup "v1" "ConfigMap" $namespace $name | dig "data" "replicas" "0" | int }}
+{{- $founds := and .Release.IsInstall .Values.newCluster (not $previous) }}
+{{- $claims := list }}
+{{- $removedClaims := list }}
+{{- range until 7 }}
+{{- $claim := printf "data-%s-%d" $name . }}
+{{- if and $previous (lookup "v1" "PersistentVolumeClaim" $namespace $claim) }}
+{{- $claims = append $claims $claim }}
+{{- if and (ge . $previous) (lt . $replicas) }}{{ $removedClaims = append $removedClaims $claim }}{{ end }}
 {{- end }}
----
-{{- /* The hook needs a leader, so it must not hold up an upgrade that is known to keep all nodes. */}}
-{{- $previous := int (include "ticketd.previousReplicas" .) }}
-{{- $keepsAll := and $previous (le $previous (int .Values.replicas)) }}
+{{- end }}
+{{- $isRunning := lookup "apps/v1" "StatefulSet" $namespace $name | dig "spec" "replicas" 0 }}
+
+{{- if not (has $replicas (list 3 5 7)) }}
+{{- fail "replicas must be 3, 5 or 7" }}
+{{- else if and $previous .Release.IsInstall .Values.newCluster (not $claims) }}
+{{- fail (printf "%s was installed before, and its volumes are gone. To restore a backup, install with --set newCluster=false. To start at 1 again and overwrite the backups, first run: kubectl delete configmap --namespace %s %s" $name $namespace $name) }}
+{{- else if and $claims (ne $previous $replicas) (or .Values.maintenance (not $isRunning)) }}
+{{- fail (printf "only running nodes can change their number. Use --set replicas=%d now, and upgrade afterward" $previous) }}
+{{- else if $removedClaims }}
+{{- fail (printf "new nodes need empty volumes. Delete those of the removed members, and try again: kubectl delete pvc --namespace %s %s" $namespace (join " " $removedClaims)) }}
+{{- end }}
 # Removes members before their pods end, so that they do not stay voters.
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ .Release.Name }}-remove-unlisted
+  name: {{ $name }}-remove-unlisted
   labels:
     {{- include "ticketd.labels" . | nindent 4 }}
   annotations:
-    helm.sh/hook: pre-rollback{{ if not $keepsAll }},pre-upgrade{{ end }}
+    helm.sh/hook: pre-rollback{{ if gt $previous $replicas }},pre-upgrade{{ end }}
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 spec:
   backoffLimit: 2
   template:
     {{- include "ticketd.jobPod" (dict "root" . "command" (list "ticketd" "remove" "--unlisted")) | nindent 4 }}
+---
+# What the chart remembers. As a hook it outlives `helm uninstall`, and changes only after the Job
+# above has succeeded.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}
+  labels:
+    {{- include "ticketd.labels" . | nindent 4 }}
+  annotations:
+    helm.sh/hook: pre-install,pre-upgrade,pre-rollback
+    helm.sh/hook-weight: "1"
+data:
+  replicas: "{{ $replicas }}"
+  {{- if $founds }}
+  founders: {{ include "ticketd.peers" . }}
+  {{- end }}
+{{- if $founds }}
+---
+# The nodes never start a new cluster by themselves. This is no hook, because `helm install --wait`
+# runs hooks only when the nodes are ready. That also waits for the volume of the backups, which many
+# storage classes create only for a pod. Its list comes from the ConfigMap, so that a rollback to the
+# first revision cannot start a cluster again.
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: {{ $name }}-found
+  labels:
+    {{- include "ticketd.labels" . | nindent 4 }}
+spec:
+  template:
+    {{- $env := printf "- {name: TICKETD_CLUSTER, valueFrom: {configMapKeyRef: {name: %s, key: founders}}}\n- {name: TICKETD_CLUSTER_KEY, value: /etc/ticketd/cluster.key}" $name }}
+    {{- include "ticketd.jobPod" (dict "root" . "command" (list "ticketd" "found") "env" $env "backups" .Values.backup.schedule) | nindent 4 }}
+{{- end }}

@@ -1,19 +1,4 @@
 {{- $replicas := int .Values.replicas }}
-{{- if not (has $replicas (list 3 5 7)) }}
-{{- fail "replicas must be 3, 5 or 7" }}
-{{- end }}
-{{- /* A removed member cannot come back with its old data. */}}
-{{- $previous := int (include "ticketd.previousReplicas" .) }}
-{{- $oldClaims := list }}
-{{- range untilStep ($previous | default $replicas) $replicas 1 }}
-{{- $claim := printf "data-%s-%d" $.Release.Name . }}
-{{- if lookup "v1" "PersistentVolumeClaim" $.Release.Namespace $claim }}
-{{- $oldClaims = append $oldClaims $claim }}
-{{- end }}
-{{- end }}
-{{- with $oldClaims }}
-{{- fail (printf "new nodes need empty volumes. Delete those of the removed members, and try again: kubectl delete pvc --namespace %s %s" $.Release.Namespace (join " " .)) }}
-{{- end }}
 {{- $scheme := .Values.tlsSecret | empty | ternary "HTTP" "HTTPS" -}}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -21,7 +6,6 @@ metadata:
   name: {{ .Release.Name }}
   labels:
     {{- include "ticketd.labels" . | nindent 4 }}
-  annotations: {ticketd/replicas: "{{ $replicas }}"}
 spec:
   serviceName: {{ .Release.Name }}-peers
   replicas: {{ .Values.maintenance | ternary 0 $replicas }}

@@ -3,15 +3,19 @@
 {{- $known := lookup "v1" "Secret" .Release.Namespace .Release.Name | dig "data" dict }}
 {{- $files := dict }}
 {{- $prefixes := dict "cluster.key" "ck_" }}
-{{- range $user, $_ := .Values.users }}
-{{- $_ := set $prefixes (print "token-" $user) "tkt_" }}
+{{- $users := dict }}
+{{- range $user, $permissions := .Values.users }}
+{{- if $permissions }}
+{{- $_ := set $users $user $permissions }}
+{{- $_ = set $prefixes (print "token-" $user) "tkt_" }}
+{{- end }}
 {{- end }}
 {{- range $file, $prefix := $prefixes }}
 {{- $new := randBytes 32 | replace "+" "-" | replace "/" "_" | trimSuffix "=" | print $prefix }}
 {{- $_ := set $files $file (get $known $file | b64dec | default $new) }}
 {{- end }}
 {{- $access := "" }}
-{{- range $user, $permissions := .Values.users }}
+{{- range $user, $permissions := $users }}
 {{- $hash := get $files (print "token-" $user) | sha256sum }}
 {{- $access = printf "%s%s sha256:%s %s\n" $access $user $hash $permissions }}
 {{- end }}
