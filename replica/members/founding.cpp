@@ -152,8 +152,8 @@ Verdict decide_empty(const ListedNode& node, const View& view, std::size_t place
   if (!node.may_found) {
     return wait_for(
         "a member with data: all nodes on the --cluster list are empty. A new cluster would start "
-        "its numbers at 1 again, so `--found no` prevents this node from creating one. If this is "
-        "the first start, run `ticketd found`");
+        "its numbers at 1 again, so `--found no` prevents this node from creating one. If disks "
+        "were lost, restore a backup. Only for the first start, run `ticketd found`");
   }
   if (place > 0) return wait_for(view.address(0) + " to start a new cluster");
   return {Act::kFound, {}, place};

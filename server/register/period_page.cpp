@@ -83,6 +83,13 @@ class PeriodPage {
                        {{"series", summary_.name}, {"document", first.text}});
   }
 
+  /// The reason of a void would hide where its line is from.
+  static Html reason_of(const series::Document& line) {
+    Html out = text(series::explanation(line));
+    if (line.state != series::State::kVoid || !(line.is_recovered || line.is_imported)) return out;
+    return out << " (" << (line.is_imported ? "imported" : series::kRecoveredReason) << ")";
+  }
+
   Html table() const {
     Table table({{"Number"},
                  {"State", "word"},
@@ -96,7 +103,7 @@ class PeriodPage {
       const bool is_one = run.count == 1;
       const bool is_wanted = scan_.has_number() && &run == scan_.runs().data();
       table.add(
-          {numbers_of(run), words(series::word_for(first.state)), text(series::explanation(first)),
+          {numbers_of(run), words(series::word_for(first.state)), reason_of(first),
            text(is_one ? first.reference : ""),
            words(is_one && first.date.is_set() ? first.date.text() : ""),
            query_.has_only_exceptions ? Html() : stamp(first.recorded),
