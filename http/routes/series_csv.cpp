@@ -29,7 +29,7 @@ class CsvDownload : public std::enable_shared_from_this<CsvDownload> {
   }
 
  private:
-  /// What the first of two passes has found. The second one must find the same.
+  /// The result of the first of two passes. The second one must get the same.
   struct Measured {
     std::uint64_t bytes = 0;
     std::uint64_t end = 0;

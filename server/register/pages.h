@@ -9,7 +9,7 @@
 
 namespace ticketd::register_pages {
 
-/// What a user has asked a search for.
+/// The parameters of a search.
 struct Wanted {
   std::string text;
   /// Empty for all series.

@@ -103,7 +103,7 @@ class PageRequest : public http::StrictParameters {
   bool refuse() const {
     std::optional<http::Response> error = refusal();
     if (!error && !series_.empty()) error = exchange_.refuse(Permission::kRead, {series_});
-    if (error) exchange_.answer(error_page(*std::move(error), visit()));
+    if (error) exchange_.answer(error_page(*error, visit()));
     return error.has_value();
   }
 
@@ -215,7 +215,7 @@ std::vector<http::Route> routes(const Source& source) {
           get("/register/find", find_document)};
 }
 
-/// The parameters `series` and `document` are those of released versions.
+/// Released versions have the parameters `series` and `document`, so they keep working.
 void write_status_section(const Source& source, const http::Exchange& exchange,
                           std::function<void(status::Html)> done) {
   PageRequest request(source, exchange);

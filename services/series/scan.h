@@ -15,8 +15,8 @@
 namespace ticketd::series {
 
 /// Goes through a range of records in short steps, and collects one page of results. Each step
-/// first looks up what the previous one has asked for, and then visits further records. The state
-/// may change between two steps. Series::run() drives it:
+/// first reads the keys that the previous one has chosen, and then visits further records. The
+/// state may change between two steps. Series::run() drives it:
 ///
 ///   do { load(scan.needs(state)); } while (scan.step(state, is_late));
 class Scan {
@@ -46,7 +46,7 @@ class Scan {
 
   /// Called in the first step. The limit is the number of records for one step.
   virtual services::Range begin() = 0;
-  /// Returns the keys that look_up() will read. May read those that are cached to find further
+  /// Returns the keys that look_up() will read. May read cached records to find further
   /// ones.
   virtual std::vector<std::string> wanted(const services::StateStore& /*state*/) const {
     return {};

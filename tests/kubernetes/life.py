@@ -103,14 +103,16 @@ class Application:
         wait_until(lambda: len(self.numbers) > count + 20, "new numbers")
         with self.lock:
             numbers = list(self.numbers.items())
-            register = wait_until(lambda: self.request("GET", "/series/invoices/numbers"), "the CSV")
+            register = wait_until(lambda: self.request("GET", "/series/invoices/numbers"),
+                                  "the register")
         lines = [(row["reference"], row["text"]) for row in csv.DictReader(io.StringIO(register))]
         assert [number for _, number in numbers] == [
             f"INV-{number:06}" for number in range(1, len(numbers) + 1)], "a gap or a repetition"
         # The answer to the last request may have been lost.
         assert numbers in (lines, lines[:-1]), "the register differs from the application's list"
-        print(f"  -> {len(numbers)} numbers, none lost or repeated; {self.failed_requests} requests "
-              f"were repeated; the longest wait was {self.longest_wait_s:.1f} s", flush=True)
+        print(f"  -> {len(numbers)} numbers, none lost or repeated; {self.failed_requests} "
+              f"requests were repeated; the longest wait was {self.longest_wait_s:.1f} s",
+              flush=True)
         self.failed_requests = self.longest_wait_s = 0
 
 
@@ -205,8 +207,8 @@ def steps(application):
     repair(application, "kubectl exec tickets-backups -- ls -lt /backups",
            f"kubectl cp tickets-backups:{backup} {file}",
            f"kubectl cp {file} tickets-maintenance-0:/tmp/backup",
-           "kubectl exec tickets-maintenance-0 -- ticketd restore /tmp/backup --id 1 --forward auto "
-           "--yes")
+           "kubectl exec tickets-maintenance-0 -- ticketd restore /tmp/backup --id 1 "
+           "--forward auto --yes")
 
 
 def live():

@@ -36,7 +36,7 @@ def wait_reason(node, reason):
     wait_until(lambda: reason in (readiness(node) or (0, ""))[1], f"node {node.id}: {reason}")
 
 
-class OneCommand(ProcessTest):
+class ListTest(ProcessTest):
     def new_list(self, size=3, **keywords):
         cluster = self.new_cluster()
         for node_id in range(1, size + 1):
@@ -54,17 +54,56 @@ class OneCommand(ProcessTest):
         wait_until(lambda: all(readiness(node) == (200, "ok\n") for node in cluster.running),
                    lambda: f"ready nodes: {[readiness(node) for node in cluster.running]}")
 
+    def lose_disk(self, node):
+        if node.running:
+            node.kill()
+        shutil.rmtree(node.directory)
+
+
+class CommandsForTheList(ListTest):
     def begin_founding(self, peers):
         founding = self.enterContext(spawn(["found", "--cluster", peers], text=True,
                                            stdout=subprocess.PIPE, stderr=subprocess.PIPE))
         self.addCleanup(founding.kill)
         return founding
 
-    def lose_disk(self, node):
-        if node.running:
-            node.kill()
-        shutil.rmtree(node.directory)
+    def test_the_command_found_lets_empty_nodes_start_a_cluster_only_once(self):
+        cluster = self.new_list(3)
+        peers = ",".join(node.peer for node in cluster.nodes.values())
+        self.run_nodes(cluster, 1, 2, options=["--found", "no"])
+        founding = self.begin_founding(peers)
+        self.assertIn("waiting for ", founding.stderr.readline())
+        self.run_nodes(cluster, 3, options=["--found", "no"])
+        self.assertEqual("the new cluster is open\n", founding.communicate()[0])
+        self.assertEqual(1, ticket(cluster[2]))
+        self.assertRegex(ticketd("found", "--cluster", peers).out, "^nothing was changed")
+        for node in cluster.nodes.values():
+            self.lose_disk(node)
+        self.run_nodes(cluster, options=["--found", "no"])
+        wait_reason(cluster[1], "for a member with data")
 
+    def test_the_command_found_starts_no_unprotected_cluster(self):
+        cluster = self.new_list(1, host="0.0.0.0", advertise="127.0.0.1")
+        self.run_nodes(cluster, options=["--found", "no"])
+        self.begin_founding(cluster[1].peer)
+        self.assertEqual(1, cluster[1].wait_exit())
+        cluster[1].wait_line("the new cluster is unprotected")
+
+    def test_a_shorter_list_removes_the_other_voters_unless_it_is_mistyped(self):
+        cluster = self.new_list(5)
+        self.run_nodes(cluster)
+        cluster.wait_voters(1, 2, 3, 4, 5)
+        self.wait_open(cluster)
+        kept = ",".join(cluster[node_id].peer for node_id in (1, 2, 3))
+        self.assert_exit(1, ticketd("remove", "--unlisted", "--cluster", kept + ",127.0.0.1:1",
+                                    "--peer", cluster[1].peer), "127.0.0.1:1 .* not a voter")
+        removed = ticketd("remove", "--unlisted", "--cluster", kept)
+        self.assertEqual(["4", "5"], sorted(re.findall(r"node (\d) .* removed", removed.out)))
+        self.assertEqual([3, 3], [cluster[node_id].wait_exit() for node_id in (4, 5)])
+        self.assertIn("all voters are on", ticketd("remove", "--unlisted", "--cluster", kept).out)
+
+
+class OneCommand(ListTest):
     def test_bootstrapping_waits_until_all_three_nodes_are_running(self):
         cluster = self.new_list()
         self.run_nodes(cluster, 1, 2)
@@ -226,41 +265,6 @@ class OneCommand(ProcessTest):
         self.run_nodes(cluster, options=["--found", "no"])
         cluster[1].wait_line("waiting for a member with data: .*--found no")
         cluster[2].wait_line("waiting for a member with data: .*--found no")
-
-    def test_the_command_found_lets_empty_nodes_start_a_cluster_only_once(self):
-        cluster = self.new_list(3)
-        peers = ",".join(node.peer for node in cluster.nodes.values())
-        self.run_nodes(cluster, 1, 2, options=["--found", "no"])
-        founding = self.begin_founding(peers)
-        self.assertIn("waiting for ", founding.stderr.readline())
-        self.run_nodes(cluster, 3, options=["--found", "no"])
-        self.assertEqual("the new cluster is open\n", founding.communicate()[0])
-        self.assertEqual(1, ticket(cluster[2]))
-        self.assertRegex(ticketd("found", "--cluster", peers).out, "^nothing was changed")
-        for node in cluster.nodes.values():
-            self.lose_disk(node)
-        self.run_nodes(cluster, options=["--found", "no"])
-        wait_reason(cluster[1], "for a member with data")
-
-    def test_the_command_found_starts_no_unprotected_cluster(self):
-        cluster = self.new_list(1, host="0.0.0.0", advertise="127.0.0.1")
-        self.run_nodes(cluster, options=["--found", "no"])
-        self.begin_founding(cluster[1].peer)
-        self.assertEqual(1, cluster[1].wait_exit())
-        cluster[1].wait_line("the new cluster is unprotected")
-
-    def test_a_shorter_list_removes_the_other_voters_unless_it_is_mistyped(self):
-        cluster = self.new_list(5)
-        self.run_nodes(cluster)
-        cluster.wait_voters(1, 2, 3, 4, 5)
-        self.wait_open(cluster)
-        kept = ",".join(cluster[node_id].peer for node_id in (1, 2, 3))
-        self.assert_exit(1, ticketd("remove", "--unlisted", "--cluster", kept + ",127.0.0.1:1",
-                                    "--peer", cluster[1].peer), "127.0.0.1:1 .* not a voter")
-        removed = ticketd("remove", "--unlisted", "--cluster", kept)
-        self.assertEqual(["4", "5"], sorted(re.findall(r"node (\d) .* removed", removed.out)))
-        self.assertEqual([3, 3], [cluster[node_id].wait_exit() for node_id in (4, 5)])
-        self.assertIn("all voters are on", ticketd("remove", "--unlisted", "--cluster", kept).out)
 
     def test_an_unprotected_cluster_is_bootstrapped_only_if_open_access_is_allowed(self):
         cluster = self.new_list(1, host="0.0.0.0", advertise="127.0.0.1")

@@ -132,7 +132,8 @@ class Pages(SeriesTest):
         numbers = [str(number) for number in range(21, 251)]
         self.assertEqual(numbers, sum(follow(first, "Next page", r"N(\d+) issued"), []))
         last = links_of(first, curl(first))["Last page"]
-        self.assertEqual(set(numbers), set(sum(follow(last, "Previous page", r"N(\d+) issued"), [])))
+        backward = follow(last, "Previous page", r"N(\d+) issued")
+        self.assertEqual(set(numbers), set(sum(backward, [])))
         self.assertIn("N5 to N20 (16) before", words_of(curl(first + "&show=exceptions")))
         self.assertIn("251 is not among", words_of(curl(first + "&number=251")))
         self.assertEqual([404, 404, 400, 400], [

@@ -11,7 +11,7 @@ namespace {
 /// 2026-12-27T00:00:00Z.
 constexpr std::uint64_t kTodayS = 1'798'329'600;
 
-/// A node with room for 100 MB, whose series have grown by so many bytes in the last two days.
+/// A node with room for 100 MB, and the bytes that its series gained yesterday and today.
 net::StatusReply growing(std::uint64_t yesterday, std::uint64_t today) {
   net::StatusReply node;
   node.map_bytes = 1'000'000'000;
@@ -19,7 +19,7 @@ net::StatusReply growing(std::uint64_t yesterday, std::uint64_t today) {
   const series::Totals totals{.series = 1,
                               .bytes = yesterday + today,
                               .older = {kTodayS - 86'400, yesterday},
-                              .oldest = {kTodayS - 2 * 86'400, 0}};
+                              .oldest = {kTodayS - 2 * 86'400UL, 0}};
   node.services.push_back({series::kServiceNumber, encode(totals)});
   return node;
 }
