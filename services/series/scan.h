@@ -62,6 +62,9 @@ class Scan {
   const OpenSeries& series() const { return series_.value(); }
 
  private:
+  /// Returns false if the series does not exist, or was deleted since the previous step.
+  bool open_series(const services::StateStore& state);
+
   const std::string name_;
   /// Unset before the first step.
   std::optional<Totals> totals_;

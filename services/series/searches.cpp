@@ -85,10 +85,10 @@ DocumentSearch::DocumentSearch(Selection selection, std::string_view text, std::
       counter_(spellings_.empty() ? std::nullopt : counter_in(spellings_.back())) {}
 
 bool DocumentSearch::search(std::string_view name, std::string_view record) {
-  Candidate& candidate =
-      candidates_.emplace_back(name, decode_record<StoredSeries>(record).value());
-  const StoredSeries& stored = candidate.series.stored;
-  const Numbering& numbering = candidate.series.numbering;
+  const StoredSeries stored = decode_record<StoredSeries>(record).value();
+  const Numbering numbering(stored.definition, stored.earlier);
+  candidates_.push_back({std::string(name), stored.id, {}});
+  Candidate& candidate = candidates_.back();
   for (const std::string& text : spellings_) {
     std::optional<PrintedNumber> printed = numbering.read(text);
     if (printed && printed->place.number <= stored.highest) {
@@ -105,47 +105,54 @@ bool DocumentSearch::search(std::string_view name, std::string_view record) {
 std::vector<std::string> DocumentSearch::wanted(const services::StateStore& state) const {
   std::vector<std::string> keys;
   for (const Candidate& candidate : candidates_) {
-    const std::uint64_t id = candidate.series.stored.id;
+    const auto exists = [&](std::string_view key) {
+      const bool is_cached = state.is_cached(key);
+      const bool is_there = is_cached && state.find(key);
+      if (!is_cached) keys.emplace_back(key);
+      if (is_there) keys.push_back(series_key(candidate.name));
+      return is_there;
+    };
     for (const std::string& reference : spellings_) {
-      const Key key = link_key(id, reference);
-      if (!state.is_cached(key)) {
-        keys.emplace_back(key);
-      } else if (const auto link = find_record<Link>(state, key); link && link->number) {
-        keys.emplace_back(line_key(id, link->period, *link->number));
-      }
+      const Key key = link_key(candidate.id, reference);
+      const auto link = exists(key) ? find_record<Link>(state, key) : std::nullopt;
+      if (!link || !link->number) continue;
+      keys.emplace_back(line_key(candidate.id, link->period, *link->number));
     }
     for (const auto& [place, text] : candidate.numbers) {
-      std::string key = period_key(id, place.period);
-      if (!state.is_cached(key)) {
-        keys.push_back(std::move(key));
-      } else if (state.find(key)) {
-        keys.emplace_back(line_key(id, place.period, place.number));
-      }
+      if (!exists(period_key(candidate.id, place.period))) continue;
+      keys.emplace_back(line_key(candidate.id, place.period, place.number));
     }
   }
   return keys;
 }
 
 void DocumentSearch::look_up(const services::StateStore& state) {
-  for (const Candidate& candidate : candidates_) {
-    const OpenSeries& series = candidate.series;
-    for (const std::string& reference : spellings_) add(candidate, series.find(state, reference));
-    for (const auto& [place, text] : candidate.numbers) {
+  for (const Candidate& candidate : std::exchange(candidates_, {})) {
+    // The series is read again, because the document may have a format that it has only just got.
+    const auto find_in_series = [&](const auto& find) {
+      auto stored = find_record<StoredSeries>(state, series_key(candidate.name));
+      if (!stored || stored->id != candidate.id) return;
+      add(candidate.name, find(OpenSeries(candidate.name, *std::move(stored))));
+    };
+    for (const std::string& reference : spellings_) {
+      if (!state.find(link_key(candidate.id, reference))) continue;
+      find_in_series([&](const OpenSeries& series) { return series.find(state, reference); });
+    }
+    for (const auto& number : candidate.numbers) {
       const auto period =
-          find_record<StoredPeriod>(state, period_key(series.stored.id, place.period));
-      add(candidate, series.find_number(state, period, place, text));
+          find_record<StoredPeriod>(state, period_key(candidate.id, number.first.period));
+      if (!period) continue;
+      find_in_series([&](const OpenSeries& series) {
+        return series.find_number(state, period, number.first, number.second);
+      });
     }
-    if (found_.size() >= limit_) {
-      end_page_after(candidate.name);
-      break;
-    }
+    if (found_.size() >= limit_) return end_page_after(candidate.name);
   }
-  candidates_.clear();
 }
 
-void DocumentSearch::add(const Candidate& candidate, std::optional<Document> document) {
+void DocumentSearch::add(const std::string& series, std::optional<Document> document) {
   if (!document) return;
-  Found found{candidate.name, *std::move(document)};
+  Found found{series, *std::move(document)};
   if (std::ranges::find(found_, found) == found_.end()) found_.push_back(std::move(found));
 }
 

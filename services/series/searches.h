@@ -3,7 +3,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <optional>
 #include <string>
@@ -85,11 +84,8 @@ class DocumentSearch final : public Search {
  private:
   /// A series whose records are looked up in the next step.
   struct Candidate {
-    Candidate(std::string_view its_name, StoredSeries record)
-        : name(its_name), series(name, std::move(record)) {}
-
-    const std::string name;
-    const OpenSeries series;
+    std::string name;
+    std::uint64_t id = 0;
     /// Each place with the text that it must have, or with an empty one.
     std::vector<std::pair<Place, std::string_view>> numbers;
   };
@@ -97,12 +93,12 @@ class DocumentSearch final : public Search {
   bool search(std::string_view name, std::string_view record) override;
   std::vector<std::string> wanted(const services::StateStore& state) const override;
   void look_up(const services::StateStore& state) override;
-  void add(const Candidate& candidate, std::optional<Document> document);
+  void add(const std::string& series, std::optional<Document> document);
 
   const std::size_t limit_;
   const std::vector<std::string> spellings_;
   const std::optional<std::uint64_t> counter_;
-  std::deque<Candidate> candidates_;
+  std::vector<Candidate> candidates_;
   std::vector<Found> found_;
   bool has_skipped_periods_ = false;
 };

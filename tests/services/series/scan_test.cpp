@@ -2,6 +2,7 @@
 #include <doctest/doctest.h>
 
 #include <algorithm>
+#include <functional>
 #include <random>
 
 #include "services/series/accounts.h"
@@ -25,13 +26,15 @@ struct UnloadedRecords : services::MapRecords {
 struct Scanned : Applied<UnloadedRecords> {
   template <class Kind>
   void run(Kind& scan, bool is_late = false) {
-    do {
+    for (bool more = true; more;) {
       records.loaded.emplace();
       for (auto keys = scan.needs(state).keys; !keys.empty(); keys = scan.needs(state).keys) {
         records.loaded->insert(keys.begin(), keys.end());
       }
-    } while (scan.step(state, is_late));
-    records.loaded.reset();
+      more = scan.step(state, is_late);
+      records.loaded.reset();
+      if (between_steps) between_steps();
+    }
   }
   void declare(const std::string& name, const std::string& format) {
     REQUIRE(verdict(Declare{name, {format}}) == Verdict::kDone);
@@ -61,6 +64,7 @@ struct Scanned : Applied<UnloadedRecords> {
   }
 
   std::size_t references = 0;
+  std::function<void()> between_steps;
 };
 
 /// Fills period "26" with stretches of numbers in each state, in more lines than one step reads.
@@ -223,6 +227,32 @@ TEST_CASE("a document is found by its reference, and by its number in any format
   series.apply_all({Reformat{"t", "T-{number}"}, Take{"t", "second"}});
   CHECK(series.found("2") == "t:T-2");
   for (const char* text : {"B-25-1", "A-24-1", "3", "", ".."}) CHECK(series.found(text) == "");
+}
+
+TEST_CASE("a series may get a new format, or be deleted, between any two steps of any scan") {
+  const Selection all{[](std::string_view) { return true; }};
+  for (int changes_after = 1; changes_after <= 3; ++changes_after) {
+    for (const bool is_deleted : {false, true}) {
+      const auto survives = [&](auto&& scan) {
+        Scanned series;
+        series.declare("s", "A-{number}");
+        series.ask(Continue{"s", "", 5});
+        if (!is_deleted) series.take_many(1, "");
+        int steps = 0;
+        series.between_steps = [&] {
+          if (++steps != changes_after) return;
+          if (is_deleted) series.apply_all({Delete{"s"}, Declare{"s"}});
+          series.apply_all({Reformat{"s", "B-{number}"}, Take{"s", "new"}});
+        };
+        CHECK_NOTHROW(series.run(scan));
+      };
+      survives(PeriodScan("s", "", 10));
+      survives(SampleScan("s", 10));
+      survives(LineScan("s", {"", 0, "", false, 10}));
+      survives(UnnumberedScan("s", "", 10));
+      survives(DocumentSearch(all, "new", 10));
+    }
+  }
 }
 
 TEST_CASE("a search knows when it has not looked everywhere") {
