@@ -8,7 +8,7 @@ from support.node import ROOT, SERVING, TICKETD, ticketd
 
 # `status` is left out, because messages only point to what it shows.
 COMMAND = (r"(?<!a )ticketd (start|join|leave|remove|drop|recover|restore|backup|upgrade|import|"
-           r"list|key|token|lock|unlock|next|get|export|verify|transfer|series [a-z]+)\b")
+           r"found|list|key|token|lock|unlock|next|get|export|verify|transfer|series [a-z]+)\b")
 # These sources have help texts, or are not a part of the program.
 NO_MESSAGES = (r"^(build|tests|bench|jepsen|third_party)/|"
                r"/(command_table|option_table|man_pages|completions|package_files)\.")
