@@ -9,4 +9,6 @@ cache = ActiveSupport::Cache.lookup_store(
 $stdin.each_line do
   number = cache.increment("invoices")
   puts number if number
+rescue Errno::ECONNRESET => error # redis-rb 4 lets this through if a node dies during connect()
+  puts "failed: #{error}"
 end
