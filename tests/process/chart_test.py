@@ -83,8 +83,8 @@ class Chart(ProcessTest):
             self.assertRegex(checked.out, rf"(?m)^{name[len('TICKETD_'):].lower()} = .*{name}")
         url = cluster.add(1, "--access", cluster.directory / "access").start().url
         self.assertEqual([200, 403], [
-            curl("-X", "PUT", "-u", f"{user}:{files[f'token-{user}'].decode()}",
-                 url + "series/invoices").status for user in ("app", "auditor")])
+            curl("-u", f"{user}:{files[f'token-{user}'].decode()}", url + "metrics").status
+            for user in ("monitoring", "app")])
 
     def test_the_docs_name_every_value(self):
         values = yaml.safe_load((ROOT / CHART / "values.yaml").read_text("utf-8"))

@@ -44,9 +44,14 @@ def links_of(url, response):
 
 
 def put_all(node, paths, *headers):
+    """Repeats a request after a 503, as from a node that has only just started."""
     with Connection(node.http_endpoint) as connection:
+        def attempt(path):
+            response = connection.request("PUT", f"/series/{path}", headers)
+            return response.status != 503 and response
         for path in paths:
-            assert connection.request("PUT", f"/series/{path}", headers).status == 200, path
+            response = wait_until(lambda path=path: attempt(path), f"an answer to {path}")
+            assert response.status == 200, (path, response)
 
 
 class Pages(SeriesTest):
