@@ -111,7 +111,8 @@ std::string pause_note(const net::StatusReply& node) {
   return number(paused) + (paused == 1 ? " series is" : " series are") +
          (paused == totals.series_paused_by_operator
               ? " paused by an operator: to end that, run `ticketd series resume NAME`"
-              : " paused since a recovery or a restore: run `ticketd series resume NAME FILE`");
+              : " paused since a recovery or a restore: run `ticketd series resume NAME FILE`, "
+                "or `ticketd series resume --all FILE`");
 }
 
 std::string range_note(const net::StatusReply& node) {

@@ -84,7 +84,7 @@ TEST_CASE("the notes say who has paused a series, and how many series are nearly
   CHECK(pause_note(node_with({.paused_series = 1, .series_paused_by_operator = 1}))
             .starts_with("1 series is paused by an operator"));
   CHECK(pause_note(node_with({.paused_series = 2, .series_paused_by_operator = 1}))
-            .ends_with("`ticketd series resume NAME FILE`"));
+            .ends_with("`ticketd series resume NAME FILE`, or `ticketd series resume --all FILE`"));
   CHECK(range_note(node_with({.nearly_full_series = 2})).starts_with("2 series have used nine"));
   CHECK(range_note(node_with({.series = 2})).empty());
 }
