@@ -1,37 +1,56 @@
 #include "base/times.h"
 
-#include <array>
 #include <chrono>
 #include <ctime>
 
 namespace ticketd {
+
+namespace {
+
+constexpr std::uint64_t kMinute = 60, kHour = 60 * kMinute, kDay = 24 * kHour;
+
+}  // namespace
 
 std::uint64_t now_s() {
   const auto now = std::chrono::system_clock::now().time_since_epoch();
   return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::seconds>(now).count());
 }
 
+// Avoids gmtime_r() and timegm(), which shift times if the zone counts leap seconds (right/UTC).
 std::string utc(std::uint64_t unix_s) {
-  const auto time = static_cast<std::time_t>(unix_s);
-  std::tm parts{};
-  std::array<char, 64> text{};
-  if (::gmtime_r(&time, &parts) == nullptr ||
-      std::strftime(text.data(), text.size(), "%Y-%m-%dT%H:%M:%SZ", &parts) == 0) {
-    return "second " + std::to_string(unix_s) + " of Unix time";
-  }
-  return text.data();
+  // The calendar repeats every 400 years, and std::chrono ends with the year 32767.
+  constexpr std::uint64_t kDaysOf400Years = 146'097;
+  const std::uint64_t days = unix_s / kDay;
+  const std::chrono::year_month_day date{
+      std::chrono::sys_days(std::chrono::days(days % kDaysOf400Years))};
+  std::string text = std::to_string(static_cast<unsigned>(static_cast<int>(date.year())) +
+                                    days / kDaysOf400Years * 400);
+  const auto append = [&text](char separator, std::uint64_t part) {
+    text += separator;
+    text += static_cast<char>('0' + part / 10);
+    text += static_cast<char>('0' + part % 10);
+  };
+  append('-', static_cast<unsigned>(date.month()));
+  append('-', static_cast<unsigned>(date.day()));
+  append('T', unix_s % kDay / kHour);
+  append(':', unix_s % kHour / kMinute);
+  append(':', unix_s % kMinute);
+  text += 'Z';
+  return text;
 }
 
 std::optional<std::uint64_t> from_utc(const std::string& text) {
   std::tm parts{};
   if (::strptime(text.c_str(), "%Y-%m-%dT%H:%M:%SZ", &parts) == nullptr) return std::nullopt;
-  const std::time_t time = ::timegm(&parts);
-  if (time < 0 || utc(static_cast<std::uint64_t>(time)) != text) return std::nullopt;
-  return static_cast<std::uint64_t>(time);
+  const std::chrono::sys_days day =
+      std::chrono::year(1900 + parts.tm_year) / (1 + parts.tm_mon) / parts.tm_mday;
+  const auto time = day.time_since_epoch() + std::chrono::hours(parts.tm_hour) +
+                    std::chrono::minutes(parts.tm_min) + std::chrono::seconds(parts.tm_sec);
+  const auto unix_s = static_cast<std::uint64_t>(time.count());
+  return utc(unix_s) == text ? std::optional(unix_s) : std::nullopt;
 }
 
 std::string span(std::uint64_t seconds) {
-  constexpr std::uint64_t kMinute = 60, kHour = 60 * kMinute, kDay = 24 * kHour;
   if (seconds < 2 * kMinute) return std::to_string(seconds) + " s";
   if (seconds < 2 * kHour) return std::to_string(seconds / kMinute) + " min";
   if (seconds < 2 * kDay) return std::to_string(seconds / kHour) + " h";

@@ -11,6 +11,7 @@ ticketd_test(base
     memory_test.cpp
     random_test.cpp
     result_test.cpp
+    times_test.cpp
   LINKS base rapidcheck::rapidcheck)
 
 ticketd_test(base_log SOURCES lifetime_test.cpp log_writer_test.cpp LINKS base LABELS base threads)

@@ -1,0 +1,76 @@
+// Times as text. The digest of a closed period covers them, so they must be the same everywhere.
+#include "base/times.h"
+
+#include <doctest/doctest.h>
+
+#include <array>
+#include <cstdlib>
+#include <ctime>
+
+#include "base/random.h"
+
+namespace ticketd {
+namespace {
+
+/// Sets the time zone of the process while it lives.
+class TimeZone {
+ public:
+  explicit TimeZone(const std::string& name) {
+    if (const char* before = std::getenv("TZ")) before_ = before;
+    ::setenv("TZ", name.c_str(), 1);
+    ::tzset();
+  }
+  TimeZone(const TimeZone&) = delete;
+  TimeZone& operator=(const TimeZone&) = delete;
+  ~TimeZone() {
+    before_ ? ::setenv("TZ", before_->c_str(), 1) : ::unsetenv("TZ");
+    ::tzset();
+  }
+
+ private:
+  std::optional<std::string> before_;
+};
+
+std::string text_of_c_library(std::uint64_t unix_s) {
+  const auto time = static_cast<std::time_t>(unix_s);
+  std::tm parts{};
+  std::array<char, 64> text{};
+  REQUIRE(::gmtime_r(&time, &parts) != nullptr);
+  return {text.data(), std::strftime(text.data(), text.size(), "%FT%TZ", &parts)};
+}
+
+TEST_CASE("a time is written as the C library writes it, and can be read again") {
+  constexpr std::uint64_t kYear10000 = 253'402'300'800;
+  const TimeZone zone("UTC0");
+  Random random(1);
+  for (int round = 0; round < 10'000; ++round) {
+    const std::uint64_t usual = random.below(kYear10000);
+    REQUIRE(utc(usual) == text_of_c_library(usual));
+    REQUIRE(from_utc(utc(usual)) == usual);
+    const std::uint64_t of_broken_clock = random.below(UINT64_MAX / 1'000);
+    REQUIRE(utc(of_broken_clock) == text_of_c_library(of_broken_clock));
+  }
+  CHECK(utc(0) == "1970-01-01T00:00:00Z");
+  CHECK(utc(kYear10000 - 1) == "9999-12-31T23:59:59Z");
+}
+
+TEST_CASE("a time does not depend on the time zone, even if that counts leap seconds") {
+  for (const std::string name : {"Europe/Berlin", "Pacific/Chatham", "right/UTC"}) {
+    CAPTURE(name);
+    const TimeZone zone(name);
+    CHECK(utc(1'798'630'000) == "2026-12-30T11:26:40Z");
+    CHECK(from_utc("2026-12-30T11:26:40Z") == 1'798'630'000U);
+  }
+}
+
+TEST_CASE("text that is not exactly a time is refused") {
+  for (const std::string text :
+       {"", "2026-12-30", "2026-02-29T00:00:00Z", "2016-12-31T23:59:60Z", "1969-12-31T23:59:59Z",
+        "2026-1-3T1:2:3Z", "2026-12-30T11:26:40Z "}) {
+    CAPTURE(text);
+    CHECK_FALSE(from_utc(text).has_value());
+  }
+}
+
+}  // namespace
+}  // namespace ticketd
