@@ -12,9 +12,11 @@ import unittest
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests/process"))
+sys.path[:0] = [str(ROOT / "tests/lint"), str(ROOT / "tests/process")]
 
-from support.packages import require  # pylint: disable=import-error,wrong-import-position
+# pylint: disable=import-error,wrong-import-position
+import links
+from support.packages import require
 
 BUILD = Path(os.environ.get("TICKETD", ROOT / "build/release/ticketd")).resolve().parent
 
@@ -68,6 +70,10 @@ class Install(unittest.TestCase):
             [self.directory / "bin/ticketd", "config", "--config", configuration],
             check=True, capture_output=True, text=True).stdout
         self.assertRegex(shown, rf"(?m)^path = /var/lib/ticketd +# {configuration}")
+
+    def test_the_links_of_the_installed_manual_work(self) -> None:
+        self.install(self.directory)
+        self.assertEqual([], links.violations(self.directory / "share/doc/ticketd"))
 
     def test_an_installation_keeps_an_edited_configuration(self) -> None:
         self.install(self.directory)
