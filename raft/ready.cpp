@@ -17,6 +17,7 @@ void Node::State::take_ready(Ready& ready) {
     begin_read_round();
   }
   ready.save = gate.take(hard, log, reception.install == Install::kNone, now);
+  if (ready.save) ready.save->may_wait = !leading && !ready.save->entries.empty();
   if (!ready.save && is_disk_suspect()) {
     ready.save = gate.take_again(now);
   }

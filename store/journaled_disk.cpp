@@ -77,11 +77,14 @@ void JournaledDisk::start_waiting_save() {
     }
     return;
   }
-  if (!journal_.fits(waiting_save_->save) || is_behind()) {
+  const auto can_write = [this, &save = waiting_save_->save] {
+    return journal_.fits(save) && !(save.may_wait && is_behind());
+  };
+  if (!can_write()) {
     checkpoint_due_ = true;
     begin_if_due();
   }
-  if (journal_.fits(waiting_save_->save) && !is_behind()) {
+  if (can_write()) {
     write_waiting_save();
   }
 }

@@ -209,6 +209,19 @@ TEST_CASE("a new commit index does not trigger a save, but is included in the ne
   CHECK(stage.saves.back().hard_state->commit_index == Index(1));
 }
 
+TEST_CASE("the disk may delay the entries of a follower, but no term and no entry of a leader") {
+  Stage following(follower({}, 1));
+  following.receive(2, append(1, 0, 0, entries(1, {1})));
+  CHECK(following.saves.back().may_wait);
+  following.receive(2, append(2, 1, 1));
+  CHECK_FALSE(following.saves.back().may_wait);
+
+  Stage leading;
+  leading.lead({2, 3});
+  REQUIRE_FALSE(leading.saves.back().entries.empty());
+  CHECK_FALSE(leading.saves.back().may_wait);
+}
+
 TEST_CASE("the number of responses that wait for a hung disk is limited") {
   Stage stage(follower({}, 1));
   stage.stop_disk();

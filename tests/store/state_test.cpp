@@ -163,7 +163,9 @@ TEST_CASE("saves and prefetches wait while too many changes wait for a running c
   CHECK(disk.is_behind());
   std::vector<std::uint64_t> checkpoints_when_done;
   const auto note = [&] { checkpoints_when_done.push_back(disk.counters().checkpoints); };
-  disk.save(save_of({take_entry(2, 1, {"a"})}), note);
+  raft::Save of_follower = save_of({take_entry(2, 1, {"a"})});
+  of_follower.may_wait = true;
+  disk.save(std::move(of_follower), note);
   disk.prefetch(Keys{"sa"}, note);
   replica.loop().run_until([&] { return checkpoints_when_done.size() == 2; });
   CHECK(std::ranges::min(checkpoints_when_done) > checkpoints);

@@ -289,6 +289,8 @@ void SimulatedDisk::save(raft::Save save, Done done) {
   outstanding_ = Outstanding{save, simulation_.events.now(), journal_.last_sequence(),
                              durable_.journal.writes(), false};
   const bool fits = journal_.can_hold(save);
+  const bool must_begin = fits && journal_.fits(save) &&
+                          (save.entries.empty() || process_.replica().leads());
   disk_.save(std::move(save), [this, done = std::move(done)] {
     note_durable();  // checks that the save is not acknowledged too early
     const raft::Node& node = process_.replica().node();
@@ -301,6 +303,8 @@ void SimulatedDisk::save(raft::Save save, Done done) {
     done();
   });
   if (journal_.last_sequence() > outstanding_->sequence_before) return;
+  require(!must_begin, durable_.member(),
+          " delays a vote or a leader's entries although the journal has room");
   ++(fits ? simulation_.statistics.saves_held_up : simulation_.statistics.saves_too_large);
 }
 
