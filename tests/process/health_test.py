@@ -41,6 +41,17 @@ class Health(ProcessTest):
         cluster[1].wait_line("member 3 has caught up")
         self.lose_a_node_once_healthy(cluster)
 
+    def test_a_leader_whose_disk_hangs_says_why_it_steps_down(self):
+        cluster = self.new_cluster(2, "--election-timeout", 1500)
+        hung = cluster.add(3)
+        disk = Shim(hung).control
+        hung.join(cluster[1])
+        cluster.lead(hung)
+        disk.hung = SYNCS
+        curl("-d", "", hung.url)
+        hung.wait_line(r"the disk has not saved the log for \d+ ms; giving up leadership")
+        disk.hung = 0
+
     def test_a_follower_that_receives_a_snapshot_does_not_count(self):
         cluster = self.new_cluster(2, "--db-size", 32, "--election-timeout", 1500)
         slow = cluster.add(3, advertise="127.0.0.2")
