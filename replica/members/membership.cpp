@@ -208,6 +208,12 @@ void Membership::answer(const net::TransferCall& call, const net::Responder& res
     target = member->id;
   }
   const auto chosen = context_.node.transfer_leadership(context_.now(), target);
+  if (!chosen && chosen.refusal() == raft::Refusal::kNoLiveQuorum) {
+    const std::string whom =
+        target ? "node " + std::to_string(target->node.value) : "any other voter";
+    return respond(error(Reason::kRefused, "the leader cannot reach " + whom +
+                                               "; `ticketd status` shows which members are up"));
+  }
   if (!chosen) {
     return respond(leader_.refusal(chosen.refusal(), target ? target->node : context_.self().node));
   }

@@ -216,6 +216,17 @@ TEST_CASE("an operator can transfer leadership to a given member") {
   CHECK(std::get<net::ErrorReply>(unknown).code == services::Reason::kRefused);
 }
 
+TEST_CASE("a transfer of leadership to a dead member is refused with its number") {
+  Three cluster;
+  const std::uint64_t leader = cluster.await_leader();
+  const std::uint64_t dead = cluster.follower();
+  cluster.crash(dead);
+  cluster.world.run_for(5'000'000);
+  const auto reply = cluster.ask(leader, net::TransferCall{raft::NodeId(dead)});
+  CHECK(std::get<net::ErrorReply>(reply).message.starts_with("the leader cannot reach node " +
+                                                             std::to_string(dead)));
+}
+
 TEST_CASE("if a member restarts at a new address, the leader commits that address") {
   Three cluster;
   const std::uint64_t leader = cluster.await_leader();
