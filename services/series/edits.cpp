@@ -158,7 +158,10 @@ void Edits::count(OpenSeries& series, StoredPeriod& period, const Line& line, bo
 
 void Edits::take_sample() {
   const Sample now{batch_.wall_clock_s, bytes_before_};
-  if (now.bytes == 0 || now.time_s < totals_.older.time_s) {
+  const bool was_clock_ahead =
+      now.time_s < totals_.older.time_s ||
+      (batch_.version > 1 && now.time_s + kSampleAgeS < totals_.newer.time_s);
+  if (now.bytes == 0 || was_clock_ahead) {
     totals_.older = totals_.newer = now;
     totals_.oldest = {};
   }

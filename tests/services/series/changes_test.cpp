@@ -261,5 +261,19 @@ TEST_CASE("the rate of growth is measured over the last one or two days, and the
   CHECK(totals_of(series.state).oldest == Sample{});
 }
 
+TEST_CASE("a clock that was years ahead for a moment does not stop the measuring of growth") {
+  constexpr std::uint64_t kDayS = 86'400, kErrorS = 1'000 * kDayS;
+  Declared series;
+  series.take("before");
+  series.wall_clock_s += kErrorS;
+  series.take("ahead");
+  series.wall_clock_s -= kErrorS;
+  for (int day = 0; day < 4; ++day) {
+    series.wall_clock_s += kDayS;
+    series.take("r" + std::to_string(day));
+  }
+  CHECK(totals_of(series.state).oldest.time_s == series.wall_clock_s - 2 * kDayS);
+}
+
 }  // namespace
 }  // namespace ticketd::series
