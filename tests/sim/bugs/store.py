@@ -56,10 +56,10 @@ BUGS = (
     Bug("journal-half-given-back-early",
         "half of the journal is reused before its checkpoint has completed", (
         Edit("store/journaled_disk.cpp",
-             "  if (!journal_.fits(waiting_save_->save) || is_behind()) {\n",
+             "  if (!can_write()) {\n",
              "  if (!journal_.fits(waiting_save_->save) && in_flight_) {\n"
              "    journal_.give_back();\n    journal_.turn();\n  }\n"
-             "  if (!journal_.fits(waiting_save_->save) || is_behind()) {\n"),)),
+             "  if (!can_write()) {\n"),)),
     Bug("checkpoint-without-the-save",
         "a checkpoint marks a record as stored that it does not contain", (
         Edit("store/journaled_disk.cpp",
