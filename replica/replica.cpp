@@ -285,7 +285,8 @@ void Replica::on_alarm() {
   const bool led = leads();
   if (node_.next_deadline() <= now) node_.tick(now);
   const raft::Micros saving_for = now - saving_since_.value_or(now);
-  if (led && !leads() && saving_for >= options_.raft.election_timeout_max) {
+  // The node steps down after election_timeout_max, but it dates a save a little earlier.
+  if (led && !leads() && saving_for >= options_.raft.election_timeout_min) {
     const LogEvent event("disk_silent");
     logger::warn("the disk has not saved the log for {} ms; giving up leadership",
                  saving_for / 1'000);

@@ -48,9 +48,11 @@ class Health(ProcessTest):
         hung.join(cluster[1])
         cluster.lead(hung)
         disk.hung = SYNCS
-        curl("-d", "", hung.url)
-        hung.wait_line(r"the disk has not saved the log for \d+ ms; giving up leadership")
-        disk.hung = 0
+        try:
+            curl("-d", "", hung.url)
+            hung.wait_line(r"the disk has not saved the log for \d+ ms; giving up leadership")
+        finally:
+            disk.hung = 0
 
     def test_a_follower_that_receives_a_snapshot_does_not_count(self):
         cluster = self.new_cluster(2, "--db-size", 32, "--election-timeout", 1500)
