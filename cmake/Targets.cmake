@@ -177,6 +177,12 @@ function(ticketd_script_test name)
   ticketd_test_properties(${name} "${arg_LABELS}" "${arg_TIMEOUT}" "${arg_DEPENDS}")
 endfunction()
 
+# `scripts/test` runs up to two tests on each core, because most of them wait. A test that computes
+# for long takes both places.
+function(ticketd_test_needs_a_core name)
+  set_tests_properties(${name} PROPERTIES PROCESSORS 2)
+endfunction()
+
 function(ticketd_test_properties name labels timeout_s targets)
   if(NOT timeout_s)
     set(timeout_s ${TICKETD_TEST_TIMEOUT_S})
