@@ -130,6 +130,8 @@ void Node::saved(Time now, SaveId id) {
 
 void Node::reads_hang(bool hang) { state_->reads_hang = hang; }
 
+bool Node::disk_hangs() const { return state_->disk_hangs(); }
+
 void Node::fetched(Time now, const FetchEntries& request, Entries entries) {
   state_->advance_clock(now);
   state_->fetched(request, std::move(entries));

@@ -165,6 +165,8 @@ class Node {
   /// Tells the node whether disk reads are hanging. While they are, the node does not campaign, and
   /// steps down if it leads. (The node detects hanging saves by itself.)
   void reads_hang(bool hang);
+  /// Returns true while reads hang, or a save has been outstanding for election_timeout_max.
+  bool disk_hangs() const;
   /// Delivers the requested entries. They must be consecutive, and begin at request.from. Pass an
   /// empty list if they have been compacted in the meantime.
   void fetched(Time now, const FetchEntries& request, Entries entries);

@@ -107,7 +107,7 @@ void Replica::turn() {
 /// Lets the services propose entries, and begins reads, if raft::Node is ready for them.
 void Replica::lead() {
   const bool ready = node_.ready_to_serve();
-  const bool waits = saving_since_ || peers_.looks_for_old_members();
+  const bool waits = saving_ || peers_.looks_for_old_members();
   for (services::Service* service : services_.all) {
     // While a save is running, queue the requests, so that the next entry contains all of them.
     ready && !waits ? service->propose() : service->hold_back();
@@ -139,8 +139,8 @@ void Replica::carry_out(raft::Ready& ready) {
 }
 
 void Replica::save(raft::Save save) {
-  ENSURE(!saving_since_);
-  saving_since_ = now();
+  ENSURE(!saving_);
+  saving_ = true;
   auto saved = report_as<Saved>(save.id, node_.last_index());
   context_.disk.save(std::move(save), std::move(saved));
 }
@@ -166,7 +166,7 @@ void Replica::on_disk(DiskEvent event) {
 }
 
 void Replica::handle(const Saved& saved) {
-  saving_since_.reset();
+  saving_ = false;
   entry_latency_.saved(saved.last_index, now());
   node_.saved(now(), saved.id);
 }
@@ -284,12 +284,9 @@ void Replica::on_alarm() {
   watch_disk(now);  // check the disk first, so that a node with a hung disk does not campaign
   const bool led = leads();
   if (node_.next_deadline() <= now) node_.tick(now);
-  const raft::Micros saving_for = now - saving_since_.value_or(now);
-  // The node steps down after election_timeout_max, but it dates a save a little earlier.
-  if (led && !leads() && saving_for >= options_.raft.election_timeout_min) {
+  if (led && !leads() && node_.disk_hangs() && !reads_hang_) {
     const LogEvent event("disk_silent");
-    logger::warn("the disk has not saved the log for {} ms; giving up leadership",
-                 saving_for / 1'000);
+    logger::warn("a disk write has taken longer than --election-timeout; giving up leadership");
   }
   ticked_at_ = now;
   for (services::Service* service : services_.all) service->tick(now);

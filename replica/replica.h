@@ -211,7 +211,7 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   /// The work of the current turn. Empty between turns, and kept to reuse its memory.
   raft::Ready ready_;
   bool turn_scheduled_ = false;
-  std::optional<raft::Time> saving_since_;
+  bool saving_ = false;
   /// Start times of the pending disk reads.
   std::multiset<raft::Time> fetches_;
   /// True while a read is taking longer than the request timeout.

@@ -50,7 +50,7 @@ class Health(ProcessTest):
         disk.hung = SYNCS
         try:
             curl("-d", "", hung.url)
-            hung.wait_line(r"the disk has not saved the log for \d+ ms; giving up leadership")
+            hung.wait_line("a disk write has taken longer than --election-timeout")
         finally:
             disk.hung = 0
 
