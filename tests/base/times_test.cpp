@@ -2,6 +2,8 @@
 #include "base/times.h"
 
 #include <doctest/doctest.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #include <array>
 #include <cstdlib>
@@ -54,13 +56,30 @@ TEST_CASE("a time is written as the C library writes it, and can be read again")
   CHECK(utc(kYear10000 - 1) == "9999-12-31T23:59:59Z");
 }
 
-TEST_CASE("a time does not depend on the time zone, even if that counts leap seconds") {
-  for (const std::string name : {"Europe/Berlin", "Pacific/Chatham", "right/UTC"}) {
-    CAPTURE(name);
-    const TimeZone zone(name);
-    CHECK(utc(1'798'630'000) == "2026-12-30T11:26:40Z");
-    CHECK(from_utc("2026-12-30T11:26:40Z") == 1'798'630'000U);
-  }
+/// Returns a zone file (RFC 8536) with one leap second. Not every system has right/UTC.
+std::string zone_with_a_leap_second() {
+  std::string file = "TZif" + std::string(16, '\0');
+  const auto append = [&file](std::initializer_list<std::uint32_t> numbers) {
+    for (const std::uint32_t number : numbers) {
+      for (const int shift : {24, 16, 8, 0}) file += static_cast<char>(number >> shift);
+    }
+  };
+  constexpr std::uint32_t kLeapSeconds = 1, kTypes = 1, kNameBytes = 4, kJuly1972 = 78'796'800;
+  append({0, 0, kLeapSeconds, 0, kTypes, kNameBytes});
+  file += std::string(6, '\0') + "UTC" + '\0';
+  append({kJuly1972, kLeapSeconds});
+  return file;
+}
+
+TEST_CASE("a time stays the same in a time zone that counts leap seconds") {
+  const std::string file = zone_with_a_leap_second();
+  const int descriptor = ::memfd_create("zone", 0);
+  REQUIRE(::write(descriptor, file.data(), file.size()) == std::ssize(file));
+  const TimeZone zone("/proc/self/fd/" + std::to_string(descriptor));
+  CHECK(text_of_c_library(1'798'630'000) == "2026-12-30T11:26:39Z");
+  CHECK(utc(1'798'630'000) == "2026-12-30T11:26:40Z");
+  CHECK(from_utc("2026-12-30T11:26:40Z") == 1'798'630'000U);
+  ::close(descriptor);
 }
 
 TEST_CASE("text that is not exactly a time is refused") {
