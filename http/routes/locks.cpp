@@ -1,8 +1,6 @@
 #include "http/routes/locks.h"
 
-#include <array>
 #include <cstdint>
-#include <ctime>
 #include <limits>
 #include <optional>
 #include <string>
@@ -11,6 +9,7 @@
 
 #include "base/escaped.h"
 #include "base/json.h"
+#include "base/times.h"
 #include "http/answers.h"
 #include "http/exchange.h"
 #include "http/routes/strict_parameters.h"
@@ -76,12 +75,9 @@ class LockParameters : public StrictParameters {
 
 /// Returns the time in the format of RFC 3339, such as 2026-01-31T03:00:00.250Z.
 std::string timestamp(std::uint64_t unix_ms) {
-  const auto seconds = static_cast<std::time_t>(unix_ms / 1'000);
-  std::tm utc{};
-  gmtime_r(&seconds, &utc);
-  std::array<char, 48> text{};
-  const std::size_t size = std::strftime(text.data(), text.size(), "%FT%T.", &utc);
-  return std::string(text.data(), size) + std::to_string(1'000 + unix_ms % 1'000).substr(1) + "Z";
+  std::string text = utc(unix_ms / 1'000);
+  text.back() = '.';
+  return text + std::to_string(1'000 + unix_ms % 1'000).substr(1) + "Z";
 }
 
 Json json_of(const View& view, std::uint64_t now_us) {
