@@ -142,7 +142,7 @@ TEST_CASE("any number of prefetches can be pending, and they complete in order")
   CHECK(done == expected);
 }
 
-TEST_CASE("saves and prefetches wait while too many changes wait for a running checkpoint") {
+TEST_CASE("a follower's saves and all prefetches wait while too many changes wait for a checkpoint") {
   TemporaryDirectory directory;
   DiskOptions options = small_options(directory.path());
   options.map_bytes = 100 << 20;
