@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/result.h"
 
@@ -25,5 +26,8 @@ Result<std::string> parse_host(std::string_view text);
 bool is_loopback(std::string_view host);
 /// Returns HOST:PORT, with brackets around an IPv6 address.
 std::string to_string(const Address& address);
+
+/// Returns the addresses as one text, such as "a:9000,b:9000".
+std::string with_commas(const std::vector<std::string>& addresses);
 
 }  // namespace ticketd

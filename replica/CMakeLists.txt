@@ -2,8 +2,8 @@
 ticketd_library(replica
   SOURCES applier.cpp backups.cpp contents.cpp leader_calls.cpp local_member.cpp recovery.cpp
           replica.cpp replica_host.cpp restoration.cpp services.cpp verifier.cpp waits.cpp
-          members/format_upgrades.cpp members/founding.cpp members/member_book.cpp
-          members/membership.cpp members/old_members.cpp members/peers.cpp
+          members/format_upgrades.cpp members/founding.cpp members/joining.cpp
+          members/member_book.cpp members/membership.cpp members/old_members.cpp members/peers.cpp
           status/cluster_traffic.cpp status/entry_latency.cpp status/report.cpp
           status/space_advice.cpp
           tickets/duplicate_filter.cpp tickets/forwarder.cpp tickets/reply_conversion.cpp

@@ -226,10 +226,8 @@ store::Founding new_cluster(const RecoveryPlan& plan, raft::Member self, raft::T
   founding.identity.node = self.id.node;
   founding.identity.incarnation = self.id.incarnation;
   founding.identity.cluster_id = successor_of(plan.predecessor());
-  for (const std::string& address : plan.addresses()) {
-    if (address == self.addresses.peer) continue;
-    founding.identity.contacts += (founding.identity.contacts.empty() ? "" : ",") + address;
-  }
+  founding.identity.contacts = plan.addresses();
+  std::erase(founding.identity.contacts, self.addresses.peer);
   founding.entries =
       entries_of(plan, raft::Configuration({std::move(self)}, plan.log_format()), term);
   founding.hard_state.current_term = term;

@@ -33,9 +33,8 @@ struct Identity {
   bool replace = false;
   /// True if the node joins as a permanent learner (`join --learner`).
   bool learner = false;
-  /// Peer addresses of members, separated by commas. A joining node contacts them until it knows
-  /// the configuration.
-  std::string contacts;
+  /// Peer addresses of members. A joining node contacts them until it knows the configuration.
+  std::vector<std::string> contacts;
 
   bool operator==(const Identity&) const = default;
 };

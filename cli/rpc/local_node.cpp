@@ -1,7 +1,6 @@
 #include "cli/rpc/local_node.h"
 
 #include <algorithm>
-#include <sstream>
 #include <thread>
 
 #include "cli/console.h"
@@ -79,10 +78,7 @@ StoredNode stored_node(const store::Opened& opened) {
     }
   }
   if (node.identity) {
-    std::istringstream contacts(node.identity->contacts);
-    for (std::string contact; std::getline(contacts, contact, ',');) {
-      add(node.others, contact);
-    }
+    for (const std::string& contact : node.identity->contacts) add(node.others, contact);
   }
   return node;
 }

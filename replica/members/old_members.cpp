@@ -1,7 +1,5 @@
 #include "replica/members/old_members.h"
 
-#include <sstream>
-
 #include "replica/members/random_id.h"
 
 namespace ticketd::replica {
@@ -35,11 +33,7 @@ bool may_be_later(std::uint64_t one, std::uint64_t other) {
 }
 
 std::vector<std::string> old_addresses(const store::Identity& identity) {
-  std::vector<std::string> addresses;
-  if (identity.join_token != 0) return addresses;
-  std::istringstream in(identity.contacts);
-  for (std::string address; std::getline(in, address, ',');) addresses.push_back(address);
-  return addresses;
+  return identity.join_token == 0 ? identity.contacts : std::vector<std::string>();
 }
 
 bool OldMembers::heard(std::uint64_t cluster_id, raft::NodeId node, const std::string& address,

@@ -3,14 +3,15 @@
 #include <algorithm>
 #include <chrono>
 #include <set>
-#include <sstream>
 #include <thread>
 #include <utility>
 #include <variant>
 #include <vector>
 
+#include "base/address.h"
 #include "base/logger.h"
 #include "net/client.h"
+#include "replica/members/joining.h"
 #include "replica/members/random_id.h"
 #include "services/ticket/command.h"
 #include "store/files/permissions.h"
@@ -42,7 +43,7 @@ Result<store::DirectoryLock> take(const std::string& path) {
 std::string number(raft::NodeId node) { return std::to_string(node.value); }
 
 /// Returns the addresses of all other members, collected from every configuration on the disk.
-std::string addresses_of_others(const store::Opened& opened) {
+std::vector<std::string> addresses_of_others(const store::Opened& opened) {
   // The node has lost its whole log, so use the contacts that it stored when it joined.
   if (opened.restored.last_index.value == 0) return opened.identity->contacts;
   std::set<std::string> addresses;
@@ -53,9 +54,7 @@ std::string addresses_of_others(const store::Opened& opened) {
   };
   add(opened.applied.configuration.configuration);
   for (const raft::ConfigurationAt& at : opened.restored.configurations) add(at.configuration);
-  std::string contacts;
-  for (const std::string& address : addresses) contacts += (contacts.empty() ? "" : ",") + address;
-  return contacts;
+  return {addresses.begin(), addresses.end()};
 }
 
 /// What the cluster knows about a node that may have lost acknowledged data.
@@ -72,7 +71,7 @@ Standing standing_of(const store::Identity& before, const store::Identity& askin
   Standing standing{false, asking.learner};
   net::Client client{kSearchTime, security.now()};
   client.expect_cluster(before.cluster_id);
-  const auto reply = client.call_leader(split_contacts(asking.contacts), net::MembersCall{});
+  const auto reply = client.call_leader(asking.contacts, net::MembersCall{});
   const auto* members = reply ? std::get_if<net::MembersReply>(&*reply) : nullptr;
   if (members == nullptr) return standing;
   const raft::Configuration& configuration = members->configuration.configuration;
@@ -110,52 +109,30 @@ std::variant<net::JoinReply, Admission> wait_for_decision(const std::vector<std:
 
 /// Asks to join with the identity `asking`. If admitted, calls `store` with the new identity. See
 /// net::JoinCall for `spare_living`.
-Result<Admission> ask(store::Identity asking, bool spare_living, const raft::Addresses& addresses,
+Result<Admission> ask(const store::Identity& asking, bool spare_living,
+                      const raft::Addresses& addresses,
                       const RunBlocking& run_blocking, const PeerSecurity& security,
                       std::chrono::milliseconds time,
                       const std::function<Status(const store::Identity&)>& store) {
-  net::JoinCall call;
-  call.node = asking.node;
-  call.join_token = asking.join_token;
-  call.replace = asking.replace;
-  call.learner = asking.learner;
+  net::JoinCall call = replica::join_call(asking, addresses);
   call.spare_living = spare_living;
-  call.addresses = addresses;
-  call.newest_format = raft::kNewestLogFormat;
-  logger::info("asking {} to join", asking.contacts);
+  logger::info("asking {} to join", with_commas(asking.contacts));
   std::variant<net::JoinReply, Admission> decision;
-  run_blocking(
-      [&] { decision = wait_for_decision(split_contacts(asking.contacts), call, security, time); });
+  run_blocking([&] { decision = wait_for_decision(asking.contacts, call, security, time); });
   if (const auto* refused = std::get_if<Admission>(&decision)) return *refused;
   const auto& joined = std::get<net::JoinReply>(decision);
-  asking.incarnation = joined.self.incarnation;
-  asking.cluster_id = joined.cluster_id;
-  asking.contacts = join_contacts(joined.configuration.configuration, joined.self);
-  if (auto stored = store(asking); !stored) return stored.error();
-  Admission admission;
-  for (const raft::Member& member : joined.configuration.configuration.members()) {
-    if (member.id != joined.self) admission.members.push_back({member.id, member.addresses.peer});
-  }
-  return admission;
+  if (auto stored = store(replica::admitted_as(asking, joined)); !stored) return stored.error();
+  return Admission{"", false, others_in(joined)};
 }
 
 }  // namespace
 
-std::vector<std::string> split_contacts(const std::string& contacts) {
-  std::vector<std::string> addresses;
-  std::istringstream in(contacts);
-  for (std::string address; std::getline(in, address, ',');) addresses.push_back(address);
-  return addresses;
-}
-
-std::string join_contacts(const raft::Configuration& configuration, raft::MemberId except) {
-  std::string contacts;
-  for (const raft::Member& member : configuration.members()) {
-    if (member.id == except) continue;
-    if (!contacts.empty()) contacts += ',';
-    contacts += member.addresses.peer;
+std::vector<net::Peer> others_in(const net::JoinReply& reply) {
+  std::vector<net::Peer> others;
+  for (const raft::Member& member : reply.configuration.configuration.members()) {
+    if (member.id != reply.self) others.push_back({member.id, member.addresses.peer});
   }
-  return contacts;
+  return others;
 }
 
 Result<store::DirectoryLock> take_directory(const std::string& path, const Begin& begin) {
@@ -197,12 +174,19 @@ Status settle_identity(store::LmdbDisk& disk, const std::string& path, const Beg
     identity.join_token = replica::random_id();
     identity.replace = begin.replace;
     identity.learner = begin.learner;
-    identity.contacts = begin.contact;
+    identity.contacts = {begin.contact};
     return disk.set_identity(identity);
   }
   if (begin.how == Begin::How::kRejoin) {
     return Error{"No database available. Please start or join a cluster." + begin.advice};
   }
+  return found_cluster(disk, begin.node, addresses, {});
+}
+
+Status found_cluster(store::LmdbDisk& disk, raft::NodeId node, const raft::Addresses& addresses,
+                     const std::vector<std::string>& founders) {
+  store::Identity identity;
+  identity.node = node;
   identity.cluster_id = replica::random_id();
   identity.incarnation = raft::Incarnation(1);  // the index of the entry that bootstrap() writes
   raft::Member self;
@@ -210,7 +194,8 @@ Status settle_identity(store::LmdbDisk& disk, const std::string& path, const Beg
   self.voter = true;
   self.addresses = addresses;
   // Use the newest log format. A new cluster never needs a rollback to an older release.
-  return disk.bootstrap(identity, raft::Configuration({self}, raft::kNewestLogFormat));
+  const raft::Configuration first({self}, raft::kNewestLogFormat);
+  return disk.bootstrap(identity, founders.empty() ? first : first.closed_for(founders));
 }
 
 bool needs_admission(const store::Opened& opened) {
@@ -221,12 +206,8 @@ bool needs_admission(const store::Opened& opened) {
 }
 
 bool stays_learner(const store::Opened& opened) {
-  const raft::MemberId self{opened.identity->node, opened.identity->incarnation};
-  const raft::Member* newest = opened.applied.configuration.configuration.find(self);
-  for (const raft::ConfigurationAt& at : opened.restored.configurations) {
-    if (const raft::Member* member = at.configuration.find(self)) newest = member;
-  }
-  return newest != nullptr ? newest->stays_learner() : opened.identity->learner;
+  const std::optional<raft::Member> self = replica::stored_member(opened);
+  return self ? self->stays_learner() : opened.identity->learner;
 }
 
 std::chrono::milliseconds time_to_join(const NodeOptions& options) {
@@ -274,7 +255,7 @@ Result<Admission> ask_for_readmission(store::LmdbDisk& disk, const raft::Address
   if (standing.removed) return Admission{"this node was removed from the cluster", true, {}};
   asking.learner = standing.learner;
   // An old or damaged copy must not displace the node from which it was copied.
-  return ask(std::move(asking), !opened.doubt.empty(), addresses, run_blocking, security, time,
+  return ask(asking, !opened.doubt.empty(), addresses, run_blocking, security, time,
              [&](const store::Identity& admitted) { return disk.start_over(admitted); });
 }
 

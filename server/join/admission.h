@@ -16,10 +16,6 @@
 
 namespace ticketd::server {
 
-/// Convert from and to Identity::contacts.
-std::vector<std::string> split_contacts(const std::string& contacts);
-std::string join_contacts(const raft::Configuration& configuration, raft::MemberId except);
-
 /// Locks the data directory. Fails if it is in use, or if `begin` says to rejoin but the directory
 /// has no data. Error messages are written for the operator.
 Result<store::DirectoryLock> take_directory(const std::string& path, const Begin& begin);
@@ -31,6 +27,11 @@ Result<store::DirectoryLock> start_over(store::DirectoryLock lock);
 /// one. Fails if the disk belongs to a node with a different id. The result is durable.
 Status settle_identity(store::LmdbDisk& disk, const std::string& path, const Begin& begin,
                        const raft::Addresses& addresses);
+
+/// Makes an empty disk the first member of a new cluster. If `founders` is not empty, the cluster
+/// stays closed until these addresses have joined.
+Status found_cluster(store::LmdbDisk& disk, raft::NodeId node, const raft::Addresses& addresses,
+                     const std::vector<std::string>& founders);
 
 /// Returns true if the node must ask the cluster to admit it, possibly again.
 bool needs_admission(const store::Opened& opened);
@@ -46,6 +47,9 @@ struct Admission {
   /// The other members, if the node has joined.
   std::vector<net::Peer> members{};
 };
+
+/// Returns the members that have admitted the node.
+std::vector<net::Peer> others_in(const net::JoinReply& reply);
 
 /// Runs a blocking job on another thread, and returns when it is done.
 using RunBlocking = std::function<void(const std::function<void()>&)>;

@@ -9,6 +9,7 @@
 #include "base/logger.h"
 #include "net/client.h"
 #include "net/sockets.h"
+#include "replica/members/joining.h"
 #include "replica/members/random_id.h"
 #include "server/join/advertised.h"
 #include "server/join/prober.h"
@@ -161,19 +162,17 @@ Result<ListEntry::Entered> ListEntry::enter(
     if (!verdict) return verdict.error();
     const std::string& entry = options_.cluster[verdict->place];
     if (verdict->act == replica::Verdict::Act::kFound) {
-      if (Status founded = found(disk, verdict->place, addresses(entry)); !founded) {
-        return founded.error();
-      }
+      logger::info("all nodes on the list are running and empty: starting a new cluster");
+      const Status founded =
+          found_cluster(disk, raft::NodeId(verdict->place + 1), addresses(entry), options_.cluster);
+      if (!founded) return founded.error();
       wait_for("");
       return Entered{entry};
     }
     const std::optional<net::JoinReply> joined = ask(*verdict, addresses(entry));
     if (!joined) continue;
     const raft::Configuration& configuration = joined->configuration.configuration;
-    store::Identity identity;
-    identity.node = joined->self.node;
-    identity.incarnation = joined->self.incarnation;
-    identity.cluster_id = joined->cluster_id;
+    store::Identity identity = replica::admitted_as({}, *joined);
     // Store the join token only if the cluster has opened, because otherwise it may never open. A
     // node that restarts without a token searches the --cluster list again (see is_needed()).
     const State state = replica::state_of(configuration, joined->self, true);
@@ -181,31 +180,10 @@ Result<ListEntry::Entered> ListEntry::enter(
       identity.join_token = configuration.find(joined->self)->join_token;
     }
     identity.learner = configuration.find(joined->self)->stays_learner();
-    Entered entered{entry};
-    for (const raft::Member& member : configuration.members()) {
-      if (member.id == joined->self) continue;
-      entered.members.push_back({member.id, member.addresses.peer});
-      identity.contacts += (identity.contacts.empty() ? "" : ",") + member.addresses.peer;
-    }
     if (Status stored = disk.set_identity(identity); !stored) return stored.error();
     wait_for("");
-    return entered;
+    return Entered{entry, others_in(*joined)};
   }
-}
-
-Status ListEntry::found(store::LmdbDisk& disk, std::size_t place,
-                        const raft::Addresses& addresses) {
-  store::Identity identity;
-  identity.node = raft::NodeId(place + 1);
-  identity.incarnation = raft::Incarnation(1);  // the index of the entry that bootstrap() writes
-  identity.cluster_id = replica::random_id();
-  raft::Member self;
-  self.id = {identity.node, identity.incarnation};
-  self.voter = true;
-  self.addresses = addresses;
-  logger::info("all nodes on the list are running and empty: starting a new cluster");
-  return disk.bootstrap(
-      identity, raft::Configuration({self}, raft::kNewestLogFormat).closed_for(options_.cluster));
 }
 
 std::optional<net::JoinReply> ListEntry::ask(const replica::Verdict& verdict,
@@ -222,13 +200,8 @@ std::optional<net::JoinReply> ListEntry::ask(const replica::Verdict& verdict,
     if (members == nullptr) return;
     const replica::Applicant self =
         replica::applicant(members->configuration.configuration, addresses.peer, verdict.place);
-    net::JoinCall call;
-    call.node = self.node;
-    call.join_token = replica::random_id();
-    call.replace = self.replace;
-    call.learner = self.learner;
-    call.addresses = addresses;
-    call.newest_format = raft::kNewestLogFormat;
+    net::JoinCall call = replica::join_call(
+        {self.node, {}, 0, replica::random_id(), self.replace, self.learner, {}}, addresses);
     call.spare_living = true;
     reply = client.call_leader(verdict.contacts, call);
   });
@@ -247,13 +220,7 @@ std::optional<net::JoinReply> ListEntry::ask(const replica::Verdict& verdict,
 
 std::string ListEntry::find_again(const store::Opened& opened,
                                   const std::function<void()>& must_wait) {
-  const raft::MemberId self{opened.identity->node, opened.identity->incarnation};
-  std::string before;
-  const auto see = [&](const raft::Configuration& configuration) {
-    if (const raft::Member* member = configuration.find(self)) before = member->addresses.peer;
-  };
-  see(opened.applied.configuration.configuration);
-  for (const raft::ConfigurationAt& at : opened.restored.configurations) see(at.configuration);
+  std::string before = replica::stored_member(opened).value_or(raft::Member{}).addresses.peer;
   const std::vector<std::string>& list = options_.cluster;
   if (!node_.place && std::find(list.begin(), list.end(), before) != list.end()) {
     // Try this node's previous address first. It is usually still right, which saves waiting for

@@ -67,7 +67,6 @@ class ListEntry {
   bool is_settled(replica::ProbeResult& result);
   void wait_for(const std::string& reason);
   Error unprotected() const;
-  Status found(store::LmdbDisk& disk, std::size_t place, const raft::Addresses& addresses);
   /// Returns nullopt if the node cannot join now.
   std::optional<net::JoinReply> ask(const replica::Verdict& verdict,
                                     const raft::Addresses& addresses);

@@ -7,10 +7,12 @@
 #include <variant>
 #include <vector>
 
+#include "base/address.h"
 #include "base/log_event.h"
 #include "base/logger.h"
 #include "base/times.h"
 #include "net/client.h"
+#include "replica/members/joining.h"
 #include "replica/members/random_id.h"
 #include "store/directory.h"
 #include "store/files/durable.h"
@@ -115,12 +117,13 @@ Result<store::Identity> Repairs::ask_majority(const PeerSecurity& security,
   run_blocking([&] {
     net::Client client{kMajorityTime, security.now()};
     client.expect_cluster(member->cluster_id);
-    reply = client.call_leader(split_contacts(member->contacts), net::MembersCall{});
+    reply = client.call_leader(member->contacts, net::MembersCall{});
   });
   const auto* members = reply ? std::get_if<net::MembersReply>(&*reply) : nullptr;
   if (members == nullptr) {
-    return Error{"The node keeps its data, because the other members (" + member->contacts +
-                 ") do not serve without it. " + advice_for(member)};
+    return Error{"The node keeps its data, because the other members (" +
+                 with_commas(member->contacts) + ") do not serve without it. " +
+                 advice_for(member)};
   }
   if (members->configuration.configuration.find_node(member->node) == nullptr) {
     return Error{"The node keeps its data, because it was removed from the cluster"};
@@ -147,7 +150,7 @@ void Repairs::note_members(store::LmdbDisk& disk, const raft::Configuration& con
   // A joining node knows only the members that admitted it.
   if (const raft::Member* self = configuration.find({identity.node, identity.incarnation})) {
     identity.learner = self->stays_learner();
-    identity.contacts = join_contacts(configuration, self->id);
+    identity.contacts = replica::contacts_in(configuration, self->id);
   }
   if (identity.cluster_id != file_.identity.cluster_id) file_ = {};
   file_.identity = std::move(identity);

@@ -1,5 +1,8 @@
 #include "store/lmdb/schema.h"
 
+#include <sstream>
+
+#include "base/address.h"
 #include "base/check.h"
 #include "base/hash.h"
 #include "store/files/durable.h"
@@ -144,7 +147,7 @@ std::string encode_identity(const Identity& identity) {
   out.u64(identity.join_token);
   out.u8(static_cast<std::uint8_t>((identity.replace ? kReplace : 0) |
                                    (identity.learner ? kLearner : 0)));
-  out.string(identity.contacts);
+  out.string(with_commas(identity.contacts));
   return out.take();
 }
 
@@ -158,7 +161,8 @@ Result<Identity> decode_identity(std::string_view value) {
   const std::uint8_t flags = in.u8();
   identity.replace = (flags & kReplace) != 0;
   identity.learner = (flags & kLearner) != 0;
-  identity.contacts = std::string(in.string(kContactsBytesMax));
+  std::istringstream contacts{std::string(in.string(kContactsBytesMax))};
+  for (std::string each; std::getline(contacts, each, ',');) identity.contacts.push_back(each);
   if (!in.at_end() || flags > (kReplace | kLearner)) {
     return Error{"its value \"identity\" is malformed"};
   }

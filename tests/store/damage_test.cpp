@@ -59,7 +59,8 @@ struct Filled {
   TemporaryDirectory directory;
   DiskOptions options;
   raft::Entries log;
-  const Identity admitted{raft::NodeId(1), raft::Incarnation(1), 0xaa, 0, false, false, "b:1,c:1"};
+  const Identity admitted{raft::NodeId(1), raft::Incarnation(1), 0xaa, 0, false, false,
+                          {"b:1", "c:1"}};
 };
 
 /// Changes the database of a closed directory directly.

@@ -118,7 +118,7 @@ TEST_CASE("set_identity() and bootstrap() are durable when they return") {
   identity.node = raft::NodeId(7);
   identity.cluster_id = 99;
   identity.join_token = 5;
-  identity.contacts = "a:1,b:2";
+  identity.contacts = {"a:1", "b:2"};
   SUBCASE("the identity from set_identity() survives a restart") {
     {
       TestReplica replica(options);

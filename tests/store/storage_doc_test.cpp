@@ -151,7 +151,7 @@ std::string segment_row() {
 
 std::string member_file() {
   const TemporaryDirectory directory;
-  const Identity identity{raft::NodeId(2), raft::Incarnation(9), 0xaa, 0, false, false, "b:1"};
+  const Identity identity{raft::NodeId(2), raft::Incarnation(9), 0xaa, 0, false, false, {"b:1"}};
   REQUIRE(MemberFile{identity, 1'700'000'000, 1, {1'600'000'000}}.write(directory.path()).ok());
   return read_text(in_directory(directory.path(), kMemberFile));
 }

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "replica/members/joining.h"
 #include "replica/replica.h"
 #include "services/ticket/command.h"
 #include "tests/sim/simulation.h"
@@ -113,12 +114,7 @@ void Operators::request_join(std::uint32_t index, std::string contact) {
   Process* asked = contact_at(contact);
   if (asked == nullptr) return retry_later(index, {});
   const store::Identity& identity = joiner.durable().identity;
-  net::JoinCall call;
-  call.node = identity.node;
-  call.join_token = identity.join_token;
-  call.replace = identity.replace;
-  call.learner = identity.learner;
-  call.addresses = joiner.addresses();
+  net::JoinCall call = replica::join_call(identity, joiner.addresses());
   call.newest_format = joiner.newest_format();
   simulation_.network.client_call(
       *asked, call, kCallTimeout,
@@ -148,8 +144,7 @@ void Operators::admitted(Process& joiner, const net::JoinReply& reply) {
   require(identity.incarnation.value == 0 || identity.incarnation == reply.self.incarnation ||
               !simulation_.is_member(joiner),
           "a node got two incarnations for one join token");
-  identity.incarnation = reply.self.incarnation;
-  identity.cluster_id = reply.cluster_id;
+  identity = replica::admitted_as(identity, reply);
   joiner.start();
 }
 
