@@ -4,6 +4,7 @@ ticketd_library(replica
           replica.cpp replica_host.cpp restoration.cpp services.cpp verifier.cpp waits.cpp
           members/format_upgrades.cpp members/founding.cpp members/joining.cpp
           members/member_book.cpp members/membership.cpp members/old_members.cpp members/peers.cpp
+          members/standing.cpp
           status/cluster_traffic.cpp status/entry_latency.cpp status/report.cpp
           status/space_advice.cpp
           tickets/duplicate_filter.cpp tickets/forwarder.cpp tickets/reply_conversion.cpp

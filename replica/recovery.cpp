@@ -242,7 +242,7 @@ Result<RecoveryPlan> plan_recovery(store::LmdbDisk& disk, std::uint64_t forward)
 Result<RecoveryPlan> plan_recovery(const store::Opened& opened, services::Records& records,
                                    std::uint64_t forward,
                                    const services::StateMachines& state_machines) {
-  if (!opened.identity || opened.identity->incarnation.value == 0) {
+  if (!opened.identity || !opened.identity->is_admitted()) {
     return Error{"the node in this directory never joined a cluster: there is nothing to recover"};
   }
   RecoveryPlan plan;

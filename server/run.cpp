@@ -176,7 +176,7 @@ Status NodeProcess::open() {
   }
   Status opened =
       disk_.open(std::move(*lock), local_address(options_, transport_->port()), *listening);
-  if (!opened && opened.error().is_damage && store::was_restarted()) exit_code_ = store::kFatalExit;
+  if (!opened && opened.error().is_damage && begin_.follows_damage) exit_code_ = store::kFatalExit;
   if (disk_.was_removed()) exit_code_ = kExitRemoved;
   if (disk_.is_joining()) {
     const bool votes = begin_.how == Begin::How::kJoin && !begin_.learner;
@@ -219,7 +219,9 @@ Result<raft::Addresses> NodeProcess::listen() {
 /// to serve, so its clients wait in the backlog. A node that depends on others may wait for a long
 /// time, so it tells clients that it is not ready.
 void NodeProcess::run_aside(const std::function<void()>& job) {
-  if (!disk_.is_member() || !waits_for_.empty()) front_ends_.turn_away();
+  if (disk_.standing() != replica::Standing::kMember || !waits_for_.empty()) {
+    front_ends_.turn_away();
+  }
   transport_->turn_away();
   bool done = false;
   std::exception_ptr failure;

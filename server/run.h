@@ -12,6 +12,7 @@
 #include "base/durability.h"
 #include "http/options.h"
 #include "raft/types.h"
+#include "replica/members/standing.h"
 #include "server/security/security_options.h"
 
 namespace ticketd::server {
@@ -102,13 +103,7 @@ struct NodeOptions {
 
 /// How the node becomes a member.
 struct Begin {
-  enum class How {
-    kRejoin,
-    kStart,
-    kJoin,
-    /// The node founds or joins a cluster with the other nodes in NodeOptions::cluster.
-    kByList,
-  };
+  using How = replica::StartMode;
   How how = How::kRejoin;
   /// For kStart and kJoin: the id of this node.
   raft::NodeId node;
@@ -123,6 +118,8 @@ struct Begin {
   /// For kRejoin: advice to append to the error if the directory contains no node. Begins with a
   /// space, or is empty.
   std::string advice{};
+  /// True if this program has replaced one that met damage (store::restart()).
+  bool follows_damage = false;
 };
 
 class Signals;

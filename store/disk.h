@@ -36,6 +36,9 @@ struct Identity {
   /// Peer addresses of members. A joining node contacts them until it knows the configuration.
   std::vector<std::string> contacts;
 
+  bool is_admitted() const { return incarnation.value != 0; }
+  /// Returns true if the node was a member before its cluster opened for requests.
+  bool is_founder() const { return join_token == 0; }
   bool operator==(const Identity&) const = default;
 };
 
@@ -46,6 +49,7 @@ struct AppliedState {
 };
 
 /// What a data directory contained when it was opened, after the journal was replayed and verified.
+/// replica::standing_of() says what it means for the node.
 struct Opened {
   /// Unset for a new directory.
   std::optional<Identity> identity;

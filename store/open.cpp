@@ -308,7 +308,7 @@ Result<OpenStore> open_prepared(const DiskOptions& options) {
   }
   store.opened = *std::move(opened);
   // A node that never joined a cluster has acknowledged nothing.
-  const bool promised = store.opened.identity && store.opened.identity->incarnation.value != 0;
+  const bool promised = store.opened.identity && store.opened.identity->is_admitted();
   store.opened.must_rejoin = (ending == Ending::kPower || !store.opened.doubt.empty()) && promised;
   if (!store.opened.must_rejoin) {
     if (Status removed = remove_file(in_directory(options.path, kFlushFailedFile)); !removed) {

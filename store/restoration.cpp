@@ -76,7 +76,7 @@ Status write(const DiskOptions& options, SnapshotReader& snapshot, const Foundin
 bool may_restore(const std::string& path) {
   if (!holds_data(path) || is_half_restored(path)) return true;
   const std::optional<Identity> identity = identity_in(in_directory(path, kDatabaseFile));
-  return identity && identity->incarnation.value == 0;
+  return identity && !identity->is_admitted();
 }
 
 Status restore(DirectoryLock lock, const DiskOptions& options, SnapshotReader& snapshot,

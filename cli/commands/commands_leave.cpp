@@ -83,7 +83,7 @@ Result<Leaver> running_leaver(const store::Holder& holder, const std::string& pa
 }
 
 Result<Leaver> stopped_leaver(const StoredNode& stored, const Directory& directory) {
-  if (!stored.identity || stored.identity->incarnation.value == 0) {
+  if (!stored.identity || !stored.identity->is_admitted()) {
     return Error{"the node in " + directory.in_words() +
                  " never finished joining. If the cluster lists this node in `ticketd status`, "
                  "remove it with `ticketd remove ID`. Then run " +

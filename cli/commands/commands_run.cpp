@@ -45,7 +45,8 @@ int run_here(const RunCommand& command, const ReadAgain& read_again,
                              return configuration.reload();
                            }});
   server::Begin begin = command.begin;
-  begin.force = begin.force && !store::was_restarted();
+  begin.follows_damage = store::was_restarted();
+  begin.force = begin.force && !begin.follows_damage;
   bool published = true;
   const int code = server::run_node(command.node, begin, signals, [&] {
     if (pid_file) {
@@ -73,8 +74,9 @@ bool cannot_run(const RunCommand& command) {
 }  // namespace
 
 int run(const RunCommand& command, const ReadAgain& read_again) {
+  const bool is_first_program = !store::was_restarted();
   // With --daemonize, this process must still receive signals, to forward them to the daemon.
-  const bool forks = command.daemonize && !store::was_restarted();
+  const bool forks = command.daemonize && is_first_program;
   if (!forks) server::hold_signals();
   std::optional<PidFile> pid_file;
   if (!command.pid_file.empty()) {
@@ -85,7 +87,7 @@ int run(const RunCommand& command, const ReadAgain& read_again) {
   const std::string& path = command.node.path;
   const std::string log_file = path + "/ticketd.log";
   if (!forks || cannot_run(command)) {
-    store::allow_restart(!store::was_restarted());  // MemberDisk must count the last one first
+    store::allow_restart(is_first_program);  // MemberDisk must count the last one first
     const bool is_daemon = command.daemonize && !forks;
     return run_here(command, read_again, std::move(pid_file), is_daemon ? log_file : "", [] {});
   }

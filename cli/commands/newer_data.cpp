@@ -135,7 +135,7 @@ void NewerData::read_directory(const std::string& path) {
     if (!fs::exists(store::in_directory(path, store::kJournalFile), ignored)) return;
     return note(source, Error{"its database is damaged or inaccessible"});
   }
-  if (identity->incarnation.value == 0 || !is_related(identity->cluster_id, source)) return;
+  if (!identity->is_admitted() || !is_related(identity->cluster_id, source)) return;
   if (const auto running = store::DirectoryLock::holder(path)) {
     // The files of a running node may change at any time, so ask the node instead.
     replica::RecoveryPlan only_address;

@@ -33,7 +33,7 @@ bool may_be_later(std::uint64_t one, std::uint64_t other) {
 }
 
 std::vector<std::string> old_addresses(const store::Identity& identity) {
-  return identity.join_token == 0 ? identity.contacts : std::vector<std::string>();
+  return identity.is_founder() ? identity.contacts : std::vector<std::string>();
 }
 
 bool OldMembers::heard(std::uint64_t cluster_id, raft::NodeId node, const std::string& address,

@@ -57,8 +57,13 @@ std::vector<std::string> addresses_of_others(const store::Opened& opened) {
   return {addresses.begin(), addresses.end()};
 }
 
+bool stays_learner(const store::Opened& opened) {
+  const std::optional<raft::Member> self = replica::stored_member(opened);
+  return self ? self->stays_learner() : opened.identity->learner;
+}
+
 /// What the cluster knows about a node that may have lost acknowledged data.
-struct Standing {
+struct ClusterView {
   /// True if the node was removed or replaced while it was down.
   bool removed = false;
   bool learner = false;
@@ -66,20 +71,20 @@ struct Standing {
 
 /// Asks the cluster whether the node is still a member. Assumes yes if there is no answer, as when
 /// the cluster has no leader or was replaced by `ticketd recover`.
-Standing standing_of(const store::Identity& before, const store::Identity& asking,
-                     const PeerSecurity& security) {
-  Standing standing{false, asking.learner};
+ClusterView ask_about(const store::Identity& before, const store::Identity& asking,
+                      const PeerSecurity& security) {
+  ClusterView view{false, asking.learner};
   net::Client client{kSearchTime, security.now()};
   client.expect_cluster(before.cluster_id);
   const auto reply = client.call_leader(asking.contacts, net::MembersCall{});
   const auto* members = reply ? std::get_if<net::MembersReply>(&*reply) : nullptr;
-  if (members == nullptr) return standing;
+  if (members == nullptr) return view;
   const raft::Configuration& configuration = members->configuration.configuration;
   const raft::Member* bearer = configuration.find_node(before.node);
-  if (bearer != nullptr) standing.learner = bearer->stays_learner();
-  standing.removed = configuration.find({before.node, before.incarnation}) == nullptr &&
+  if (bearer != nullptr) view.learner = bearer->stays_learner();
+  view.removed = configuration.find({before.node, before.incarnation}) == nullptr &&
                      (bearer == nullptr || bearer->join_token != asking.join_token);
-  return standing;
+  return view;
 }
 
 /// Asks repeatedly until a member admits this node or refuses it permanently.
@@ -137,9 +142,7 @@ std::vector<net::Peer> others_in(const net::JoinReply& reply) {
 
 Result<store::DirectoryLock> take_directory(const std::string& path, const Begin& begin) {
   if (Status access = store::check_access(path); !access) return access.error();
-  if (begin.how == Begin::How::kRejoin && !store::holds_data(path)) {
-    return Error{"No database available. Please start or join a cluster." + begin.advice};
-  }
+  if (begin.how == Begin::How::kRejoin && !store::holds_data(path)) return no_database(begin);
   return take(path);
 }
 
@@ -150,37 +153,36 @@ Result<store::DirectoryLock> start_over(store::DirectoryLock lock) {
   return take(path);
 }
 
-Status settle_identity(store::LmdbDisk& disk, const std::string& path, const Begin& begin,
-                       const raft::Addresses& addresses) {
-  const auto& held = disk.opened().identity;
-  if (held) {
-    if (begin.how == Begin::How::kRejoin || begin.how == Begin::How::kByList) return {};
-    if (held->node != begin.node) {
-      return Error{"the data directory " + path + " holds node " + number(held->node) +
-                   ", not node " + number(begin.node) +
-                   ": choose another --path, or add --force to destroy the existing data"};
-    }
-    if (begin.learner && !needs_admission(disk.opened()) && !stays_learner(disk.opened())) {
-      return Error{"node " + number(held->node) +
-                   " is a voter, and cannot become a learner directly: run `ticketd leave`, then "
-                   "join again"};
-    }
-    logger::info("{} already contains node {}: resuming it", path, held->node.value);
-    return {};
+Error no_database(const Begin& begin) {
+  return Error{"No database available. Please start or join a cluster." + begin.advice};
+}
+
+Status check_identity(const store::Opened& opened, const std::string& path, const Begin& begin) {
+  if (begin.how == Begin::How::kRejoin || begin.how == Begin::How::kByList) return {};
+  const raft::NodeId held = opened.identity->node;
+  if (held != begin.node) {
+    return Error{"the data directory " + path + " holds node " + number(held) + ", not node " +
+                 number(begin.node) +
+                 ": choose another --path, or add --force to destroy the existing data"};
   }
+  const bool is_member = replica::standing_of(opened) == replica::Standing::kMember;
+  if (begin.learner && is_member && !stays_learner(opened)) {
+    return Error{"node " + number(held) +
+                 " is a voter, and cannot become a learner directly: run `ticketd leave`, then "
+                 "join again"};
+  }
+  logger::info("{} already contains node {}: resuming it", path, held.value);
+  return {};
+}
+
+Status apply_to_join(store::LmdbDisk& disk, const Begin& begin) {
   store::Identity identity;
   identity.node = begin.node;
-  if (begin.how == Begin::How::kJoin) {
-    identity.join_token = replica::random_id();
-    identity.replace = begin.replace;
-    identity.learner = begin.learner;
-    identity.contacts = {begin.contact};
-    return disk.set_identity(identity);
-  }
-  if (begin.how == Begin::How::kRejoin) {
-    return Error{"No database available. Please start or join a cluster." + begin.advice};
-  }
-  return found_cluster(disk, begin.node, addresses, {});
+  identity.join_token = replica::random_id();
+  identity.replace = begin.replace;
+  identity.learner = begin.learner;
+  identity.contacts = {begin.contact};
+  return disk.set_identity(identity);
 }
 
 Status found_cluster(store::LmdbDisk& disk, raft::NodeId node, const raft::Addresses& addresses,
@@ -196,18 +198,6 @@ Status found_cluster(store::LmdbDisk& disk, raft::NodeId node, const raft::Addre
   // Use the newest log format. A new cluster never needs a rollback to an older release.
   const raft::Configuration first({self}, raft::kNewestLogFormat);
   return disk.bootstrap(identity, founders.empty() ? first : first.closed_for(founders));
-}
-
-bool needs_admission(const store::Opened& opened) {
-  // A node with an empty log asks again even if it was already admitted. It does not know the
-  // members yet, and they may have an outdated address for it. Repeating the request is harmless,
-  // because the cluster recognizes the join token and only updates the address.
-  return opened.identity->incarnation.value == 0 || opened.restored.last_index.value == 0;
-}
-
-bool stays_learner(const store::Opened& opened) {
-  const std::optional<raft::Member> self = replica::stored_member(opened);
-  return self ? self->stays_learner() : opened.identity->learner;
 }
 
 std::chrono::milliseconds time_to_join(const NodeOptions& options) {
@@ -250,10 +240,10 @@ Result<Admission> ask_for_readmission(store::LmdbDisk& disk, const raft::Address
           ? "a power cut or a failed flush may have lost data that this node acknowledged"
           : opened.doubt);
   store::Identity asking = *opened.readmission;
-  Standing standing;
-  run_blocking([&] { standing = standing_of(*opened.identity, asking, security); });
-  if (standing.removed) return Admission{"this node was removed from the cluster", true, {}};
-  asking.learner = standing.learner;
+  ClusterView view;
+  run_blocking([&] { view = ask_about(*opened.identity, asking, security); });
+  if (view.removed) return Admission{"this node was removed from the cluster", true, {}};
+  asking.learner = view.learner;
   // An old or damaged copy must not displace the node from which it was copied.
   return ask(asking, !opened.doubt.empty(), addresses, run_blocking, security, time,
              [&](const store::Identity& admitted) { return disk.start_over(admitted); });

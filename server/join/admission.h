@@ -23,20 +23,19 @@ Result<store::DirectoryLock> take_directory(const std::string& path, const Begin
 /// Destroys the data in the directory, and locks it again.
 Result<store::DirectoryLock> start_over(store::DirectoryLock lock);
 
-/// Gives the disk an identity, unless it already has one: founds a new cluster, or prepares to join
-/// one. Fails if the disk belongs to a node with a different id. The result is durable.
-Status settle_identity(store::LmdbDisk& disk, const std::string& path, const Begin& begin,
-                       const raft::Addresses& addresses);
+/// Returns the error for a directory that has no node to start.
+Error no_database(const Begin& begin);
+
+/// Fails if `start` or `join` asks for a different node than the one in the directory.
+Status check_identity(const store::Opened& opened, const std::string& path, const Begin& begin);
+
+/// Stores the request of `join` on an empty disk.
+Status apply_to_join(store::LmdbDisk& disk, const Begin& begin);
 
 /// Makes an empty disk the first member of a new cluster. If `founders` is not empty, the cluster
 /// stays closed until these addresses have joined.
 Status found_cluster(store::LmdbDisk& disk, raft::NodeId node, const raft::Addresses& addresses,
                      const std::vector<std::string>& founders);
-
-/// Returns true if the node must ask the cluster to admit it, possibly again.
-bool needs_admission(const store::Opened& opened);
-/// Returns true if the newest configuration on the disk lists this node as a permanent learner.
-bool stays_learner(const store::Opened& opened);
 
 /// The result of asking to join.
 struct Admission {

@@ -68,15 +68,6 @@ ListEntry::ListEntry(const NodeOptions& options, const PeerSecurity& security,
   node_.may_found = options.found;
 }
 
-/// A node that already has an identity must still call enter() if it has acknowledged nothing.
-/// There are two such cases: `ticketd join` is still waiting for admission, or the node has neither
-/// log entries nor a join token. The token is missing if the node joined before its cluster opened
-/// (see enter()).
-bool ListEntry::is_needed(const store::Opened& opened) {
-  return !opened.identity || opened.identity->incarnation.value == 0 ||
-         (opened.restored.last_index.value == 0 && opened.identity->join_token == 0);
-}
-
 void ListEntry::wait_for(const std::string& reason) {
   const Clock::time_point now = Clock::now();
   if (reason != reason_) waits_(reason);
@@ -173,8 +164,7 @@ Result<ListEntry::Entered> ListEntry::enter(
     if (!joined) continue;
     const raft::Configuration& configuration = joined->configuration.configuration;
     store::Identity identity = replica::admitted_as({}, *joined);
-    // Store the join token only if the cluster has opened, because otherwise it may never open. A
-    // node that restarts without a token searches the --cluster list again (see is_needed()).
+    // A founder stores no join token. If it restarts, its standing leads it to the list again.
     const State state = replica::state_of(configuration, joined->self, true);
     if (state != State::kClosed) {
       identity.join_token = configuration.find(joined->self)->join_token;

@@ -39,9 +39,6 @@ class ListEntry {
             RunBlocking run_blocking, std::function<void(const std::string&)> waits,
             std::function<bool()> take_permission);
 
-  /// Returns true if the node on this disk has never been a member of an open cluster, and so must
-  /// call enter().
-  static bool is_needed(const store::Opened& opened);
   /// Fails if the node could found an unprotected cluster and --open-access is not set. Joining an
   /// existing unprotected cluster is allowed.
   Status check_protection();

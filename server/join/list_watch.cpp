@@ -26,13 +26,16 @@ net::Probed probe_reply(const store::Opened& opened, const replica::Replica* rep
                         const std::vector<std::string>& list) {
   net::Probed self;
   self.founders = list;
-  if (!opened.identity || (replica == nullptr && ListEntry::is_needed(opened))) return self;
+  const auto step = replica::decide_start(replica::standing_of(opened), Begin::How::kByList);
+  if (!opened.identity || (replica == nullptr && step == replica::StartStep::kFollowList)) {
+    return self;
+  }
   self.cluster_id = opened.identity->cluster_id;
   self.member = {opened.identity->node, opened.identity->incarnation};
   self.state = State::kFull;  // the exact state is unknown until the log is loaded
   if (replica == nullptr) return self;
   const raft::Configuration& newest = replica->node().configuration().configuration;
-  self.state = replica::state_of(newest, self.member, opened.identity->join_token == 0);
+  self.state = replica::state_of(newest, self.member, opened.identity->is_founder());
   if (!newest.empty()) self.founders = newest.founders();
   return self;
 }

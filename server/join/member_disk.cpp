@@ -3,11 +3,11 @@
 #include <asio/post.hpp>
 #include <utility>
 
+#include "base/check.h"
 #include "base/log_event.h"
 #include "base/logger.h"
 #include "replica/services.h"
 #include "server/join/advertised.h"
-#include "server/join/list_entry.h"
 #include "server/loop_writer.h"
 #include "store/files/file_system.h"
 #include "store/files/restart.h"
@@ -15,34 +15,61 @@
 
 namespace ticketd::server {
 
+using replica::Standing;
+using replica::StartStep;
+
 /// Runs before the ports are open, so that clients and members turn to other nodes at once.
 void MemberDisk::prepare(const store::DirectoryLock& lock) {
   repairs_.emplace(lock.path());
-  if (!store::was_restarted() || !store::holds_data(lock.path())) return;
+  if (!begin_.follows_damage || !store::holds_data(lock.path())) return;
   const LogEvent event("damage_found");
   logger::error("restarted because of damaged data: checking everything in {}", lock.path());
   const auto contents = store::verify_directory(lock.path(), replica::machines(), nullptr);
-  damage_ = !contents && contents.error().is_damage ? contents.error().message : "";
+  if (!contents && contents.error().is_damage) damage_ = contents.error().message;
+  was_checked_ = true;
 }
 
 Status MemberDisk::open(store::DirectoryLock lock, const std::string& local,
                         const raft::Addresses& listening) {
   local_ = local;
   addresses_ = listening;
-  if (auto opened = open_or_repair(std::move(lock)); !opened) return opened;
-  if (store::was_restarted()) store::allow_restart(true);
-  if (begin_.how == Begin::How::kByList) {
-    const auto entered = enter_by_list();
-    if (!entered) return entered.error();
-    if (*entered) return {};
+  Status done = open_unless_damaged(std::move(lock));
+  for (bool goes_on = true; done && goes_on;) {
+    const StartStep step = replica::decide_start(standing(), begin_.how);
+    // The previous restart has been counted by now, unless a repair is still to come.
+    if (begin_.follows_damage && step != StartStep::kRepair) store::allow_restart(true);
+    done = take_step(step);
+    goes_on = step == StartStep::kRepair || step == StartStep::kAskForReadmission;
   }
-  return disk_->opened().must_rejoin ? request_readmission() : request_admission();
+  return done;
 }
 
-bool MemberDisk::is_member() const {
-  if (disk_ == nullptr) return false;
-  const store::Opened& opened = disk_->opened();
-  return opened.identity && !opened.must_rejoin && !needs_admission(opened);
+Standing MemberDisk::standing() const {
+  return disk_ != nullptr ? replica::standing_of(disk_->opened()) : Standing::kDamaged;
+}
+
+Status MemberDisk::take_step(StartStep step) {
+  switch (step) {
+    case StartStep::kRefuse:
+      return refuse();
+    case StartStep::kFound:
+      return found_cluster(*disk_, begin_.node, addresses_, {});
+    case StartStep::kApply:
+      if (Status stored = apply_to_join(*disk_, begin_); !stored) return stored;
+      return request_admission();
+    case StartStep::kFollowList:
+      return follow_list();
+    case StartStep::kAskForAdmission:
+      if (Status resumed = resume(); !resumed) return resumed;
+      return request_admission();
+    case StartStep::kAskForReadmission:
+      return request_readmission();
+    case StartStep::kRepair:
+      return repair();
+    case StartStep::kServe:
+      return resume();
+  }
+  UNREACHABLE("unknown step");
 }
 
 store::DiskOptions MemberDisk::disk_options() const {
@@ -57,27 +84,36 @@ store::DiskOptions MemberDisk::disk_options() const {
   return disk_options;
 }
 
-Status MemberDisk::open_or_repair(store::DirectoryLock lock) {
-  const std::optional<std::string> found = std::exchange(damage_, std::nullopt);
-  if (found && !found->empty()) return repair(std::move(lock), *found);
+Status MemberDisk::open_unless_damaged(store::DirectoryLock lock) {
+  if (!damage_.empty()) {
+    damaged_directory_ = std::move(lock);
+    return {};
+  }
   Status opened = open_database(std::move(lock));
   if (!opened && opened.error().is_damage) {
+    damage_ = opened.error().message;
     auto again = take_directory(options_.path, Begin{});
-    return again ? repair(std::move(*again), opened.error().message) : opened;
+    return again ? open_unless_damaged(std::move(*again)) : opened;
   }
-  if (!opened) return opened;
-  if (const std::string& why = disk_->opened().exclusion; !why.empty()) {
-    forbid_repairs(options_.path);
-    return Error{why};
+  if (!opened || !std::exchange(was_checked_, false) || standing() == Standing::kExcluded) {
+    return opened;
   }
-  if (!found) return {};
   // This counts as a repair too, or a disk that fails now and then could restart the node forever.
   const std::string& doubt = disk_->opened().doubt;
   return repairs_->count(doubt.empty() ? "the damage did not last, so it keeps its data" : doubt);
 }
 
+Status MemberDisk::refuse() {
+  if (standing() == Standing::kEmpty) return no_database(begin_);
+  forbid_repairs(options_.path);
+  return Error{disk_->opened().exclusion};
+}
+
 /// Replaces the data with an empty database, whose node then rejoins like any node in doubt.
-Status MemberDisk::repair(store::DirectoryLock lock, const std::string& damage) {
+Status MemberDisk::repair() {
+  store::DirectoryLock lock = *std::exchange(damaged_directory_, std::nullopt);
+  const std::string damage = std::exchange(damage_, "");
+  was_checked_ = false;
   const Result<store::Identity> identity = repairs_->ask_majority(security_, run_blocking_);
   Status begun = identity ? repairs_->count(damage) : identity.error();
   if (begun) begun = store::LmdbDisk::begin_repair(lock, disk_options(), *identity);
@@ -102,20 +138,18 @@ Status MemberDisk::open_database(store::DirectoryLock lock) {
   return {};
 }
 
-/// Follows the --cluster list: determines this node's address, and joins or founds a cluster.
-/// Returns false if the node was a member already.
-Result<bool> MemberDisk::enter_by_list() {
-  ListEntry entry(options_, security_, process_, run_blocking_, callbacks_.waits,
-                  [this] { return std::exchange(is_founding_permitted_, false); });
-  // Answer Probes only after the disk is open. Otherwise a member could be taken for an empty node.
+/// Call this only after the disk is open. Otherwise a member could be taken for an empty node.
+ListEntry MemberDisk::answer_probes() {
   callbacks_.opened();
+  const auto take_permission = [this] { return std::exchange(is_founding_permitted_, false); };
+  return {options_, security_, process_, run_blocking_, callbacks_.waits, take_permission};
+}
+
+Status MemberDisk::follow_list() {
+  ListEntry entry = answer_probes();
   const auto addresses_at = [this](const std::string& own) {
     return addresses_for_entry(options_, addresses_, own);
   };
-  if (!ListEntry::is_needed(disk_->opened())) {
-    addresses_ = addresses_at(entry.find_again(disk_->opened(), callbacks_.needs_others));
-    return false;
-  }
   if (auto protection = entry.check_protection(); !protection) return protection.error();
   callbacks_.needs_others();
   auto entered = entry.enter(*disk_, addresses_at);
@@ -123,29 +157,37 @@ Result<bool> MemberDisk::enter_by_list() {
   addresses_ = addresses_at(entered->address);
   contacts_ = entered->members;
   is_joining_ = !contacts_.empty();
-  return true;
+  return {};
 }
 
-/// Founds or joins a cluster, unless the node is a member already.
+/// Determines the addresses of a node that has an identity and a --cluster list.
+void MemberDisk::find_on_list() {
+  if (begin_.how != Begin::How::kByList) return;
+  const std::string own = answer_probes().find_again(disk_->opened(), callbacks_.needs_others);
+  addresses_ = addresses_for_entry(options_, addresses_, own);
+}
+
+Status MemberDisk::resume() {
+  find_on_list();
+  is_joining_ = begin_.how == Begin::How::kJoin;
+  return check_identity(disk_->opened(), options_.path, begin_);
+}
+
 Status MemberDisk::request_admission() {
-  if (auto settled = settle_identity(*disk_, options_.path, begin_, addresses_); !settled) {
-    return settled;
-  }
-  const bool needed = needs_admission(disk_->opened());
-  is_joining_ = begin_.how == Begin::How::kJoin || needed;
-  if (!needed) return {};
+  is_joining_ = true;
   auto admission = ask_for_admission(*disk_, addresses_, begin_, run_blocking_, security_,
                                      time_to_join(options_));
   if (!admission) return admission.error();
   contacts_ = admission->members;
   if (admission->refusal.empty()) return {};
-  if (disk_->opened().identity->incarnation.value == 0) destroy();
+  if (standing() == Standing::kApplying) destroy();
   return Error{admission->refusal};
 }
 
 /// Rejoins as a new incarnation, because the old incarnation may have lost votes and acknowledged
 /// entries. Then opens the disk again.
 Status MemberDisk::request_readmission() {
+  find_on_list();
   auto admission =
       ask_for_readmission(*disk_, addresses_, run_blocking_, security_, time_to_join(options_));
   if (!admission) return admission.error();
@@ -157,7 +199,7 @@ Status MemberDisk::request_readmission() {
   disk_.reset();
   auto lock = take_directory(options_.path, Begin{});
   if (!lock) return lock.error();
-  return open(std::move(*lock), local_, addresses_);
+  return open_unless_damaged(std::move(*lock));
 }
 
 void MemberDisk::destroy() {

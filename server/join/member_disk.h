@@ -1,5 +1,4 @@
-// Opens the disk of a node. If the node is not a member yet, founds a cluster, joins one, or
-// follows the --cluster list.
+// Opens the disk of a node, and takes the steps that its standing requires before it can serve.
 #pragma once
 
 #include <asio/io_context.hpp>
@@ -12,7 +11,9 @@
 
 #include "net/exchange.h"
 #include "raft/configuration.h"
+#include "replica/members/standing.h"
 #include "server/join/admission.h"
+#include "server/join/list_entry.h"
 #include "server/join/repair.h"
 #include "server/run.h"
 #include "server/security/peer_security.h"
@@ -68,8 +69,8 @@ class MemberDisk {
   const raft::Addresses& addresses() const { return addresses_; }
   /// The members that admitted this node.
   const std::vector<net::Peer>& contacts() const { return contacts_; }
-  /// Returns true if the node can serve without being admitted or readmitted first.
-  bool is_member() const;
+  /// Requires that open() has begun.
+  replica::Standing standing() const;
   /// Returns true while the node is joining a cluster.
   bool is_joining() const { return is_joining_; }
 
@@ -80,9 +81,14 @@ class MemberDisk {
  private:
   Status open_database(store::DirectoryLock lock);
   store::DiskOptions disk_options() const;
-  Status open_or_repair(store::DirectoryLock lock);
-  Status repair(store::DirectoryLock lock, const std::string& damage);
-  Result<bool> enter_by_list();
+  Status open_unless_damaged(store::DirectoryLock lock);
+  Status take_step(replica::StartStep step);
+  Status refuse();
+  Status repair();
+  ListEntry answer_probes();
+  Status follow_list();
+  void find_on_list();
+  Status resume();
   Status request_admission();
   Status request_readmission();
 
@@ -98,8 +104,11 @@ class MemberDisk {
   raft::Addresses addresses_;
   std::unique_ptr<store::LmdbDisk> disk_;
   std::optional<Repairs> repairs_;
-  /// Set after a restart, until open() has acted on it. Empty if the check has found no damage.
-  std::optional<std::string> damage_;
+  /// What is damaged, and the directory's lock. Both are set until a repair has opened `disk_`.
+  std::string damage_;
+  std::optional<store::DirectoryLock> damaged_directory_;
+  /// True if prepare() has checked all data.
+  bool was_checked_ = false;
   std::vector<net::Peer> contacts_;
   bool is_joining_ = false;
   bool was_removed_ = false;

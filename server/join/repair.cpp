@@ -13,7 +13,6 @@
 #include "base/times.h"
 #include "net/client.h"
 #include "replica/members/joining.h"
-#include "replica/members/random_id.h"
 #include "store/directory.h"
 #include "store/files/durable.h"
 #include "store/files/file.h"
@@ -128,7 +127,6 @@ Result<store::Identity> Repairs::ask_majority(const PeerSecurity& security,
   if (members->configuration.configuration.find_node(member->node) == nullptr) {
     return Error{"The node keeps its data, because it was removed from the cluster"};
   }
-  member->join_token = replica::random_id();  // without one, it would count as an empty node
   return *member;
 }
 

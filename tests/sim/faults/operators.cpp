@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "replica/members/joining.h"
+#include "replica/members/standing.h"
 #include "replica/replica.h"
 #include "services/ticket/command.h"
 #include "tests/sim/simulation.h"
@@ -81,12 +82,16 @@ void Operators::restart(Process& process) {
   if (process.state() != Process::State::kDown || process.removed()) return;
   if (simulation_.minority.must_stay_down(process)) return;
   choose_release(process);
-  const DurableState& durable = process.durable();
-  const bool admitted = durable.identity.incarnation.value != 0 && durable.last_index().value != 0;
-  if (admitted) {
+  const store::Identity& identity = process.durable().identity;
+  store::Opened opened;
+  if (identity.is_admitted() || identity.join_token != 0) opened.identity = identity;
+  opened.restored.last_index = process.durable().last_index();
+  const auto step =
+      replica::decide_start(replica::standing_of(opened), replica::StartMode::kRejoin);
+  if (step == replica::StartStep::kServe) {
     ++simulation_.statistics.starts;
     process.start();
-  } else if (durable.identity.join_token != 0) {
+  } else if (step == replica::StartStep::kAskForAdmission) {
     process.set_joining(true);
     request_join(process.index(), {});
   }
