@@ -200,6 +200,12 @@ const std::vector<std::string>& Configuration::founders() const {
   return founders_ ? *founders_ : none;
 }
 
+std::size_t Configuration::voters_and_vacancies() const {
+  std::size_t count = voter_count();
+  for (const Member& member : members()) count += has_vacancy_for(member) ? 1U : 0U;
+  return count;
+}
+
 bool Configuration::is_full() const {
   std::uint64_t place = 1;
   for (const Member& member : members()) {  // in the order of their ids

@@ -51,8 +51,8 @@ struct Member {
   /// If true, the leader promotes this learner as soon as it has caught up. The flag is replicated,
   /// so a promotion survives a change of leader.
   bool promote = false;
-  /// The member that this member replaces (`join --replace`). The replaced member is removed once
-  /// this member is a voter.
+  /// The member that this member replaces (`join --replace`). Stays set until this member
+  /// has taken over its vote.
   std::optional<MemberId> replaces;
   /// A random number that a node chooses and saves before it asks to join. If the node is killed
   /// before it receives the answer, it asks again with the same token, and gets the same
@@ -96,6 +96,13 @@ class Configuration {
   const Member* find_node(NodeId node) const;
   bool is_voter(MemberId id) const;
   std::size_t voter_count() const { return voter_count_; }
+  /// Returns true if the voter that `member` replaces is gone, and `member` does not vote yet. The
+  /// cluster can then afford as few failures as with a dead voter.
+  bool has_vacancy_for(const Member& member) const {
+    return !member.voter && member.replaces && find(*member.replaces) == nullptr;
+  }
+  /// Returns voter_count() plus the number of such members.
+  std::size_t voters_and_vacancies() const;
   /// Number of voters that make a majority.
   std::size_t quorum_size() const { return voter_count() / 2 + 1; }
 

@@ -11,10 +11,6 @@ namespace ticketd::raft {
 
 namespace {
 
-/// A learner that joined to replace an initial member is removed after this many election timeouts
-/// of silence.
-constexpr Micros kAbandonedAfterTimeouts = 5;
-
 /// Returns true if `member` has become a voter, but its predecessor has not been removed yet.
 bool has_to_replace(const Configuration& configuration, const Member& member) {
   return member.voter && member.replaces && configuration.find(*member.replaces) != nullptr;
@@ -195,17 +191,6 @@ bool Node::State::caught_up(MemberId learner) const {
          follower->match_index + kPromotionLag >= log.last_index();
 }
 
-/// Returns true if `learner` joined a new cluster to replace an initial member, but has gone silent
-/// while that member is still alive. This can happen if the learner's node restarts with a
-/// different identity. Such a learner must be removed before the cluster can open for requests.
-bool Node::State::is_abandoned(const Member& learner) const {
-  const Progress* follower = find_follower(learner.id);
-  return !configuration().is_open() && !learner.voter && learner.replaces &&
-         is_live(*learner.replaces) && follower != nullptr &&
-         elapsed(follower->heard_at.value_or(follower->since)) >=
-             kAbandonedAfterTimeouts * options.election_timeout_max;
-}
-
 /// Call this after the current or the committed configuration has changed.
 void Node::State::refresh_followers() {
   std::vector<Progress> followers;
@@ -280,6 +265,41 @@ void Node::State::leave_leadership() {
   become_follower(current_term(), std::nullopt);
 }
 
+/// Returns the next configuration on the member's way to a vote, or nullopt if no step is due.
+///
+/// A replaced voter is removed before its successor is promoted. If both had a vote, a cluster of
+/// three would need three votes, and so depend on the machine that has just failed. Only a closed
+/// cluster promotes first, because it must stay full.
+std::optional<Configuration> Node::State::next_step_for(const Member& member) const {
+  if (has_to_replace(configuration(), member)) {
+    return removed(configuration(), *member.replaces);
+  }
+  if (member.voter || !member.promote) {
+    return std::nullopt;
+  }
+  const bool has_predecessor = member.replaces && !configuration().has_vacancy_for(member);
+  if (has_predecessor && is_live(*member.replaces)) {
+    // If the predecessor has stored its successor's admission, it was only away, and stays.
+    const bool is_back =
+        *member.replaces == self() ||
+        find_follower(*member.replaces)->match_index.value >= member.id.incarnation.value;
+    return is_back ? std::optional(removed(configuration(), member.id)) : std::nullopt;
+  }
+  if (!caught_up(member.id)) {
+    return std::nullopt;
+  }
+  if (has_predecessor && configuration().is_open()) {
+    return configuration().without(*member.replaces);
+  }
+  Member promoted = member;
+  promoted.voter = true;
+  promoted.promote = false;
+  if (!has_predecessor) {
+    promoted.replaces.reset();
+  }
+  return configuration().with(std::move(promoted));
+}
+
 /// Carries out pending promotions and replacements, one configuration change at a time. Also opens
 /// a new cluster for requests once its initial members have joined. Called after every event,
 /// because any event may make the next change possible.
@@ -288,20 +308,8 @@ void Node::State::pursue_intents() {
     return;
   }
   for (const Member& member : configuration().members()) {
-    Configuration next;
-    if (!member.voter && member.promote && caught_up(member.id)) {
-      Member promoted = member;
-      promoted.voter = true;
-      promoted.promote = false;
-      next = configuration().with(std::move(promoted));
-    } else if (has_to_replace(configuration(), member)) {
-      next = removed(configuration(), *member.replaces);
-    } else if (is_abandoned(member)) {
-      next = removed(configuration(), member.id);
-    } else {
-      continue;
-    }
-    if (change_configuration(next)) {
+    const std::optional<Configuration> next = next_step_for(member);
+    if (next && change_configuration(*next)) {
       return;
     }
   }

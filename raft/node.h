@@ -148,8 +148,8 @@ class Node {
   /// as a permanent learner, and `member.promote` is now set, it will be promoted.
   ///
   /// If a different member has the same NodeId, the call is refused unless `replace` is set. With
-  /// `replace`, a learner is replaced immediately. A voter is replaced once the new member has been
-  /// promoted.
+  /// `replace`, a learner is replaced immediately. A voter is replaced once the new member has
+  /// caught up, unless the voter answers again before that.
   Answer<Admitted> add_learner(Time now, Member member, bool replace);
   Answer<Proposed> remove(Time now, MemberId member);
   /// Changes the addresses of a member. Returns index 0, and appends nothing, if the member has

@@ -272,7 +272,7 @@ struct Node::State {
   void refresh_followers();
   void configuration_committed();
   void leave_leadership();
-  bool is_abandoned(const Member& learner) const;
+  std::optional<Configuration> next_step_for(const Member& member) const;
   bool all_founders_hold_it() const;
   void pursue_intents();
 

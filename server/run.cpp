@@ -384,8 +384,12 @@ void NodeProcess::end(replica::End why, const std::string& message) {
   // True if this node is not a voter in the newest configuration, and the cluster is not open yet.
   const bool opens_without =
       !newest.empty() && !newest.is_open() && !newest.is_voter(member_->replica().node().self());
+  // The member that this node was about to replace has answered again.
+  const bool was_turned_back = why == replica::End::kRemoved && disk_.replaces_by_list() &&
+                               !member_->replica().membership().has_joined() &&
+                               !member_->replica().membership().leaving();
   if (is_out && begin_.how == Begin::How::kByList &&
-      (opens_without || probed().state == net::Probed::State::kClosed)) {
+      (opens_without || was_turned_back || probed().state == net::Probed::State::kClosed)) {
     logger::warn("{}", message);
     return asio::post(context_, [this] { forget_cluster(); });
   }

@@ -105,7 +105,9 @@ Verdict join_one_of(const View& view, const std::vector<std::size_t>& members, s
   for (const std::size_t i : members) cluster = std::max(cluster, view.answer(i)->cluster_id);
   Verdict verdict{Act::kJoin, {}, place};
   for (const std::size_t i : members) {
-    if (view.answer(i)->cluster_id == cluster) verdict.contacts.push_back(view.address(i));
+    if (view.answer(i)->cluster_id != cluster) continue;
+    verdict.contacts.push_back(view.address(i));
+    verdict.answering.push_back(view.answer(i)->member);
   }
   return verdict;
 }
@@ -229,15 +231,25 @@ State state_of(const raft::Configuration& newest, raft::MemberId self, bool join
   return newest.find(self) != nullptr || joined_early ? State::kClosed : State::kFull;
 }
 
-Applicant applicant(const raft::Configuration& members, const std::string& address,
-                    std::size_t place) {
+std::optional<Applicant> applicant(const raft::Configuration& members, const std::string& address,
+                                   const Verdict& verdict) {
+  std::optional<Applicant> displaced;
+  bool is_taken = false;
   for (const raft::Member& member : members.members()) {
-    if (member.addresses.peer == address) return {member.id.node, true, member.stays_learner()};
+    const Applicant successor{member.id.node, true, member.stays_learner()};
+    if (std::ranges::count(verdict.answering, member.id.node, &raft::MemberId::node) > 0) {
+      is_taken = is_taken || member.addresses.peer == address;
+    } else if (member.addresses.peer == address) {
+      return successor;
+    } else if (std::ranges::count(verdict.contacts, member.addresses.peer) > 0) {
+      displaced = successor;  // another member has its address, so the two have swapped
+    }
   }
-  raft::NodeId node(place + 1);
-  if (!members.is_open()) return {node, members.find_node(node) != nullptr};
+  if (is_taken) return std::nullopt;
+  raft::NodeId node(verdict.place + 1);
+  if (!members.is_open()) return Applicant{node, members.find_node(node) != nullptr};
   while (members.find_node(node) != nullptr) ++node;
-  return {node, false};
+  return displaced.value_or(Applicant{node});
 }
 
 std::string obstacle_to_joining(const raft::Node& leader, raft::Time now,
@@ -254,7 +266,8 @@ std::string obstacle_to_joining(const raft::Node& leader, raft::Time now,
       return "an initial member of a new cluster must join as a voter, not as a learner";
   }
   const raft::Member* before = configuration.find_node(call.node);
-  if (!call.spare_living || before == nullptr || before->join_token == call.join_token) return {};
+  if (before == nullptr || before->join_token == call.join_token) return {};
+  if (!call.replace || !call.spare_living) return {};
   const auto followers = leader.followers(now);
   const bool lives =
       before->id == leader.self() ||

@@ -61,6 +61,8 @@ struct Verdict {
   /// For kFound and kJoin: position of this node on the list, counted from 0.
   std::size_t place = 0;
   std::vector<std::string> contacts{};
+  /// For kJoin: the member that has answered at each of the contacts.
+  std::vector<raft::MemberId> answering{};
 };
 
 /// Returns the node's position on the list, counted from 0, or nullopt if no probe has reached the
@@ -79,13 +81,15 @@ net::Probed::State state_of(const raft::Configuration& newest, raft::MemberId se
 /// The identity with which a node on the list asks to join.
 struct Applicant {
   raft::NodeId node;
-  /// True if the node replaces a member that had the same address and has lost its disk.
+  /// True if the node replaces a member that has lost its disk.
   bool replace = false;
   /// True if the replaced member was a permanent learner.
   bool learner = false;
 };
-Applicant applicant(const raft::Configuration& members, const std::string& address,
-                    std::size_t place);
+/// Returns nullopt while the member with this address answers at another one: either names are
+/// outdated, or the leader has yet to store that the member has moved.
+std::optional<Applicant> applicant(const raft::Configuration& members, const std::string& address,
+                                   const Verdict& verdict);
 
 /// Returns the reason why the leader must refuse this join: either the cluster is not open yet, or
 /// the member that the node would replace is alive. Returns an empty string if the node may join.

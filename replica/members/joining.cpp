@@ -8,6 +8,7 @@ net::JoinCall join_call(const store::Identity& asking, const raft::Addresses& ad
           .replace = asking.replace,
           .addresses = addresses,
           .newest_format = raft::kNewestLogFormat,
+          .spare_living = true,
           .learner = asking.learner};
 }
 

@@ -93,7 +93,7 @@ std::variant<net::JoinReply, Admission> wait_for_decision(const std::vector<std:
                                                           const PeerSecurity& security,
                                                           std::chrono::milliseconds time) {
   // The old incarnation of a restarted node seems alive for a moment.
-  const auto final_from = std::chrono::steady_clock::now() + (call.spare_living ? time : 0 * time);
+  const auto final_from = std::chrono::steady_clock::now() + (call.replace ? time : 0 * time);
   while (true) {
     net::Client client{time, security.now()};
     auto reply = client.call_leader(contacts, call);
@@ -112,15 +112,12 @@ std::variant<net::JoinReply, Admission> wait_for_decision(const std::vector<std:
   }
 }
 
-/// Asks to join with the identity `asking`. If admitted, calls `store` with the new identity. See
-/// net::JoinCall for `spare_living`.
-Result<Admission> ask(const store::Identity& asking, bool spare_living,
-                      const raft::Addresses& addresses,
+/// Asks to join with the identity `asking`. If admitted, calls `store` with the new identity.
+Result<Admission> ask(const store::Identity& asking, const raft::Addresses& addresses,
                       const RunBlocking& run_blocking, const PeerSecurity& security,
                       std::chrono::milliseconds time,
                       const std::function<Status(const store::Identity&)>& store) {
-  net::JoinCall call = replica::join_call(asking, addresses);
-  call.spare_living = spare_living;
+  const net::JoinCall call = replica::join_call(asking, addresses);
   logger::info("asking {} to join", with_commas(asking.contacts));
   std::variant<net::JoinReply, Admission> decision;
   run_blocking([&] { decision = wait_for_decision(asking.contacts, call, security, time); });
@@ -210,7 +207,7 @@ Result<Admission> ask_for_admission(store::LmdbDisk& disk, const raft::Addresses
   store::Identity identity = *disk.opened().identity;
   identity.replace = identity.replace || begin.replace;
   if (begin.how == Begin::How::kJoin) identity.learner = begin.learner;
-  return ask(identity, false, addresses, run_blocking, security, time,
+  return ask(identity, addresses, run_blocking, security, time,
              [&](const store::Identity& admitted) { return disk.set_identity(admitted); });
 }
 
@@ -244,8 +241,7 @@ Result<Admission> ask_for_readmission(store::LmdbDisk& disk, const raft::Address
   run_blocking([&] { view = ask_about(*opened.identity, asking, security); });
   if (view.removed) return Admission{"this node was removed from the cluster", true, {}};
   asking.learner = view.learner;
-  // An old or damaged copy must not displace the node from which it was copied.
-  return ask(asking, !opened.doubt.empty(), addresses, run_blocking, security, time,
+  return ask(asking, addresses, run_blocking, security, time,
              [&](const store::Identity& admitted) { return disk.start_over(admitted); });
 }
 

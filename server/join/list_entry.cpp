@@ -169,6 +169,7 @@ Result<ListEntry::Entered> ListEntry::enter(
     if (state != State::kClosed) {
       identity.join_token = configuration.find(joined->self)->join_token;
     }
+    identity.replace = configuration.find(joined->self)->replaces.has_value();
     identity.learner = configuration.find(joined->self)->stays_learner();
     if (Status stored = disk.set_identity(identity); !stored) return stored.error();
     wait_for("");
@@ -188,12 +189,18 @@ std::optional<net::JoinReply> ListEntry::ask(const replica::Verdict& verdict,
     reply = client.call_leader(verdict.contacts, net::MembersCall{});
     const auto* members = reply ? std::get_if<net::MembersReply>(&*reply) : nullptr;
     if (members == nullptr) return;
-    const replica::Applicant self =
-        replica::applicant(members->configuration.configuration, addresses.peer, verdict.place);
-    net::JoinCall call = replica::join_call(
-        {self.node, {}, 0, replica::random_id(), self.replace, self.learner, {}}, addresses);
-    call.spare_living = true;
-    reply = client.call_leader(verdict.contacts, call);
+    const auto self =
+        replica::applicant(members->configuration.configuration, addresses.peer, verdict);
+    if (!self) {
+      reply = Error{"the member at " + addresses.peer + " answers at another address"};
+      return;
+    }
+    store::Identity asking;
+    asking.node = self->node;
+    asking.join_token = replica::random_id();
+    asking.replace = self->replace;
+    asking.learner = self->learner;
+    reply = client.call_leader(verdict.contacts, replica::join_call(asking, addresses));
   });
   const auto* joined = reply ? std::get_if<net::JoinReply>(&*reply) : nullptr;
   if (joined != nullptr && joined->configuration.configuration.find(joined->self) != nullptr) {

@@ -157,6 +157,7 @@ Status MemberDisk::follow_list() {
   addresses_ = addresses_at(entered->address);
   contacts_ = entered->members;
   is_joining_ = !contacts_.empty();
+  replaces_by_list_ = disk_->opened().identity->replace;
   return {};
 }
 

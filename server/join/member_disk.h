@@ -73,6 +73,8 @@ class MemberDisk {
   replica::Standing standing() const;
   /// Returns true while the node is joining a cluster.
   bool is_joining() const { return is_joining_; }
+  /// Returns true if the node was empty, and its --cluster list has told it whom to replace.
+  bool replaces_by_list() const { return replaces_by_list_; }
 
   /// Deletes the node's data, so that the next attempt starts from scratch. Used if the cluster has
   /// refused the node, or has never opened.
@@ -111,6 +113,7 @@ class MemberDisk {
   bool was_checked_ = false;
   std::vector<net::Peer> contacts_;
   bool is_joining_ = false;
+  bool replaces_by_list_ = false;
   bool was_removed_ = false;
   bool is_founding_permitted_ = false;
 };

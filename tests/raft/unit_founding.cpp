@@ -41,14 +41,12 @@ TEST_CASE("a new cluster accepts no requests until all initial members have join
 
 TEST_CASE("if a live initial member has a silent replacement, the replacement is removed") {
   Member replacement;
-  replacement.id = {NodeId(2), Incarnation(9)};
+  replacement.id = {NodeId(2), Incarnation(2)};
   replacement.promote = true;
   replacement.replaces = member(2);
   replacement.addresses.peer = "b:1";
   Stage stage(with_log_of(closed({1, 2, 3}).with(replacement)));
   stage.lead({2, 3});
-  CHECK(stage.node().configuration().configuration.find(replacement.id));
-  stage.pass_heard_by(5'000'000, {2, 3});
   CHECK_FALSE(stage.node().configuration().configuration.find(replacement.id));
   stage.acknowledge({2, 3});
   CHECK(is_open(stage));

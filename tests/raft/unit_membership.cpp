@@ -178,22 +178,47 @@ TEST_CASE("a joining node cannot use the id of an existing member, even if that 
   }
 }
 
-TEST_CASE("a replaced voter is removed only after its replacement has become a voter") {
+TEST_CASE("no step of a replacement needs the new member for its commit") {
+  Stage stage;
+  stage.lead({2});
+  const auto committed = [&] { return stage.node().committed_configuration().configuration; };
+  const MemberId id = admit(stage, joiner(3, 77), {2}, true);
+  CHECK(committed().is_voter(member(3)));
+  catch_up(stage, id);
+  stage.acknowledge({2});
+  CHECK(!committed().find(member(3)));
+  CHECK(committed().voter_count() == 2);
+  CHECK(committed().voters_and_vacancies() == 3);
+  catch_up(stage, id);
+  stage.acknowledge({2});
+  CHECK(committed().is_voter(id));
+  CHECK(committed().voters_and_vacancies() == 3);
+  CHECK(committed().find(id)->replaces == std::nullopt);
+}
+
+TEST_CASE("a voter that answers again keeps its place, and its replacement is removed") {
   Stage stage;
   stage.lead({2});
   const MemberId id = admit(stage, joiner(3, 77), {2}, true);
-  CHECK(stage.node().configuration().configuration.members().size() == 4);
-  CHECK(stage.node().configuration().configuration.is_voter(member(3)));
+  const Index admitted = stage.node().last_index();
+  stage.receive(3, stored(1, 1));
   catch_up(stage, id);
-  CHECK(stage.node().configuration().configuration.voter_count() == 4);
-  stage.acknowledge({2});
-  // Member 3 is not removed yet, because the promotion of its replacement is still uncommitted.
-  CHECK(stage.node().configuration().configuration.find(member(3)));
-  catch_up(stage, id);
+  CHECK(stage.node().last_index() == admitted);
+  stage.acknowledge({3});
+  CHECK(stage.node().configuration().configuration == voters({1, 2, 3}));
+}
+
+TEST_CASE("a leader finishes a replacement in which an earlier release has promoted first") {
+  Member promoted = joiner(3, 77);
+  promoted.id.incarnation = Incarnation(9);
+  promoted.voter = true;
+  promoted.promote = false;
+  promoted.replaces = member(3);
+  Start start;
+  start.configuration = voters({1, 2, 3, 4}).with(promoted);
+  Stage stage(start);
+  stage.lead({2, 4});
   CHECK(!stage.node().configuration().configuration.find(member(3)));
-  CHECK(stage.node().configuration().configuration.find(id)->replaces == std::nullopt);
-  stage.acknowledge({2});
-  CHECK(stage.node().committed_configuration().configuration.voter_count() == 3);
 }
 
 TEST_CASE("a learner that joined to replace a member, but never caught up, can be replaced too") {

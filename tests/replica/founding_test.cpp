@@ -221,13 +221,27 @@ TEST_CASE("state_of() returns kClosed only if the cluster has certainly never ac
 TEST_CASE("a joining node reuses the id of the member at its address, or else takes a free id") {
   const raft::Configuration open =
       raft::Configuration({member(1, 1, true), member(2, 5, true)}, raft::kNewestLogFormat);
-  CHECK(applicant(open, "b:1", 1).node == raft::NodeId(2));
-  CHECK(applicant(open, "b:1", 1).replace);
-  CHECK(applicant(open, "c:1", 2).node == raft::NodeId(3));
-  CHECK_FALSE(applicant(open, "c:1", 2).replace);
+  CHECK(applicant(open, "b:1", {.place = 1})->node == raft::NodeId(2));
+  CHECK(applicant(open, "b:1", {.place = 1})->replace);
+  CHECK(applicant(open, "c:1", {.place = 2})->node == raft::NodeId(3));
+  CHECK_FALSE(applicant(open, "c:1", {.place = 2})->replace);
   // The id for this position on the list is taken, so the node gets a free id.
-  CHECK(applicant(open, "d:1", 0).node == raft::NodeId(3));
-  CHECK_FALSE(applicant(open, "d:1", 0).replace);
+  CHECK(applicant(open, "d:1", {.place = 0})->node == raft::NodeId(3));
+  CHECK_FALSE(applicant(open, "d:1", {.place = 0})->replace);
+}
+
+TEST_CASE("after two nodes have swapped addresses, the empty one replaces the silent member") {
+  const raft::Member first = member(1, 1, true), lost = member(3, 7, true);
+  raft::Member intact = member(2, 5, true);
+  const auto members = [&] { return raft::Configuration({first, intact, lost}); };
+  const Verdict swapped{.place = 1, .contacts = {"a:1", "c:1"}, .answering = {first.id, intact.id}};
+  CHECK_FALSE(applicant(members(), "b:1", swapped));
+  intact.addresses = lost.addresses;
+  CHECK(applicant(members(), "b:1", swapped)->node == lost.id.node);
+  CHECK(applicant(members(), "b:1", swapped)->replace);
+  // The names are right again, but the configuration has both members at the same one.
+  const Verdict right{.place = 2, .contacts = {"a:1", "b:1"}, .answering = {first.id, intact.id}};
+  CHECK(applicant(members(), "c:1", right)->node == lost.id.node);
 }
 
 TEST_CASE("why_closed() names the founders that are missing or silent") {

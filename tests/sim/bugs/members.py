@@ -1,7 +1,7 @@
 """Bugs in founding a cluster, changing its members, and upgrading them."""
 
 from .bug import Bug, Edit
-from .options import MEMBERSHIP_CHANGES, SHORT
+from .options import MEMBERSHIP_CHANGES, ONE_BAD_MACHINE, SHORT
 
 FOUNDING = ("--founding",)
 WITH_LEARNER = ("--faults", "upgrades,stops,crashes", "--nodes", "2", "--learners", "1",
@@ -48,12 +48,13 @@ BUGS = (
         Edit("raft/membership.cpp", "return (!m.voter && m.promote) || has_to_replace(",
              "return !m.voter || has_to_replace("),
         Edit("raft/membership.cpp",
-             "    if (!member.voter && member.promote && caught_up(member.id)) {\n",
-             "    if (!member.voter && caught_up(member.id)) {\n"),)),
+             "  if (member.voter || !member.promote) {\n", "  if (member.voter) {\n"),)),
     Bug("replaced-member-stays", "a replaced member is not removed", (
-        Edit("raft/membership.cpp",
-             "    } else if (has_to_replace(configuration(), member)) {\n",
-             "    } else if (has_to_replace(configuration(), member) && member.promote) {\n"),)),
+        Edit("raft/membership.cpp", "member.replaces && !configuration().has_vacancy_for(member);",
+             "false;"),)),
+    Bug("promoted-beside-its-predecessor", "both incarnations of a node have a vote for a while", (
+        Edit("raft/membership.cpp", "  if (has_predecessor && configuration().is_open()) {\n",
+             "  if (false) {\n"),), ONE_BAD_MACHINE),
     Bug("opened-by-a-majority",
         "a cluster opens before every initial member has saved that it may", (
         Edit("raft/membership.cpp",

@@ -226,7 +226,7 @@ void Founding::act(Host& host, const std::vector<replica::ProbeResult>& results)
     case replica::Verdict::Act::kJoin:
       if (events_.now() < host.next_join_at) return;
       host.next_join_at = events_.now() + kJoinInterval;
-      return join(host, verdict.place, verdict.contacts[random_.below(verdict.contacts.size())], 0);
+      return join(host, verdict, verdict.contacts[random_.below(verdict.contacts.size())], 0);
     case replica::Verdict::Act::kForget:
       return discard_data(host);
   }
@@ -253,23 +253,25 @@ void Founding::bootstrap(Host& host, std::size_t entry) {
 }
 
 /// Asks a member to admit this node, like net::Client::call_leader() and Replica::answer(JoinCall).
-void Founding::join(Host& host, std::size_t entry, const std::string& contact, unsigned hops) {
+void Founding::join(Host& host, const replica::Verdict& verdict, const std::string& contact,
+                    unsigned hops) {
   Host* asked = reach(host, contact);
   if (asked == nullptr || !asked->node || hops > kMaxHops) return;
   raft::Node& node = *asked->node;
   if (node.role() != raft::Role::kLeader) {
     const raft::Member* leader =
         node.leader() ? node.configuration().configuration.find(*node.leader()) : nullptr;
-    if (leader != nullptr) join(host, entry, leader->addresses.peer, hops + 1);
+    if (leader != nullptr) join(host, verdict, leader->addresses.peer, hops + 1);
     return;
   }
-  const std::string& address = host.list[entry];
-  const replica::Applicant applicant =
-      replica::applicant(node.committed_configuration().configuration, address, entry);
+  const std::string& address = host.list[verdict.place];
+  const auto applicant =
+      replica::applicant(node.committed_configuration().configuration, address, verdict);
+  if (!applicant) return;
   net::JoinCall call;
-  call.node = applicant.node;
+  call.node = applicant->node;
   call.join_token = random_.next();
-  call.replace = applicant.replace;
+  call.replace = applicant->replace;
   call.addresses.peer = address;
   call.spare_living = true;
   if (!replica::obstacle_to_joining(node, now(), call).empty()) return;

@@ -76,7 +76,7 @@ class Founding {
   void probe_list(Host& host);
   void act(Host& host, const std::vector<replica::ProbeResult>& results);
   void bootstrap(Host& host, std::size_t entry);
-  void join(Host& host, std::size_t entry, const std::string& contact, unsigned hops);
+  void join(Host& host, const replica::Verdict& verdict, const std::string& contact, unsigned hops);
   void await_admission(Host& host, Host& leader, raft::MemberId joiner, unsigned tries);
   void discard_data(Host& host);
   void take_number(Host& host);
