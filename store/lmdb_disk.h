@@ -55,7 +55,8 @@ class LmdbDisk : public Disk {
                                                 const MakeWriter& make_writer = nullptr);
 
   /// Sets the damaged files in the directory aside, and leaves an empty database whose node must
-  /// rejoin (Opened::must_rejoin). `identity.contacts` must list the other members.
+  /// rejoin (Opened::must_rejoin). `identity.contacts` must list the other members. If the identity
+  /// is not admitted, the database gets none.
   static Status begin_repair(const DirectoryLock& lock, const DiskOptions& options,
                              const Identity& identity);
 

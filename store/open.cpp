@@ -323,7 +323,8 @@ Result<OpenStore> open_prepared(const DiskOptions& options) {
 
 Status LmdbDisk::begin_repair(const DirectoryLock& lock, const DiskOptions& options,
                               const Identity& identity) try {
-  const Status created = create_new_database(options, identity);
+  const Status created =
+      create_new_database(options, identity.is_admitted() ? std::optional(identity) : std::nullopt);
   return created ? replace_damaged(lock) : created;
 } catch (const DatabaseError& error) {
   return Error{"cannot create a new database in " + options.path + ": " + error.what()};

@@ -54,7 +54,8 @@ enum class StartStep : std::uint8_t {
   kAskForAdmission,
   /// Ask for a new incarnation, and then delete the data. This leads to Standing::kAdmitted.
   kAskForReadmission,
-  /// Set the files aside, if a majority serves without the node. This leads to Standing::kInDoubt.
+  /// Set the files aside, if a majority serves without the node. This leads to Standing::kInDoubt,
+  /// or to kEmpty if even the identity is lost.
   kRepair,
   kServe,
 };

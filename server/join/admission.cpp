@@ -224,9 +224,11 @@ Result<Admission> ask_for_readmission(store::LmdbDisk& disk, const raft::Address
     asking.contacts = addresses_of_others(opened);
     if (asking.contacts.empty()) {
       return Error{
-          "a power cut or a failed flush may have lost numbers that this node issued, and the "
-          "cluster has no other member. Run 'ticketd recover' first. It moves every sequence "
-          "forward and pauses all series, so that those numbers are not issued again"};
+          (opened.doubt.empty()
+               ? "a power cut or a failed flush may have lost numbers that this node issued"
+               : opened.doubt) +
+          ", and the cluster has no other member. Run 'ticketd recover' first. It moves every "
+          "sequence forward and pauses all series, so that those numbers are not issued again"};
     }
     if (auto stored = disk.set_readmission(asking); !stored) return stored.error();
   }

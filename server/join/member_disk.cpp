@@ -26,7 +26,8 @@ void MemberDisk::prepare(const store::DirectoryLock& lock) {
   logger::error("restarted because of damaged data: checking everything in {}", lock.path());
   const auto contents = store::verify_directory(lock.path(), replica::machines(), nullptr);
   if (!contents && contents.error().is_damage) damage_ = contents.error().message;
-  was_checked_ = true;
+  // Without a verdict, opening the database checks it again, because its seal is broken.
+  is_restart_uncounted_ = true;
 }
 
 Status MemberDisk::open(store::DirectoryLock lock, const std::string& local,
@@ -95,7 +96,8 @@ Status MemberDisk::open_unless_damaged(store::DirectoryLock lock) {
     auto again = take_directory(options_.path, Begin{});
     return again ? open_unless_damaged(std::move(*again)) : opened;
   }
-  if (!opened || !std::exchange(was_checked_, false) || standing() == Standing::kExcluded) {
+  if (!opened || !std::exchange(is_restart_uncounted_, false) ||
+      standing() == Standing::kExcluded) {
     return opened;
   }
   // This counts as a repair too, or a disk that fails now and then could restart the node forever.
@@ -113,8 +115,9 @@ Status MemberDisk::refuse() {
 Status MemberDisk::repair() {
   store::DirectoryLock lock = *std::exchange(damaged_directory_, std::nullopt);
   const std::string damage = std::exchange(damage_, "");
-  was_checked_ = false;
-  const Result<store::Identity> identity = repairs_->ask_majority(security_, run_blocking_);
+  is_restart_uncounted_ = false;
+  const Result<store::Identity> identity =
+      repairs_->ask_majority(options_.cluster, security_, run_blocking_);
   Status begun = identity ? repairs_->count(damage) : identity.error();
   if (begun) begun = store::LmdbDisk::begin_repair(lock, disk_options(), *identity);
   if (!begun) return Error{.message = damage + ". " + begun.error().message, .is_damage = true};

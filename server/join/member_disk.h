@@ -109,8 +109,7 @@ class MemberDisk {
   /// What is damaged, and the directory's lock. Both are set until a repair has opened `disk_`.
   std::string damage_;
   std::optional<store::DirectoryLock> damaged_directory_;
-  /// True if prepare() has checked all data.
-  bool was_checked_ = false;
+  bool is_restart_uncounted_ = false;
   std::vector<net::Peer> contacts_;
   bool is_joining_ = false;
   bool replaces_by_list_ = false;

@@ -41,11 +41,20 @@ std::vector<std::uint64_t> within(std::uint64_t span_s, std::vector<std::uint64_
   return times_s;
 }
 
-/// The `drop` of an earlier release leaves the file, so it may describe a former node.
-std::optional<store::Identity> member_in(const std::string& path) {
+/// Returns the identity from the file `member` or, if that is damaged, from the database. If both
+/// are damaged, the result has only the contacts of `list`. A missing file forbids repairs.
+std::optional<store::Identity> member_in(const std::string& path,
+                                         const std::vector<std::string>& list = {}) {
+  if (!store::exists(store::in_directory(path, store::kMemberFile))) return std::nullopt;
   const std::optional<store::MemberFile> file = store::MemberFile::read(path);
-  if (!file) return std::nullopt;
-  const auto stored = store::identity_in(store::in_directory(path, store::kDatabaseFile));
+  auto stored = store::identity_in(store::in_directory(path, store::kDatabaseFile));
+  if (!file || !file->identity.is_admitted()) {
+    if (stored && stored->is_admitted()) return stored;
+    store::Identity unknown;
+    unknown.contacts = list;
+    return list.size() > 1 ? std::optional(unknown) : std::nullopt;
+  }
+  // The `drop` of an earlier release leaves the file, so it may describe a former node.
   const bool is_former =
       stored && stored->cluster_id != 0 &&
       (stored->cluster_id != file->identity.cluster_id || stored->node != file->identity.node);
@@ -108,14 +117,15 @@ std::string act_on_findings(replica::End why, const std::string& message, store:
 Repairs::Repairs(std::string path)
     : path_(std::move(path)), file_(store::MemberFile::read(path_).value_or(store::MemberFile{})) {}
 
-Result<store::Identity> Repairs::ask_majority(const PeerSecurity& security,
+Result<store::Identity> Repairs::ask_majority(const std::vector<std::string>& list,
+                                              const PeerSecurity& security,
                                               const RunBlocking& run_blocking) const {
-  std::optional<store::Identity> member = member_in(path_);
+  std::optional<store::Identity> member = member_in(path_, list);
   if (!member || member->contacts.empty()) return Error{advice_for(member)};
   Result<net::Reply> reply = Error{};
   run_blocking([&] {
     net::Client client{kMajorityTime, security.now()};
-    client.expect_cluster(member->cluster_id);
+    if (member->is_admitted()) client.expect_cluster(member->cluster_id);
     reply = client.call_leader(member->contacts, net::MembersCall{});
   });
   const auto* members = reply ? std::get_if<net::MembersReply>(&*reply) : nullptr;
@@ -124,7 +134,8 @@ Result<store::Identity> Repairs::ask_majority(const PeerSecurity& security,
                  with_commas(member->contacts) + ") do not serve without it. " +
                  advice_for(member)};
   }
-  if (members->configuration.configuration.find_node(member->node) == nullptr) {
+  if (member->is_admitted() &&
+      members->configuration.configuration.find_node(member->node) == nullptr) {
     return Error{"The node keeps its data, because it was removed from the cluster"};
   }
   return *member;
@@ -150,7 +161,7 @@ void Repairs::note_members(store::LmdbDisk& disk, const raft::Configuration& con
     identity.learner = self->stays_learner();
     identity.contacts = replica::contacts_in(configuration, self->id);
   }
-  if (identity.cluster_id != file_.identity.cluster_id) file_ = {};
+  if (file_.identity.is_admitted() && identity.cluster_id != file_.identity.cluster_id) file_ = {};
   file_.identity = std::move(identity);
   write_later(disk);
 }

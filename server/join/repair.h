@@ -35,8 +35,10 @@ class Repairs {
   explicit Repairs(std::string path);
 
   /// Waits some seconds for the other members to serve without this node. Returns the identity for
-  /// LmdbDisk::begin_repair(), or an error that says why the node must keep its data.
-  Result<store::Identity> ask_majority(const PeerSecurity& security,
+  /// LmdbDisk::begin_repair(), or an error that says why the node must keep its data. If all copies
+  /// of the identity are damaged, the node relies on its --cluster `list`, as with a new disk.
+  Result<store::Identity> ask_majority(const std::vector<std::string>& list,
+                                       const PeerSecurity& security,
                                        const RunBlocking& run_blocking) const;
   /// Logs and counts a repair. Fails if there were too many today.
   Status count(const std::string& cause);

@@ -57,7 +57,16 @@ Verdict look_for_identity(const std::string& path) {
     if (!value) return kUnreadable;
     Result<Identity> identity = *value ? decode_identity(**value) : Identity{};
     if (!identity) return kUnreadable;
-    identity->contacts.clear();  // they may not fit into the report
+    const auto stored = get_value(transaction, meta, kConfigurationKey);
+    const auto applied = decode_configuration(stored ? stored->value_or("") : "");
+    if (applied && !applied->configuration.empty()) {
+      identity->contacts.clear();
+      for (const raft::Member& each : applied->configuration.members()) {
+        if (each.id.node != identity->node) identity->contacts.push_back(each.addresses.peer);
+      }
+    }
+    constexpr std::size_t kContactsMax = 12;  // more may not fit into the report
+    if (identity->contacts.size() > kContactsMax) identity->contacts.resize(kContactsMax);
     return {0, encode_identity(*identity)};
   } catch (...) {
     return kUnreadable;

@@ -30,8 +30,8 @@ Status verify_schema(const Environment& environment, const std::string& path);
 /// in a child process, because the file may be damaged or belong to a different program.
 bool holds_our_schema(const std::string& path);
 
-/// Returns the identity of the node in that database, without its contacts, or nullopt if the
-/// database cannot be read. Runs in a child process.
+/// Returns the identity of the node in that database, or nullopt if the database cannot be read.
+/// The contacts are other members. Runs in a child process.
 std::optional<Identity> identity_in(const std::string& path);
 
 /// Returns an error that is_damage. Also makes the next start verify the whole database.

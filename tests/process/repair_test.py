@@ -69,6 +69,22 @@ class Starts(ProcessTest):
         self.assert_repairs(nodes[0])
         wait_until(lambda: nodes[0].ticketd("status", "--check").code == 0, "a healthy cluster")
 
+    def test_a_node_whose_member_file_is_damaged_too(self):
+        cluster = self.new_cluster(3, *OPTIONS)
+        node, peers = cluster[1], ",".join(each.peer for each in cluster.nodes.values())
+        rot.issue_invoices(node)
+        for loses_identity in (False, True):
+            rot.damage_stopped(node, silently=False)
+            rot.flip(node.directory / "member", cluster[2].peer.encode())
+            if loses_identity:
+                (node.directory / "data.mdb").write_bytes(bytes(1 << 16))
+                self.assert_exit(1, ticketd(*node.command_line()), "join .* --replace")
+            with rot.repaired(node):
+                node.rejoin(*(("--cluster", peers) if loses_identity else ()), wait=False)
+            self.assertEqual("100", rot.take(node, 100))
+            self.assertIn("\nticketd_repairs_total 1\n", curl(node.url + "metrics").text)
+            cluster.wait_voters(1, 2, 3)
+
     def test_a_learner_keeps_its_role_its_unix_socket_and_its_service_manager(self):
         cluster = self.new_cluster(1, *OPTIONS)
         http, notify = cluster.directory / "http", cluster.directory / "notify"
