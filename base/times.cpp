@@ -11,9 +11,11 @@ constexpr std::uint64_t kMinute = 60, kHour = 60 * kMinute, kDay = 24 * kHour;
 
 }  // namespace
 
-std::uint64_t now_s() {
+std::uint64_t now_s() { return now_ms() / 1'000; }
+
+std::uint64_t now_ms() {
   const auto now = std::chrono::system_clock::now().time_since_epoch();
-  return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::seconds>(now).count());
+  return static_cast<std::uint64_t>(now / std::chrono::milliseconds(1));
 }
 
 // Avoids gmtime_r() and timegm(), which shift times if the zone counts leap seconds (right/UTC).

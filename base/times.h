@@ -7,8 +7,9 @@
 
 namespace ticketd {
 
-/// Returns the Unix time in seconds.
+/// Returns the Unix time by this machine's clock.
 std::uint64_t now_s();
+std::uint64_t now_ms();
 /// Returns a time like "2026-12-20T07:12:03Z".
 std::string utc(std::uint64_t unix_s);
 /// Reverses utc().

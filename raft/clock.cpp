@@ -10,9 +10,7 @@ Time Node::State::next_deadline() const {
     return election_due;
   }
   Time next = std::min(leading->heartbeat_due, majority_heard_at() + options.election_timeout_max);
-  if (const std::optional<Time> since = gate.outstanding_since()) {
-    next = std::min(next, *since + options.election_timeout_max);
-  }
+  next = std::min(next, leading->disk_lag.deadline(options).value_or(next));
   if (leading->transfer) {
     next = std::min(next, leading->transfer->gives_up_at);
   }
@@ -38,7 +36,8 @@ void Node::State::tick_leader() {
     become_follower(current_term(), std::nullopt);
     return;
   }
-  if (disk_hangs()) {
+  if (disk_hangs || disk_lags()) {
+    left_for_disk_in = current_term();
     leave_leadership();
     return;
   }

@@ -24,6 +24,16 @@ void Node::State::hurry() {
     election_due = std::min(election_due, now + *fast_retry + random.below(*fast_retry));
 }
 
+/// Returns how much longer than usual an election may take, because disks are slow. A voter may
+/// have to save entries, the term and its vote one after the other.
+Micros Node::State::time_for_slow_votes() const {
+  constexpr Micros kSavesPerVote = 3, kTimeoutsMax = 8;
+  const Micros usual = options.election_timeout_min;
+  return std::clamp(kSavesPerVote * std::max(save_time, late_vote_time), usual,
+                    kTimeoutsMax * options.election_timeout_max) -
+         usual;
+}
+
 /// Counts a voter that has refused this candidate or is unreachable. If the remaining voters cannot
 /// form a majority, schedules the next election attempt early. The `+ 1` below counts the failed
 /// leader as one more missing vote.
@@ -55,9 +65,9 @@ void Node::State::disconnected(MemberId member) {
 }
 
 void Node::State::election_timed_out() {
-  if (role == Role::kCandidate && !gate.is_durable(hard) && may_campaign()) {
+  if (role == Role::kCandidate && !gate.is_durable(hard) && !disk_hangs) {
     arm_election_timer();  // our vote requests are still waiting for the disk, so keep waiting
-  } else if (may_campaign()) {
+  } else if (may_campaign() && (gate.is_durable(hard) || !hard.has_voted)) {
     become_pre_candidate();
   } else {
     become_follower(current_term(), std::nullopt);
@@ -71,7 +81,9 @@ void Node::State::election_timed_out() {
 bool Node::State::may_campaign() const {
   const bool leaving = log.configuration().index > commit_index() &&
                        committed_configuration().configuration.is_voter(self());
-  return (configuration().is_voter(self()) || leaving) && !disk_hangs() &&
+  const bool is_stuck =
+      disk_hangs || elapsed(gate.outstanding_since().value_or(now)) >= options.election_timeout_max;
+  return (configuration().is_voter(self()) || leaving) && !is_stuck &&
          reception.install == SnapshotReception::Install::kNone;
 }
 
@@ -148,6 +160,10 @@ void Node::State::handle(MemberId from, const VoteRequest& request) {
 void Node::State::handle(MemberId from, const VoteResponse& response) {
   const Role asked = response.pre_vote ? Role::kPreCandidate : Role::kCandidate;
   const Term asked_term = response.pre_vote ? current_term() + 1 : current_term();
+  const bool is_vote = !response.pre_vote && response.granted;
+  if (is_vote && role == Role::kPreCandidate && votes_requested_at > leader_heard_at) {
+    late_vote_time = elapsed(votes_requested_at);
+  }
   if (role != asked || response.term != asked_term || !knows(from)) {
     return;
   }

@@ -15,10 +15,11 @@ namespace ticketd::raft {
 ///   6  ticket commands that create a sequence below the start value of new sequences, or serve
 ///      Redis counters; commands of the series service
 ///   7  series commands of version 2 (see series::Batch)
+///   8  the same entries; tells in a handshake that a node has peer protocol 7
 using LogFormat = std::uint32_t;
 
 inline constexpr LogFormat kOldestLogFormat = 3;
-inline constexpr LogFormat kNewestLogFormat = 7;
+inline constexpr LogFormat kNewestLogFormat = 8;
 /// The first log format that supports permanent learners. Older releases would promote such a
 /// learner if it rejoined with an empty disk.
 inline constexpr LogFormat kLearnersStaySince = 4;

@@ -128,9 +128,9 @@ void Node::saved(Time now, SaveId id) {
   state_->pursue_intents();
 }
 
-void Node::reads_hang(bool hang) { state_->reads_hang = hang; }
+void Node::set_disk_hangs(bool hangs) { state_->disk_hangs = hangs; }
 
-bool Node::disk_hangs() const { return state_->disk_hangs(); }
+bool Node::left_for_disk() const { return state_->left_for_disk_in == current_term(); }
 
 void Node::fetched(Time now, const FetchEntries& request, Entries entries) {
   state_->advance_clock(now);

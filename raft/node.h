@@ -162,11 +162,11 @@ class Node {
   // --- Completions -------------------------------------------------------------------------------
   /// Call this when the save is durable.
   void saved(Time now, SaveId id);
-  /// Tells the node whether disk reads are hanging. While they are, the node does not campaign, and
-  /// steps down if it leads. (The node detects hanging saves by itself.)
-  void reads_hang(bool hang);
-  /// Returns true while reads hang, or a save has been outstanding for election_timeout_max.
-  bool disk_hangs() const;
+  /// While the disk hangs, the node does not campaign, and steps down if it leads. A leader also
+  /// steps down by itself if its saves are much slower than those of its followers (DiskLag).
+  void set_disk_hangs(bool hangs);
+  /// Returns true if the node has stepped down in the current term for one of these reasons.
+  bool left_for_disk() const;
   /// Delivers the requested entries. They must be consecutive, and begin at request.from. Pass an
   /// empty list if they have been compacted in the meantime.
   void fetched(Time now, const FetchEntries& request, Entries entries);

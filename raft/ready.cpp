@@ -18,8 +18,12 @@ void Node::State::take_ready(Ready& ready) {
   }
   ready.save = gate.take(hard, log, reception.install == Install::kNone, now);
   if (ready.save) ready.save->may_wait = !leading && !ready.save->entries.empty();
-  if (!ready.save && is_disk_suspect()) {
-    ready.save = gate.take_again(now);
+  if (leading && ready.save) leading->disk_lag.handed();
+  const auto is_ahead = [this](const Progress& follower) {
+    return follower.voter && follower.match_index > gate.durable_index();
+  };
+  if (leading && std::ranges::any_of(leading->followers, is_ahead)) {
+    leading->disk_lag.overtaken(now, options);
   }
   // A Ready that installs a snapshot must not contain entries to save or apply. The caller may run
   // all parts of a Ready concurrently, and the installation replaces the log and the state.
@@ -54,14 +58,20 @@ Entries Node::State::take_committed() {
 
 void Node::State::saved(SaveId id) {
   const bool own_vote_waited = !gate.is_durable(hard);
+  save_time = elapsed(gate.outstanding_since().value_or(now));
   gate.saved(id);
   outbox.release(id, current_term());
   if (leading) {
+    leading->disk_lag.saved(now);
     advance_commit_index();
     push_transfer();
   } else {
     if (role == Role::kCandidate && own_vote_waited && gate.is_durable(hard)) {
       arm_election_timer();  // the held vote requests go out now, so restart the timeout
+      election_due = election_due + time_for_slow_votes();
+      votes_requested_at = now;
+    } else if (own_vote_waited && hard.has_voted && time_for_slow_votes() > 0) {
+      arm_election_timer();  // the candidate gets our vote only now
     }
     count_votes();
   }

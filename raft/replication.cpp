@@ -14,6 +14,7 @@ Index Node::State::append_entry(EntryType type, Payload payload) {
   const Entry entry{log.last_index() + 1, current_term(), type, std::move(payload)};
   log.append({&entry, 1});
   leading->uncommitted_bytes += entry.charge();
+  leading->disk_lag.appended(now);
   return entry.index;
 }
 

@@ -67,6 +67,7 @@ void Node::State::become_leader() {
   leader = self();
   granted.clear();
   fast_retry.reset();
+  late_vote_time = 0;
   leading.emplace();
   leading->since = now;
   leading->heartbeat_due = now + options.heartbeat_interval;

@@ -53,14 +53,6 @@ std::optional<Save> SaveGate::take(const HardState& hard, const Log& log, bool e
   return save;
 }
 
-Save SaveGate::take_again(Time now) {
-  ENSURE(!outstanding_);
-  Save save;
-  save.id = hand_over(false, now);
-  save.hard_state = handed_;
-  return save;
-}
-
 SaveId SaveGate::hand_over(bool has_entries, Time now) {
   const SaveId id = next_id_;
   ++next_id_;

@@ -42,17 +42,12 @@ class SaveGate {
   /// A new commit index alone does not cause a save. If `entries_allowed` is false, the save
   /// contains no entries, and its commit index does not exceed the durable part of the log.
   std::optional<Save> take(const HardState& hard, const Log& log, bool entries_allowed, Time now);
-  /// Returns a save that repeats the last hard state, to test whether the disk still responds.
-  /// Requires that no save is outstanding.
-  Save take_again(Time now);
   /// Call this when the save is durable. Requires that `id` is outstanding.
   void saved(SaveId id);
 
   bool saving_entries() const { return outstanding_ && outstanding_->has_entries; }
   /// The time when the outstanding save was handed to the disk. Unset if there is none.
   std::optional<Time> outstanding_since() const;
-  /// The time when the last save was handed to the disk.
-  Time last_taken_at() const { return last_taken_at_; }
 
   void check_invariants(const HardState& hard, Index last) const;
 

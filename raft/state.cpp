@@ -61,14 +61,9 @@ bool Node::State::knows(MemberId member) const {
          committed_configuration().configuration.find(member) != nullptr;
 }
 
-bool Node::State::disk_hangs() const {
-  const std::optional<Time> since = gate.outstanding_since();
-  return reads_hang || (since && elapsed(*since) >= options.election_timeout_max);
-}
-
-bool Node::State::is_disk_suspect() const {
-  return leading && commit_index() < log.last_index() && !gate.outstanding_since() &&
-         elapsed(gate.last_taken_at()) >= options.election_timeout_min;
+bool Node::State::disk_lags() const {
+  const std::optional<Time> deadline = leading->disk_lag.deadline(options);
+  return deadline && now >= *deadline;
 }
 
 void Node::State::send(MemberId to, Message message, Index promised) {

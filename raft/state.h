@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/random.h"
+#include "raft/disk_lag.h"
 #include "raft/log.h"
 #include "raft/node.h"
 #include "raft/outbox.h"
@@ -65,6 +66,7 @@ struct Leadership {
   /// to this index are committed.
   Index announced;
   ReadRounds reads;
+  DiskLag disk_lag;
   std::optional<Transfer> transfer;
 };
 
@@ -139,7 +141,12 @@ struct Node::State {
   /// Number of refused votes and pre-votes since the last candidacy began. A voter may be counted
   /// twice, which at worst starts the next election attempt early.
   std::size_t refusals = 0;
-  bool reads_hang = false;  // true while the owner reports that disk reads are hanging
+  bool disk_hangs = false;  // see Node::set_disk_hangs()
+  /// How long a voter probably needs to save its vote: the duration of this node's last save, or
+  /// the time after which a vote arrived too late. The latter counts until there is a leader.
+  Micros save_time = 0, late_vote_time = 0;
+  /// When the vote requests of the last candidacy were sent.
+  Time votes_requested_at;
   /// The other voters that support this candidate or pre-candidate, without duplicates.
   std::vector<MemberId> granted;
   std::optional<Leadership> leading;  // set if and only if role is kLeader
@@ -152,6 +159,7 @@ struct Node::State {
   std::vector<FetchChunk> fetch_chunks;
   ReadId last_read;
 
+  Term left_for_disk_in;        // see Node::left_for_disk()
   std::uint64_t malformed = 0;  // see Node::malformed_messages()
 
   // state.cpp: helpers, and the functions that send messages
@@ -166,13 +174,8 @@ struct Node::State {
   /// Requires since <= now.
   Micros elapsed(Time since) const;
   bool knows(MemberId member) const;
-  /// Returns true if the outstanding save has taken too long, or if Node::reads_hang() has reported
-  /// hung reads.
-  bool disk_hangs() const;
-  /// Returns true if this leader should test its disk, because an entry is still uncommitted and
-  /// nothing has been saved for a while. A hung disk could be keeping the leader from reading
-  /// entries that the followers need.
-  bool is_disk_suspect() const;
+  /// Returns true if this leader should make way for a member with a faster disk.
+  bool disk_lags() const;
   /// Sends a message once the term, the vote, and the log up to `promised` are durable.
   void send(MemberId to, Message message, Index promised = Index(0));
   /// Sends a large message that must not delay heartbeats. It must not depend on a save.
@@ -191,6 +194,7 @@ struct Node::State {
   /// Call this when an election attempt has failed. Starts the next attempt soon if `fast_retry` is
   /// set.
   void hurry();
+  Micros time_for_slow_votes() const;
   void count_refusal();
   void election_timed_out();
   void disconnected(MemberId member);

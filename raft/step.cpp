@@ -98,6 +98,7 @@ void Node::State::note_leader(MemberId from) {
   leader = from;
   leader_heard_at = now;
   fast_retry.reset();
+  late_vote_time = 0;
   arm_election_timer();
 }
 

@@ -22,7 +22,7 @@ Answer<MemberId> Node::State::transfer_leadership(std::optional<MemberId> target
   if (!target || !is_live(*target)) {
     return Refusal::kNoLiveQuorum;
   }
-  leading->transfer = Transfer{*target, now + options.election_timeout_max};
+  leading->transfer = Transfer{*target, now + options.election_timeout_max + time_for_slow_votes()};
   push_transfer();
   return *target;
 }

@@ -3,9 +3,11 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 
+#include "base/times.h"
 #include "base/version.h"
 #include "net/access/guard.h"
 #include "net/serve/limits.h"
@@ -36,6 +38,8 @@ struct Options {
   serve::SlowRequests* slow_requests = nullptr;
   /// The access rules.
   std::shared_ptr<access::Guard> guard = std::make_shared<access::Guard>();
+  /// Returns the Unix time from which EXPIREAT counts.
+  std::function<std::uint64_t()> wall_clock_ms = now_ms;
   std::string version{ticketd::version()};
 };
 

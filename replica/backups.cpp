@@ -1,7 +1,6 @@
 #include "replica/backups.h"
 
 #include <algorithm>
-#include <chrono>
 #include <optional>
 #include <utility>
 
@@ -11,18 +10,9 @@ namespace ticketd::replica {
 
 using services::Reason;
 
-namespace {
-
-std::uint64_t wall_clock_s() {
-  const auto now = std::chrono::system_clock::now().time_since_epoch();
-  return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::seconds>(now).count());
-}
-
-}  // namespace
-
 void Backups::answer(const net::BackupCall& call, net::Responder respond) {
   if (call.kept) {
-    replica_.report().note_backup(wall_clock_s());
+    replica_.report().note_backup(replica_.clocks().now_ms() / 1'000);
     return respond(net::DoneReply{"a backup was made"});
   }
   if (!call.snapshot_id && replica_.position().index < call.at_least) {

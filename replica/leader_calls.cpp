@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "net/wire/protocol_version.h"
 #include "net/wire/retry_rules.h"
+#include "services/service.h"
 
 namespace ticketd::replica {
 
@@ -27,6 +28,7 @@ void set_timeout(net::Call& call, raft::Micros timeout) {
 }
 
 constexpr const char* kAnswerLost = "the connection to the leader broke before the reply arrived";
+constexpr const char* kLeaderChanged = "the leader changed before a reply arrived";
 constexpr const char* kOldLeader =
     "the leader runs an older ticketd, which accepts no forwarded pipelines or transactions; "
     "upgrade it, or connect to it directly";
@@ -91,7 +93,24 @@ void LeaderCalls::leader_changed() {
   const bool has_leader = context_.node.leader().has_value();
   if (has_leader_ && !has_leader) election_expected_since_ = context_.now();
   has_leader_ = has_leader;
-  if (has_leader_) try_again();
+  gives_up_at_.reset();
+  if (!has_leader_) return;
+  if (!sent_.empty()) gives_up_at_ = context_.now() + context_.options.raft.election_timeout_min;
+  try_again();
+}
+
+/// A healthy former leader replies as soon as it hears from its successor. One that is frozen, or
+/// whose disk hangs, would keep the calls until they time out.
+void LeaderCalls::give_up_on_former_leaders() {
+  gives_up_at_.reset();
+  std::vector<std::shared_ptr<PendingCall>> lost;
+  std::erase_if(sent_, [&](const auto& each) {
+    if (each.second.to == context_.node.leader()) return false;
+    each.second.pending->awaited = 0;
+    lost.push_back(each.second.pending);
+    return true;
+  });
+  for (const auto& pending : lost) attempted(pending, unknown(kLeaderChanged));
 }
 
 void LeaderCalls::answer_searches() {
@@ -179,7 +198,7 @@ void LeaderCalls::attempt(const std::shared_ptr<PendingCall>& pending) {
     // recognizes the duplicate.
     if (!pending->may_be_done) forward->id = {context_.options.raft.seed, ++last_call_, term};
     if (forward->id.term != term) {
-      return finish(*pending, unknown("the leader changed before a reply arrived"));
+      return finish(*pending, unknown(kLeaderChanged));
     }
     const auto leader_lacks = [&](std::uint8_t version) {
       return leader && context_.transport.speaks(leader->id, net::kOldestProtocolVersion) &&
@@ -213,8 +232,12 @@ net::Responder LeaderCalls::when_answered(const std::shared_ptr<PendingCall>& pe
 
 void LeaderCalls::send(const std::shared_ptr<PendingCall>& pending, raft::MemberId leader,
                        raft::Micros left) {
-  const auto ended = [this, alive = context_.lifetime.token(), pending, left,
+  sent_.emplace_hint(sent_.end(), ++last_sent_, Sent{pending, leader});
+  pending->awaited = last_sent_;
+  const auto ended = [this, alive = context_.lifetime.token(), pending, left, number = last_sent_,
                       answered = when_answered(pending)](const net::CallResult& result) {
+    if (pending->awaited != number) return;
+    if (alive) sent_.erase(number);
     if (const auto* reply = std::get_if<net::Reply>(&result)) return answered(*reply);
     if (std::get<net::CallFailure>(result) == net::CallFailure::kNotSent) {
       return answered(no_leader("the leader is not connected"));
@@ -267,14 +290,14 @@ void LeaderCalls::expire(raft::Time now) {
     searches_.pop_front();
     done(services::NoLeader{});
   }
+  if (gives_up_at_ && *gives_up_at_ <= now) give_up_on_former_leaders();
   if (next_attempt_ <= now) try_again();
 }
 
 std::optional<raft::Time> LeaderCalls::next_deadline() const {
-  if (searches_.empty() && retries_.empty()) return std::nullopt;
-  if (searches_.empty()) return next_attempt_;
-  const raft::Time first = searches_.front().deadline;
-  return retries_.empty() ? first : std::min(first, next_attempt_);
+  std::optional<raft::Time> next = gives_up_at_;
+  if (!searches_.empty()) next = services::earliest({next, searches_.front().deadline});
+  return retries_.empty() ? next : services::earliest({next, next_attempt_});
 }
 
 void LeaderCalls::close() {

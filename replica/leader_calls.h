@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -70,6 +71,12 @@ class LeaderCalls {
     net::Responder done;
     /// True if the outcome of an earlier attempt is unknown.
     bool may_be_done = false;
+    /// The key in sent_ of the attempt whose reply counts, or 0.
+    std::uint64_t awaited = 0;
+  };
+  struct Sent {
+    std::shared_ptr<PendingCall> pending;
+    raft::MemberId to;
   };
   static constexpr std::size_t kMax = 65'536;
   /// Delay between two attempts of a call, unless the leader changes.
@@ -79,6 +86,7 @@ class LeaderCalls {
   raft::Time election_expected_since() const;
   bool is_leaderless() const;
   void try_again();
+  void give_up_on_former_leaders();
   void attempt(const std::shared_ptr<PendingCall>& pending);
   net::Responder when_answered(const std::shared_ptr<PendingCall>& pending);
   void send(const std::shared_ptr<PendingCall>& pending, raft::MemberId leader, raft::Micros left);
@@ -93,6 +101,11 @@ class LeaderCalls {
   /// Calls that will be retried at next_attempt_.
   std::vector<std::shared_ptr<PendingCall>> retries_;
   raft::Time next_attempt_;
+  /// Calls that wait for another member's reply, in the order in which they were sent.
+  std::map<std::uint64_t, Sent> sent_;
+  std::uint64_t last_sent_ = 0;
+  /// The time until which former leaders may still reply.
+  std::optional<raft::Time> gives_up_at_;
   /// The call number that was most recently assigned to a net::CallId.
   std::uint64_t last_call_ = 0;
   /// True if a leader was known after the last turn.

@@ -1,7 +1,6 @@
 #include "replica/recovery.h"
 
 #include <algorithm>
-#include <chrono>
 #include <iterator>
 #include <memory>
 #include <optional>
@@ -9,6 +8,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/times.h"
 #include "replica/members/old_members.h"
 #include "replica/services.h"
 #include "services/ticket/records.h"
@@ -57,12 +57,6 @@ std::vector<ticket::Found> all_sequences(const services::StateStore& state_store
     sequences.insert(sequences.begin(), ticket::Found{"", 0});
   }
   return sequences;
-}
-
-std::uint64_t wall_clock_ms() {
-  const auto now = std::chrono::system_clock::now().time_since_epoch();
-  return static_cast<std::uint64_t>(
-      std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
 }
 
 raft::Term last_term(const raft::Restored& restored) {
@@ -122,7 +116,7 @@ raft::Entries entries_of(const RecoveryPlan& plan, const raft::Configuration& al
   // would start at the raised value instead of at their own, lower floor.
   batch.operations.push_back({ticket::Kind::kRaiseBeginning, "", {plan.beginning}, {}});
   append(raft::EntryType::kCommand, ticket::encode(batch));
-  const services::Resumed now{plan.stamp_us, wall_clock_ms(), alone.log_format()};
+  const services::Resumed now{plan.stamp_us, now_ms(), alone.log_format()};
   for (const services::StateMachine* machine : machines().all()) {
     if (now.log_format < machine->first_log_format()) continue;
     for (std::string& command : machine->recovery(plan.records, now)) {

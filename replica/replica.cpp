@@ -56,7 +56,8 @@ Replica::Replica(ReplicaOptions options, Services& services, const store::Opened
       membership_(context_, peers_, leader_calls_, waits_),
       upgrades_(context_, peers_, leader_calls_, waits_),
       verifier_(context_, peers_, applier_, machines_),
-      report_(context_, peers_, leader_calls_, services_, verifier_),
+      machine_(context_, peers_, applier_),
+      report_(context_, peers_, leader_calls_, services_, verifier_, machine_),
       next_report_(loop.now()) {
   for (services::Service* service : services_.all) service->start(*this);
 }
@@ -107,7 +108,8 @@ void Replica::turn() {
 /// Lets the services propose entries, and begins reads, if raft::Node is ready for them.
 void Replica::lead() {
   const bool ready = node_.ready_to_serve();
-  const bool waits = saving_ || peers_.looks_for_old_members();
+  const bool waits =
+      machine_.disk().is_saving() || peers_.looks_for_old_members() || !clocks().is_settled();
   for (services::Service* service : services_.all) {
     // While a save is running, queue the requests, so that the next entry contains all of them.
     ready && !waits ? service->propose() : service->hold_back();
@@ -139,21 +141,20 @@ void Replica::carry_out(raft::Ready& ready) {
 }
 
 void Replica::save(raft::Save save) {
-  ENSURE(!saving_);
-  saving_ = true;
+  ENSURE(!machine_.disk().is_saving());
+  machine_.disk().begin_save();
   auto saved = report_as<Saved>(save.id, node_.last_index());
   context_.disk.save(std::move(save), std::move(saved));
 }
 
 void Replica::fetch(const raft::Ready& ready) {
   for (const raft::FetchEntries& request : ready.fetch_entries) {
-    context_.disk.fetch(request, report_as<EntriesFetched>(request, *fetches_.insert(now())));
+    context_.disk.fetch(request, report_as<EntriesFetched>(request, machine_.disk().begin_read()));
   }
   for (const raft::FetchChunk& request : ready.fetch_chunks) {
-    const raft::Time began = now();
     // A request without a snapshot id is not timed, because the disk may first have to create a
     // snapshot, which can take long.
-    if (request.snapshot_id) fetches_.insert(began);
+    const raft::Time began = request.snapshot_id ? machine_.disk().begin_read() : now();
     context_.disk.fetch(request, report_as<ChunkFetched>(request, began));
   }
 }
@@ -166,19 +167,20 @@ void Replica::on_disk(DiskEvent event) {
 }
 
 void Replica::handle(const Saved& saved) {
-  saving_ = false;
-  entry_latency_.saved(saved.last_index, now());
-  node_.saved(now(), saved.id);
+  const raft::Time now = context_.now();
+  machine_.disk().end_save(now);
+  entry_latency_.saved(saved.last_index, now);
+  node_.saved(now, saved.id);
 }
 
 void Replica::handle(EntriesFetched fetched) {
-  fetches_.erase(fetches_.find(fetched.began));
+  machine_.disk().end_read(fetched.began);
   node_.fetched(now(), fetched.request, std::move(fetched.entries));
 }
 
 void Replica::handle(ChunkFetched fetched) {
   if (fetched.request.snapshot_id) {
-    fetches_.erase(fetches_.find(fetched.began));
+    machine_.disk().end_read(fetched.began);
   } else if (fetched.chunk) {
     log_sending(fetched.request.follower, *fetched.chunk);
   }
@@ -281,12 +283,14 @@ void Replica::count_term() {
 
 void Replica::on_alarm() {
   const raft::Time now = context_.now();
-  watch_disk(now);  // check the disk first, so that a node with a hung disk does not campaign
+  machine_.expire(now);  // first, so that a node with a hung disk does not campaign
   const bool led = leads();
   if (node_.next_deadline() <= now) node_.tick(now);
-  if (led && !leads() && node_.disk_hangs() && !reads_hang_) {
+  if (led && !leads() && node_.left_for_disk() && !machine_.disk().hangs()) {
     const LogEvent event("disk_silent");
-    logger::warn("a disk write has taken longer than --election-timeout; giving up leadership");
+    logger::warn(
+        "a disk write has taken longer than --election-timeout; giving up leadership, because "
+        "another voter writes much faster (slow writes in a row count as one)");
   }
   ticked_at_ = now;
   for (services::Service* service : services_.all) service->tick(now);
@@ -300,6 +304,7 @@ void Replica::on_alarm() {
 }
 
 void Replica::report_to_members() {
+  machine_.measure(next_report_);
   next_report_ = now() + peers_.report_interval();
   peers_.introduce();
   report_.send();
@@ -307,27 +312,6 @@ void Replica::report_to_members() {
   leader_calls_.watch_majority();
   upgrades_.follow();
   peers_.probe_all();
-}
-
-/// Returns the start time of the oldest pending disk read. This covers reads of records (to apply
-/// an entry or answer a client) and reads of data for followers.
-std::optional<raft::Time> Replica::reading_since() const {
-  const auto caching = applier_.caching_since();
-  if (fetches_.empty()) return caching;
-  return std::min(caching.value_or(*fetches_.begin()), *fetches_.begin());
-}
-
-/// A leader whose reads hang still sends heartbeats, but cannot apply entries or bring followers up
-/// to date. So the node steps down, and does not campaign until the disk responds.
-void Replica::watch_disk(raft::Time now) {
-  const auto since = reading_since();
-  const bool hang = since && now >= *since + options_.request_timeout;
-  if (std::exchange(reads_hang_, hang) == hang) return;
-  if (hang && leads()) {
-    const LogEvent event("disk_silent");
-    logger::warn("a disk read has taken longer than --request-timeout; transferring leadership");
-  }
-  node_.reads_hang(hang);
 }
 
 void Replica::arm() {
@@ -338,9 +322,7 @@ void Replica::arm() {
     if (!deadline) continue;
     when = std::min(when, *deadline > ticked_at_ ? *deadline : ticked_at_ + kTickAgain);
   }
-  if (const auto since = reading_since(); since && !reads_hang_) {
-    when = std::min(when, *since + options_.request_timeout);
-  }
+  when = std::min(when, machine_.disk().next_deadline().value_or(when));
   when = std::min(when, leader_calls_.next_deadline().value_or(when));
   when = std::min(when, reads_.next_deadline().value_or(when));
   when = std::min(when, waits_.next_deadline().value_or(when));

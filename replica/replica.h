@@ -8,7 +8,6 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -21,6 +20,7 @@
 #include "replica/disk_event.h"
 #include "replica/leader_calls.h"
 #include "replica/loop.h"
+#include "replica/machine/machine.h"
 #include "replica/members/format_upgrades.h"
 #include "replica/members/membership.h"
 #include "replica/members/peers.h"
@@ -52,8 +52,8 @@ struct ReplicaCounters {
 /// finishes a job, another turn is scheduled.
 ///
 /// Peers keeps track of the other members, Membership changes the cluster, FormatUpgrades activates
-/// log formats, LeaderCalls sends requests to the leader, Report gathers the status, and Verifier
-/// looks for damage.
+/// log formats, LeaderCalls sends requests to the leader, Report gathers the status, Verifier looks
+/// for damage, and Machine for other trouble.
 ///
 /// Owned by LocalMember. Call start(), shut_down() and close() in this order. After close(), the
 /// replica makes no more calls and ignores late completions. Everything passed to the constructor
@@ -132,6 +132,8 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   // --- Parts and views ---------------------------------------------------------------------------
   Peers& peers() { return peers_; }
   Membership& membership() { return membership_; }
+  const Clocks& clocks() const { return machine_.clocks(); }
+  bool disk_hangs() { return machine_.disk().hangs(); }
   Report& report() { return report_; }
   const Services& services() const { return services_; }
   const ReplicaOptions& options() const { return options_; }
@@ -174,8 +176,6 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   // Timers and periodic work
   void on_alarm();
   void report_to_members();
-  std::optional<raft::Time> reading_since() const;
-  void watch_disk(raft::Time now);
   void arm();
   void end(End why, const std::string& message);
 
@@ -206,16 +206,12 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   Membership membership_;
   FormatUpgrades upgrades_;
   Verifier verifier_;
+  Machine machine_;
   Report report_;
 
   /// The work of the current turn. Empty between turns, and kept to reuse its memory.
   raft::Ready ready_;
   bool turn_scheduled_ = false;
-  bool saving_ = false;
-  /// Start times of the pending disk reads.
-  std::multiset<raft::Time> fetches_;
-  /// True while a read is taking longer than the request timeout.
-  bool reads_hang_ = false;
   services::Life life_ = services::Life::kServing;
 
   /// The term in which this member began to lead, and the local and replicated time at that moment.

@@ -8,6 +8,7 @@
 #include "base/log_event.h"
 #include "base/logger.h"
 #include "net/wire/retry_rules.h"
+#include "replica/machine/space.h"
 #include "replica/members/founding.h"
 #include "replica/replica.h"
 #include "replica/tickets/reply_conversion.h"
@@ -55,14 +56,13 @@ bool leader_lost_entries(const raft::Node& node, const raft::Envelope& envelope)
          });
 }
 
-/// Wraps `done` so that the disk read is listed in `pending` until it completes. This lets a leader
+/// Wraps `done` so that `watch` times the disk read until it has completed. This lets a leader
 /// notice a hung disk even if its clients only read. A sole voter skips this, because no other node
 /// could take over.
-std::function<void()> timed(const Context& context, std::multiset<raft::Time>& pending,
-                            std::function<void()> done) {
+std::function<void()> timed(const Context& context, DiskWatch& watch, std::function<void()> done) {
   if (context.members().voter_count() == 1) return done;
-  return [&pending, began = *pending.insert(context.now()), done = std::move(done)] {
-    pending.erase(pending.find(began));
+  return [&watch, began = watch.begin_read(), done = std::move(done)] {
+    watch.end_read(began);
     done();
   };
 }
@@ -120,28 +120,19 @@ void Replica::confirm_read(std::function<void(bool confirmed)> done) {
 
 void Replica::cache(std::vector<std::string> keys, std::function<void()> done) {
   context_.disk.prefetch(std::move(keys),
-                         lifetime_.guard(timed(context_, fetches_, std::move(done))));
+                         lifetime_.guard(timed(context_, machine_.disk(), std::move(done))));
 }
 
 void Replica::cache(services::Range range, std::function<void()> done) {
   context_.disk.prefetch(std::move(range),
-                         lifetime_.guard(timed(context_, fetches_, std::move(done))));
+                         lifetime_.guard(timed(context_, machine_.disk(), std::move(done))));
 }
 
-/// Returns an error message if this node or another voter is low on space. Otherwise returns an
-/// empty string.
+/// A voter that is low on space counts as dead: the cluster stops only if it needs that voter.
 std::string Replica::lack_of_space() {
-  const store::SpaceReport space = context_.disk.space();
-  if (space.low || space.full) {
-    return ticketd::replica::lack_of_space(options_.raft.self.node, space.disk_short);
-  }
-  // This runs for every request, so avoid reading the clock unless some voter has reported low
-  // space.
-  if (!peers_.book().voter_low_on_space(context_.members(), raft::Time(0), 0)) return {};
-  constexpr raft::Micros kFresh = 10'000'000;
-  const auto voter = peers_.book().voter_low_on_space(context_.members(), context_.now(), kFresh);
-  if (!voter) return {};
-  return ticketd::replica::lack_of_space(voter->node, peers_.book().status(*voter)->disk_short);
+  std::string lack = any_lack_of_space(context_, peers_);
+  if (!lack.empty() && majority_has_space(context_, peers_)) lack.clear();
+  return lack;
 }
 
 // --- Requests to the leader ----------------------------------------------------------------------
@@ -208,6 +199,7 @@ void Replica::on_status(raft::MemberId from, const net::MemberStatus& status) {
   if (context_.has_ended()) return;
   upgrades_.warn_of_old_program(from, status);
   peers_.reported(from, status);
+  machine_.clocks().reported(from, status);
   leader_calls_.watch_majority();
   verifier_.compare_digests();
   wake();

@@ -79,8 +79,8 @@ bool Verifier::is_indispensable() const {
   const auto present = static_cast<std::size_t>(std::ranges::count_if(
       configuration.members(),
       [this](const raft::Member& member) { return member.voter && peers_.is_present(member.id); }));
-  return configuration.is_voter(context_.self()) && present < configuration.voter_count() &&
-         present == configuration.quorum_size();
+  return configuration.is_voter(context_.self()) &&
+         present < configuration.voters_and_vacancies() && present == configuration.quorum_size();
 }
 
 void Verifier::expire(raft::Time now) {

@@ -111,6 +111,7 @@ Status FrontEnds::listen_for_redis(asio::io_context& loop, std::size_t connectio
   redis_options.remote_admin = options_.redis_admin;
   redis_options.forward = options_.redis_forward;
   redis_options.counters = redis::CounterKeys(options_.redis_counters, options_.allow_delete);
+  redis_options.wall_clock_ms = [this] { return clocks_->now_ms(); };
   redis_options.guard = guard_;
   redis_options.slow_requests = &slow_requests_;
   redis_options.limits.connections = connections;
@@ -155,6 +156,7 @@ void FrontEnds::turn_away() {
 
 void FrontEnds::start(replica::LocalMember& member, replica::Services& services) {
   replica::Replica& replica = member.replica();
+  clocks_ = &replica.clocks();
   slow_requests_.set_entry([&replica] { return replica.answering(); });
   std::vector<http::Route> routes = http::ticket_routes(member.tickets(), http_->options());
   std::ranges::move(http::lock_routes(services.locks), std::back_inserter(routes));

@@ -73,6 +73,8 @@ class FrontEnds {
   Monitor& monitor_;
   const std::shared_ptr<access::Guard> guard_;
   serve::SlowRequests slow_requests_;
+  /// Set by start().
+  const replica::Clocks* clocks_ = nullptr;
   std::optional<RedisOperations> redis_operations_;
   std::unique_ptr<http::Server> http_;
   /// Null if the Redis protocol is disabled.

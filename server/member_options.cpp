@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <ctime>
 #include <memory>
 #include <random>
 
@@ -23,6 +24,8 @@ replica::ReplicaOptions replica_options_of(const NodeOptions& options, const sto
   replica.request_timeout = options.request_timeout;
   replica.durability = options.durability;
   replica.version = version();
+  replica.wall_clock_ms = now_ms;
+  replica.processor_us = [] { return static_cast<raft::Micros>(std::clock()); };
   replica.list = options.cluster;
   if (options.hold_format) replica.upgrade_after.reset();
   replica.verify_interval = options.verify_interval;
@@ -43,7 +46,8 @@ net::TcpOptions peer_options_of(const NodeOptions& options) {
   return peer;
 }
 
-replica::ServiceOptions service_options_of(const NodeOptions& options) {
+replica::ServiceOptions service_options_of(const NodeOptions& options,
+                                           const std::function<std::uint64_t()>& wall_clock_ms) {
   const auto milliseconds = [](std::chrono::milliseconds time) {
     return static_cast<std::uint32_t>(time.count());
   };
@@ -56,13 +60,9 @@ replica::ServiceOptions service_options_of(const NodeOptions& options) {
   services.tree.random = [device = std::make_shared<std::random_device>()] {
     return std::uint64_t{(*device)()} << 32 | (*device)();
   };
-  services.tree.wall_clock_ms = [] {
-    const auto now = std::chrono::system_clock::now().time_since_epoch();
-    return static_cast<std::uint64_t>(
-        std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
-  };
-  services.locks.wall_clock_ms = services.tree.wall_clock_ms;
-  services.series.wall_clock_ms = services.tree.wall_clock_ms;
+  services.tree.wall_clock_ms = wall_clock_ms;
+  services.locks.wall_clock_ms = wall_clock_ms;
+  services.series.wall_clock_ms = wall_clock_ms;
   return services;
 }
 

@@ -13,7 +13,8 @@ namespace ticketd::server {
 /// has an identity.
 replica::ReplicaOptions replica_options_of(const NodeOptions& options, const store::Opened& opened,
                                            std::uint64_t verified_s);
-replica::ServiceOptions service_options_of(const NodeOptions& options);
+replica::ServiceOptions service_options_of(const NodeOptions& options,
+                                           const std::function<std::uint64_t()>& wall_clock_ms);
 /// Does not set security and permissions.
 net::TcpOptions peer_options_of(const NodeOptions& options);
 ticket::KeyLimits key_limits_of(const NodeOptions& options);

@@ -154,7 +154,7 @@ class NodeProcess {
   Prober old_members_{context_, peer_security_};
   bool stopping_ = false;
   /// True if the node abandons its cluster. This happens if the cluster never opened, or if it
-  /// opened while this node was not a voter.
+  /// has dropped this node before it could vote.
   bool forgets_ = false;
   /// True if the node was asked to stop.
   bool leaves_ = false;
@@ -263,7 +263,7 @@ void NodeProcess::wait_for_others() {
 void NodeProcess::forget_cluster() {
   logger::warn(
       "discarding this node's data and starting over: its new cluster never opened for requests, "
-      "or opened without this node");
+      "or opened without this node, or the member that it was to replace is back");
   forgets_ = true;
   // Close the replica first, because its data is about to be deleted. Otherwise it could still
   // acknowledge the log entry that opens the cluster, and then lose that entry.
@@ -302,7 +302,8 @@ void NodeProcess::make_member() {
     front_ends_.describe(services_->locks.table(), status);
   };
   callbacks.answers = [this] { return monitor_.answers(); };
-  services_.emplace(service_options_of(options_));
+  services_.emplace(
+      service_options_of(options_, [this] { return member_->replica().clocks().now_ms(); }));
   member_.emplace(std::move(replica_options), *services_, opened, loop_, *disk_, *transport_,
                   std::move(callbacks));
   note_members();

@@ -256,6 +256,13 @@ Status DirectoryLock::announce(const std::string& peer_address) {
   return write_holder(descriptor_, in_directory(path_, kLockFile), peer_address);
 }
 
+Status DirectoryLock::touch() const {
+  (void)::futimens(descriptor_, nullptr);
+  if (::fsync(descriptor_) == 0 || errno == ENOSPC || errno == EDQUOT) return {};
+  const std::string reason = std::strerror(errno);
+  return Error{"cannot flush " + in_directory(path_, kLockFile) + ": " + reason};
+}
+
 bool holds_data(const std::string& path) {
   if (is_half_restored(path)) {
     return true;

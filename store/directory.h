@@ -41,6 +41,8 @@ class DirectoryLock {
   const std::string& path() const { return path_; }
   /// Publishes this node's address to other processes.
   Status announce(const std::string& peer_address);
+  /// Sets the time of the file `lock`, and flushes it. Lack of space is no error.
+  Status touch() const;
 
  private:
   explicit DirectoryLock(std::string path) : path_(std::move(path)) {}

@@ -120,6 +120,10 @@ class Disk {
   /// saves.
   virtual void save(raft::Save save, Done done) = 0;
 
+  /// Makes the thread of saves wait for the device once, and changes no data. Shows whether an idle
+  /// disk still works.
+  virtual void ping(Done done) = 0;
+
   /// The current records, including changes that are not in the database yet.
   virtual services::Records& state() = 0;
   /// Loads the records with these keys into the cache without blocking the loop, then calls `done`.

@@ -63,6 +63,10 @@ void JournaledDisk::save(raft::Save save, Done done) {
   start_waiting_save();
 }
 
+void JournaledDisk::ping(Done done) {
+  writer_.post([this, done = std::move(done)] { post_to_loop(done); });
+}
+
 void JournaledDisk::start_waiting_save() {
   if (!waiting_save_) {
     return;

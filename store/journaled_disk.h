@@ -97,6 +97,7 @@ class JournaledDisk final : public Disk {
   }
   void make_snapshot(std::function<void(Result<bool>)> done) override;
   raft::SnapshotId newest_snapshot() const override { return newest_snapshot_; }
+  void ping(Done done) override;
   void verify_step(std::function<void(bool finished)> done) override;
   SpaceReport space() const override { return space_; }
   DiskCounters counters() const override;

@@ -60,6 +60,12 @@ class Impl final : public LmdbDisk {
   Status start();
 
   void save(raft::Save save, Done done) override { disk_->save(std::move(save), std::move(done)); }
+  void ping(Done done) override {
+    writer_->post([this] {
+      if (const Status touched = lock_->touch(); !touched) fatal(touched.error().message);
+    });
+    disk_->ping(std::move(done));
+  }
   services::Records& state() override { return disk_->state(); }
   void prefetch(std::vector<std::string> keys, Done done) override {
     disk_->prefetch(std::move(keys), std::move(done));

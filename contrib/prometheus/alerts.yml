@@ -61,6 +61,11 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations: {summary: "Disk flushes are slow"}
+      - alert: TicketdClockWrong
+        expr: ticketd_clock_error_seconds > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "The machine's clock differs from those of the other voters: set it, and turn on NTP"}
       - alert: TicketdRepaired
         expr: increase(ticketd_repairs_total[1d]) > 0
         labels: {severity: warning}

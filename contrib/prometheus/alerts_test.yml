@@ -225,6 +225,14 @@ tests:
         alertname: TicketdRepaired
         exp_alerts: [{exp_labels: {job: t, instance: a, severity: warning}, exp_annotations: {summary: "The node repaired itself because its disk returned damaged data: check or replace the disk"}}]
       - {eval_time: 26h, alertname: TicketdRepaired, exp_alerts: []}
+  - interval: 5m
+    input_series:
+      - {series: 'ticketd_clock_error_seconds{job="t",instance="a"}', values: '0x3 3600x9'}
+    alert_rule_test:
+      - {eval_time: 15m, alertname: TicketdClockWrong, exp_alerts: []}
+      - eval_time: 45m
+        alertname: TicketdClockWrong
+        exp_alerts: [{exp_labels: {job: t, instance: a, severity: warning}, exp_annotations: {summary: "The machine's clock differs from those of the other voters: set it, and turn on NTP"}}]
   # Nodes should verify every hour. Node a last did so after one hour, and restarts after four.
   # Node b has turned verification off.
   - interval: 5m

@@ -84,6 +84,13 @@ struct MemberStatus {
   /// The sender's --db-size, and how much of it is in use. 0 if it does not report them.
   std::uint64_t map_bytes = 0;
   std::uint64_t used_bytes = 0;
+  /// Unix time by the sender's own clock. 0 if it does not report the time.
+  std::uint64_t clock_ms = 0;
+  /// How far that clock is from those of the other voters. 0 if it is close enough.
+  std::uint64_t clock_error_s = 0;
+  bool disk_hangs = false;
+  /// True if the sender's machine often keeps it from running.
+  bool is_starved = false;
 
   bool operator==(const MemberStatus&) const = default;
 };
@@ -188,6 +195,9 @@ struct StatusReply {
   std::vector<HeldLock> locks{};
   /// The services that have no fields above, so that a new service does not change this message.
   std::vector<ServiceStatus> services{};
+  /// True if a majority of the voters runs and has space, so that the others may be short of it.
+  /// Earlier releases stop for any voter, and do not report this.
+  bool majority_has_space = false;
 
   /// Returns an empty string if the service reports nothing, or if the node's release lacks it.
   std::string status_of(std::uint8_t service) const {

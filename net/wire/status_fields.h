@@ -85,6 +85,12 @@ void fields(A& wire, M& m) {
     wire("map_bytes", m.map_bytes);
     wire("used_bytes", m.used_bytes);
   }
+  if (wire.since(7)) {
+    wire("clock_ms", m.clock_ms);
+    wire("clock_error_s", m.clock_error_s);
+    wire("disk_hangs", m.disk_hangs);
+    wire("is_starved", m.is_starved);
+  }
 }
 
 template <class A, Like<MemberView> M>
@@ -166,6 +172,7 @@ void fields(A& wire, M& m) {
     wire.list("locks", m.locks, kLocksShownMax);
   }
   if (wire.since(5)) wire.list("services", m.services, kServicesMax);
+  if (wire.since(7)) wire("majority_has_space", m.majority_has_space);
 }
 
 template <class A, Like<OverviewReply> M>

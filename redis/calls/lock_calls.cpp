@@ -1,6 +1,5 @@
 // Lock commands and scripts. Each runs as one transaction of the lock service. Any node can run
 // these transactions, so clients are never redirected.
-#include <chrono>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -40,8 +39,7 @@ class LockCall : public Call {
       : Call(Order::kAlone, counted_as, bytes), user_(std::move(user)) {}
 
   void start(Connection& connection) final {
-    wall_clock_ms_ =
-        std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
+    wall_clock_ms_ = static_cast<std::int64_t>(connection.server().options().wall_clock_ms());
     transact(connection);
   }
 

@@ -6,6 +6,7 @@
 
 #include "base/log_event.h"
 #include "base/logger.h"
+#include "replica/machine/space.h"
 
 namespace ticketd::replica {
 
@@ -16,7 +17,7 @@ using services::Reason;
 std::string FormatUpgrades::obstacle_to(raft::LogFormat format) const {
   // Refuse if space is low. The entry that activates the format bypasses the journal and goes
   // straight to the database. If it did not fit there, it would block all later entries.
-  if (std::string lack = context_.host.lack_of_space(); !lack.empty()) return lack;
+  if (std::string lack = any_lack_of_space(context_, peers_); !lack.empty()) return lack;
   for (const raft::Member& member : context_.members().members()) {
     if (member.id == context_.self()) continue;
     const std::string node = "node " + std::to_string(member.id.node.value);

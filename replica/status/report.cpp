@@ -7,6 +7,7 @@
 #include "base/log_event.h"
 #include "base/logger.h"
 #include "base/times.h"
+#include "replica/machine/space.h"
 
 namespace ticketd::replica {
 
@@ -87,6 +88,7 @@ net::StatusReply Report::status() const {
   reply.used_bytes = space.used_bytes;
   reply.free_bytes = space.free_bytes;
   reply.space_low = space.low || space.full;
+  reply.majority_has_space = majority_has_space(context_, peers_);
   reply.journal_flushes = counters.journal_flushes;
   reply.checkpoints = counters.checkpoints;
   reply.checkpoint_bytes = counters.checkpoint_bytes;
@@ -115,6 +117,7 @@ net::MemberStatus Report::own_status() const {
   status.applied_index = context_.host.state().position().index;
   status.digest = context_.host.state().position().digest;
   services_.describe(status);
+  machine_.describe(status);
   status.map_bytes = space.map_bytes;
   status.used_bytes = space.used_bytes;
   status.free_bytes = space.free_bytes;
@@ -152,7 +155,8 @@ void Report::watch_space() {
   const std::string warning = space_watch_.new_warning(space);
   if (!warning.empty()) {
     const LogEvent event("space_low", {{"free_bytes", space.free_bytes}});
-    logger::warn("{}", warning);
+    const bool others_go_on = space.low && majority_has_space(context_, peers_);
+    logger::warn("{}{}", warning, others_go_on ? ". The other voters go on meanwhile" : "");
   } else if (was_low && !space_watch_.is_low()) {
     const LogEvent event("space_enough", {{"free_bytes", space.free_bytes}});
     logger::info("enough free space again: {} MB", space.free_bytes >> 20);

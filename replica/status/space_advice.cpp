@@ -26,6 +26,10 @@ std::uint64_t fitting_map(const store::SpaceReport& space) {
 
 }  // namespace
 
+bool fits_into(std::uint64_t used_bytes, std::uint64_t map_bytes) {
+  return used_bytes <= map_bytes - map_bytes / kReservePart;
+}
+
 std::string lack_of_space(raft::NodeId voter, std::optional<bool> disk_short) {
   const std::string node = "node " + std::to_string(voter.value);
   if (!disk_short) {

@@ -10,6 +10,9 @@
 
 namespace ticketd::replica {
 
+/// Returns true if this much data leaves the reserve of a database free.
+bool fits_into(std::uint64_t used_bytes, std::uint64_t map_bytes);
+
 /// Returns the message for a client whose request is refused because `voter` is low on space.
 /// `disk_short` is true if the disk is full, false if --db-size is used up, and unset if that is
 /// unknown.

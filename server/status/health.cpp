@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/escaped.h"
+#include "base/times.h"
 #include "server/status/series.h"
 
 namespace ticketd::status {
@@ -16,6 +17,18 @@ constexpr std::uint64_t kBehindMax = 1'000;
 
 std::string name_of(const net::MemberView& view) {
   return "node " + std::to_string(view.member.id.node.value);
+}
+
+std::string disk_fault_of(const net::MemberView& view) {
+  if (!view.status) return {};
+  if (view.status->space_low) return name_of(view) + " is short of space";
+  return view.status->disk_hangs ? name_of(view) + " has a disk that does not answer" : "";
+}
+
+raft::Configuration configuration_of(const net::StatusReply& node) {
+  raft::Configuration configuration;
+  for (const net::MemberView& view : node.members) configuration = configuration.with(view.member);
+  return configuration;
 }
 
 /// Returns why the leader cannot rely on that voter, or an empty string.
@@ -30,7 +43,7 @@ std::string fault_of(const net::MemberView& view, std::uint64_t last_index) {
   if (!view.behind.empty()) return name_of(view) + " " + escaped(view.behind);
   const std::uint64_t match = view.match_index ? view.match_index->value : 0;
   const std::uint64_t behind = last_index - std::min(last_index, match);
-  return behind < kBehindMax ? std::string()
+  return behind < kBehindMax ? disk_fault_of(view)
                              : name_of(view) + " is " + std::to_string(behind) + " entries behind";
 }
 
@@ -72,15 +85,19 @@ Health health_of(const StatusView& view) {
   }
   const net::StatusReply& leader = *view.leader;
   if (!leader.closed.empty()) return {Level::kDown, "not open yet: " + leader.closed};
-  const auto voters = static_cast<std::size_t>(std::ranges::count_if(
-      leader.members, [](const net::MemberView& member) { return member.member.voter; }));
+  const std::size_t voters = configuration_of(leader).voters_and_vacancies();
   const std::vector<std::string> faults = voter_faults(leader);
+  std::vector<std::string> clocks;
   for (const net::MemberView& member : leader.members) {
-    // Ignore low disk space on members that the leader has not heard from recently.
+    // Ignore the reports of members that the leader has not heard from recently.
     const bool is_there =
         member.member.id == leader.self || member.last_heard_us.value_or(kSilentUs) < kSilentUs;
-    if (is_there && member.member.voter && member.status && member.status->space_low) {
+    if (!is_there || !member.member.voter || !member.status) continue;
+    if (member.status->space_low && !leader.majority_has_space) {
       return {Level::kDown, "issuing no numbers: " + name_of(member) + " is short of space"};
+    }
+    if (const std::uint64_t error_s = member.status->clock_error_s; error_s != 0) {
+      clocks.push_back("the clock of " + name_of(member) + " is off by " + span(error_s));
     }
   }
   const Level troubled = are_all_paused(leader) ? Level::kPaused : Level::kAtRisk;
@@ -88,6 +105,7 @@ Health health_of(const StatusView& view) {
   if (std::string paused = pause_note(leader); !paused.empty()) {
     return {troubled, std::move(paused)};
   }
+  if (!clocks.empty()) return {Level::kAtRisk, "at risk of wrong dates: " + joined(clocks)};
   const std::string of = std::to_string(voters);
   const std::size_t spare = voters == 0 ? 0 : (voters - 1) / 2;
   return {Level::kHealthy, "healthy: " + of + " of " + of + " voters, may lose " +
@@ -96,9 +114,12 @@ Health health_of(const StatusView& view) {
 
 std::vector<std::string> voter_faults(const net::StatusReply& leader) {
   std::vector<std::string> faults;
+  const raft::Configuration configuration = configuration_of(leader);
   for (const net::MemberView& view : leader.members) {
-    if (!view.member.voter || view.member.id == leader.self) continue;
-    std::string fault = fault_of(view, leader.last_index.value);
+    if (!view.member.voter && !configuration.has_vacancy_for(view.member)) continue;
+    std::string fault = view.member.id == leader.self ? disk_fault_of(view)
+                                                      : fault_of(view, leader.last_index.value);
+    if (fault.empty() && !view.member.voter) fault = name_of(view) + " does not vote yet";
     if (!fault.empty()) faults.push_back(std::move(fault));
   }
   return faults;

@@ -26,6 +26,7 @@ std::vector<http::Check> Monitor::checks() {
   if (behind >= kBehindMax) {
     log_fault = std::to_string(behind) + " committed entries are not applied yet";
   }
+  if (log_fault.empty() && replica.disk_hangs()) log_fault = "the disk does not answer";
   return {
       {"service",
        replica.life() == services::Life::kServing && !leaves_ ? "" : "this node is shutting down"},

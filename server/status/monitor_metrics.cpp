@@ -67,7 +67,7 @@ void Monitor::write_log_metrics(metrics::Page& page) {
             "Number of terms in which this node was a candidate.", counters.candidacies);
   page.family("ticketd_members", Kind::kGauge, "Number of voters and learners in the cluster.");
   const raft::Configuration& configuration = node.configuration().configuration;
-  const std::uint64_t voters = configuration.voter_count();
+  const std::uint64_t voters = configuration.voters_and_vacancies();
   page.value({{"suffrage", "voter"}}, voters);
   page.value({{"suffrage", "learner"}}, configuration.members().size() - voters);
   page.only("ticketd_commit_index", Kind::kGauge, "Index of the last committed log entry.",
@@ -234,6 +234,9 @@ void Monitor::write_disk_metrics(metrics::Page& page) {
             "Unix time at which this node last verified all of its data, or 0.", own.verified_s);
   page.only("ticketd_verification_interval_seconds", Kind::kGauge,
             "Time between verifications (--verify-interval), or 0.", own.verify_interval_s);
+  page.only("ticketd_clock_error_seconds", Kind::kGauge,
+            "How far this machine's clock is from those of the other voters, or 0 if they agree.",
+            own.clock_error_s);
   page.only("ticketd_repairs_total", Kind::kCounter,
             "Repairs of this node's data. A restart does not reset the count.", own.repairs);
 }

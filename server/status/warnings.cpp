@@ -97,7 +97,7 @@ std::string replaced_note(const std::vector<MemberRow>& members) {
   return text;
 }
 
-std::vector<std::string> disk_notes(const std::vector<MemberRow>& members, std::uint64_t now_s) {
+std::vector<std::string> machine_notes(const std::vector<MemberRow>& members, std::uint64_t now_s) {
   std::vector<std::string> notes;
   for (const MemberRow& row : members) {
     if (!row.status) continue;
@@ -109,6 +109,14 @@ std::vector<std::string> disk_notes(const std::vector<MemberRow>& members, std::
       std::string& note = notes.emplace_back(node + " repaired itself at ");
       note += times;
       note += ", because its disk returned damaged data: check or replace that disk";
+    }
+    if (status.clock_error_s != 0) {
+      notes.push_back("the clock of " + node + " differs by " + span(status.clock_error_s) +
+                      " from those of the other voters: set it, and turn on NTP");
+    }
+    if (status.disk_hangs) notes.push_back("the disk of " + node + " does not answer: check it");
+    if (status.is_starved) {
+      notes.push_back(node + " is starved of processor time: check its limits and its machine");
     }
     // Count only the time since the member's start, because it cannot verify while it is down.
     const std::uint64_t waited_s = std::min(now_s - std::min(now_s, status.verified_s),
@@ -131,7 +139,7 @@ std::string founding_note(const StatusView& view) {
 std::vector<std::string> warnings_of(const StatusView& view, std::uint64_t now_s) {
   std::map<std::string, std::vector<std::string>> versions, levels;
   const std::vector<MemberRow> members = merged_members(view);
-  std::vector<std::string> notes = disk_notes(members, now_s);
+  std::vector<std::string> notes = machine_notes(members, now_s);
   for (const MemberRow& row : members) {
     const std::string node = number(row.member.id.node);
     if (!row.unreachable.empty()) {

@@ -19,9 +19,9 @@ std::string counters_note(const std::vector<MemberRow>& members);
 /// is silent, and is missing from the leader's --cluster list.
 std::string replaced_note(const std::vector<MemberRow>& members);
 
-/// Returns a sentence for each member that was repaired in the last week, and for each member whose
-/// verification is overdue. `now_s` is Unix time.
-std::vector<std::string> disk_notes(const std::vector<MemberRow>& members, std::uint64_t now_s);
+/// Returns a sentence for each member that was repaired in the last week, whose verification is
+/// overdue, or whose machine is in trouble. `now_s` is Unix time.
+std::vector<std::string> machine_notes(const std::vector<MemberRow>& members, std::uint64_t now_s);
 
 /// Returns advice to set `found = no`, or an empty string if none is needed. That setting keeps the
 /// nodes from starting a second cluster if they all lose their volumes.

@@ -58,6 +58,9 @@ StatusReply status_reply() {
   m.beginning = 6;
   m.map_bytes = 1000;
   m.used_bytes = 100;
+  m.clock_ms = 1'700'000'000'123;
+  m.clock_error_s = 3'600;
+  m.disk_hangs = m.is_starved = true;
   m.free_bytes = 900;
   m.space_low = true;
   m.journal_flushes = 11;
@@ -82,6 +85,7 @@ StatusReply status_reply() {
   m.locks = {{"backup", "host-1", "10.0.0.1:80", 1'700'000'000'000'001, 1'700'000'000'000, 2}};
   m.locks[0].expires_in_ms = 8'210;
   m.locks[0].never_expires = true;
+  m.majority_has_space = true;
   m.services = {{200, "\x2a", "\x2b"}};
   return m;
 }

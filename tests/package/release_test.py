@@ -74,7 +74,8 @@ class Release(unittest.TestCase):
         self.assertEqual({f"ticketd:{VERSION}"}, set(re.findall(r'image: "?([^"\s]+)', rendered)))
 
     def test_the_table_of_releases_has_this_version_and_its_formats(self):
-        formats = find(rf"^\| `{re.escape(VERSION)}`[^|]*\| (\d+) \| (\d+) \|", "docs/upgrading.md")
+        row = rf"^\| `{re.escape(VERSION)}`(?:.*\n\| later builds)?[^|]*\| (\d+) \| (\d+) \|"
+        formats = find(row, "docs/upgrading.md")
         self.assertEqual((find(r"kNewestLogFormat = (\d+)", "raft/log_format.h"),
                           find(r"kProtocolVersion = (\d+)", "net/wire/protocol_version.h")),
                          formats)

@@ -54,6 +54,22 @@ class Health(ProcessTest):
         finally:
             disk.hung = 0
 
+    def test_an_idle_cluster_notices_that_the_disk_of_its_leader_hangs(self):
+        cluster = self.new_cluster(2, "--election-timeout", 1500, "--request-timeout", 2000)
+        hung = cluster.add(3)
+        disk = Shim(hung).control
+        hung.join(cluster[1])
+        cluster.lead(hung)
+        ticket(hung)
+        disk.hung = SYNCS
+        try:
+            hung.wait_line("a disk write has taken longer than --request-timeout")
+            cluster.lead(cluster[1])
+            self.assert_exit(1, cluster[1].ticketd("status", "--check"), "disk of node 3 does not")
+        finally:
+            disk.hung = 0
+        self.lose_a_node_once_healthy(cluster)
+
     def test_a_follower_that_receives_a_snapshot_does_not_count(self):
         cluster = self.new_cluster(2, "--db-size", 32, "--election-timeout", 1500)
         slow = cluster.add(3, advertise="127.0.0.2")

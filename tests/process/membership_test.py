@@ -84,6 +84,16 @@ class Joining(ProcessTest):
         cluster.nodes.pop(20)
         self.assertEqual({1, 2, 3}, set(cluster.members()))
 
+    def test_a_member_that_answers_is_not_replaced(self):
+        cluster = self.new_cluster(2, "--election-timeout", 3000)
+        twin = cluster.add(20)
+        twin.id = 2
+        twin.join(cluster[1], "--replace", wait=False)
+        twin.wait_line("member 2 at .* is alive: stop it")
+        self.assertEqual(1, twin.wait_exit())
+        cluster.nodes.pop(20)
+        cluster.wait_voters(1, 2)
+
     def test_a_lost_node_is_replaced_with_the_same_id(self):
         cluster = self.new_cluster(3)
         before = cluster.members()[3]["incarnation"]

@@ -2,6 +2,7 @@
 """Members that are known by host names are found after their addresses have changed."""
 
 import contextlib
+import shutil
 import socket
 import unittest
 from pathlib import Path
@@ -154,6 +155,22 @@ class LateNames(ProcessTest):
         self.cluster.lead(second)
         wait_until(lambda: curl("-d", "", first.url).headers.get("location") ==
                    f"http://n2:{HTTP_PORT}/", "a redirect to node 2")
+
+    def test_an_empty_node_under_the_name_of_an_intact_one_replaces_the_lost_member(self):
+        first, intact, empty = (self.add(node_id, f"127.0.0.{node_id}") for node_id in (1, 2, 3))
+        self.name_hosts()
+        self.run_nodes()
+        wait_until(lambda: first.logged("the cluster is open"), "an open cluster")
+        incarnation = self.cluster.members()[2]["incarnation"]
+        for node in (first, intact, empty):
+            node.stop()
+        shutil.rmtree(empty.directory)
+        intact.host, empty.host = empty.host, intact.host
+        self.run_nodes()
+        empty.wait_line("is a voter")
+        self.name_hosts()
+        self.wait_for_right_addresses()
+        self.assertEqual(incarnation, self.cluster.members()[2]["incarnation"])
 
     def restore(self, host):
         """Returns a stopped node that was restored with this --host, and what `restore` said."""

@@ -389,6 +389,7 @@ TEST_CASE("a leader steps down if its disk hangs, and does not campaign until th
   stage.stop_disk();
   REQUIRE(stage.node().propose(stage.now(), "x"));
   stage.carry_out();
+  stage.acknowledge({2});
   stage.pass_heard_by(kDefaults.election_timeout_max - kDefaults.heartbeat_interval, {2, 3});
   CHECK(stage.node().role() == Role::kLeader);
   stage.pass_heard_by(kDefaults.heartbeat_interval, {2, 3});
@@ -401,43 +402,69 @@ TEST_CASE("a leader steps down if its disk hangs, and does not campaign until th
   CHECK(stage.node().role() == Role::kPreCandidate);
 }
 
-TEST_CASE("a new leader steps down if its disk hangs, even if it has nothing to write") {
-  Stage stage;
-  stage.elect({2, 3});
+/// Proposes an entry that the followers and the leader store after these times. Returns true if the
+/// node still leads then.
+bool leads_after_save(Stage& stage, Micros of_followers, Micros of_leader) {
   stage.stop_disk();
-  REQUIRE_FALSE(stage.is_saving());
-  // No follower acknowledges the new leader's first entry. This happens, for example, if the
-  // followers need older entries that the leader cannot read from its disk.
-  stage.pass_heard_by(2 * kDefaults.election_timeout_max, {2, 3});
-  CHECK(stage.node().role() == Role::kFollower);
-  stage.sent.clear();
-  stage.pass(10 * kDefaults.election_timeout_max);
-  CHECK(stage.sent.empty());
-  stage.run_disk();
-  stage.pass(kDefaults.election_timeout_max);
-  CHECK(stage.node().role() == Role::kPreCandidate);
-}
-
-TEST_CASE(
-    "while an entry stays uncommitted, the leader makes one test write per election timeout") {
-  Stage stage;
-  stage.elect({2, 3});
-  stage.saves.clear();
-  stage.pass_heard_by(4 * kDefaults.election_timeout_min, {2, 3});
-  CHECK(stage.saves.size() >= 3);
-  CHECK(stage.saves.size() <= 4);
-  CHECK(stage.node().role() == Role::kLeader);
+  REQUIRE(stage.node().propose(stage.now(), "x"));
+  stage.carry_out();
+  stage.pass_heard_by(of_followers, {2, 3});
   stage.acknowledge({2, 3});
-  stage.saves.clear();
-  stage.pass_heard_by(4 * kDefaults.election_timeout_min, {2, 3});
-  CHECK(stage.saves.empty());
+  stage.pass_heard_by(of_leader - of_followers, {2, 3});
+  stage.run_disk();
+  return stage.node().role() == Role::kLeader;
 }
 
-TEST_CASE("while its disk reads hang, a leader hands over leadership and does not campaign again") {
+TEST_CASE("a leader stays if the disks of its followers are about as slow as its own") {
+  Stage stage;
+  stage.lead({2, 3});
+  for (int save = 0; save < 3; ++save) CHECK(leads_after_save(stage, 1'000'000, 3'000'000));
+  CHECK_FALSE(leads_after_save(stage, 1'000'000, 4'200'000));
+}
+
+TEST_CASE("a leader steps down once its saves have lagged for an election timeout in a row") {
+  Stage stage;
+  stage.lead({2, 3});
+  for (int round = 0; round < 3; ++round) {
+    CHECK(leads_after_save(stage, 0, 0));
+    for (int save = 0; save < 3; ++save) CHECK(leads_after_save(stage, 0, 150'000));
+  }
+  CHECK_FALSE(leads_after_save(stage, 0, 150'000));
+  CHECK(stage.node().left_for_disk());
+  CHECK(stage.take<TimeoutNowRequest>().size() == 1);
+}
+
+TEST_CASE("a candidate waits longer for votes if disks are slow") {
+  constexpr Micros kFlush = 1'000'000;
+  Stage stage;
+  const auto win_pre_vote = [&stage] {
+    stage.receive(2, VoteResponse{stage.node().current_term() + 1, true, true});
+  };
+  const auto get_slow_vote = [&stage] {
+    stage.pass(kFlush);
+    stage.receive(2, VoteResponse{stage.node().current_term(), false, true});
+  };
+  stage.pass_to_deadline();
+  SUBCASE("its own vote took long") {
+    stage.stop_disk();
+    win_pre_vote();
+    stage.pass(kFlush);
+    stage.run_disk();
+  }
+  SUBCASE("a vote came too late for its previous attempt") {
+    win_pre_vote();
+    get_slow_vote();
+    win_pre_vote();
+  }
+  get_slow_vote();
+  CHECK(stage.node().role() == Role::kLeader);
+}
+
+TEST_CASE("while its disk hangs, a leader hands over leadership and does not campaign again") {
   Stage stage;
   stage.lead({2, 3});
   stage.sent.clear();
-  stage.node().reads_hang(true);
+  stage.node().set_disk_hangs(true);
   stage.pass_heard_by(kDefaults.heartbeat_interval, {2, 3});
   CHECK(stage.node().role() == Role::kFollower);
   CHECK(stage.take<TimeoutNowRequest>().size() == 1);
@@ -445,7 +472,7 @@ TEST_CASE("while its disk reads hang, a leader hands over leadership and does no
   stage.pass(10 * kDefaults.election_timeout_max);
   stage.receive(2, TimeoutNowRequest{stage.node().current_term()});
   CHECK(stage.sent.empty());
-  stage.node().reads_hang(false);
+  stage.node().set_disk_hangs(false);
   stage.pass(kDefaults.election_timeout_max);
   CHECK(stage.node().role() == Role::kPreCandidate);
 }

@@ -27,6 +27,9 @@ void Cluster::make(Node& node) {
   options.list = cluster_list;
   options.verify_interval = verify_interval;
   options.verify_after = verify_interval;
+  options.wall_clock_ms = [this, &node] {
+    return node.clock_origin_ms == 0 ? 0 : node.clock_origin_ms + world.now().value / 1'000;
+  };
   ServiceOptions service_options;
   service_options.tickets = {key_limits, allow_delete};
   service_options.tree = tree;
@@ -101,7 +104,7 @@ bool Cluster::join(std::uint64_t id, bool replace, bool learner) {
   node.address = address;
   node.durable = std::make_shared<DurableState>();
   node.durable->identity = {
-      raft::NodeId(id), joined->self.incarnation, joined->cluster_id, 1, false, learner, ""};
+      raft::NodeId(id), joined->self.incarnation, joined->cluster_id, 1, false, learner, {}};
   make(node);
   return world.run_until([&] { return learner ? node.learning : node.voting; });
 }

@@ -30,6 +30,8 @@ class Cluster {
     bool voting = false;
     bool learning = false;
     int verifications = 0;
+    /// What the node's clock showed when the world began. If this is 0, the node has no clock.
+    std::uint64_t clock_origin_ms = 0;
   };
 
   Cluster();

@@ -23,8 +23,10 @@ constexpr std::uint64_t kEarlierCluster = 1234;
 struct VoterCondition {
   /// Called twice a second for each running member.
   std::function<void(Cluster::Node&, bool holds)> impose;
-  /// The longest time for which the condition counts after it has ended, or its member has died.
-  raft::Micros after_end = 0, after_death = 0;
+  /// The longest time for which the condition counts after it has ended.
+  raft::Micros after_end = 0;
+  /// True if the cluster goes on while two of the voters run and are not affected.
+  bool spares_majority = false;
 };
 
 /// Three voters and a learner, two of which have the condition.
@@ -68,9 +70,7 @@ class TwoMembersAffected : Cluster {
     }
     if (ending != Ending::kRepair) crash(first);
     affected_.erase(first);
-    check_after(ending == Ending::kRepair  ? condition_.after_end
-                : ending == Ending::kDeath ? condition_.after_death
-                                           : 0);
+    check_after(ending == Ending::kRepair ? condition_.after_end : 0);
     affected_.clear();
     check_after(condition_.after_end);
     if (ending == Ending::kDeath) restart(first);
@@ -80,7 +80,12 @@ class TwoMembersAffected : Cluster {
   /// An affected voter counts all the time. The other members may count for up to `grace`.
   void check_after(raft::Micros grace) {
     constexpr raft::Micros kNoticed = 3 * kSecond / 2;
-    const bool must_fail = affected_.size() > affected_.count(kLearner);
+    const auto well = std::ranges::count_if(nodes, [this](const auto& each) {
+      const auto& [id, node] = each;
+      return id != kLearner && node.replica != nullptr && !affected_.contains(id);
+    });
+    const bool must_fail =
+        condition_.spares_majority ? well < 2 : affected_.size() > affected_.count(kLearner);
     for (raft::Micros passed = 0; passed <= grace + kNoticed; passed += kSecond / 2) {
       for (auto& [id, node] : nodes) {
         if (node.replica != nullptr) condition_.impose(node, affected_.contains(id));
@@ -95,12 +100,12 @@ class TwoMembersAffected : Cluster {
   std::set<std::uint64_t> affected_;
 };
 
-TEST_CASE("no numbers are issued exactly as long as any voter is low on space") {
+TEST_CASE("no numbers are issued exactly as long as no majority has space") {
   const auto impose = [](Cluster::Node& node, bool holds) {
     store::SpaceReport& space = node.disk->space_report();
     (node.durable->identity.node.value % 2 == 0 ? space.low : space.full) = holds;
   };
-  TwoMembersAffected({.impose = impose, .after_death = 10 * kSecond}).try_all_pairs();
+  TwoMembersAffected({.impose = impose, .spares_majority = true}).try_all_pairs();
 }
 
 TEST_CASE("no numbers are issued exactly as long as any voter hears from an earlier cluster") {

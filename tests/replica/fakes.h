@@ -103,6 +103,7 @@ class FakeDisk : public store::Disk {
   bool behind = false;
 
   void save(raft::Save save, Done done) override;
+  void ping(Done done) override { later(flush, std::move(done)); }
   services::Records& state() override { return memory_; }
   void prefetch(std::vector<std::string> keys, Done done) override;
   void prefetch(services::Range range, Done done) override;

@@ -5,6 +5,7 @@ ticketd_library(sim
           checks/recovery_check.cpp checks/reference_log.cpp checks/refusal_checks.cpp
           checks/totals_checks.cpp checks/upgrade_checks.cpp
           faults/drills.cpp faults/drills_conditions.cpp faults/drills_leader.cpp
+          faults/drills_machines.cpp
           faults/drills_operators.cpp faults/faults.cpp faults/faults_data_rot.cpp
           faults/minority.cpp faults/operators.cpp faults/partition.cpp
           founding/founding.cpp founding/founding_world.cpp

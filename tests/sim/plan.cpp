@@ -176,8 +176,8 @@ void draw_times(const Plan& plan, Knobs& knobs) {
     knobs.upgrade_after = log_uniform(upgrades, 1'000'000, 60'000'000);
   }
   if (plan.faults.has(Fault::kUpgrades)) {
-    knobs.first_log_format =
-        upgrades.chance(1, 3) ? raft::kNewestLogFormat - 1 : raft::kOldestLogFormat;
+    constexpr raft::LogFormat kLastWithOtherEntries = 6;
+    knobs.first_log_format = upgrades.chance(1, 3) ? kLastWithOtherEntries : raft::kOldestLogFormat;
   }
 }
 

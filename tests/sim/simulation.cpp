@@ -169,35 +169,26 @@ void Simulation::check_leader(const Process& process) const {
   require(node.leader_heard_at() + (timeout + kLate) >= process.local_now(), "process ",
           process.index(), " still leads, although it has not heard from a majority for ",
           process.local_now().value - node.leader_heard_at().value, " us");
-  // The check below adds timeout / 16 to allow for a slow clock.
+  // The check below adds limit / 16 to allow for a slow clock. Drills::one_machine_is_bad() checks
+  // that a leader steps down sooner if the others can do without it.
+  const Micros limit = std::max(timeout, knobs.request_timeout);
   const Micros written_since = std::max(process.disk().writing_since(), process.resumed_at());
-  require(!process.disk().writing() || now - written_since <= timeout + timeout / 16 + kLate,
+  require(!process.disk().writing() || now - written_since <= limit + limit / 16 + kLate,
           "process ", process.index(),
           " has not stepped down, although a disk write has been pending for ",
           now - process.disk().writing_since(), " us");
 }
 
-/// Checks that a leader steps down if its disk hangs and it cannot commit. The leader may have no
-/// write in progress, so this check watches the commit index instead of the duration of writes.
-void Simulation::check_hung_leader(const Process& process) {
-  const bool leads =
-      process.up() && !process.paused() && process.replica().node().role() == raft::Role::kLeader;
-  if (!leads || !process.disk().hangs() ||
-      process.replica().node().commit_index() == process.replica().node().last_index()) {
-    stuck_.erase(process.index());
+/// Checks that a leader steps down if its disk hangs, even if it has nothing to write.
+void Simulation::check_hung_leader(const Process& process) const {
+  if (!process.up() || process.paused() || !process.replica().leads() || !process.disk().hangs()) {
     return;
   }
-  const raft::Node& node = process.replica().node();
-  const Micros now = events.now();
-  const Stuck found{node.current_term(), node.commit_index(), now};
-  Stuck& stuck = stuck_.try_emplace(process.index(), found).first->second;
-  if (stuck.term != found.term || stuck.committed != found.committed) stuck = found;
-  // The leader needs one election timeout to suspect its disk, and another one to step down.
-  const Micros timeout = 2 * knobs.raft.election_timeout_max;
-  // The disk may have recovered and hung again since the last check.
-  const Micros since = std::max({stuck.since, process.resumed_at(), process.disk().hung_since()});
-  require(now - since <= timeout + timeout / 16 + 2 * kLate, "process ", process.index(),
-          " has not stepped down, although its disk hangs (no commit for ", now - since, " us)");
+  const Micros limit =
+      replica::DiskWatch::kPingInterval + knobs.request_timeout + knobs.raft.election_timeout_max;
+  const Micros hung = events.now() - std::max(process.resumed_at(), process.disk().hung_since());
+  require(hung <= limit + limit / 16 + 2 * kLate, "process ", process.index(),
+          " has not stepped down, although its disk has hung for ", hung, " us");
 }
 
 void Simulation::dispatch(const Event& event) {

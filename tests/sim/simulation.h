@@ -115,18 +115,10 @@ class Simulation {
   void step();
   void dispatch(const Event& event);
   void check_leader(const Process& process) const;
-  void check_hung_leader(const Process& process);
+  void check_hung_leader(const Process& process) const;
   void write_line(std::uint32_t process, const std::string& line) const;
 
-  /// A leader whose disk hangs while it has uncommitted entries.
-  struct Stuck {
-    raft::Term term;
-    raft::Index committed;
-    Micros since = 0;
-  };
-
   std::vector<std::unique_ptr<Process>> processes_;
-  std::map<std::uint32_t, Stuck> stuck_;
   bool healed_ = false;
   bool logs_to_stderr_ = false;
   std::uint64_t trace_ = 0;

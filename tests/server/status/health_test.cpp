@@ -62,6 +62,35 @@ TEST_CASE("if a voter is silent, the health report says how many more nodes may 
         "for 40 s");
 }
 
+TEST_CASE("a voter with a bad disk counts as failed, even if it leads") {
+  const std::string at_risk = "at risk, one more failure stops the cluster: node ";
+  for (const std::size_t node : {1U, 3U}) {
+    StatusView view = cluster_of(3);
+    view.leader->majority_has_space = true;
+    net::MemberStatus& status = *view.leader->members[node - 1].status;
+    status.disk_hangs = true;
+    CHECK(fault(view) == at_risk + std::to_string(node) + " has a disk that does not answer");
+    status.space_low = true;
+    CHECK(fault(view) == at_risk + std::to_string(node) + " is short of space");
+  }
+}
+
+TEST_CASE("a cluster is not healthy while a voter's clock is off") {
+  StatusView view = cluster_of(3);
+  view.leader->members[2].status->clock_error_s = 345'600;
+  CHECK(fault(view) == "at risk of wrong dates: the clock of node 3 is off by 4 d");
+}
+
+TEST_CASE("a cluster is not healthy between the removal of a voter and its successor's promotion") {
+  StatusView view = cluster_of(3);
+  raft::Member& successor = view.leader->members[2].member;
+  successor.voter = false;
+  successor.promote = true;
+  CHECK(sentence(view) == "healthy: 2 of 2 voters, may lose none");
+  successor.replaces = {raft::NodeId(3), raft::Incarnation(1)};
+  CHECK(fault(view) == "at risk, one more failure stops the cluster: node 3 does not vote yet");
+}
+
 TEST_CASE("a voter that refuses connections is reported immediately") {
   StatusView view = cluster_of(3);
   view.leader->members[1].unreachable = "Connection refused";

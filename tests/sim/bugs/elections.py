@@ -1,6 +1,7 @@
 """Bugs in votes, terms and elections, and leaders that do not step down."""
 
 from .bug import Bug, Edit
+from .options import ONE_BAD_MACHINE
 
 BUGS = (
     Bug("vote-forgotten-at-restart", "a restart forgets the vote but keeps the term", (
@@ -64,8 +65,8 @@ BUGS = (
              "return votes >= (configuration().voter_count() + 1) / 2;"),)),
     Bug("campaign-while-installing", "a node campaigns while its log is being replaced", (
         Edit("raft/election.cpp",
-             "!disk_hangs() &&\n         reception.install == SnapshotReception::Install::kNone;",
-             "!disk_hangs();"),
+             "!is_stuck &&\n         reception.install == SnapshotReception::Install::kNone;",
+             "!is_stuck;"),
         Edit("raft/snapshot_receive.cpp",
              "    if (role != Role::kFollower) {  // do not campaign with an outdated log\n"
              "      become_follower(current_term(), std::nullopt);\n    }\n", ""),)),
@@ -98,9 +99,19 @@ BUGS = (
              "if (elapsed(majority_heard_at()) >= options.election_timeout_max) {  // CheckQuorum",
              "if (false) {"),)),
     Bug("hung-disk-leads-on", "a leader does not step down when its disk hangs", (
-        Edit("raft/clock.cpp", "  if (disk_hangs()) {\n", "  if (false) {\n"),)),
+        Edit("raft/clock.cpp", "  if (disk_hangs || disk_lags()) {\n", "  if (false) {\n"),)),
     Bug("idle-disk-trusted", "a leader with nothing to write does not notice that its disk hangs", (
-        Edit("raft/ready.cpp", "if (!ready.save && is_disk_suspect()) {", "if (false) {"),)),
+        Edit("replica/machine/disk_watch.cpp", "saving_since_, pinging_since_}",
+             "saving_since_}"),)),
+    Bug("slow-disk-leads-on", "a leader stays although each of its saves holds up the others", (
+        Edit("raft/disk_lag.h", "lagged_ + (now - *since_) : 0;", "lagged_ : 0;"),),
+        ONE_BAD_MACHINE),
+    Bug("slow-votes-not-awaited", "a candidate gives up before slow disks have saved the votes", (
+        Edit("raft/ready.cpp", "      election_due = election_due + time_for_slow_votes();\n",
+             ""),), ONE_BAD_MACHINE),
+    Bug("former-leader-awaited", "requests wait for a former leader whose disk hangs", (
+        Edit("replica/leader_calls.cpp", "  if (!sent_.empty()) gives_up_at_",
+             "  if (false) gives_up_at_"),), ONE_BAD_MACHINE),
     Bug("idle-leader-needs-no-answers", "a deaf leader counts up-to-date followers as alive", (
         Edit("raft/heartbeat.cpp", "    return std::max(follower.heard_at.value_or(",
              "    if (follower.match_index == log.last_index()) return now;\n"

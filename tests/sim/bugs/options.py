@@ -8,5 +8,5 @@ MEMBERSHIP_CHANGES = ("--faults", "membership", "--operations", "100")
 SHORT = ("--operations", "100", "--nodes", "3")
 SHORT_WITH_LOCKS = (*SHORT, "--lock-clients", "3")
 LOW_SPACE = (*SHORT, "--faults", "full-disk", "--lock-clients", "2", "--series-clients", "2")
-ONE_BAD_MACHINE = ("--faults", "wipes,slow-disk,hung-disk,full-disk,pauses,clocks", "--nodes", "3",
+ONE_BAD_MACHINE = ("--faults", "wipes,slow-disk,hung-disk,full-disk,crashes", "--nodes", "3",
                    "--operations", "100")

@@ -1,6 +1,7 @@
 #include "tests/sim/checks/liveness_checks.h"
 
 #include <algorithm>
+#include <set>
 
 #include "replica/replica.h"
 #include "tests/sim/checks/probes.h"
@@ -45,8 +46,9 @@ void LivenessChecks::begin() {
   });
 }
 
-void LivenessChecks::space_is_low_until(Micros moment) {
-  refused_until_ = std::max(refused_until_, moment + kSpaceReportTimeout);
+void LivenessChecks::space_is_low_until(const Process& process, Micros moment) {
+  Micros& until = low_on_space_until_[process.index()];
+  until = std::max(until, moment + kSpaceReportTimeout);
 }
 
 void LivenessChecks::note_fault() { last_fault_at_ = simulation_.events.now(); }
@@ -80,22 +82,40 @@ void LivenessChecks::check() {
   Process* leader = simulation_.leader();
   note_leader(leader);
   note_laggards();
-  const std::optional<Micros> healthy =
-      leader == nullptr ? std::nullopt : majority_healthy_since(*leader);
   const Micros now = simulation_.events.now();
-  const Micros timeout = simulation_.knobs.raft.election_timeout_max;
-  if (!healthy || std::max(*healthy, leads_since_) + kSettleTimeouts * timeout > now) {
-    return cancel_probes();
-  }
+  if (probes_ && !must_serve(*asked_, asked_at_)) cancel_probes();
   if (!probes_) {
+    asked_ = nullptr;
+    for (const auto& process : simulation_.processes()) {
+      const bool is_preferred = asked_ == nullptr || process.get() == leader;
+      if (is_preferred && must_serve(*process, now)) asked_ = process.get();
+    }
+    if (asked_ == nullptr) return;
     ++simulation_.statistics.liveness_checks;
     asked_at_ = now;
-    probes_ = std::make_unique<Probes>(simulation_, *leader);
+    probes_ = std::make_unique<Probes>(simulation_, *asked_);
   }
   if (probes_->all_done()) return probes_.reset();
-  require(now - asked_at_ <= kAnswerTimeouts * timeout,
-          "requests do not succeed at the leader (process ", leader->index(),
-          "), although a majority has been healthy since ", *healthy, " us:", probes_->refusals());
+  // A bad leader may keep an attempt until it times out, and elections come on top of that.
+  const Knobs& knobs = simulation_.knobs;
+  Micros deadline = asked_at_ + 2 * (timeout(knobs) + knobs.request_timeout);
+  if (asked_ == leader) {
+    deadline =
+        std::min(deadline, std::max(asked_at_ + kAnswerTimeouts * knobs.raft.election_timeout_max,
+                                    leads_since_ + timeout(knobs)));
+  }
+  require(now <= deadline, "requests do not succeed at process ", asked_->index(),
+          ", although a majority has been healthy since before ", asked_at_,
+          " us:", probes_->refusals());
+}
+
+/// Returns true if the process has been part of a healthy majority since well before `sent`.
+bool LivenessChecks::must_serve(const Process& process, Micros sent) const {
+  const std::optional<Micros> healthy = majority_healthy_since(process);
+  // A follower cannot serve if the leader reaches a majority, but not this follower.
+  const Process* leader = simulation_.leader();
+  if (!healthy || (leader != nullptr && !linked_since(process, *leader))) return false;
+  return *healthy + kSettleTimeouts * simulation_.knobs.raft.election_timeout_max <= sent;
 }
 
 /// Cancels the pending probes.
@@ -134,26 +154,48 @@ void LivenessChecks::note_laggards() {
 
 std::optional<Micros> LivenessChecks::healthy_since(const Process& process) const {
   if (!process.up() || process.stopping()) return std::nullopt;
+  const auto low = low_on_space_until_.find(process.index());
   return std::max({process.resumed_at(), process.disk().hung_until(), lagged_at_[process.index()],
-                   refused_until_});
+                   low != low_on_space_until_.end() ? low->second : 0});
 }
 
-/// Returns the time since which a majority of the voters has been healthy, or nullopt. Uses the
-/// newest configuration in the leader's log, as the leader does.
-std::optional<Micros> LivenessChecks::majority_healthy_since(const Process& leader) const {
-  const raft::Configuration& configuration = leader.replica().node().configuration().configuration;
-  const std::optional<Micros> own = healthy_since(leader);
-  if (!own || !configuration.is_voter(leader.durable().member())) return std::nullopt;
+std::optional<Micros> LivenessChecks::linked_since(const Process& one, const Process& other) const {
+  if (&one == &other) return 0;
+  const auto there = simulation_.network.free_since(one.index(), other.index());
+  const auto back = simulation_.network.free_since(other.index(), one.index());
+  if (!there || !back || !knows_address_of(one, other)) return std::nullopt;
+  return std::max(*there, *back);
+}
+
+/// Returns the time since which `asked` and a majority of the voters have been healthy, or nullopt.
+/// Counts the machines in its newest configuration, so a node with two incarnations counts once.
+std::optional<Micros> LivenessChecks::majority_healthy_since(const Process& asked) const {
+  const std::optional<Micros> own = healthy_since(asked);
+  if (!own) return std::nullopt;
+  const raft::Configuration& configuration = asked.replica().node().configuration().configuration;
+  if (!configuration.is_voter(asked.durable().member())) return std::nullopt;
   std::vector<Micros> since{*own};
+  // Unless `asked` leads, any of the healthy nodes must be able to win an election.
+  std::vector<const Process*> candidates{&asked};
   for (const auto& process : simulation_.processes()) {
-    if (process.get() == &leader || !configuration.is_voter(process->durable().member())) continue;
-    const std::optional<Micros> healthy = healthy_since(*process);
-    const auto there = simulation_.network.free_since(leader.index(), process->index());
-    const auto back = simulation_.network.free_since(process->index(), leader.index());
-    if (!healthy || !there || !back || !knows_address_of(leader, *process)) continue;
-    since.push_back(std::max({*own, *healthy, *there, *back}));
+    if (process.get() == &asked || !configuration.is_voter(process->durable().member())) continue;
+    std::optional<Micros> healthy = healthy_since(*process);
+    for (const Process* candidate : candidates) {
+      const std::optional<Micros> linked = linked_since(*candidate, *process);
+      healthy = healthy && linked ? std::max(healthy, linked) : std::nullopt;
+    }
+    if (!healthy) continue;
+    if (!asked.replica().leads()) {
+      if (process->replica().node().configuration().configuration != configuration) continue;
+      candidates.push_back(process.get());
+    }
+    since.push_back(std::max(*own, *healthy));
   }
-  const std::size_t quorum = configuration.quorum_size();
+  std::set<raft::NodeId> machines;
+  for (const raft::Member& member : configuration.members()) {
+    if (member.voter) machines.insert(member.id.node);
+  }
+  const std::size_t quorum = machines.size() / 2 + 1;
   if (since.size() < quorum) return std::nullopt;
   std::sort(since.begin(), since.end());
   return since[quorum - 1];

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -15,9 +16,9 @@ class Process;
 class Probes;
 class Simulation;
 
-/// A leader must serve requests while it and a majority of the voters are healthy: running,
-/// connected, caught up, and with working disks. This also applies during operators' requests and
-/// while other nodes have faults.
+/// The cluster must serve requests while a majority of the voters' machines is healthy: running,
+/// connected, caught up, and with working disks that have space. That holds whatever the other
+/// machines do, even if one of them leads or is being repaired, and during operators' requests.
 class LivenessChecks {
  public:
   /// How long the cluster may refuse changes after a member has reported low space. Such a report
@@ -30,12 +31,12 @@ class LivenessChecks {
   explicit LivenessChecks(Simulation& simulation);
   ~LivenessChecks();
 
-  /// Sends requests to the leader periodically until the simulation heals. Throws a Violation if a
+  /// Sends requests periodically until the simulation heals. Throws a Violation if a
   /// request is not served although the majority was healthy all the time.
   void begin();
-  /// Call this when a member's disk becomes low on space. The cluster may refuse changes until
-  /// `moment`, and for a short time afterwards.
-  void space_is_low_until(Micros moment);
+  /// Call this when a member's disk becomes low on space. It is not healthy until `moment`, and
+  /// for a short time afterwards.
+  void space_is_low_until(const Process& process, Micros moment);
   /// Call this when a fault or an operator hits any node.
   void note_fault();
   /// Returns the time since which every request at this process must succeed at its first attempt,
@@ -55,12 +56,15 @@ class LivenessChecks {
   void note_laggards();
   void cancel_probes();
   std::optional<Micros> healthy_since(const Process& process) const;
-  std::optional<Micros> majority_healthy_since(const Process& leader) const;
+  std::optional<Micros> majority_healthy_since(const Process& asked) const;
+  std::optional<Micros> linked_since(const Process& one, const Process& other) const;
+  bool must_serve(const Process& process, Micros sent) const;
 
   Simulation& simulation_;
   std::optional<Leadership> leadership_;
   Micros leads_since_ = 0;
-  Micros refused_until_ = 0;
+  /// By the index of the process.
+  std::map<std::uint32_t, Micros> low_on_space_until_;
   Micros last_fault_at_ = 0;
   /// The time of the last check().
   Micros checked_at_ = 0;
@@ -69,8 +73,9 @@ class LivenessChecks {
   /// not applied that index, or does not follow the leader.
   raft::Index committed_;
   std::vector<Micros> lagged_at_, strayed_at_;
-  /// Requests that were sent at asked_at_ and are still pending.
+  /// Requests that were sent to asked_ at asked_at_, and are still pending.
   std::unique_ptr<Probes> probes_;
+  Process* asked_ = nullptr;
   Micros asked_at_ = 0;
 };
 

@@ -115,6 +115,12 @@ class Drills {
   Condition all_is_slow();
   void request_transfer(std::optional<raft::NodeId> target);
 
+  // Defined in drills_machines.cpp.
+  Micros longest_wait(const std::vector<Process*>& asked, Micros span);
+  void begin_repair(Process& process);
+  void one_machine_is_bad();
+  void all_disks_are_slow();
+
   // Defined in drills_operators.cpp.
   void request_impossible_join();
   void request_conflicting_changes();

@@ -68,10 +68,17 @@ void Drills::await_empty_services() {
         [this] { return std::ranges::all_of(running(), &Process::holds_nothing); });
 }
 
-/// A learner's space does not matter.
+/// Space matters only if no majority of the voters has any.
 Condition Drills::space_is_low() {
-  Process& member = random_process();
-  const bool votes = configuration().is_voter(member.durable().member());
+  std::vector<Process*> members = running();
+  std::erase_if(members, [this](const Process*) { return random_.chance(1, 2); });
+  const auto with_space = std::ranges::count_if(running(members), [this](const Process* each) {
+    return configuration().is_voter(each->durable().member());
+  });
+  const bool stops = std::cmp_less(with_space, configuration().quorum_size());
+  const auto set_low = [members](bool is_low) {
+    for (Process* member : members) member->disk().set_space(is_low, false);
+  };
   // A node measures its space at the checkpoint after a change, and once a second while it is low.
   // It reports the result every five heartbeats.
   constexpr Micros kReported = 2'500'000;
@@ -84,21 +91,22 @@ Condition Drills::space_is_low() {
       if (is_served(response)) *has_written = true;
     });
   };
-  return {.name = "process " + std::to_string(member.index()) + " is low on space",
+  return {.name = std::to_string(members.size()) + " members are low on space",
           .expected =
-              [votes](const Process&, Need need) {
-                return votes && need == Need::kSpace ? Expected::kNoSpace : Expected::kServed;
+              [stops](const Process&, Need need) {
+                return stops && need == Need::kSpace ? Expected::kNoSpace : Expected::kServed;
               },
           .begin =
-              [&member, has_written] {
-                member.disk().set_space(true, false);
+              [set_low, has_written] {
+                set_low(true);
                 *has_written = false;
               },
-          .end = [&member] { member.disk().set_space(false, false); },
+          .end = [set_low] { set_low(false); },
           .renew = write,
           .renewal_max = kWriteAgain,
           .onset = kReported + kWriteAgain,
           .recovery = kReported,
+          .may_change_leader = true,
           .patience = kPrompt};
 }
 

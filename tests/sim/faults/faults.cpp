@@ -306,7 +306,7 @@ void Faults::fill() {
   simulation_.record_fault(Fault::kFullDisk, *process);
   const bool full = random_.chance(1, 3);
   const Micros length = span();
-  simulation_.liveness.space_is_low_until(simulation_.events.now() + length);
+  simulation_.liveness.space_is_low_until(*process, simulation_.events.now() + length);
   process->disk().set_space(true, full);
   simulation_.events.push_action(simulation_.events.now() + length, process->index(),
                                  process->life(),

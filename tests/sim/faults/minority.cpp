@@ -66,9 +66,7 @@ bool Minority::is_possible(Trouble trouble, const Process& process) const {
     case Trouble::kPauses:
       return faults.has(Fault::kPauses) && process.up();
     case Trouble::kHungDisk:
-      // Do not hang a disk that is low on space. Its node would report low space forever, and the
-      // cluster would keep refusing changes.
-      return faults.has(Fault::kHungDisk) && process.up() && !process.disk().space().low;
+      return faults.has(Fault::kHungDisk) && process.up();
     case Trouble::kCount:
       break;
   }

@@ -121,6 +121,7 @@ void Operators::request_join(std::uint32_t index, std::string contact) {
   const store::Identity& identity = joiner.durable().identity;
   net::JoinCall call = replica::join_call(identity, joiner.addresses());
   call.newest_format = joiner.newest_format();
+  call.spare_living = false;  // as in earlier releases, so the Raft core alone must spare a voter
   simulation_.network.client_call(
       *asked, call, kCallTimeout,
       [this, index, token = identity.join_token](const std::optional<net::Reply>& reply) {
@@ -196,10 +197,10 @@ bool Operators::enough_live(const raft::Configuration& configuration,
   const std::vector<raft::Member>& members = configuration.members();
   std::size_t live = 0, all = 0;
   for (const raft::Member& member : members) {
-    all += !member.stays_learner() || promoted_.contains(member.id);
     const bool leaves = std::any_of(members.begin(), members.end(), [&](const raft::Member& other) {
       return other.replaces == member.id;
     });
+    all += !leaves && (!member.stays_learner() || promoted_.contains(member.id));
     live += member.voter && !leaves && member.id != also_lost && !is_lost(member.id) &&
             !unavailable_.contains(member.id) && !may_be_removed(member.id.node);
   }

@@ -106,14 +106,14 @@ Micros SimulatedDisk::draw_up_to(Micros longest) {
 Micros SimulatedDisk::write_delay() {
   const Knobs& knobs = simulation_.knobs;
   Random& random = simulation_.disk_random;
-  if (knobs.write_min == knobs.write_max) return knobs.write_min;
+  if (knobs.write_min == knobs.write_max) return slowed_by_ + knobs.write_min;
   if (!simulation_.healed() && knobs.slow_write_permille > 0 &&
       random.chance(knobs.slow_write_permille, 1'000)) {
     ++simulation_.statistics.slow_writes;
     simulation_.record_fault(Fault::kSlowDisk, process_);
     return knobs.write_max + log_uniform(random, 1, knobs.slow_write_max);
   }
-  return random.between(knobs.write_min, knobs.write_max);
+  return slowed_by_ + random.between(knobs.write_min, knobs.write_max);
 }
 
 /// Sometimes crashes the process within `delay`. The probability is crash_on_write_permille
@@ -168,7 +168,7 @@ void SimulatedDisk::hang_until(Micros moment) {
 }
 
 void SimulatedDisk::heal() {
-  hung_until_ = 0;
+  hung_until_ = slowed_by_ = 0;
   fails_ = false;
   set_space(false, false);
 }

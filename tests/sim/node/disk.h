@@ -33,6 +33,8 @@ class SimulatedDisk : public store::Disk {
   // --- Faults ------------------------------------------------------------------------------------
   /// No operation completes before this moment.
   void hang_until(Micros moment);
+  /// Each write takes this much longer.
+  void slow_down(Micros by) { slowed_by_ = by; }
   /// Ends all faults of this disk.
   void heal();
   bool hangs() const { return hangs_for() > 0; }
@@ -63,6 +65,7 @@ class SimulatedDisk : public store::Disk {
 
   // --- store::Disk -------------------------------------------------------------------------------
   void save(raft::Save save, Done done) override;
+  void ping(Done done) override { disk_.ping(std::move(done)); }
   services::Records& state() override { return disk_.state(); }
   void prefetch(std::vector<std::string> keys, Done done) override {
     disk_.prefetch(std::move(keys), std::move(done));
@@ -169,6 +172,7 @@ class SimulatedDisk : public store::Disk {
   bool ended_ = false;
   Micros hung_until_ = 0;
   Micros hung_since_ = 0;
+  Micros slowed_by_ = 0;
   bool fails_ = false;
   SimulatedFile::Failing failing_ = SimulatedFile::Failing::kSync;
 };

@@ -92,7 +92,8 @@ void SimulatedEngine::set_space(bool low, bool full) {
   space_.low = low;
   space_.full = full;
   space_.free_bytes = full ? 0 : low ? kMapBytes / 20 : kMapBytes / 2;
-  space_.used_bytes = kMapBytes - space_.free_bytes;
+  space_.used_bytes = kMapBytes / 2;
+  space_.disk_short = low;
 }
 
 void SimulatedEngine::fail_if_due() {

@@ -185,6 +185,7 @@ void Process::make_member() {
   options.addresses = addresses();
   options.request_timeout = simulation_.knobs.request_timeout;
   options.durability = simulation_.knobs.durability;
+  options.processor_us = [this] { return jumped_; };  // only pauses count as starvation
   options.version = "simulated";
   options.newest_format = newest_format_;
   options.upgrade_after = simulation_.knobs.upgrade_after;
@@ -309,6 +310,7 @@ void Process::jump_clock(Micros ahead) {
   if (!up()) return;
   simulation_.log(*this, "sees its clock jump ahead by ", ahead, " us");
   clock_.jump(ahead);
+  jumped_ += ahead;
   for (const auto& workload : simulation_.workloads) workload->clock_jumped(ahead);
   // Treat the clock jump like a pause. Timeouts that were due during the jump fire late, and the
   // checks must not blame the node for that.

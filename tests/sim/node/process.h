@@ -204,6 +204,8 @@ class Process : public replica::Loop {
   std::string end_message_;
 
   Clock clock_;
+  /// Sum of all jumps of the clock.
+  Micros jumped_ = 0;
   raft::Time life_began_;      // on the node's clock
   Micros elapsed_before_ = 0;  // elapsed() when the process last ended
   Micros paused_until_ = 0;

@@ -1,0 +1,53 @@
+#include "replica/machine/disk_watch.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/log_event.h"
+#include "base/logger.h"
+#include "services/service.h"
+
+namespace ticketd::replica {
+
+std::optional<raft::Time> DiskWatch::reading_since() const {
+  if (reads_.empty()) return applier_.caching_since();
+  return services::earliest({applier_.caching_since(), *reads_.begin()});
+}
+
+std::optional<raft::Time> DiskWatch::hangs_at() const {
+  const auto since = services::earliest({reading_since(), saving_since_, pinging_since_});
+  if (!since) return std::nullopt;
+  const ReplicaOptions& options = context_.options;
+  return *since + std::max(options.request_timeout, options.raft.election_timeout_max);
+}
+
+std::optional<raft::Time> DiskWatch::next_deadline() const {
+  return hangs_ ? std::nullopt : hangs_at();
+}
+
+bool DiskWatch::holds_up_entries(raft::Time now) const {
+  const auto since = applier_.caching_since();
+  return since && now >= std::max(*since, behind_at_) + context_.options.raft.election_timeout_max;
+}
+
+void DiskWatch::expire(raft::Time now) {
+  if (context_.disk.is_behind()) behind_at_ = now;
+  if (!saving_since_ && !pinging_since_ && now >= idle_since_ + kPingInterval) {
+    pinging_since_ = now;
+    context_.disk.ping(context_.lifetime.guard([this] {
+      pinging_since_.reset();
+      idle_since_ = context_.now();
+    }));
+  }
+  const std::optional<raft::Time> deadline = hangs_at();
+  const bool hangs = deadline && now >= *deadline;
+  if (std::exchange(hangs_, hangs) == hangs) return;
+  context_.node.set_disk_hangs(hangs);
+  if (!hangs) return logger::info("the disk answers again");
+  const bool is_read = now - reading_since().value_or(now) >= context_.options.request_timeout;
+  const LogEvent event("disk_silent");
+  logger::warn("a disk {} has taken longer than --request-timeout; {}", is_read ? "read" : "write",
+               context_.host.leads() ? "transferring leadership" : "check the disk");
+}
+
+}  // namespace ticketd::replica

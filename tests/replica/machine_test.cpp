@@ -1,0 +1,143 @@
+// One member's machine has a wrong clock, too little space, a bad disk, or no processor time.
+#include <doctest/doctest.h>
+
+#include "replica/machine/starvation.h"
+#include "tests/replica/cluster.h"
+
+namespace ticketd::replica::testing {
+namespace {
+
+constexpr std::uint64_t kRightClockMs = 1'800'000'000'000;
+
+struct ThreeWithClocks : Three {
+  ThreeWithClocks() {
+    for (auto& [id, node] : nodes) node.clock_origin_ms = kRightClockMs;
+    world.run_for(kSecond);
+  }
+  void set_error_s(std::uint64_t id, std::int64_t error_s) {
+    at(id).clock_origin_ms = kRightClockMs + static_cast<std::uint64_t>(error_s * 1'000);
+  }
+  /// Returns the error of the time that the member would write into an entry.
+  std::int64_t used_error_s(std::uint64_t id) {
+    const std::uint64_t right_ms = kRightClockMs + world.now().value / 1'000;
+    return static_cast<std::int64_t>(at(id).replica->clocks().now_ms() - right_ms) / 1'000;
+  }
+  std::uint64_t reported_error_s(std::uint64_t id) {
+    return at(id).replica->report().own_status().clock_error_s;
+  }
+};
+
+TEST_CASE_FIXTURE(ThreeWithClocks, "one wrong clock is outvoted at once, and is soon reported") {
+  for (std::uint64_t wrong = 1; wrong <= 3; ++wrong) {
+    for (const std::int64_t error_s : {-345'600, -6, 6, 345'600, 0}) {
+      INFO("the clock of node ", wrong, " is off by ", error_s, " s");
+      set_error_s(wrong, error_s);
+      for (int step = 0; step < 20; ++step, world.run_for(kSecond / 10)) {
+        for (const auto& [id, node] : nodes) REQUIRE(used_error_s(id) == 0);
+      }
+      for (const auto& [id, node] : nodes) {
+        CHECK(std::cmp_equal(reported_error_s(id), id == wrong ? std::abs(error_s) : 0));
+      }
+    }
+  }
+}
+
+TEST_CASE_FIXTURE(ThreeWithClocks, "a clock that is off by a few seconds is used as it is") {
+  set_error_s(1, 4);
+  world.run_for(2 * kSecond);
+  CHECK(used_error_s(1) == 4);
+  CHECK(reported_error_s(1) == 0);
+}
+
+TEST_CASE_FIXTURE(ThreeWithClocks, "learners cannot outvote the clocks of the voters") {
+  for (std::uint64_t id = 4; id <= 5; ++id) REQUIRE((upgrade() && join(id, false, true)));
+  for (std::uint64_t id = 3; id <= 5; ++id) set_error_s(id, 3'600);
+  world.run_for(2 * kSecond);
+  CHECK(used_error_s(1) == 0);
+}
+
+TEST_CASE_FIXTURE(ThreeWithClocks, "a restarted member compares its clock before it writes") {
+  crash(3);
+  set_error_s(3, 3'600);
+  restart(3);
+  REQUIRE(world.run_until([this] { return at(3).replica->clocks().is_settled(); }));
+  CHECK(used_error_s(3) == 0);
+}
+
+TEST_CASE_FIXTURE(ThreeWithClocks, "two members that disagree about the time still serve") {
+  for (std::uint64_t id = 1; id <= 3; ++id) crash(id);
+  set_error_s(2, 3'600);
+  for (std::uint64_t id = 1; id <= 2; ++id) restart(id);
+  CHECK(std::holds_alternative<ticket::Done>(take(await_leader())));
+  world.run_for(2 * kSecond);
+  CHECK(reported_error_s(1) == 3'600);
+  CHECK(reported_error_s(2) == 3'600);
+}
+
+TEST_CASE_FIXTURE(Three, "a leader hands over for lack of space only if that helps") {
+  for (auto& [id, node] : nodes) node.disk->space_report() = {500, 1'000, 500};
+  world.run_for(kSecond);
+  const std::uint64_t leader = await_leader();
+  store::SpaceReport& space = at(leader).disk->space_report();
+  space.low = true;
+  bool helps = true;
+  SUBCASE("its disk is nearly full") { space.disk_short = true; }
+  SUBCASE("its database is smaller than the others") { space.map_bytes = 550; }
+  SUBCASE("the data fills all databases") {
+    space.used_bytes = 901;
+    helps = false;
+  }
+  CHECK(std::holds_alternative<ticket::Done>(take(leader)) == helps);
+  world.run_for(kSecond);
+  CHECK((await_leader() != leader) == helps);
+  CHECK(std::holds_alternative<ticket::Done>(take(await_leader())) == helps);
+}
+
+TEST_CASE_FIXTURE(Three, "an idle cluster notices a hung disk, for as long as it hangs") {
+  std::uint64_t hung = await_leader();
+  SUBCASE("of the leader") {}
+  SUBCASE("of a follower") { hung = follower(); }
+  settle();
+  at(hung).disk->hang();
+  for (int round = 0; round < 3; ++round) {
+    world.run_for(8 * kSecond);
+    CHECK(await_leader() != hung);
+    for (const net::MemberView& view : at(await_leader()).replica->report().status().members) {
+      CHECK(view.status->disk_hangs == (view.member.id.node.value == hung));
+    }
+  }
+}
+
+TEST_CASE_FIXTURE(Three, "a leader hands over for slow reads only if the others read faster") {
+  const std::uint64_t leader = await_leader();
+  bool are_others_slow = false;
+  SUBCASE("only its own disk is slow") {}
+  SUBCASE("all disks are slow") { are_others_slow = true; }
+  for (auto& [id, node] : nodes) {
+    node.disk->clear_cache();
+    if (id == leader || are_others_slow) node.disk->prefetch_time = kSecond;
+  }
+  take(leader);
+  CHECK((await_leader() == leader) == are_others_slow);
+}
+
+TEST_CASE("a node is starved if most timers are late although it hardly runs") {
+  Starvation starvation;
+  raft::Time now;
+  raft::Micros used = 0;
+  const auto is_starved = [&](int late_timers, raft::Micros late_by, raft::Micros used_per_timer) {
+    for (int timer = 0; timer < 8; ++timer) {
+      const raft::Time due = now + 250'000;
+      now = due + (timer < late_timers ? late_by : 0);
+      starvation.update(due, now, used += used_per_timer);
+    }
+    return starvation.is_starved();
+  };
+  CHECK_FALSE(is_starved(8, 50'000, 200'000));
+  CHECK(is_starved(5, 50'000, 30'000));
+  CHECK_FALSE(is_starved(4, 9'000'000, 0));
+  CHECK_FALSE(is_starved(8, 20'000, 0));
+}
+
+}  // namespace
+}  // namespace ticketd::replica::testing
