@@ -7,6 +7,7 @@
 #include <array>
 #include <set>
 
+#include "tests/seed.h"
 #include "tests/services/series/applied.h"
 #include "tests/sim/series/series_model.h"
 
@@ -293,7 +294,7 @@ TEST_CASE("requests have the outcomes of a model, in one entry as in several, an
   std::set<Verdict> seen;
   std::set<std::size_t> done_kinds;
   std::set<Source> done_sources;
-  for (std::uint64_t seed = 0; seed < 400; ++seed) {
+  for (std::uint64_t seed = test_seed(); seed < test_seed() + 400; ++seed) {
     CAPTURE(seed);
     Random random(seed);
     const std::uint64_t kinds = seed % 3 == 0 ? ~std::uint64_t{0} : random.next();
@@ -326,7 +327,7 @@ TEST_CASE("requests have the outcomes of a model, in one entry as in several, an
 }
 
 TEST_CASE("a request names all records that it needs, in at most three rounds") {
-  for (std::uint64_t seed = 0; seed < 30; ++seed) {
+  for (std::uint64_t seed = test_seed(); seed < test_seed() + 30; ++seed) {
     CAPTURE(seed);
     Random random(seed);
     Applied<ColdRecords> series;

@@ -7,6 +7,7 @@
 
 #include "services/series/accounts.h"
 #include "services/series/searches.h"
+#include "tests/seed.h"
 #include "tests/services/series/applied.h"
 
 namespace ticketd::series {
@@ -68,7 +69,7 @@ struct Scanned : Applied<UnloadedRecords> {
 };
 
 /// Fills period "26" with stretches of numbers in each state, in more lines than one step reads.
-void fill_at_random(Scanned& series, std::mt19937& random) {
+void fill_at_random(Scanned& series, std::mt19937_64& random) {
   series.declare("s", "{period}-{number}");
   std::uint64_t last = random() % 2 * 40;
   if (last > 0) series.ask(Continue{"s", "26", last});
@@ -102,9 +103,9 @@ void add_exception(Exceptions& all, const Document& line, std::uint64_t number) 
 }
 
 TEST_CASE("the pages of exceptions have each number that is not simply issued, exactly once") {
-  for (unsigned seed = 0; seed < 6; ++seed) {
+  for (std::uint64_t seed = test_seed(); seed < test_seed() + 6; ++seed) {
     CAPTURE(seed);
-    std::mt19937 random(seed);
+    std::mt19937_64 random(seed);
     Scanned series;
     fill_at_random(series, random);
     Exceptions expected, listed;
