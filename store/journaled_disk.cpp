@@ -103,6 +103,7 @@ void JournaledDisk::write_waiting_save() {
   auto job = [this, flush] {
     journal_.write(writing_.placed);
     if (flush) writing_.flush_time = this->flush();
+    journal_.confirm(writing_.placed);
     post_to_loop([this, flush] { written(flush); });
   };
   writer_.post(job);

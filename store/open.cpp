@@ -5,6 +5,8 @@
 #include <random>
 #include <utility>
 
+#include "base/log_event.h"
+#include "base/logger.h"
 #include "store/files/durable.h"
 #include "store/files/file_system.h"
 #include "store/files/layout.h"
@@ -172,6 +174,17 @@ CommitResult store_replayed(Checkpointer& checkpointer, const Batch& batch, cons
   }
 }
 
+/// Call this before the new epoch begins, which erases the evidence.
+void note_dropped_record(const OpenStore& store, const Recovered& recovered) {
+  const LogEvent event("journal_record_dropped");
+  logger::warn("{}: dropping it", recovered.describe_end());
+  if (recovered.end != JournalEnd::kLost) return;
+  WriteTransaction transaction(*store.environment);
+  put_doubt(transaction, store.tables.meta, recovered.describe_end());
+  durable_step("lost record: commit");
+  transaction.commit();
+}
+
 /// Moves the contents of the journal into the database, and begins a new epoch, so that old records
 /// are never mistaken for new ones.
 Status replay(OpenStore& store, const DiskOptions& options, Ending ending) {
@@ -183,6 +196,7 @@ Status replay(OpenStore& store, const DiskOptions& options, Ending ending) {
   if (!recovered) {
     return damage_error(recovered.error().message);
   }
+  if (recovered->end != JournalEnd::kNothing) note_dropped_record(store, *recovered);
   const Batch& batch = recovered->batch;
   JournalShape& shape = recovered->shape;
   const CommitResult committed = store_replayed(*store.checkpointer, batch, options.path);

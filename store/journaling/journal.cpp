@@ -62,11 +62,11 @@ Journal::Journal(BlockFile& file, JournalShape shape, std::uint64_t epoch,
 }
 
 bool Journal::can_hold(const raft::Save& save) const {
-  return record_bytes_bound(save) <= shape_.half_bytes && log_format_of(save.entries) <= log_format_;
+  return record_bytes_bound(save) < shape_.half_bytes && log_format_of(save.entries) <= log_format_;
 }
 
 bool Journal::fits(const raft::Save& save) const {
-  return used_ + record_bytes_bound(save) <= shape_.half_bytes;
+  return used_ + record_bytes_bound(save) < shape_.half_bytes;
 }
 
 Journal::Placed Journal::place(const raft::Save& save, std::uint64_t checkpoint) {
@@ -76,7 +76,7 @@ Journal::Placed Journal::place(const raft::Save& save, std::uint64_t checkpoint)
   header.sequence = next_sequence_;
   header.checkpoint = checkpoint;
   Placed placed{shape_.half_start(half_) + used_, encode_record(header, save, std::move(room_))};
-  ENSURE_LE(used_ + placed.record.size(), shape_.half_bytes);
+  ENSURE_LT(used_ + placed.record.size(), shape_.half_bytes);
   ++next_sequence_;
   used_ += placed.record.size();
   return placed;
@@ -113,6 +113,12 @@ void Journal::flush() {
   if (Status synced = file_.sync(); !synced) {
     fatal(synced.error().message);
   }
+}
+
+void Journal::confirm(const Placed& placed) {
+  put_receipt(receipt_, placed.record, shape_.id);
+  const Status confirmed = file_.write(placed.offset + placed.record.size(), receipt_);
+  if (!confirmed) fatal(confirmed.error().message);
 }
 
 }  // namespace ticketd::store

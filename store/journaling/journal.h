@@ -35,10 +35,20 @@ Status create_journal(BlockFile& file, const JournalShape& shape);
 /// Fails if the header is damaged.
 Result<JournalShape> read_journal_shape(const BlockFile& file);
 
+/// What follows the last valid record.
+enum class JournalEnd : std::uint8_t {
+  kNothing,
+  /// The beginning of a record that has no receipt.
+  kUnfinished,
+  /// A record that was written completely, and may have been acknowledged.
+  kLost,
+};
+
 struct Replayed {
   /// The saves in the journal, oldest first.
   std::vector<raft::Save> saves;
   std::uint64_t last_sequence = 0;
+  JournalEnd end = JournalEnd::kNothing;
 };
 
 /// What ended the previous run of the node. This determines which writes may be missing in the
@@ -52,7 +62,7 @@ enum class Ending {
 
 /// Returns the records of this epoch after `mark`.
 ///
-/// An invalid record at the end is an unfinished write that was never acknowledged, and is ignored.
+/// An invalid record at the end is left out, and reported in Replayed::end.
 /// An invalid record before a valid one means that the file is damaged; the error names the file
 /// and the offset. The exception is a power cut (Ending::kPower), which can leave such a gap. The
 /// journal then ends at the invalid record, unless a later record proves that the invalid one had
@@ -60,7 +70,7 @@ enum class Ending {
 Result<Replayed> replay_journal(const BlockFile& file, const JournalShape& shape,
                                 const JournalMark& mark, Ending ending);
 
-/// Writes records. Call write() and flush() on one thread, and everything else on the event loop.
+/// Writes records. Call write(), flush() and confirm() on one thread, the rest on the event loop.
 class Journal {
  public:
   /// `next_sequence` must exceed all sequence numbers that the file contains for this `epoch`.
@@ -78,7 +88,7 @@ class Journal {
   /// Call this once the database has recorded this log format. From then on, the journal accepts
   /// saves that use it.
   void allow(raft::LogFormat log_format) { log_format_ = std::max(log_format_, log_format); }
-  /// Returns true if the save fits into the current half.
+  /// Returns true if the save and its receipt fit into the current half.
   bool fits(const raft::Save& save) const;
   /// Encodes the save as the next record, and assigns its sequence number and offset. Requires
   /// fits().
@@ -103,6 +113,9 @@ class Journal {
   void write(Placed& placed);
   /// Makes all written records durable. A failure is fatal().
   void flush();
+  /// Writes the record's receipt into the block after it. Call this when the save is about to be
+  /// acknowledged. The next record replaces that block, so the disk has no more to flush.
+  void confirm(const Placed& placed);
   /// Call this when all records up to this sequence number are durable, in the journal or in the
   /// database.
   void flushed(std::uint64_t sequence) { flushed_ = std::max(flushed_, sequence); }
@@ -119,6 +132,8 @@ class Journal {
   bool other_taken_ = false;
   raft::LogFormat log_format_ = raft::kOldestLogFormat;
   std::string room_;
+  /// A whole block, because the kernel would have to read the rest of a partial one.
+  std::string receipt_ = std::string(kBlockBytes, '\0');
 };
 
 }  // namespace ticketd::store

@@ -13,6 +13,8 @@ constexpr std::uint64_t kJournalMagic = 0x6c6e72756f6a6b74;  // "tkjournl"
 constexpr std::uint64_t kRecordMagic = 0x64726f6365726b74;   // "tkrecord"
 constexpr std::uint64_t kFileHeaderBytes = 40;
 constexpr std::size_t kChecksumOffset = kRecordHeaderBytes - 8;
+constexpr std::size_t kReceiptBytes = 16;
+constexpr std::size_t kReceiptOffset = 512 - kReceiptBytes;
 
 constexpr std::uint8_t kHasHardState = 1;
 constexpr std::uint8_t kHasEntries = 2;
@@ -22,6 +24,10 @@ constexpr std::size_t kPayloadBytesMax = std::size_t{1} << 31;
 
 std::uint64_t record_hash64(std::string_view header, std::string_view payload, std::uint64_t id) {
   return hash64(payload, hash64(header.substr(0, kChecksumOffset), id));
+}
+
+std::uint64_t receipt_hash(std::string_view sequence, std::uint64_t epoch, std::uint64_t id) {
+  return hash64(sequence, id + epoch);
 }
 
 void encode_hard_state(ByteWriter& out, const raft::HardState& state) {
@@ -178,11 +184,28 @@ void seal_record(std::string& record, std::uint64_t journal_id) {
   checksum.u64(record_hash64(
       record, std::string_view(record).substr(kRecordHeaderBytes, payload_bytes), journal_id));
   record.replace(kChecksumOffset, 8, checksum.view());
+  if (kRecordHeaderBytes + payload_bytes <= kReceiptOffset) put_receipt(record, record, journal_id);
 }
 
-std::uint64_t claimed_file_bytes(std::string_view bytes) {
+void put_receipt(std::string& block, std::string_view record, std::uint64_t journal_id) {
+  const RecordHeader header = claimed_header(record).value();
+  // Two short strings need no allocation.
+  ByteWriter sequence;
+  sequence.u64(header.sequence);
+  ByteWriter hash;
+  hash.u64(receipt_hash(sequence.view(), header.epoch, journal_id));
+  block.replace(kReceiptOffset, 8, sequence.view()).replace(kReceiptOffset + 8, 8, hash.view());
+}
+
+std::uint64_t find_receipt(std::string_view block, std::uint64_t epoch, std::uint64_t journal_id) {
+  ByteReader in(block.substr(kReceiptOffset, kReceiptBytes));
+  const std::string_view sequence = in.bytes(8);
+  return in.u64() == receipt_hash(sequence, epoch, journal_id) ? ByteReader(sequence).u64() : 0;
+}
+
+std::optional<RecordHeader> claimed_header(std::string_view bytes) {
   const std::optional<SealedHeader> sealed = read_header(bytes);
-  return sealed ? Record{sealed->header, {}}.file_bytes() : 0;
+  return sealed ? std::optional(sealed->header) : std::nullopt;
 }
 
 std::optional<Record> find_record(std::string_view bytes, std::uint64_t journal_id) {

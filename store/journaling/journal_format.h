@@ -4,6 +4,9 @@
 //   half 0, half 1   records, each starting on a block of its own
 //
 // Records begin and end on block boundaries. So a torn write never damages an acknowledged record.
+//
+// A receipt proves that a record was written completely, which tells damage from an unfinished
+// write. It ends the first sector of a block. Releases before 1.1.0 ignore it.
 #pragma once
 
 #include <cstdint>
@@ -62,11 +65,16 @@ inline constexpr std::uint64_t kRecordHeaderBytes = 56;
 /// `room`.
 std::string encode_record(RecordHeader header, const raft::Save& save, std::string room = {});
 /// Adds the checksum. Separate from encode_record(), so that the event loop need not hash large
-/// records.
+/// records. Also adds a receipt if both fit into one sector, which a disk writes atomically.
 void seal_record(std::string& record, std::uint64_t journal_id);
 /// Returns an upper bound for the size of the encoded record. The bound exceeds the real size by at
 /// most kBlockBytes.
 std::uint64_t record_bytes_bound(const raft::Save& save);
+
+/// Writes the receipt for an encoded record into `block`.
+void put_receipt(std::string& block, std::string_view record, std::uint64_t journal_id);
+/// Returns the sequence number in the block's receipt, or 0 if it has none from this epoch.
+std::uint64_t find_receipt(std::string_view block, std::uint64_t epoch, std::uint64_t journal_id);
 
 struct Record {
   RecordHeader header;
@@ -77,9 +85,8 @@ struct Record {
   }
 };
 
-/// Returns a record's size on disk according to its header, which must be at the start of `bytes`.
-/// Returns 0 if there is no header. Does not verify the checksum.
-std::uint64_t claimed_file_bytes(std::string_view bytes);
+/// Returns the header at the start of `bytes`, if any. Does not verify the checksum.
+std::optional<RecordHeader> claimed_header(std::string_view bytes);
 /// Returns the record at the start of `bytes`, or nullopt if there is none or its checksum is
 /// wrong.
 std::optional<Record> find_record(std::string_view bytes, std::uint64_t journal_id);

@@ -17,6 +17,12 @@ struct Found {
   std::string payload;  // left empty if a checkpoint has already stored this record
 };
 
+/// The highest sequence numbers of this epoch outside of valid records.
+struct Traces {
+  std::uint64_t header = 0;
+  std::uint64_t receipt = 0;
+};
+
 /// Reads a region of the file through a small buffer. One large buffer would be slower, because its
 /// page faults would cost more than the extra reads.
 class Window {
@@ -51,20 +57,25 @@ class Window {
 /// Adds all valid records in a half, except those of earlier epochs. Skips invalid bytes between
 /// records, and does not search inside valid records.
 Status find_records(const BlockFile& file, unsigned half, const JournalShape& shape,
-                    const JournalMark& mark, std::vector<Found>& found) {
+                    const JournalMark& mark, std::vector<Found>& found, Traces& traces) {
   const std::uint64_t start = shape.half_start(half);
   Window window(file, start, shape.half_bytes);
   std::uint64_t at = 0;
   while (at < shape.half_bytes) {
     Result<std::string_view> bytes = window.from(at, kBlockBytes);
-    if (bytes) {
-      bytes = window.from(at, claimed_file_bytes(*bytes));
+    const std::optional<RecordHeader> claimed = bytes ? claimed_header(*bytes) : std::nullopt;
+    if (claimed) {
+      bytes = window.from(at, Record{*claimed, {}}.file_bytes());
     }
     if (!bytes) {
       return bytes.error();
     }
     const std::optional<Record> record = find_record(*bytes, shape.id);
     if (!record) {
+      if (claimed && claimed->epoch == mark.epoch) {
+        traces.header = std::max(traces.header, claimed->sequence);
+      }
+      traces.receipt = std::max(traces.receipt, find_receipt(*bytes, mark.epoch, shape.id));
       at += kBlockBytes;
       continue;
     }
@@ -137,8 +148,9 @@ std::uint64_t last_flushed(const std::vector<Found>& found) {
 Result<Replayed> replay_journal(const BlockFile& file, const JournalShape& shape,
                                 const JournalMark& mark, Ending ending) {
   std::vector<Found> found;
+  Traces traces;
   for (unsigned half = 0; half < 2; ++half) {
-    if (Status read = find_records(file, half, shape, mark, found); !read) {
+    if (Status read = find_records(file, half, shape, mark, found, traces); !read) {
       return read.error();
     }
   }
@@ -164,6 +176,12 @@ Result<Replayed> replay_journal(const BlockFile& file, const JournalShape& shape
       }
     }
     previous = &record;
+  }
+  // A receipt for an unflushed record may reach the disk before the record does.
+  if (ending == Ending::kProcess && traces.receipt > replayed.last_sequence) {
+    replayed.end = JournalEnd::kLost;
+  } else if (traces.header > replayed.last_sequence) {
+    replayed.end = JournalEnd::kUnfinished;
   }
   return replayed;
 }

@@ -31,6 +31,12 @@ bool fits(const Batch& batch, const MetaRecord& record) {
 
 }  // namespace
 
+std::string Recovered::describe_end() const {
+  return "record " + std::to_string(batch.journal_sequence + 1) + " at the end of the journal " +
+         (end == JournalEnd::kLost ? "is damaged, and may have been acknowledged"
+                                   : "is incomplete, as after an interrupted write");
+}
+
 Result<Recovered> recover(const BlockFile& journal, const MetaRecord& record, Ending ending) {
   Result<JournalShape> shape = read_journal_shape(journal);
   if (!shape) {
@@ -43,7 +49,7 @@ Result<Recovered> recover(const BlockFile& journal, const MetaRecord& record, En
   if (!replayed) {
     return replayed.error();
   }
-  Recovered recovered{*shape, merge(std::move(replayed->saves))};
+  Recovered recovered{*shape, merge(std::move(replayed->saves)), replayed->end};
   if (!fits(recovered.batch, record)) {
     return Error{"the journal " + journal.name() + " does not match the database next to it"};
   }

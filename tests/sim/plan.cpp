@@ -253,7 +253,7 @@ void draw_disk(const Plan& plan, Knobs& knobs) {
   Random journal = stream(plan.seed, "journal");
   const bool tiny = plan.faults.has(Fault::kTinyLimits) && journal.chance(2, 3);
   const std::uint64_t blocks = tiny ? log_uniform(journal, 1, 8) : log_uniform(journal, 4, 31);
-  knobs.half_bytes = blocks * store::kBlockBytes;
+  knobs.half_bytes = (blocks + 1) * store::kBlockBytes;  // one more for a receipt
   knobs.checkpoint_bytes = knobs.half_bytes / journal.between(1, tiny ? 4 : 2);
   knobs.checkpoint_writes = static_cast<unsigned>(log_uniform(journal, 1, tiny ? 64 : 16));
   Random power = stream(plan.seed, "power-cuts");

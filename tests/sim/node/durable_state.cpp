@@ -134,7 +134,9 @@ store::MetaRecord DurableState::record() const {
 /// Recovers as if the process had been killed without a power cut. No journal records are lost in
 /// that case, so a gap in the journal is an error.
 Result<store::Recovered> DurableState::recover() const {
-  return store::recover(journal, record(), store::Ending::kProcess);
+  Result<store::Recovered> found = store::recover(journal, record(), store::Ending::kProcess);
+  if (found && found->end == store::JournalEnd::kLost) return Error{found->describe_end()};
+  return found;
 }
 
 Result<store::Recovered> DurableState::recover_at_start() {
@@ -191,7 +193,13 @@ DurableState::RotPosition DurableState::draw_rot(Random& random) const {
                        [](const Extent& a, const Extent& b) { return a.sequence < b.sequence; });
   RotPosition position;
   Extent last;
-  if (newest != live.end()) {
+  const auto has_receipt_at = [&](std::uint64_t offset) {
+    std::string block(store::kBlockBytes, '\0');
+    ENSURE(journal.read(offset, block).ok());
+    return store::find_receipt(block, stored.journal_mark.epoch, shape.id) == newest->sequence;
+  };
+  if (newest != live.end() && !has_receipt_at(newest->begin) &&
+      !has_receipt_at(store::round_up_to_block(newest->end))) {
     last = *newest;
     live.erase(newest);
   }

@@ -115,7 +115,7 @@ struct DurableState {
   void switch_to(raft::SnapshotId snapshot_id, const store::Switch& to);
 
   // --- Recovery ----------------------------------------------------------------------------------
-  /// Returns what the journal adds to the database, or an error if the journal is damaged.
+  /// Returns what the journal adds to the database, or an error if the node must not vote again.
   Result<store::Recovered> recover() const;
   /// Like recover(), but reuses the result that was computed at the crash if the disk has not
   /// changed since.
@@ -123,9 +123,8 @@ struct DurableState {
   void recovered_at_crash(store::Recovered recovered) { recovered_ = std::move(recovered); }
   /// Returns true if the database plus this batch is exactly what the oracle knows to be durable.
   bool matches(const store::Batch& recovered) const;
-  /// The position of a journal byte to damage. Recovery would mistake damage to the last record for
-  /// an interrupted write. The last record is therefore damaged only if the database already has
-  /// its data.
+  /// The position of a journal byte to damage. The newest record is spared only if a power cut
+  /// has left it without a receipt, because its damage then looks like an interrupted write.
   struct RotPosition {
     std::uint64_t offset = 0;
     /// True if the byte belongs to acknowledged data, so that recovery must detect the damage.

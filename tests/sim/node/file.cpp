@@ -48,6 +48,7 @@ Status SimulatedFile::write(std::uint64_t offset, std::string_view bytes) {
     failing_ = Failing::kNothing;
     return Error{"write " + name_ + ": Input/output error"};
   }
+  if (last_write_ == writes_) return {};
   if (unsynced_count_ == unsynced_.size()) unsynced_.emplace_back();
   Unsynced& write = unsynced_[unsynced_count_++];
   ++writes_;
@@ -66,7 +67,7 @@ Status SimulatedFile::sync() {
     failing_ = Failing::kNothing;
     return Error{"sync " + name_ + ": Input/output error"};
   }
-  if (!powered_) return {};
+  if (last_write_) return {};
   for (std::size_t i = 0; i < unsynced_count_; ++i) {
     apply(unsynced_[i].offset, unsynced_[i].bytes);
   }
@@ -94,7 +95,7 @@ SimulatedFile::Crash SimulatedFile::crash(Random& random, Fate fate) {
     ++(now == bytes ? crash.kept : now == before ? crash.lost : crash.torn);
   }
   unsynced_count_ = 0;
-  powered_ = true;
+  last_write_.reset();
   failing_ = Failing::kNothing;
   return crash;
 }

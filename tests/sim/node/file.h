@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -38,8 +39,9 @@ class SimulatedFile final : public store::BlockFile {
 
   std::uint64_t writes() const { return writes_; }
 
-  /// Prevents writes from becoming durable until crash() is called.
-  void lose_power() { powered_ = false; }
+  /// Prevents writes from becoming durable until crash() is called. The machine stops during the
+  /// next write, so later writes are ignored.
+  void lose_power() { last_write_ = writes_ + 1; }
   /// The operation that will fail next. A failed operation changes nothing.
   enum class Failing : std::uint8_t { kNothing, kWrite, kSync };
   void fail(Failing next) { failing_ = next; }
@@ -67,7 +69,8 @@ class SimulatedFile final : public store::BlockFile {
   std::vector<Unsynced> unsynced_;
   std::size_t unsynced_count_ = 0;
   std::uint64_t writes_ = 0;
-  bool powered_ = true;
+  /// Set while the power is lost.
+  std::optional<std::uint64_t> last_write_;
   Failing failing_ = Failing::kNothing;
 };
 
