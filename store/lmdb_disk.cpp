@@ -148,7 +148,8 @@ Impl::Impl(DirectoryLock lock, DiskOptions options, Post post, const MakeWriter&
       store_(std::move(store)),
       writer_(make_writer ? make_writer() : std::make_unique<Worker>()) {
   const Environment& environment = *store_->environment;
-  unchecked_.emplace(environment, store_->tables, *store_->checkpointer, options_.path);
+  unchecked_.emplace(environment, store_->tables, *store_->checkpointer, checkpointer_,
+                     options_.path);
   engine_.emplace(*unchecked_, store_->record,
                   store_->opened.applied.configuration.configuration.log_format());
   snapshots_.emplace(environment, store_->tables, options_.path, options_.map_bytes / kSpareDivisor,

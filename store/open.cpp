@@ -98,16 +98,17 @@ Status replace_journal(const DiskOptions& options, std::uint64_t id) {
 
 /// Creates the database if it does not exist. Otherwise verifies all of it, if another program may
 /// have changed it.
-Status prepare_database(const DiskOptions& options) {
+Result<Verified> prepare_database(const DiskOptions& options) {
   const std::string path = in_directory(options.path, kDatabaseFile);
   if (!exists(path)) {
-    return exists(in_directory(options.path, kJournalFile)) ? missing_database_error(path)
-                                                            : create_database(options, path);
+    if (exists(in_directory(options.path, kJournalFile))) return missing_database_error(path);
+    if (Status created = create_database(options, path); !created) return created.error();
+    return Verified{};
   }
   const std::string why =
       reason_to_verify(path, in_directory(options.path, kSealFile), options.boot_id);
   if (why.empty()) {
-    return {};
+    return Verified{};
   }
   if (options.on_check) {
     options.on_check(why);
@@ -276,7 +277,7 @@ void mark_unflushed(const OpenStore& store, const DiskOptions& options) {
   transaction.commit();
 }
 
-Result<OpenStore> open_prepared(const DiskOptions& options) {
+Result<OpenStore> open_prepared(const DiskOptions& options, const Verified& verified) {
   OpenStore store;
   store.environment = std::make_unique<Environment>(
       Environment::Options{options.path, file_bytes_max(options.map_bytes)});
@@ -313,6 +314,8 @@ Result<OpenStore> open_prepared(const DiskOptions& options) {
   store.checkpointer =
       std::make_unique<Checkpointer>(*store.environment, store.tables,
                                      Checkpointer::Options{options.path, options.map_bytes, tail});
+  // The journal must be compared with the database as it was, so leave store.record alone.
+  if (!verified.log_damage.empty()) store.checkpointer->drop_log(verified.log_damage);
   if (Status replayed = replay(store, options, ending); !replayed) {
     return replayed.error();
   }
@@ -359,11 +362,12 @@ Result<OpenStore> open_store(const DiskOptions& options) {
     return allowed.error();
   }
   const std::string reserve = in_directory(options.path, kReserveFile);
+  bool drops_log = false;
   try {
-    if (Status prepared = prepare_database(options); !prepared) {
-      return prepared.error();
-    }
-    Result<OpenStore> store = open_prepared(options);
+    const Result<Verified> prepared = prepare_database(options);
+    if (!prepared) return prepared.error();
+    drops_log = !prepared->log_damage.empty();
+    Result<OpenStore> store = open_prepared(options, *prepared);
     if (store) {
       // Reserve enough space to move a full journal into the database: both halves, plus the
       // database pages that change as a result.
@@ -380,9 +384,13 @@ Result<OpenStore> open_store(const DiskOptions& options) {
           (error.code() == MDB_MAP_FULL ? "start with a larger --db-size" : "free up disk space")};
     }
     // Damage can cause almost any error.
-    const Status whole =
+    const Result<Verified> whole =
         verify_database(in_directory(options.path, kDatabaseFile), *options.machines);
     if (!whole && whole.error().is_damage) return whole.error();
+    if (whole && !whole->log_damage.empty()) {
+      const bool retries = !drops_log && remove_file(in_directory(options.path, kSealFile));
+      return retries ? open_store(options) : damage_error(whole->log_damage);
+    }
     return Error{"cannot open the database in " + options.path + ": " + error.what()};
   }
 }

@@ -34,19 +34,8 @@ Status add_journal(Batch journal, raft::Restored& log) {
   return {};
 }
 
-}  // namespace
-
-Status read_directory(const std::string& directory, const services::StateMachines& machines,
-                      const std::function<void(const Opened&, services::Records&)>& use) {
-  if (!verify_database(in_directory(directory, kDatabaseFile), machines)) {
-    return Error{"its database is damaged, or needs a newer ticketd"};
-  }
-  return read_verified_directory(directory, use);
-}
-
-Status read_verified_directory(
-    const std::string& directory,
-    const std::function<void(const Opened&, services::Records&)>& use) try {
+Status read_contents(const std::string& directory, AppliedLog applied_log,
+                     const std::function<void(const Opened&, services::Records&)>& use) try {
   const std::string path = in_directory(directory, kDatabaseFile);
   const Result<Environment::Options> options = options_to_read(path);
   if (!options) return options.error();
@@ -54,17 +43,34 @@ Status read_verified_directory(
   ReadTransaction opening(environment);
   const Tables tables = open_tables_to_read(opening).value();
   const std::uint64_t generation = read_record(opening, tables).generation;
-  Result<Batch> journal = read_journal(directory, opening, tables);
+  Result<Recovered> journal = read_journal(directory, opening, tables);
   if (!journal) return journal.error();
   opening.commit();
-  Result<Opened> opened = read_opened(environment, tables);
+  Result<Opened> opened = read_opened(environment, tables, applied_log);
   if (!opened) return opened.error();
-  if (Status added = add_journal(*std::move(journal), opened->restored); !added) return added;
+  Status added = add_journal(std::move(journal->batch), opened->restored);
+  if (!added) return added;
   Overlay records(std::make_unique<LmdbStateView>(environment, tables, generation), generation);
   use(*opened, records);
   return {};
 } catch (const DatabaseError& error) {
   return Error{error.what()};
+}
+
+}  // namespace
+
+Status read_directory(const std::string& directory, const services::StateMachines& machines,
+                      const std::function<void(const Opened&, services::Records&)>& use) {
+  const Result<Verified> found = verify_database(in_directory(directory, kDatabaseFile), machines);
+  if (!found && !found.error().is_damage) return found.error();
+  if (!found) return Error{"its database is damaged, or needs a newer ticketd"};
+  return read_contents(directory, found->log_damage.empty() ? AppliedLog::kRead : AppliedLog::kSkip,
+                       use);
+}
+
+Status read_verified_directory(const std::string& directory,
+                               const std::function<void(const Opened&, services::Records&)>& use) {
+  return read_contents(directory, AppliedLog::kSkip, use);
 }
 
 }  // namespace ticketd::store

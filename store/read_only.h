@@ -16,7 +16,7 @@ namespace ticketd::store {
 Status read_directory(const std::string& directory, const services::StateMachines& machines,
                       const std::function<void(const Opened&, services::Records&)>& use);
 
-/// Like read_directory(), but requires a database that has been verified.
+/// Like read_directory(), but requires a database that has been verified. Skips applied entries.
 Status read_verified_directory(const std::string& directory,
                                const std::function<void(const Opened&, services::Records&)>& use);
 

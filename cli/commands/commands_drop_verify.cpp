@@ -31,7 +31,7 @@ std::string running(const Directory& directory) {
                   directory.commands.with_options("ticketd leave") + "`");
 }
 
-Result<std::string> check(const std::string& path) {
+Result<store::Verified> check(const std::string& path) {
   Progress progress;
   return store::verify_directory(path, replica::machines(),
                                  [&](const char* what, std::uint64_t done, std::uint64_t all) {
@@ -84,14 +84,24 @@ int verify(const VerifyCommand& command) {
   auto lock = store::DirectoryLock::acquire_to_read(path);
   if (!lock) return fail(lock.error());
   if (!*lock) return fail(runs("'" + path + "'", path, "stop it first"));
-  const Result<std::string> found = check(path);
+  const Result<store::Verified> found = check(path);
   if (!found && found.error().is_damage) {
     return fail(found.error().message + ". " + server::advice_on_damage(path));
   }
   if (!found) return fail(found.error());
+  if (!found->journal_damage.empty()) {
+    return fail(found->journal_damage +
+                ". Start this node, and it rejoins its cluster. If no majority runs without it, "
+                "see `ticketd recover --help`");
+  }
+  if (!found->log_damage.empty()) {
+    print_note(found->log_damage +
+               ". Only applied log entries are affected, and the next start drops them");
+  }
   // If a newer ticketd wrote the last entries, only the database can be described.
   const Result<std::string> contents = replica::contents_of_directory(path);
-  return print("the data in '" + path + "' is intact: " + (contents ? *contents : *found) + "\n");
+  return print("the data in '" + path + "' is intact: " +
+               (contents ? *contents : found->contents) + "\n");
 }
 
 }  // namespace ticketd::cli

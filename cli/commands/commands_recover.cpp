@@ -164,10 +164,12 @@ int recover(const RecoverCommand& command, const net::Security& security) {
                 "' is running: " + command.directory.commands.stop_first());
   }
   // The new cluster will have no other copy to repair this one from.
-  const Result<std::string> contents = store::verify_directory(path, replica::machines(), nullptr);
+  const auto contents = store::verify_directory(path, replica::machines(), nullptr);
   if (!contents && contents.error().is_damage) {
     return fail(contents.error().message + ". " + server::advice_on_damage(path));
   }
+  if (!contents) return fail(contents.error());
+  if (!identity) return fail("cannot read the identity of the node in '" + path + "': try again");
   store::DiskOptions options;
   options.path = path;
   options.map_bytes = command.directory.map_bytes;

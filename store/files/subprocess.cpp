@@ -5,6 +5,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <array>
 #include <cerrno>
 #include <csignal>
 #include <cstdlib>
@@ -16,6 +18,12 @@ namespace ticketd::store {
 namespace {
 
 constexpr std::size_t kReportBytesMax = 4096;
+constexpr std::array kCrashSignals{SIGSEGV, SIGBUS, SIGABRT, SIGFPE, SIGILL, SIGTRAP};
+
+void on_child_crash(int signal, siginfo_t* info, void*) {
+  ::signal(signal, SIG_DFL);
+  ::raise(info->si_code > 0 || info->si_pid == ::getpid() ? signal : SIGKILL);
+}
 
 /// Runs in the child process.
 [[noreturn]] void work_and_exit(const std::function<Verdict()>& work, int report_to) {
@@ -27,9 +35,10 @@ constexpr std::size_t kReportBytesMax = 4096;
     ::close_range(STDERR_FILENO + 1, kept - 1, 0);
   }
   ::close_range(kept + 1, std::numeric_limits<unsigned>::max(), 0);
-  for (int signal : {SIGSEGV, SIGBUS, SIGABRT, SIGFPE}) {
-    ::signal(signal, SIG_DFL);
-  }
+  struct sigaction crash {};
+  crash.sa_sigaction = on_child_crash;
+  crash.sa_flags = SA_SIGINFO;
+  for (const int signal : kCrashSignals) ::sigaction(signal, &crash, nullptr);
   const Verdict verdict = work();
   const std::string report = verdict.report.substr(0, kReportBytesMax);
   if (::write(report_to, report.data(), report.size()) < 0) {
@@ -55,6 +64,10 @@ std::string read_all(int descriptor) {
 }  // namespace
 
 Result<Ended> run_in_child(const std::function<Verdict()>& work, const std::string& path) {
+  // A program can inherit an ignored SIGCHLD. The kernel would then discard the child's status.
+  struct sigaction on_child {};
+  ::sigaction(SIGCHLD, nullptr, &on_child);
+  if (on_child.sa_handler == SIG_IGN) ::signal(SIGCHLD, SIG_DFL);
   int pipe_ends[2];
   if (::pipe2(pipe_ends, O_CLOEXEC) != 0) {
     return system_error("verify", path, errno);
@@ -76,9 +89,12 @@ Result<Ended> run_in_child(const std::function<Verdict()>& work, const std::stri
   Ended ended;
   ended.report = read_all(pipe_ends[0]);
   ::close(pipe_ends[0]);
-  while (::waitpid(child, &ended.status, 0) < 0 && errno == EINTR) {
+  while (::waitpid(child, &ended.status, 0) < 0) {
+    if (errno != EINTR) return system_error("wait for the check of", path, errno);
   }
   return ended;
 }
+
+bool is_crash(int signal) { return std::ranges::count(kCrashSignals, signal) > 0; }
 
 }  // namespace ticketd::store

@@ -25,4 +25,8 @@ struct Ended {
 /// file that the child reads, and is used only in the error message.
 Result<Ended> run_in_child(const std::function<Verdict()>& work, const std::string& path);
 
+/// Returns true if a child that ended with this signal has crashed. If another process sends it
+/// such a signal, the child ends with SIGKILL instead.
+bool is_crash(int signal);
+
 }  // namespace ticketd::store

@@ -7,6 +7,8 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/log_event.h"
+#include "base/logger.h"
 #include "store/files/durable.h"
 #include "store/files/file.h"
 #include "store/files/layout.h"
@@ -211,6 +213,18 @@ CommitResult Checkpointer::compact_backlog() {
   unchanged.record = record;
   unchanged.space = space();
   return unchanged;
+}
+
+CommitResult Checkpointer::drop_log(const std::string& damage) {
+  WriteTransaction transaction(environment_);
+  MetaRecord record = current_record(transaction);
+  const raft::Index compacted_before = record.compacted.index;
+  drop_applied_log(transaction, tables_, record);
+  const CommitResult committed = commit(transaction, record, compacted_before);
+  const LogEvent event("log_dropped", {{"index", record.compacted.index.value}});
+  logger::warn("{}. Dropped the log up to entry {}, which is already applied. Check the disk",
+               damage, record.compacted.index.value);
+  return committed;
 }
 
 void Checkpointer::compact(WriteTransaction& transaction, MetaRecord& record, raft::Index limit,

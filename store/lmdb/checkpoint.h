@@ -30,6 +30,9 @@ class Checkpointer {
   /// Compacts the log if it is larger than `log_tail_bytes`, the amount that is kept for lagging
   /// followers. Always measures the free space.
   CommitResult compact_backlog();
+  /// Removes all applied entries, and logs `damage` as the reason. Throws LogDamage if another
+  /// entry is damaged. Requires that the log's branch pages have been verified.
+  CommitResult drop_log(const std::string& damage);
   /// Deletes a limited amount of data from the inactive generation of tables. Returns true once
   /// that generation is empty.
   bool clear_other_generation();

@@ -4,6 +4,7 @@
 
 #include <cerrno>
 #include <cstring>
+#include <new>
 
 #include "base/check.h"
 #include "store/files/durable.h"
@@ -59,6 +60,7 @@ DatabaseError::DatabaseError(int code, const std::string& what)
     : std::runtime_error(what + ": " + mdb_strerror(code)), code_(code) {}
 
 void DatabaseError::end_process() const {
+  if (code_ == MDB_SUCCESS) fatal_damage(what());
   if (is_damage(code_)) fatal_damage("the database is damaged: " + std::string(what()));
   fatal(what());
 }
@@ -140,6 +142,10 @@ void WriteTransaction::remove(Table table, std::string_view key) {
   check(code == MDB_NOTFOUND ? MDB_SUCCESS : code, "removing from the database");
 }
 
+void WriteTransaction::clear(Table table) {
+  check(mdb_drop(transaction_, table, 0), "removing from the database");
+}
+
 void WriteTransaction::append(Table table, std::string_view key, std::string_view value) {
   MDB_val key_val = to_val(key);
   MDB_val value_val = to_val(value);
@@ -160,7 +166,9 @@ void WriteTransaction::commit() {
 }
 
 Cursor::Cursor(const Transaction& transaction, Table table) {
-  check(mdb_cursor_open(transaction.handle(), table, &cursor_), "reading the database");
+  const int code = mdb_cursor_open(transaction.handle(), table, &cursor_);
+  if (code == ENOMEM) throw std::bad_alloc();  // a check must not take this for a failed disk
+  check(code, "reading the database");
 }
 
 Cursor::~Cursor() { mdb_cursor_close(cursor_); }

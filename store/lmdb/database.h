@@ -26,6 +26,10 @@ class DatabaseError : public std::runtime_error {
   /// Calls fatal_damage() or fatal(), whichever fits the error.
   [[noreturn]] void end_process() const;
 
+ protected:
+  /// For damage that ticketd has found itself. `message` is complete.
+  explicit DatabaseError(const std::string& message) : std::runtime_error(message), code_(0) {}
+
  private:
   int code_;
 };
@@ -85,6 +89,9 @@ class WriteTransaction : public Transaction {
   void put(Table table, std::string_view key, std::string_view value);
   /// Does nothing if there is no such record.
   void remove(Table table, std::string_view key);
+  /// Removes all records. Trusts the branch pages. Unless the table has overflow pages, it reads
+  /// nothing of the leaves but the type of the first.
+  void clear(Table table);
   /// Requires a key that sorts after all others in the table.
   void append(Table table, std::string_view key, std::string_view value);
   /// When this returns, data and metadata are durable.

@@ -3,8 +3,10 @@
 #include <utility>
 
 #include "store/files/durable.h"
+#include "store/files/layout.h"
 #include "store/lmdb/log_table.h"
 #include "store/lmdb/record_walk.h"
+#include "store/worker.h"
 
 namespace ticketd::store {
 namespace {
@@ -25,10 +27,11 @@ auto or_fatal(Read read) {
 }  // namespace
 
 LmdbEngine::LmdbEngine(const Environment& environment, const Tables& tables,
-                       Checkpointer& checkpointer, std::string path)
+                       Checkpointer& checkpointer, Worker& writer, std::string path)
     : environment_(environment),
       tables_(tables),
       checkpointer_(checkpointer),
+      writer_(writer),
       path_(std::move(path)),
       scrubber_(environment, tables, path_),
       log_view_(environment) {
@@ -40,13 +43,25 @@ LmdbEngine::LmdbEngine(const Environment& environment, const Tables& tables,
 template <class Transaction>
 auto LmdbEngine::unless_full(Transaction transaction) {
   try {
-    return transaction();
+    try {
+      return transaction();
+    } catch (const LogDamage& damage) {
+      drop_log(damage);
+      return transaction();
+    }
   } catch (const DatabaseError& error) {
     if (is_full(error, path_)) {
       throw NoRoom(error.what());
     }
     error.end_process();
   }
+}
+
+/// A damaged page may lead into another table. Only the check after a restart can rule that out.
+void LmdbEngine::drop_log(const DatabaseError& damage) {
+  const Result<File> file = File::open(in_directory(path_, kDatabaseFile), File::Mode::kRead);
+  if (!file || !verify_log_pages(*file)) damage.end_process();
+  checkpointer_.drop_log(damage.what());
 }
 
 CommitResult LmdbEngine::store(Batch& batch) {
@@ -73,14 +88,32 @@ void LmdbEngine::load(const Records& records) {
   unless_full([&] { checkpointer_.load(records, kSnapshotShare); });
 }
 
-bool LmdbEngine::verify_step() {
+bool LmdbEngine::verify_step() try {
   (void)checkpointer_.space();  // notices a lost checkpoint
-  return scrubber_.step();
+  return unless_full([&] { return scrubber_.step(); });
+} catch (const NoRoom&) {
+  return false;  // the next step meets the damage again
 }
 
 // --- Reading -------------------------------------------------------------------------------------
 
-LogRead LmdbEngine::read_log(raft::Index from, raft::Index to, std::size_t max_bytes) {
+LogRead LmdbEngine::read_log(raft::Index from, raft::Index to, std::size_t max_bytes) try {
+  return read_checked_log(from, to, max_bytes);
+} catch (const LogDamage&) {
+  // Read again on the thread that may drop the log.
+  LogRead read;
+  writer_.run([&] {
+    try {
+      read = unless_full([&] { return read_checked_log(from, to, max_bytes); });
+    } catch (const NoRoom&) {
+      log_view_.reset();
+      read.compacted = from;
+    }
+  });
+  return read;
+}
+
+LogRead LmdbEngine::read_checked_log(raft::Index from, raft::Index to, std::size_t max_bytes) {
   log_view_.renew();
   const MetaRecord record = read_record(log_view_, tables_);
   LogRead read{record.compacted.index, record.last_index,

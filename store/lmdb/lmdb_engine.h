@@ -13,11 +13,15 @@
 
 namespace ticketd::store {
 
+class Worker;
+
+/// A function that meets a damaged log entry drops all applied entries, and tries again.
 class LmdbEngine final : public Engine {
  public:
-  /// All arguments must outlive the engine. `path` is the data directory.
+  /// All arguments must outlive the engine. `path` is the data directory. `writer` is the
+  /// checkpointer's thread, and must run as long as the log is read.
   LmdbEngine(const Environment& environment, const Tables& tables, Checkpointer& checkpointer,
-             std::string path);
+             Worker& writer, std::string path);
 
   CommitResult store(Batch& batch) override;
   CommitResult free_space() override;
@@ -33,10 +37,13 @@ class LmdbEngine final : public Engine {
  private:
   template <class Transaction>
   auto unless_full(Transaction transaction);
+  void drop_log(const DatabaseError& damage);
+  LogRead read_checked_log(raft::Index from, raft::Index to, std::size_t max_bytes);
 
   const Environment& environment_;
   const Tables tables_;
   Checkpointer& checkpointer_;
+  Worker& writer_;
   const std::string path_;
   Scrubber scrubber_;
   ReadTransaction log_view_;  // used by the reader

@@ -1,12 +1,12 @@
 #include "store/lmdb/log_table.h"
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/hash.h"
-#include "store/files/durable.h"
 
 namespace ticketd::store {
 namespace {
@@ -46,17 +46,13 @@ Error damaged(std::optional<raft::Index> index, const char* what) {
                what};
 }
 
-[[noreturn]] void fatal_entry(raft::Index index, const std::string& why) {
-  fatal_damage("the database is damaged at log entry " + std::to_string(index.value) + ": " + why);
-}
-
 StoredEntry require_next(LogReader& reader, raft::Index index) {
   Result<std::optional<StoredEntry>> found = reader.next();
   if (!found) {
-    fatal_entry(index, found.error().message);
+    throw LogDamage(index, found.error().message);
   }
   if (!*found || (*found)->entry.index != index) {
-    fatal_entry(index, "it is missing");
+    throw LogDamage(index, "it is missing");
   }
   return **std::move(found);
 }
@@ -80,7 +76,7 @@ class CheckedReader {
     StoredEntry stored = require_next(reader_, next_);
     chain_ = chain_hash(chain_, stored.entry);
     if (chain_ != stored.chain || (next_ == record_.last_index && chain_ != record_.last_chain)) {
-      fatal_entry(next_, "its chained hash does not match");
+      throw LogDamage(next_, "its chained hash does not match");
     }
     ++next_;
     return stored;
@@ -109,7 +105,53 @@ StoredEntry entry_at(const Transaction& transaction, const Tables& tables, const
   return stored;
 }
 
+std::uint64_t chain_at(const Transaction& transaction, const Tables& tables,
+                       const MetaRecord& record, raft::Index index) {
+  if (index == record.compacted.index) {
+    return record.compacted_chain;
+  }
+  return entry_at(transaction, tables, record, index).chain;
+}
+
+/// Like chain_at(), but checks nothing.
+std::uint64_t claimed_chain(const Transaction& transaction, const Tables& tables,
+                            const MetaRecord& record, raft::Index index) {
+  if (index == record.compacted.index) return record.compacted_chain;
+  ByteReader in(transaction.get(tables.log(record.generation), log_key(index, 0)).value_or(""));
+  in.u64();
+  in.u8();
+  return in.u64();
+}
+
+/// Returns the chained hash at the applied index, unchecked. The entry there states it, and its
+/// contents yield it too. One of the two may be damaged, so the next entry decides.
+std::uint64_t applied_chain(const Transaction& transaction, const Tables& tables,
+                            const MetaRecord& record) {
+  const raft::Index applied = record.position.index;
+  if (applied == record.last_index) return record.last_chain;
+  const std::uint64_t claimed = claimed_chain(transaction, tables, record, applied);
+  LogReader reader(transaction, tables.log(record.generation));
+  reader.seek(applied + 1);
+  const StoredEntry next = require_next(reader, applied + 1);
+  if (applied == record.compacted.index || chain_hash(claimed, next.entry) == next.chain) {
+    return claimed;
+  }
+  reader.seek(applied);
+  return chain_hash(claimed_chain(transaction, tables, record, applied - 1),
+                    require_next(reader, applied).entry);
+}
+
+raft::Entries all_entries(const Transaction& transaction, const Tables& tables,
+                          const MetaRecord& record) {
+  return read_entries(transaction, tables, record, record.compacted.index + 1, record.last_index,
+                      std::numeric_limits<std::size_t>::max());
+}
+
 }  // namespace
+
+LogDamage::LogDamage(raft::Index index, const std::string& why)
+    : DatabaseError("the database is damaged at log entry " + std::to_string(index.value) + ": " +
+                    why) {}
 
 std::uint64_t chain_hash(std::uint64_t previous, const raft::Entry& entry) {
   thread_local std::string room;  // every entry of a checkpoint passes through here
@@ -157,14 +199,6 @@ Result<std::optional<StoredEntry>> LogReader::next() {
   }
   stored.entry.payload = raft::Payload(std::move(payload));
   return std::optional<StoredEntry>(std::move(stored));
-}
-
-std::uint64_t chain_at(const Transaction& transaction, const Tables& tables,
-                       const MetaRecord& record, raft::Index index) {
-  if (index == record.compacted.index) {
-    return record.compacted_chain;
-  }
-  return entry_at(transaction, tables, record, index).chain;
 }
 
 raft::Term term_at(const Transaction& transaction, const Tables& tables, const MetaRecord& record,
@@ -275,6 +309,30 @@ void compact_log(WriteTransaction& transaction, const Tables& tables, MetaRecord
   if (configuration) {
     put_value(transaction, tables.meta, kLogConfigurationKey, encode_configuration(*configuration));
   }
+}
+
+MetaRecord without_applied_log(const Transaction& transaction, const Tables& tables,
+                               MetaRecord record) {
+  record.compacted_chain = applied_chain(transaction, tables, record);
+  record.compacted = {record.position.index, record.position.term};
+  record.log_bytes = 0;
+  for (const raft::Entry& kept : all_entries(transaction, tables, record)) {
+    record.log_bytes += kept.charge();
+  }
+  return record;
+}
+
+void drop_applied_log(WriteTransaction& transaction, const Tables& tables, MetaRecord& record) {
+  record = without_applied_log(transaction, tables, record);
+  const raft::Entries unapplied = all_entries(transaction, tables, record);
+  // Removing single entries would make LMDB work on damaged pages.
+  for (const Table log : tables.logs) transaction.clear(log);
+  record.last_index = record.compacted.index;
+  record.last_chain = record.compacted_chain;
+  record.log_bytes = 0;
+  for (const raft::Entry& entry : unapplied) append_entry(transaction, tables, record, entry);
+  put_value(transaction, tables.meta, kLogConfigurationKey,
+            encode_configuration(read_configuration(transaction, tables, kConfigurationKey)));
 }
 
 }  // namespace ticketd::store

@@ -39,10 +39,13 @@ class LogReader {
   bool more_ = false;
 };
 
-/// Returns the chain hash at `index`, which must be the index of a stored entry or the last
-/// compacted index. Damage is fatal_damage(), in all functions below.
-std::uint64_t chain_at(const Transaction& transaction, const Tables& tables,
-                       const MetaRecord& record, raft::Index index);
+/// Thrown by all functions below if an entry is damaged.
+class LogDamage : public DatabaseError {
+ public:
+  LogDamage(raft::Index index, const std::string& why);
+};
+
+/// Requires the index of a stored entry, or the last compacted index.
 raft::Term term_at(const Transaction& transaction, const Tables& tables, const MetaRecord& record,
                    raft::Index index);
 
@@ -67,5 +70,13 @@ void truncate_log(WriteTransaction& transaction, const Tables& tables, MetaRecor
 /// configuration among the removed entries under kLogConfigurationKey.
 void compact_log(WriteTransaction& transaction, const Tables& tables, MetaRecord& record,
                  raft::Index limit, std::uint64_t bytes);
+
+/// Returns `record` as it would be after compacting all applied entries, which may be damaged.
+/// Checks the other entries.
+MetaRecord without_applied_log(const Transaction& transaction, const Tables& tables,
+                               MetaRecord record);
+
+/// Removes all applied entries, which may be damaged. Requires intact branch pages.
+void drop_applied_log(WriteTransaction& transaction, const Tables& tables, MetaRecord& record);
 
 }  // namespace ticketd::store

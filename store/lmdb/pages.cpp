@@ -94,8 +94,11 @@ struct Node {
 
 class Walk {
  public:
-  Walk(const File& file, const std::function<void(std::uint64_t, std::uint64_t)>& on_progress)
-      : file_(file), on_progress_(on_progress) {
+  enum class Scope : std::uint8_t { kAll, kLog, kExceptLogLeaves };
+
+  Walk(const File& file, Scope scope,
+       std::function<void(std::uint64_t, std::uint64_t)> on_progress = nullptr)
+      : file_(file), scope_(scope), on_progress_(std::move(on_progress)) {
     read_metas();
   }
 
@@ -108,6 +111,9 @@ class Walk {
     walk_table("the table of tables", meta_.main, false);
     read_max_ = read_ + pages;
     for (; from.tables < tables_.size(); ++from.tables) {
+      const bool is_log = tables_[from.tables].first.starts_with("log.");
+      if (scope_ == Scope::kLog && !is_log) continue;
+      skips_leaves_ = scope_ == Scope::kExceptLogLeaves && is_log;
       first_key_ = std::exchange(from.key, {});
       walk_table("table " + tables_[from.tables].first, tables_[from.tables].second, false);
       from.key = stopped_at_;
@@ -173,7 +179,7 @@ class Walk {
     return meta;
   }
 
-  std::string read_page(std::uint64_t number, std::uint64_t count, const Order& order) {
+  std::string read_unchecked(std::uint64_t number, std::uint64_t count, const Order& order) {
     if (count == 0) damage(number, "of " + order.name + " is not an overflow page");
     if (number < 2 || number > meta_.last_page || count > meta_.last_page - number + 1) {
       throw Damage{order.name + " leads to page " + std::to_string(number) +
@@ -184,7 +190,7 @@ class Walk {
         damage(page, "is used twice, the second time by " + order.name);
       }
       seen_[page] = true;
-      if (++read_ % kPagesBetweenReports == 0) {
+      if (++read_ % kPagesBetweenReports == 0 && on_progress_) {
         on_progress_(read_, meta_.last_page + 1);
       }
     }
@@ -192,6 +198,11 @@ class Walk {
     if (Status read = file_.read(number * page_bytes_, bytes); !read) {
       throw Damage{order.name + ": " + read.error().message};
     }
+    return bytes;
+  }
+
+  std::string read_page(std::uint64_t number, std::uint64_t count, const Order& order) {
+    std::string bytes = read_unchecked(number, count, order);
     if (load<std::uint64_t>(bytes, 0) != number) {
       damage(number, "of " + order.name + " contains a wrong page number");
     }
@@ -217,12 +228,21 @@ class Walk {
     counted.flags = tree.flags;
     counted.depth = tree.depth;
     counted.root = tree.root;
+    if (skips_leaves_) counted.entries = tree.entries;
     if (first_key_.empty() && stopped_at_.empty() && counted != tree) {
       throw Damage{name + " does not match its counts of pages and records"};
     }
   }
 
+  void skip_leaf(std::uint64_t number, Order& order) {
+    const std::string page = read_unchecked(number, 1, order);
+    if (++order.counted.leaf_pages == 1 && load<std::uint16_t>(page, 10) != kLeaf) {
+      damage(number, "of " + order.name + " is of the wrong type");
+    }
+  }
+
   void walk_page(std::uint64_t number, unsigned depth, Order& order) {
+    if (depth == 1 && skips_leaves_) return skip_leaf(number, order);
     const std::string page = read_page(number, 1, order);
     const std::uint16_t flags = load<std::uint16_t>(page, 10);
     if (flags != (depth == 1 ? kLeaf : kBranch)) {
@@ -370,7 +390,9 @@ class Walk {
   }
 
   const File& file_;
-  const std::function<void(std::uint64_t, std::uint64_t)>& on_progress_;
+  const Scope scope_;
+  const std::function<void(std::uint64_t, std::uint64_t)> on_progress_;
+  bool skips_leaves_ = false;
   std::uint64_t read_ = 0;
   std::uint64_t read_max_ = kNoPage;
   /// The part of the current table that is read. Empty keys stand for its ends.
@@ -383,14 +405,14 @@ class Walk {
   std::vector<std::string> free_lists_;
 };
 
-}  // namespace
-
-Status verify_pages(const File& file,
+Status verify_scope(const File& file, Walk::Scope scope,
                     const std::function<void(std::uint64_t, std::uint64_t)>& on_progress) try {
-  Walk walk(file, on_progress);
+  Walk walk(file, scope, on_progress);
   // This finds free pages that are unreadable, and is faster than reading in the order of the
   // trees. Do not read to the file's end: a damaged page number may have made it huge.
-  if (Status read = read_into_cache(file, walk.bytes()); !read) return read;
+  if (scope != Walk::Scope::kLog) {
+    if (Status read = read_into_cache(file, walk.bytes()); !read) return read;
+  }
   PagesRead start;
   walk.run(start, kNoPage / 2);
   return {};
@@ -398,8 +420,21 @@ Status verify_pages(const File& file,
   return Error{found.what};
 }
 
+}  // namespace
+
+Status verify_pages(const File& file,
+                    const std::function<void(std::uint64_t, std::uint64_t)>& on_progress) {
+  return verify_scope(file, Walk::Scope::kAll, on_progress);
+}
+
+Status verify_pages_except_log(const File& file) {
+  return verify_scope(file, Walk::Scope::kExceptLogLeaves, nullptr);
+}
+
+Status verify_log_pages(const File& file) { return verify_scope(file, Walk::Scope::kLog, nullptr); }
+
 Result<bool> verify_some_pages(const File& file, PagesRead& read, std::uint64_t pages) try {
-  return Walk(file, [](std::uint64_t, std::uint64_t) {}).run(read, pages);
+  return Walk(file, Walk::Scope::kAll).run(read, pages);
 } catch (const Damage& found) {
   return Error{found.what};
 }

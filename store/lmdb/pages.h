@@ -25,6 +25,11 @@ namespace ticketd::store {
 Status verify_pages(const File& file,
                     const std::function<void(std::uint64_t, std::uint64_t)>& on_progress);
 
+/// Like verify_pages(), but of the log's leaves it checks only what drop_applied_log() needs.
+Status verify_pages_except_log(const File& file);
+/// Like verify_pages(), but skips the named tables other than the log.
+Status verify_log_pages(const File& file);
+
 /// The position of verify_some_pages(): a table, and a key in it.
 struct PagesRead {
   std::size_t tables = 0;

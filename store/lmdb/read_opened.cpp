@@ -70,9 +70,12 @@ Status read_readmission(const Transaction& view, const Tables& tables, Opened& o
 
 }  // namespace
 
-Result<Opened> read_opened(const Environment& environment, const Tables& tables) {
+Result<Opened> read_opened(const Environment& environment, const Tables& tables,
+                           AppliedLog applied_log) {
   ReadTransaction view(environment);
-  const MetaRecord record = read_record(view, tables);
+  const bool skips = applied_log == AppliedLog::kSkip;
+  MetaRecord record = read_record(view, tables);
+  if (skips) record = without_applied_log(view, tables, record);
   Opened opened;
   Result<std::optional<std::string>> identity = get_value(view, tables.meta, kIdentityKey);
   if (!identity) {
@@ -100,7 +103,8 @@ Result<Opened> read_opened(const Environment& environment, const Tables& tables)
   restored.compacted = record.compacted;
   restored.last_index = record.last_index;
   restored.applied_index = record.position.index;
-  restored.configurations.push_back(read_configuration(view, tables, kLogConfigurationKey));
+  restored.configurations.push_back(skips ? opened.applied.configuration
+                                          : read_configuration(view, tables, kLogConfigurationKey));
   if (opened.applied.configuration.index > record.compacted.index) {
     restored.configurations.push_back(opened.applied.configuration);
   }

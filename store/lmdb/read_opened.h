@@ -8,7 +8,11 @@
 
 namespace ticketd::store {
 
+/// kSkip describes the log as if all applied entries were compacted.
+enum class AppliedLog : bool { kRead, kSkip };
+
 /// Reads the initial state of a node from a database whose journal is empty.
-Result<Opened> read_opened(const Environment& environment, const Tables& tables);
+Result<Opened> read_opened(const Environment& environment, const Tables& tables,
+                           AppliedLog applied_log = AppliedLog::kRead);
 
 }  // namespace ticketd::store

@@ -22,7 +22,8 @@ class Scrubber {
   Scrubber(const Environment& environment, const Tables& tables, std::string path)
       : environment_(environment), tables_(tables), path_(std::move(path)) {}
 
-  /// Returns true after the last step; the next one begins again. Damage is fatal_damage().
+  /// Returns true after the last step; the next one begins again. Throws LogDamage. Other damage
+  /// is fatal_damage().
   bool step();
 
  private:

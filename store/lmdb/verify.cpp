@@ -2,9 +2,12 @@
 
 #include <sys/wait.h>
 
+#include <cerrno>
 #include <cstring>
 #include <exception>
+#include <new>
 
+#include "store/files/durable.h"
 #include "store/files/file.h"
 #include "store/files/layout.h"
 #include "store/files/page_cache.h"
@@ -16,8 +19,16 @@
 namespace ticketd::store {
 namespace {
 
-constexpr int kDamagedExit = 1;
+/// Exit code 1 is not used, because a child can fail with it for other reasons.
 constexpr int kRefusedExit = 2;
+constexpr int kDamagedExit = 3;
+constexpr int kUnfinishedExit = 4;
+
+Error unfinished_error(const std::string& path, const std::string& why) {
+  return Error{"the check of " + path + " did not finish: " + why +
+               ". This says nothing about the data: make sure that there is enough memory, and "
+               "try again"};
+}
 
 Error refused_error(const std::string& path, const std::string& why) {
   return Error{"the database " + path + " cannot be used by this ticketd: " + why};
@@ -79,13 +90,18 @@ Verdict verify_in_this_process(const std::string& path, const services::StateMac
     const Result<File> file = File::open(path, File::Mode::kRead);
     if (!file) return {kRefusedExit, file.error().message};
     evict_from_cache(path);
-    Status verified = verify_pages(*file, [&](std::uint64_t done, std::uint64_t all) {
+    const Status pages = verify_pages(*file, [&](std::uint64_t done, std::uint64_t all) {
       if (on_progress) on_progress("pages", done, all);
     });
-    if (verified.ok()) {
-      verified = verify_records(path, machines, on_progress);
-    }
-    return verified ? Verdict{} : Verdict{kDamagedExit, verified.error().message};
+    if (!pages && !verify_pages_except_log(*file)) return {kDamagedExit, pages.error().message};
+    const Result<Verified> found = verify_records(path, machines, pages, on_progress);
+    return found ? Verdict{0, found->log_damage} : Verdict{kDamagedExit, found.error().message};
+  } catch (const std::bad_alloc&) {
+    return {kUnfinishedExit, "out of memory"};
+  } catch (const DatabaseError& error) {
+    const int code = error.code();
+    const bool lacks = code == ENOMEM || code == EMFILE || code == ENFILE || code == EAGAIN;
+    return {lacks ? kUnfinishedExit : kDamagedExit, error.what()};
   } catch (const Refused& refused) {
     return {kRefusedExit, refused.why.message};
   } catch (const std::exception& error) {
@@ -97,21 +113,26 @@ bool has_succeeded(const Result<Ended>& ended) {
   return ended && WIFEXITED(ended->status) && WEXITSTATUS(ended->status) == 0;
 }
 
-Status child_verdict(const std::string& path, int status, const std::string& report) {
-  if (WIFEXITED(status) && WEXITSTATUS(status) == 0) {
-    return {};
+Result<Verified> child_verdict(const std::string& path, int status, const std::string& report) {
+  const std::string damaged = "the database " + path + " is damaged: ";
+  if (WIFSIGNALED(status)) {
+    const int number = WTERMSIG(status);
+    const std::string signal = "signal " + std::to_string(number) + " (" + strsignal(number) + ")";
+    return is_crash(number) ? damage_error(damaged + "the check crashed with " + signal)
+                            : unfinished_error(path, "it was killed by " + signal);
   }
-  if (WIFEXITED(status) && WEXITSTATUS(status) == kRefusedExit) {
-    return refused_error(path, report);
+  switch (WEXITSTATUS(status)) {
+    case 0:
+      return Verified{.log_damage = report.empty() ? "" : damaged + report};
+    case kRefusedExit:
+      return refused_error(path, report);
+    case kDamagedExit:
+      return damage_error(damaged + report);
+    case kFatalExit:
+      return damage_error(damaged + "the check failed");
+    default:
+      return unfinished_error(path, report.empty() ? "it ended without a result" : report);
   }
-  std::string what = report;
-  if (what.empty()) {
-    what = WIFSIGNALED(status)
-               ? std::string("the check crashed with signal ") + std::to_string(WTERMSIG(status)) +
-                     " (" + strsignal(WTERMSIG(status)) + ")"
-               : std::string("the check failed");
-  }
-  return damage_error("the database " + path + " is damaged: " + what);
 }
 
 }  // namespace
@@ -136,25 +157,26 @@ Status verify_schema(const Environment& environment, const std::string& path) {
   }
 }
 
-Status verify_database(const std::string& path, const services::StateMachines& machines,
-                       const OnProgress& on_progress) {
+Result<Verified> verify_database(const std::string& path, const services::StateMachines& machines,
+                                 const OnProgress& on_progress) {
   const Result<Ended> ended =
       run_in_child([&] { return verify_in_this_process(path, machines, on_progress); }, path);
   return ended ? child_verdict(path, ended->status, ended->report) : ended.error();
 }
 
-Result<std::string> verify_directory(const std::string& directory,
-                                     const services::StateMachines& machines,
-                                     const OnProgress& on_progress) try {
+Result<Verified> verify_directory(const std::string& directory,
+                                  const services::StateMachines& machines,
+                                  const OnProgress& on_progress) try {
   const std::string path = in_directory(directory, kDatabaseFile);
   if (!exists(path)) {
     return missing_database_error(path);
   }
-  if (Status whole = verify_database(path, machines, on_progress); !whole) {
+  const Result<Verified> whole = verify_database(path, machines, on_progress);
+  if (!whole || !whole->log_damage.empty()) {
     // Remove the seal, so that the next startup verifies the whole database too.
     (void)remove_file(in_directory(directory, kSealFile));
-    return whole.error();
   }
+  if (!whole) return whole.error();
   // The database is intact, so it is safe to open it in this process.
   const Result<Environment::Options> options = options_to_read(path);
   if (!options) {
@@ -162,8 +184,9 @@ Result<std::string> verify_directory(const std::string& directory,
   }
   const Environment environment(*options);
   evict_from_cache(in_directory(directory, kJournalFile));
-  Result<std::string> held = verify_journal(directory, environment, machines);
-  return held ? held : damage_error(held.error().message);
+  return verify_journal(directory, environment, machines, *whole);
+} catch (const std::bad_alloc&) {
+  return unfinished_error(directory, "out of memory");
 } catch (const DatabaseError& error) {
   return Error{"cannot read the database in " + directory + ": " + error.what()};
 }

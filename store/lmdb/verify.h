@@ -12,16 +12,16 @@ namespace ticketd::store {
 
 /// Verifies a database file that no process is writing: its pages, the values in the table `meta`,
 /// the log's hash chain, and the state's digest. Runs in a child process, because LMDB may crash on
-/// damaged data. Such a crash is reported as an error. Blocks.
-Status verify_database(const std::string& path, const services::StateMachines& machines,
-                       const OnProgress& on_progress = nullptr);
+/// damaged data. Such a crash counts as damage. If the check is killed or lacks resources, it has
+/// found nothing, and its error is not is_damage. Blocks.
+Result<Verified> verify_database(const std::string& path, const services::StateMachines& machines,
+                                 const OnProgress& on_progress = nullptr);
 
 /// Checks everything in a node's directory, including the journal. Requires the directory's lock,
-/// and changes no data. If there is damage, the next start verifies everything as well. Returns a
-/// description of the contents.
-Result<std::string> verify_directory(const std::string& directory,
-                                     const services::StateMachines& machines,
-                                     const OnProgress& on_progress);
+/// and changes no data. If there is damage, the next start verifies everything as well.
+Result<Verified> verify_directory(const std::string& directory,
+                                  const services::StateMachines& machines,
+                                  const OnProgress& on_progress);
 
 /// Fails if this program cannot read the database's schema. `path` is used in the error message.
 Status verify_schema(const Environment& environment, const std::string& path);

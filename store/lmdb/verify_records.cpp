@@ -12,6 +12,7 @@
 #include "store/lmdb/log_table.h"
 #include "store/lmdb/record_walk.h"
 #include "store/lmdb/schema.h"
+#include "store/lmdb/verify.h"
 #include "store/records/segments.h"
 
 namespace ticketd::store {
@@ -53,10 +54,10 @@ Error bad_entry(raft::Index index, const std::string& what) {
 }
 
 Status verify_log(const Transaction& transaction, const Tables& tables, const MetaRecord& record,
-                  const OnProgress& on_progress) {
+                  raft::Index from, const OnProgress& on_progress) {
   Count count(on_progress, "log entries", record.last_index.value - record.compacted.index.value);
   LogReader reader(transaction, tables.log(record.generation));
-  reader.seek(raft::Index(0));
+  reader.seek(from);
   raft::Index index = record.compacted.index;
   raft::Term term = record.compacted.term;
   std::uint64_t chain = record.compacted_chain;
@@ -97,6 +98,16 @@ Status verify_log(const Transaction& transaction, const Tables& tables, const Me
     return Error{"the size of the log does not match its record"};
   }
   return {};
+}
+
+bool is_unapplied_log_intact(const Transaction& transaction, const Tables& tables,
+                             const MetaRecord& record) try {
+  return record.position.index == record.last_index ||
+         verify_log(transaction, tables, without_applied_log(transaction, tables, record),
+                    record.position.index + 1, nullptr)
+             .ok();
+} catch (const DatabaseError&) {
+  return false;
 }
 
 Status verify_segments(const StateView& table, const MetaRecord& record) {
@@ -155,13 +166,13 @@ std::optional<Tables> open_tables_to_read(const Transaction& transaction) {
   return tables;
 }
 
-Result<Batch> read_journal(const std::string& directory, const Transaction& view,
-                           const Tables& tables) {
+Result<Recovered> read_journal(const std::string& directory, const Transaction& view,
+                               const Tables& tables) {
   const MetaRecord record = read_record(view, tables);
   const std::string path = in_directory(directory, kJournalFile);
   if (!exists(path)) {
-    if (record.journal.epoch == 0) return Batch{};
-    return Error{"the journal " + path + " is missing"};
+    if (record.journal.epoch == 0) return Recovered{};
+    return damage_error("the journal " + path + " is missing");
   }
   const Result<File> journal = File::open(path, File::Mode::kRead);
   if (!journal) {
@@ -169,14 +180,14 @@ Result<Batch> read_journal(const std::string& directory, const Transaction& view
   }
   const Result<std::optional<std::string>> unflushed = get_value(view, tables.meta, kUnflushedKey);
   if (!unflushed) {
-    return unflushed.error();
+    return damage_error(unflushed.error().message);
   }
   const bool lost_some = *unflushed && (**unflushed != running_boot() ||
                                         exists(in_directory(directory, kFlushFailedFile)));
   Result<Recovered> recovered =
       recover(*journal, record, lost_some ? Ending::kPower : Ending::kProcess);
-  if (!recovered) return recovered.error();
-  return std::move(recovered->batch);
+  if (!recovered) return damage_error(recovered.error().message);
+  return recovered;
 }
 
 Status verify_schema(const Transaction& transaction) {
@@ -223,16 +234,16 @@ Result<MetaRecord> verify_values(const Transaction& transaction, const Tables& t
   return decode_meta_record(*record);
 }
 
-Status verify_records(const std::string& path, const services::StateMachines& machines,
-                      const OnProgress& on_progress) {
+Result<Verified> verify_records(const std::string& path, const services::StateMachines& machines,
+                                const Status& log_pages, const OnProgress& on_progress) {
   const Result<Environment::Options> options = options_to_read(path);
   if (!options) {
-    return options.error();
+    throw Refused{options.error()};
   }
   Environment environment(*options);
   ReadTransaction opening(environment);
   if (Status schema = verify_schema(opening); !schema) {
-    return schema;
+    return schema.error();
   }
   const std::optional<Tables> tables = open_tables_to_read(opening);
   if (!tables) {
@@ -244,26 +255,30 @@ Status verify_records(const std::string& path, const services::StateMachines& ma
   if (!record) {
     return record.error();
   }
-  if (Status log = verify_log(transaction, *tables, *record, on_progress); !log) {
-    return log;
-  }
+  const Status log = log_pages
+                         ? verify_log(transaction, *tables, *record, raft::Index(0), on_progress)
+                         : log_pages;
+  if (!log && !is_unapplied_log_intact(transaction, *tables, *record)) return log.error();
   const LmdbStateView state(environment, *tables, record->generation);
   if (Status segments = verify_segments(state, *record); !segments) {
-    return segments;
+    return segments.error();
   }
-  return verify_state(transaction, *tables, *record, machines, on_progress);
+  const Status records = verify_state(transaction, *tables, *record, machines, on_progress);
+  if (!records) return records.error();
+  return Verified{.log_damage = log ? "" : log.error().message};
 }
 
-Result<std::string> verify_journal(const std::string& directory, const Environment& environment,
-                                   const services::StateMachines& machines) {
+Result<Verified> verify_journal(const std::string& directory, const Environment& environment,
+                                const services::StateMachines& machines, Verified verified) {
   ReadTransaction view(environment);
   const Tables tables = open_tables_to_read(view).value();
   const MetaRecord record = read_record(view, tables);
-  if (const Result<Batch> journal = read_journal(directory, view, tables); !journal) {
-    return journal.error();
-  }
-  return machines.summary(record.position) + ", and the log up to entry " +
-         std::to_string(record.last_index.value);
+  const Result<Recovered> journal = read_journal(directory, view, tables);
+  if (!journal) return journal.error();
+  if (journal->end == JournalEnd::kLost) verified.journal_damage = journal->describe_end();
+  verified.contents = machines.summary(record.position) + ", and the log up to entry " +
+                      std::to_string(record.last_index.value);
+  return verified;
 }
 
 }  // namespace ticketd::store

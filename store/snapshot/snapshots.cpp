@@ -42,7 +42,7 @@ struct Snapshots::Making {
     header.file_id = file_id;
     header.state.position = record.position;
     header.state.configuration = read_configuration(view, tables, kConfigurationKey);
-    header.chain = chain_at(view, tables, record, record.position.index);
+    header.chain = without_applied_log(view, tables, record).compacted_chain;
     state = tables.state(record.generation);
   }
 
