@@ -50,6 +50,9 @@ struct ReplicaOptions {
   std::function<std::uint64_t()> wall_clock_ms = [] { return std::uint64_t{0}; };
   /// Returns the processor time that the process has used.
   std::function<raft::Micros()> processor_us = [] { return raft::Micros{0}; };
+  /// One step of a verification reads this many records, or bytes. Only tests change them.
+  std::size_t verify_step_records = 256;
+  std::size_t verify_step_bytes = 64 << 10;
 };
 
 /// Why a replica had to stop.

@@ -10,9 +10,6 @@
 namespace ticketd::replica {
 namespace {
 
-/// The event loop reads this many records, or bytes, in one step.
-constexpr std::size_t kStepRecords = 256;
-constexpr std::size_t kStepBytes = 64 << 10;
 /// A step grows up to this many times, so that it reads more records than clients add.
 constexpr std::size_t kStepGrowthMax = 32;
 /// Each step is followed by a pause this many times as long, so a busy node verifies more slowly.
@@ -108,9 +105,11 @@ void Verifier::expire(raft::Time now) {
     }));
   }
   const services::StateStore& state = applier_.state_store();
+  const std::size_t records = context_.options.verify_step_records;
+  const std::size_t bytes = context_.options.verify_step_bytes;
   const std::size_t growth =
-      std::min(1 + 2 * state.added_ahead_of_recount() / kStepRecords, kStepGrowthMax);
-  const services::Range range{{}, state.recounted(), growth * kStepRecords, growth * kStepBytes};
+      std::min(1 + 2 * state.added_ahead_of_recount() / records, kStepGrowthMax);
+  const services::Range range{{}, state.recounted(), growth * records, growth * bytes};
   context_.host.cache(range, [this, range] { recount(range); });
 }
 

@@ -40,6 +40,8 @@ struct Batch {
     /// Encoded like `changes`, and stored even with `switch_to`.
     std::string rows;
     std::uint64_t checksum = 0;
+    /// True if records get their first checksum, which would cover any damage that they have.
+    bool covers_unchecked = false;
   };
   /// Set by CheckedEngine.
   std::optional<SegmentChanges> segments;

@@ -13,9 +13,6 @@
 namespace ticketd::store {
 namespace {
 
-/// Each checkpoint adds segments for this many bytes of old records.
-constexpr std::size_t kExtendedBytes = 4 << 20;
-
 void require_intact(const Status& status) {
   if (!status) fatal_damage("the database is damaged: " + status.error().message);
 }
@@ -138,8 +135,10 @@ class CheckedEngine::View final : public StateView {
   mutable std::string_view found_key_;
 };
 
-CheckedEngine::CheckedEngine(Engine& inner, const MetaRecord& record, raft::LogFormat log_format)
+CheckedEngine::CheckedEngine(Engine& inner, const MetaRecord& record, raft::LogFormat log_format,
+                             const StepSizes& steps)
     : inner_(inner),
+      steps_(steps),
       generation_(record.generation),
       stored_(std::make_shared<Segments>(
           intact(Segments::load(*inner.view(record.generation), record.segments)))),
@@ -165,7 +164,9 @@ CommitResult CheckedEngine::store(Batch& batch) {
     const std::lock_guard lock(mutex_);
     storing_ = next;
   }
-  batch.segments = {rows.take(), next->checksum()};
+  const bool covers_unchecked = checksums_ == Checksums::kBeingAdded && !batch.switch_to &&
+                                inner_.view(generation_)->walk({})->next().has_value();
+  batch.segments = {rows.take(), next->checksum(), covers_unchecked};
   CommitResult committed = inner_.store(batch);
   generation_ = committed.record.generation;
   checksums_ = checksums_of(*next, checksums_ != Checksums::kNone);
@@ -192,7 +193,7 @@ Segments CheckedEngine::after_changes(const Batch& batch, ByteWriter& rows) {
     return intact(before->changed(*table, batch.changes, rows));
   }
   Segments extended = *before;
-  extended.extend(*table, kExtendedBytes, rows);
+  extended.extend(*table, steps_.extended_bytes, rows);
   return intact(extended.changed(*table, batch.changes, rows));
 }
 

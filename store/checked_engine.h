@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "store/engine.h"
 #include "store/records/segments.h"
+#include "store/step_sizes.h"
 
 namespace ticketd::store {
 
@@ -22,7 +23,8 @@ class CheckedEngine final : public Engine {
  public:
   /// `record` describes the database, whose state has `log_format`. Reads all segments.
   /// `inner` must outlive this object.
-  CheckedEngine(Engine& inner, const MetaRecord& record, raft::LogFormat log_format);
+  CheckedEngine(Engine& inner, const MetaRecord& record, raft::LogFormat log_format,
+                const StepSizes& steps);
 
   CommitResult store(Batch& batch) override;
   CommitResult free_space() override { return inner_.free_space(); }
@@ -54,6 +56,7 @@ class CheckedEngine final : public Engine {
   std::shared_ptr<const Segments> segments_of(const StateView& table) const;
 
   Engine& inner_;
+  const StepSizes steps_;
   std::atomic<Checksums> checksums_;
   // Only the checkpointer uses these two fields.
   std::uint64_t generation_;

@@ -7,6 +7,7 @@
 //
 // After a crash before step 3, the old state is current. After a later crash, the new state is
 // current. The next start clears the tables of the other generation.
+#include <algorithm>
 #include <utility>
 
 #include "base/check.h"
@@ -14,10 +15,6 @@
 
 namespace ticketd::store {
 namespace {
-
-/// Maximum number and size of the records that one transaction loads.
-constexpr std::size_t kLoadRecords = 20'000;
-constexpr std::size_t kLoadBytes = 8 << 20;
 
 Error no_room(const NoRoom& error) {
   return Error{"no space to install the snapshot: " + std::string(error.what())};
@@ -127,16 +124,18 @@ Result<bool> JournaledDisk::load_some(Loading& loading) {
   Records records;
   std::size_t bytes = 0;
   bool more = true;
-  while (more && records.size() < kLoadRecords && bytes < kLoadBytes) {
-    Result<Records> block = loading.reader->next();
-    if (!block) {
-      return block.error();
+  while (records.size() < options_.steps.loaded_records && bytes < options_.steps.loaded_bytes) {
+    if (loading.block.empty()) {
+      Result<Records> block = loading.reader->next();
+      if (!block) return block.error();
+      more = !block->empty();
+      if (!more) break;
+      loading.block = *std::move(block);
+      std::ranges::reverse(loading.block);
     }
-    more = !block->empty();
-    for (const services::Record& record : *block) {
-      bytes += record.key.size() + record.value.size();
-    }
-    std::move(block->begin(), block->end(), std::back_inserter(records));
+    records.push_back(std::move(loading.block.back()));
+    loading.block.pop_back();
+    bytes += records.back().key.size() + records.back().value.size();
   }
   loading.records += records.size();
   try {

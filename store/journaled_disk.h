@@ -16,6 +16,7 @@
 #include "store/journaling/journal.h"
 #include "store/overlay.h"
 #include "store/snapshot_files.h"
+#include "store/step_sizes.h"
 
 namespace ticketd::store {
 
@@ -56,6 +57,7 @@ class JournaledDisk final : public Disk {
     std::uint64_t checkpoint_wait_max_us = 0;
     /// A checkpoint is due at this many changed records. At twice as many the disk is_behind().
     std::size_t changes_max = 65'536;
+    StepSizes steps{};
   };
   /// The objects that a JournaledDisk uses. They must outlive the JournaledDisk.
   struct Parts {
@@ -137,6 +139,8 @@ class JournaledDisk final : public Disk {
     // Only the checkpointer thread uses the following fields.
     std::unique_ptr<BlockFile> file;
     std::optional<SnapshotReader> reader;
+    /// The rest of the current block, in reverse order.
+    Records block;
     /// Number of records loaded so far.
     std::uint64_t records = 0;
   };

@@ -149,9 +149,9 @@ Impl::Impl(DirectoryLock lock, DiskOptions options, Post post, const MakeWriter&
       writer_(make_writer ? make_writer() : std::make_unique<Worker>()) {
   const Environment& environment = *store_->environment;
   unchecked_.emplace(environment, store_->tables, *store_->checkpointer, checkpointer_,
-                     options_.path);
+                     options_.path, options_.steps);
   engine_.emplace(*unchecked_, store_->record,
-                  store_->opened.applied.configuration.configuration.log_format());
+                  store_->opened.applied.configuration.configuration.log_format(), options_.steps);
   snapshots_.emplace(environment, store_->tables, options_.path, options_.map_bytes / kSpareDivisor,
                      random_id(), *options_.machines);
   JournaledDisk::Options disk_options;
@@ -159,6 +159,7 @@ Impl::Impl(DirectoryLock lock, DiskOptions options, Post post, const MakeWriter&
   disk_options.checkpoint_interval_us = options_.checkpoint_interval_us;
   disk_options.checkpoint_wait_max_us = kCheckpointIntervalsMax * options_.checkpoint_interval_us;
   disk_options.durability = options_.durability;
+  disk_options.steps = options_.steps;
   disk_options.machines = options_.machines;
   disk_options.deferred_bytes = std::min(kDeferredBytesMax, options_.map_bytes / kDeferredDivisor);
   disk_.emplace(disk_options, std::move(post),
@@ -252,10 +253,16 @@ Status Impl::set_readmission(const Identity& identity) {
 /// installed.
 Status Impl::start_over(const Identity& identity) {
   ENSURE(store_->opened.must_rejoin);
+  Status cleared;
   checkpointer_.run([&] {
-    while (!store_->checkpointer->clear_other_generation()) {
+    try {
+      while (!unchecked_->clear_other_generation()) {
+      }
+    } catch (const NoRoom& error) {
+      cleared = Error{"cannot remove the node's old data: " + std::string(error.what())};
     }
   });
+  if (!cleared) return cleared;
   return transact("start over: commit", [&](WriteTransaction& transaction) {
     const Table meta = store_->tables.meta;
     const MetaRecord before = read_record(transaction, store_->tables);

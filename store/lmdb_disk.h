@@ -11,6 +11,7 @@
 #include "store/disk.h"
 #include "store/executor.h"
 #include "store/files/file.h"
+#include "store/step_sizes.h"
 
 namespace ticketd::store {
 
@@ -36,6 +37,7 @@ struct DiskOptions {
   /// Required. Validates the records when a snapshot is received, and when the whole database is
   /// verified.
   const services::StateMachines* machines = nullptr;
+  StepSizes steps{};
 };
 
 class LmdbDisk : public Disk {

@@ -311,9 +311,9 @@ Result<OpenStore> open_prepared(const DiskOptions& options, const Verified& veri
   }
   const std::uint64_t tail =
       options.log_tail_bytes > 0 ? options.log_tail_bytes : options.map_bytes / kLogTailDivisor;
-  store.checkpointer =
-      std::make_unique<Checkpointer>(*store.environment, store.tables,
-                                     Checkpointer::Options{options.path, options.map_bytes, tail});
+  store.checkpointer = std::make_unique<Checkpointer>(
+      *store.environment, store.tables,
+      Checkpointer::Options{options.path, options.map_bytes, tail, options.steps});
   // The journal must be compared with the database as it was, so leave store.record alone.
   if (!verified.log_damage.empty()) store.checkpointer->drop_log(verified.log_damage);
   if (Status replayed = replay(store, options, ending); !replayed) {

@@ -23,11 +23,8 @@ namespace {
 /// This bounds the size of a checkpoint. The factor is greater than 2, so that compaction can catch
 /// up with a backlog.
 constexpr std::uint64_t kCompactFactor = 4;
-constexpr std::uint64_t kCompactBytesMin = 1 << 20;
 constexpr std::uint64_t kFreedLogBytes = 8 << 20;
 constexpr std::uint64_t kFreedLogDivisor = 16;
-constexpr std::size_t kClearRecords = 10'000;
-constexpr std::uint64_t kClearBytes = 4 << 20;
 /// A disk with less free space than this is treated as full.
 constexpr std::uint64_t kFullDiskBytes = 1 << 20;
 constexpr std::uint64_t kReserveDivisor = 10;
@@ -170,6 +167,8 @@ CommitResult Checkpointer::store(const Batch& batch) {
   if (batch.segments) {
     put_changes(transaction, state, batch.segments->rows);
     record.segments = batch.segments->checksum;
+    // The node may stop before it has verified these records, so its next start must do that.
+    if (batch.segments->covers_unchecked) (void)remove_file(in_directory(options_.path, kSealFile));
   }
   if (transaction.bytes_of(state) > options_.map_bytes) {
     ByteWriter size;
@@ -232,9 +231,9 @@ void Checkpointer::compact(WriteTransaction& transaction, MetaRecord& record, ra
   if (record.log_bytes <= tail_bytes) {
     return;
   }
-  const std::uint64_t bytes = std::min(record.log_bytes - tail_bytes,
-                                       std::max(kCompactFactor * added_bytes, kCompactBytesMin));
-  compact_log(transaction, tables_, record, limit, bytes);
+  const std::uint64_t step =
+      std::max<std::uint64_t>(kCompactFactor * added_bytes, options_.steps.compacted_bytes);
+  compact_log(transaction, tables_, record, limit, std::min(record.log_bytes - tail_bytes, step));
 }
 
 CommitResult Checkpointer::commit(WriteTransaction& transaction, MetaRecord record,
@@ -261,7 +260,8 @@ bool Checkpointer::clear_other_generation() {
   for (Table table : {tables_.log(record.generation + 1), tables_.state(record.generation + 1)}) {
     Cursor cursor(transaction, table);
     bool more = cursor.first();
-    while (more && records < kClearRecords && bytes < kClearBytes) {
+    while (more && records < options_.steps.cleared_records &&
+           bytes < options_.steps.cleared_bytes) {
       ++records;
       bytes += cursor.key().size() + cursor.value().size();
       cursor.remove();

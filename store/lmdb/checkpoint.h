@@ -9,6 +9,7 @@
 #include "store/lmdb/database.h"
 #include "store/lmdb/schema.h"
 #include "store/snapshot/snapshot_format.h"
+#include "store/step_sizes.h"
 
 namespace ticketd::store {
 
@@ -20,6 +21,7 @@ class Checkpointer {
     std::string path;
     std::uint64_t map_bytes = 0;
     std::uint64_t log_tail_bytes = 0;
+    StepSizes steps{};
   };
 
   Checkpointer(const Environment& environment, const Tables& tables, Options options);

@@ -27,13 +27,14 @@ auto or_fatal(Read read) {
 }  // namespace
 
 LmdbEngine::LmdbEngine(const Environment& environment, const Tables& tables,
-                       Checkpointer& checkpointer, Worker& writer, std::string path)
+                       Checkpointer& checkpointer, Worker& writer, std::string path,
+                       const StepSizes& steps)
     : environment_(environment),
       tables_(tables),
       checkpointer_(checkpointer),
       writer_(writer),
       path_(std::move(path)),
-      scrubber_(environment, tables, path_),
+      scrubber_(environment, tables, path_, steps),
       log_view_(environment) {
   log_view_.reset();
 }

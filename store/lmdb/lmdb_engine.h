@@ -21,7 +21,7 @@ class LmdbEngine final : public Engine {
   /// All arguments must outlive the engine. `path` is the data directory. `writer` is the
   /// checkpointer's thread, and must run as long as the log is read.
   LmdbEngine(const Environment& environment, const Tables& tables, Checkpointer& checkpointer,
-             Worker& writer, std::string path);
+             Worker& writer, std::string path, const StepSizes& steps);
 
   CommitResult store(Batch& batch) override;
   CommitResult free_space() override;

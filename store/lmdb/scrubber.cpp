@@ -11,12 +11,6 @@
 #include "store/lmdb/verify_records.h"
 
 namespace ticketd::store {
-namespace {
-
-constexpr std::size_t kScrubbedBytes = 1 << 20;
-constexpr std::uint64_t kScrubbedPages = 512;
-
-}  // namespace
 
 bool Scrubber::step() {
   const Result<bool> finished = check_some();
@@ -31,15 +25,15 @@ Result<bool> Scrubber::check_some() {
   if (!file || !journal) return false;  // not damage: the process may have too many open files
   if (progress_.part == Part::kDisk) {
     // All other reads may come from the page cache, which hides damage until the next reboot.
-    Status same = compare_disk_with_cache(*file, progress_.offset, kScrubbedBytes);
+    Status same = compare_disk_with_cache(*file, progress_.offset, steps_.scrubbed_bytes);
     if (!same) return same.error();
-    progress_.offset += kScrubbedBytes;
+    progress_.offset += steps_.scrubbed_bytes;
     const MapUse use = environment_.map_use(ReadTransaction(environment_));
     if (progress_.offset >= use.pages * use.page_bytes) progress_.part = Part::kPages;
     return false;
   }
   if (progress_.part == Part::kPages) {
-    const Result<bool> all = verify_some_pages(*file, progress_.pages, kScrubbedPages);
+    const Result<bool> all = verify_some_pages(*file, progress_.pages, steps_.scrubbed_pages);
     if (!all) return all.error();
     if (*all) progress_.part = Part::kLog;
     return false;
@@ -50,7 +44,7 @@ Result<bool> Scrubber::check_some() {
   const raft::Index from = std::max(progress_.entry, record->compacted.index) + 1;
   progress_.entry =
       from - 1 +
-      read_entries(view, tables_, *record, from, record->last_index, kScrubbedBytes).size();
+      read_entries(view, tables_, *record, from, record->last_index, steps_.scrubbed_bytes).size();
   if (progress_.entry < record->last_index) return false;
   if (Status same = compare_disk_with_cache(*journal, 0, kBlockBytes); !same) return same.error();
   if (const Result<JournalShape> shape = read_journal_shape(*journal); !shape) return shape.error();

@@ -10,6 +10,7 @@
 #include "store/lmdb/database.h"
 #include "store/lmdb/pages.h"
 #include "store/lmdb/schema.h"
+#include "store/step_sizes.h"
 
 namespace ticketd::store {
 
@@ -19,8 +20,9 @@ namespace ticketd::store {
 class Scrubber {
  public:
   /// `path` is the data directory. `environment` must outlive this object.
-  Scrubber(const Environment& environment, const Tables& tables, std::string path)
-      : environment_(environment), tables_(tables), path_(std::move(path)) {}
+  Scrubber(const Environment& environment, const Tables& tables, std::string path,
+           const StepSizes& steps)
+      : environment_(environment), tables_(tables), path_(std::move(path)), steps_(steps) {}
 
   /// Returns true after the last step; the next one begins again. Throws LogDamage. Other damage
   /// is fatal_damage().
@@ -40,6 +42,7 @@ class Scrubber {
   const Environment& environment_;
   const Tables tables_;
   const std::string path_;
+  const StepSizes steps_;
   Progress progress_;
 };
 

@@ -146,11 +146,13 @@ std::optional<Segments::Segment> Segments::find(std::string_view key) const {
 // --- Changing ------------------------------------------------------------------------------------
 
 void Segments::extend(const StateView& table, std::size_t bytes, ByteWriter& rows) {
-  ByteWriter records;
-  const bool ends =
-      write_records(table, last(), kEnd, std::max(bytes, 2 * kSegmentBytesMax), records);
-  const std::string_view rest = append(records.view(), rows);
-  if (ends) complete(rest, rows);
+  // Too few bytes make no segment, for instance if a large record follows them.
+  for (const std::string before(last()); last() == before; bytes *= 2) {
+    ByteWriter records;
+    const bool ends = write_records(table, before, kEnd, bytes, records);
+    const std::string_view rest = append(records.view(), rows);
+    if (ends) return complete(rest, rows);
+  }
 }
 
 std::string_view Segments::append(std::string_view records, ByteWriter& rows) {

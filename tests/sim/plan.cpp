@@ -250,6 +250,13 @@ void draw_disk(const Plan& plan, Knobs& knobs) {
   if (plan.faults.has(Fault::kDataRot) || verifying.chance(1, 4)) {
     knobs.verify_interval = log_uniform(verifying, kSecond / 2, 30 * kSecond);
   }
+  if (Random steps = stream(plan.seed, "steps"); steps.chance(1, 2)) {
+    knobs.steps.extended_bytes = log_uniform(steps, 1'000, 50'000);
+    knobs.steps.loaded_records = log_uniform(steps, 30, 1'000);
+    knobs.steps.loaded_bytes = log_uniform(steps, 2'000, 50'000);
+    knobs.verify_step_records = log_uniform(steps, 16, 256);
+    knobs.verify_step_bytes = log_uniform(steps, 500, 10'000);
+  }
   Random journal = stream(plan.seed, "journal");
   const bool tiny = plan.faults.has(Fault::kTinyLimits) && journal.chance(2, 3);
   const std::uint64_t blocks = tiny ? log_uniform(journal, 1, 8) : log_uniform(journal, 4, 31);

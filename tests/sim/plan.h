@@ -14,6 +14,7 @@
 #include "base/random.h"
 #include "raft/log_format.h"
 #include "raft/options.h"
+#include "store/step_sizes.h"
 
 namespace ticketd::sim {
 
@@ -156,6 +157,9 @@ struct Knobs {
   std::uint64_t deferred_bytes = 0;
   std::uint64_t scanned_bytes_per_miss = 1;
   std::size_t changes_max = 65'536;
+  store::StepSizes steps;
+  std::size_t verify_step_records = 256;
+  std::size_t verify_step_bytes = 64 << 10;
   /// The nodes' option --verify-interval, or 0.
   Micros verify_interval = 0;
   unsigned crash_on_write_permille = 0;

@@ -25,7 +25,8 @@ store::JournaledDisk::Options options_of(const Knobs& knobs) {
           knobs.deferred_bytes,
           knobs.scanned_bytes_per_miss,
           knobs.checkpoint_wait_max,
-          knobs.changes_max};
+          knobs.changes_max,
+          knobs.steps};
 }
 
 }  // namespace
@@ -37,7 +38,8 @@ SimulatedDisk::SimulatedDisk(Simulation& simulation, Process& process, DurableSt
       life_(process.life()),
       engine_(simulation, *this, durable),
       checked_engine_(engine_, durable.record(),
-                      durable.applied.configuration.configuration.log_format()),
+                      durable.applied.configuration.configuration.log_format(),
+                      simulation.knobs.steps),
       snapshots_(simulation, durable),
       writer_(*this, SimulatedExecutor::Duty::kWrites),
       checkpointer_(*this, SimulatedExecutor::Duty::kCheckpoints),

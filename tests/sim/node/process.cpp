@@ -190,6 +190,8 @@ void Process::make_member() {
   options.newest_format = newest_format_;
   options.upgrade_after = simulation_.knobs.upgrade_after;
   options.verify_interval = simulation_.knobs.verify_interval;
+  options.verify_step_records = simulation_.knobs.verify_step_records;
+  options.verify_step_bytes = simulation_.knobs.verify_step_bytes;
   options.verify_after = options.raft.seed % (1 + options.verify_interval);
   replica::ReplicaCallbacks callbacks;
   callbacks.verified = [this] { ++simulation_.statistics.verifications; };
