@@ -38,7 +38,8 @@ TARGETS = [*(("data.mdb", part) for part in 2 * SERVICES + STRUCTURES),
            *((name, "anywhere")
              for name in ("snapshot", "snapshot", "member", "data.seal", "reserve"))]
 RESTARTED = "the disk failed|restarted because of damaged data|repairing this node"
-NOTICED = f"{RESTARTED}|making a new snapshot|seal file is missing or unreadable"
+NOTICED = (f"{RESTARTED}|making a new snapshot|seal file is missing or unreadable|Dropped the log|"
+           "journal is damaged")
 COLUMNS = ["damages", "noticed", "wrong answers", "outages", "repaired", "failed"]
 
 
@@ -212,7 +213,8 @@ class Trial:  # pylint: disable=too-many-instance-attributes,too-few-public-meth
                 problems.append(f"node {node.id} has exited with {node.process.returncode}")
         for node in (self.victim, *self.others):
             node.kill()  # a leader without a majority would be slow to stop
-            if (answer := ticketd("verify", "--path", node.directory)).code != 0:
+            answer = ticketd("verify", "--path", node.directory)
+            if answer.code != 0 or "damaged" in answer.err:
                 problems.append(f"node {node.id} fails `verify`: {answer}")
         return problems
 

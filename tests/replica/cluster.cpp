@@ -26,6 +26,8 @@ void Cluster::make(Node& node) {
   options.upgrade_after = upgrade_after;
   options.list = cluster_list;
   options.verify_interval = verify_interval;
+  options.verify_step_records = verify_step_records;
+  options.verify_step_bytes = verify_step_bytes;
   options.verify_after = verify_interval;
   options.wall_clock_ms = [this, &node] {
     return node.clock_origin_ms == 0 ? 0 : node.clock_origin_ms + world.now().value / 1'000;

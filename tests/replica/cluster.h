@@ -70,6 +70,8 @@ class Cluster {
   std::map<std::uint64_t, raft::LogFormat> reads;
   std::optional<raft::Micros> upgrade_after;
   raft::Micros verify_interval = 0;
+  std::size_t verify_step_records = 256;
+  std::size_t verify_step_bytes = 64 << 10;
   /// Returns additional services for a node. Called when it starts.
   std::function<std::vector<services::Service*>(std::uint64_t id)> more_services;
 

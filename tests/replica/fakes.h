@@ -121,8 +121,11 @@ class FakeDisk : public store::Disk {
   void make_snapshot(std::function<void(Result<bool>)> done) override;
   raft::SnapshotId newest_snapshot() const override { return snapshot_; }
   void verify_step(std::function<void(bool finished)> done) override {
-    later(prefetch_time, [done = std::move(done)] { done(true); });
+    const bool is_last = ++verify_steps % kStepsPerVerification == 0;
+    later(prefetch_time, [done = std::move(done), is_last] { done(is_last); });
   }
+  static constexpr int kStepsPerVerification = 3;
+  int verify_steps = 0;
   store::SpaceReport space() const override { return space_; }
   store::DiskCounters counters() const override { return counted; }
   void close() override {}

@@ -54,6 +54,7 @@ TEST_CASE("intact nodes verify themselves at each interval, while their records 
   for (const auto& [id, node] : cluster.nodes) {
     CHECK(node.verifications >= 8);
     CHECK(node.verifications <= 12);
+    CHECK(node.disk->verify_steps >= node.verifications * FakeDisk::kStepsPerVerification);
   }
 }
 
@@ -104,6 +105,51 @@ TEST_CASE("records are verified again when they get checksums, unless the node i
     cluster.at(1).disk->counted.has_checksums = true;
     cluster.world.run_for(2 * kSecond);
     CHECK(cluster.at(1).verifications == (age == kNew ? 0 : 1));
+  }
+}
+
+TEST_CASE("a step ends at its limit of records or of bytes, and a longer pause follows") {
+  for (const bool limits_bytes : {false, true}) {
+    Verifying cluster(0);
+    cluster.verify_interval = 10 * kSecond;
+    cluster.verify_step_records = limits_bytes ? 1'000 : 10;
+    cluster.verify_step_bytes = limits_bytes ? 80 : 1'000'000;
+    cluster.change_while_stopped(2, [](DurableState&) {});
+    Cluster::Node& node = cluster.at(2);
+    node.disk->prefetch_time = 10'000;  // 70 steps and their pauses take 7 s
+    cluster.world.run_for(16 * kSecond);
+    CHECK(node.verifications == 0);
+    cluster.world.run_for(2 * kSecond);
+    CHECK(node.verifications == 1);
+    CHECK(cluster.ended() == 0);
+  }
+}
+
+TEST_CASE("a verification is repeated once if records get their checksums while it runs") {
+  Verifying cluster(20 * kSecond);
+  Cluster::Node& node = cluster.at(2);
+  node.disk->prefetch_time = 25'000;
+  while (node.disk->verify_steps == 0) cluster.world.run_for(100'000);
+  node.disk->counted.has_checksums = true;
+  cluster.world.run_for(10 * kSecond);
+  CHECK(node.verifications == 2);
+}
+
+TEST_CASE("a snapshot at any moment of a verification causes no false alarm") {
+  for (raft::Micros moment = 0; moment < 8; ++moment) {
+    Verifying cluster(0);
+    cluster.verify_interval = 1;
+    cluster.verify_step_records = 10;
+    cluster.settle();
+    cluster.at(2).disk->checkpoint(1'000);
+    cluster.crash(2);
+    cluster.done(take(Verifying::name(0)));
+    for (const std::uint64_t id : {1U, 3U}) cluster.at(id).disk->checkpoint(0);
+    cluster.world.run_for(moment * 7'000);
+    cluster.restart(2);
+    cluster.world.run_for(kSecond);
+    CHECK(cluster.at(2).verifications > 0);
+    CHECK(cluster.ended() == 0);
   }
 }
 

@@ -19,7 +19,8 @@ target_compile_definitions(test_store_formats PRIVATE TICKETD_SOURCE_DIR="${PROJ
 
 ticketd_test(store_crash
   SOURCES crash_test.cpp damage_test.cpp durability_test.cpp files_test.cpp full_disk_test.cpp
-          io_error_test.cpp large_records_test.cpp rot_test.cpp seal_test.cpp
+          io_error_test.cpp large_records_test.cpp rot_test.cpp seal_test.cpp steps_test.cpp
+          verdicts_test.cpp
   LINKS store_fixture store
   LABELS store
   TIMEOUT 300)

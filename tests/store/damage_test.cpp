@@ -72,6 +72,14 @@ void edit(const Filled& filled,
   transaction.commit();
 }
 
+/// Makes the whole log necessary.
+void unapply(WriteTransaction& transaction, const Tables& tables) {
+  MetaRecord record = read_record(transaction, tables);
+  record.position = {};
+  put_value(transaction, tables.meta, kRecordKey, encode_record(record));
+  transaction.clear(tables.state(0));
+}
+
 }  // namespace
 
 TEST_CASE_FIXTURE(Filled, "damage: an intact data directory can be opened") {
@@ -184,6 +192,7 @@ TEST_CASE_FIXTURE(Filled, "damage: the error says which stored value is missing 
   }
   SUBCASE("a missing log entry is reported as damage") {
     edit(*this, [](WriteTransaction& transaction, const Tables& tables) {
+      unapply(transaction, tables);
       Cursor cursor(transaction, tables.log(0));
       REQUIRE(cursor.seek(std::string("\0\0\0\0\0\0\0\x07\0\0", 10)));
       cursor.remove();
@@ -192,6 +201,7 @@ TEST_CASE_FIXTURE(Filled, "damage: the error says which stored value is missing 
   }
   SUBCASE("a log that lacks its last entry is reported as damaged") {
     edit(*this, [](WriteTransaction& transaction, const Tables& tables) {
+      unapply(transaction, tables);
       Cursor cursor(transaction, tables.log(0));
       REQUIRE(cursor.last());
       cursor.remove();
@@ -200,6 +210,7 @@ TEST_CASE_FIXTURE(Filled, "damage: the error says which stored value is missing 
   }
   SUBCASE("a modified log entry is reported as damage") {
     edit(*this, [](WriteTransaction& transaction, const Tables& tables) {
+      unapply(transaction, tables);
       Cursor cursor(transaction, tables.log(0));
       const std::string key("\0\0\0\0\0\0\0\x07\0\0", 10);
       REQUIRE(cursor.seek(key));
@@ -329,6 +340,7 @@ TEST_CASE_FIXTURE(Filled, "damage: any changed byte of data.mdb is either detect
       ++harmless;
       TestReplica replica(options);
       CHECK(difference(replica.disk(), log) == "");
+      found += replica.compacted().value > 0;
     } else {
       ++found;
       CHECK(contains(message, options.path));

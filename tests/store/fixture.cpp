@@ -1,10 +1,12 @@
 #include "tests/store/fixture.h"
 
+#include <fcntl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <chrono>
 #include <csignal>
 #include <cstdlib>
@@ -15,7 +17,11 @@
 #include <stdexcept>
 
 #include "services/ticket/command.h"
+#include "store/files/durable.h"
+#include "store/files/layout.h"
+#include "store/files/seal.h"
 #include "store/records/segments.h"
+#include "store/worker.h"
 #include "tests/services/map_records.h"
 
 namespace ticketd::store::testing {
@@ -284,12 +290,14 @@ void TestReplica::checkpoint() {
   }
 }
 
-void TestReplica::verify() {
-  for (std::optional<bool> finished; finished != true;) {
+int TestReplica::verify() {
+  int steps = 0;
+  for (std::optional<bool> finished; finished != true; ++steps) {
     finished.reset();
     disk_->verify_step([&](bool last) { finished = last; });
     loop_.run_until([&] { return finished.has_value(); });
   }
+  return steps;
 }
 
 void TestReplica::prefetch(std::vector<std::string> keys) {
@@ -483,6 +491,38 @@ Ended in_a_child(const std::function<void()>& run) {
   ::waitpid(child, &status, 0);
   ended.code = WIFEXITED(status) ? WEXITSTATUS(status) : -WTERMSIG(status);
   return ended;
+}
+
+int stop_at_every_step(const DiskOptions& options,
+                       const std::function<void(const DiskOptions&)>& work,
+                       const std::function<void(const DiskOptions&)>& check) {
+  constexpr int kStopped = 9;
+  static std::atomic<int> steps_left;
+  for (int steps = 0;; ++steps) {
+    const TemporaryDirectory copy;
+    std::filesystem::copy(options.path, copy.path());
+    DiskOptions copied = options;
+    copied.path = copy.path();
+    rot(copy.path(), [](std::string&) {});  // seals the copy
+    steps_left = steps;
+    const Ended ended = in_a_child([&] {
+      set_durable_step_hook([](const char*) { steps_left-- == 0 ? ::_exit(kStopped) : void(); });
+      do_or_end([&] { work(copied); });
+    });
+    if (ended.code != 0 && ended.code != kStopped) throw std::runtime_error(ended.said);
+    check(copied);
+    if (ended.code == 0) return steps;
+  }
+}
+
+void rot(const std::string& directory, const std::function<void(std::string& bytes)>& damage) {
+  const std::string path = in_directory(directory, kDatabaseFile);
+  std::string bytes = read_text(path);
+  damage(bytes);
+  (void)File::open(path, File::Mode::kReadWrite).value().write(0, bytes);
+  const int database = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  (void)Seal(in_directory(directory, kSealFile), database, "");
+  ::close(database);
 }
 
 std::string read_text(const std::string& path) {

@@ -102,8 +102,8 @@ class TestReplica {
   void append_and_apply(const raft::Entries& entries);
   /// Waits for a checkpoint that includes everything before this call.
   void checkpoint();
-  /// Runs all steps of a background verification.
-  void verify();
+  /// Runs all steps of a background verification, and returns their number.
+  int verify();
   raft::Entries fetch(std::uint64_t from, std::uint64_t to, std::size_t max_bytes = 1 << 20);
   /// Calls fetch() until it has all entries.
   raft::Entries fetch_all(std::uint64_t from, std::uint64_t to);
@@ -147,6 +147,15 @@ struct Ended {
 
 /// Runs the function in a child process, and captures its standard error.
 Ended in_a_child(const std::function<void()>& run);
+
+/// Runs `work` on a copy of the directory, in a child that dies before its first durable step. Then
+/// calls `check` with that copy, and repeats both for each later step. Returns the number of steps.
+int stop_at_every_step(const DiskOptions& options,
+                       const std::function<void(const DiskOptions&)>& work,
+                       const std::function<void(const DiskOptions&)>& check);
+
+/// Changes data.mdb as a disk would, which leaves the seal intact.
+void rot(const std::string& directory, const std::function<void(std::string& bytes)>& damage);
 
 inline bool contains(std::string_view text, std::string_view part) {
   return text.find(part) != std::string_view::npos;

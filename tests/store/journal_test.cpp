@@ -102,7 +102,7 @@ TEST_CASE("journal: replay reads records of any size, even if they fill half the
   REQUIRE(create_journal(file, shape).ok());
   Journal journal(file, shape, 1, 1);
   // The smallest record is one block, and the largest exceeds the replay's read size. The last
-  // record exactly fills the current half of the journal.
+  // record leaves only the block for its receipt.
   std::vector<raft::Save> saves;
   for (const std::size_t bytes : {100U, 250'000U, 9'000U, 300'000U, 20'000U}) {
     saves.push_back(small_save(saves.size() + 1, bytes));
@@ -114,7 +114,7 @@ TEST_CASE("journal: replay reads records of any size, even if they fill half the
   }
   saves.push_back(small_save(6, rest));
   write(journal, saves.back());
-  REQUIRE(journal.bytes_in_half() == shape.half_bytes);
+  REQUIRE(journal.bytes_in_half() == shape.half_bytes - kBlockBytes);
 
   const Result<Replayed> all = replay(file, 1, 0);
   REQUIRE(all.ok());
@@ -150,14 +150,58 @@ TEST_CASE_FIXTURE(Fixture, "journal: the two halves are used alternately") {
   }
 }
 
-TEST_CASE_FIXTURE(Fixture, "journal: a corrupt record at the end is ignored as a torn write") {
-  for (std::uint64_t i = 1; i <= 4; ++i) {
-    write(*journal, small_save(i));
+TEST_CASE("journal: a record of one sector is never torn, so any flipped bit in it is damage") {
+  constexpr std::size_t kFramingBytes = 119;
+  for (const std::size_t bytes : {kFramingBytes + 1, std::size_t{496}, std::size_t{497}}) {
+    Fixture only;
+    write(*only.journal, small_save(1, bytes - kFramingBytes));
+    CHECK(replay(only.file, 1, 0)->last_sequence == 1);
+    for (std::size_t at = 0; at < bytes; ++at) {
+      only.file.bytes()[kBlockBytes + at] ^= 1;
+      REQUIRE((replay(only.file, 1, 0)->end == JournalEnd::kLost) == (bytes <= 496));
+      only.file.bytes()[kBlockBytes + at] ^= 1;
+    }
   }
-  file.bytes()[kShape.half_start(0) + 3 * kBlockBytes + 70] ^= 1;
-  const Result<Replayed> replayed = replay(file, 1, 0);
-  REQUIRE(replayed.ok());
-  CHECK(replayed->last_sequence == 3);
+}
+
+TEST_CASE_FIXTURE(Fixture, "journal: a receipt reveals any damage to the last record") {
+  std::size_t bytes = kShape.half_bytes;
+  while (!journal->can_hold(small_save(2, bytes))) --bytes;
+  write(*journal, small_save(1));
+  journal->turn();
+  REQUIRE(journal->fits(small_save(2, bytes)));
+  Journal::Placed last = journal->place(small_save(2, bytes), 1);
+  journal->write(last);
+  journal->confirm(last);
+  CHECK(replay(file, 1, 0)->end == JournalEnd::kNothing);
+  std::string& disk = file.bytes();
+  SUBCASE("a bit in the header") { disk[last.offset + 24] ^= 2; }
+  SUBCASE("a bit in the payload") { disk[last.offset + bytes] ^= 1; }
+  SUBCASE("a block of zeros") { disk.replace(last.offset, kBlockBytes, kBlockBytes, '\0'); }
+  SUBCASE("an outdated block") { disk.replace(last.offset, 512, disk.substr(kBlockBytes, 512)); }
+  CHECK(replay(file, 1, 1)->end == JournalEnd::kLost);
+  CHECK(replay(file, 1, 1)->last_sequence == 1);
+  CHECK(replay(file, 1, 1, Ending::kPower)->end != JournalEnd::kLost);
+  CHECK(replay(file, 1, 2)->end == JournalEnd::kNothing);  // it is in the database
+  CHECK(replay(file, 2, 1)->end == JournalEnd::kNothing);  // an earlier start has dropped it
+  CHECK(replay_journal(file, {99, kShape.half_bytes}, {1, 0, 1}, Ending::kProcess)->end !=
+        JournalEnd::kLost);  // a client cannot forge a receipt
+}
+
+TEST_CASE("journal: a write that stops at any byte is unfinished, and not damage") {
+  for (const std::size_t bytes : {100U, 9'000U}) {
+    Fixture cut;
+    Journal::Placed first = cut.journal->place(small_save(1), 1);
+    cut.journal->write(first);
+    cut.journal->confirm(first);
+    Journal::Placed last = cut.journal->place(small_save(2, bytes), 1);
+    seal_record(last.record, kShape.id);
+    for (std::size_t end = kRecordHeaderBytes; end < last.record.size(); end += 1 + end / 50) {
+      cut.file.bytes().replace(last.offset, end, last.record, 0, end);
+      const Replayed found = replay(cut.file, 1, 0).value();
+      CHECK(found.end == (found.saves.size() == 2 ? JournalEnd::kNothing : JournalEnd::kUnfinished));
+    }
+  }
 }
 
 TEST_CASE_FIXTURE(Fixture, "journal: a corrupt record before a valid one is reported as damage") {
@@ -303,6 +347,7 @@ TEST_CASE("journal: a power cut during a write loses no acknowledged save") {
     const Result<Replayed> replayed =
         replay_journal(file, kShape, {1, stored, 1}, Ending::kProcess);
     RC_ASSERT(replayed.ok());
+    RC_ASSERT(replayed->end != JournalEnd::kLost);
     RC_ASSERT(replayed->last_sequence >= count);
     RC_ASSERT(replayed->last_sequence <= count + 1);
     for (std::size_t i = 0; i < replayed->saves.size(); ++i) {

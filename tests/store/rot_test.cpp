@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <csignal>
 #include <cstdio>
 #include <exception>
@@ -18,6 +19,8 @@
 #include "store/files/seal.h"
 #include "store/lmdb/log_table.h"
 #include "store/lmdb/verify.h"
+#include "store/worker.h"
+#include "tests/seed.h"
 #include "tests/store/fixture.h"
 
 namespace ticketd::store::testing {
@@ -96,13 +99,18 @@ struct Rotting {
   }
   void read_everything(TestReplica& replica) const {
     if (replica.opened().exclusion != "a reason") fail("the exclusion");
-    if (replica.fetch_all(1, log.size()) != log) fail("the log");
+    // Applied entries may be dropped, but none may be wrong.
+    const raft::Entries read = replica.fetch_all(1, log.size());
+    if (!std::equal(read.begin(), read.end(), log.begin())) fail("the log");
+    if (replica.fetch(log.size(), log.size()) != raft::Entries{log.back()}) fail("its end");
     if (const std::string found = difference(replica.disk(), log); !found.empty()) fail(found);
     replica.verify();
     replica.close();
     // A table's counts of pages are harmless, and cannot be checked in steps.
-    const Result<std::string> all = verify_directory(copy.path(), machines(), nullptr);
-    if (!all && !contains(all.error().message, "its counts")) fail(all.error().message);
+    const Result<Verified> all = verify_directory(copy.path(), machines(), nullptr);
+    const std::string missed = all ? all->log_damage : all.error().message;
+    if (!missed.empty() && !contains(missed, "its counts")) fail(missed);
+    if (read != log) ::_exit(kFatalExit);  // counts as noticed
   }
 
   /// Flips a bit in each occurrence of the text, or in the page number at the start of its page.
@@ -137,7 +145,7 @@ struct Rotting {
   TemporaryDirectory directory;
   TemporaryDirectory copy;
   DiskOptions options = small_options(directory.path());
-  Random random{doctest::getContextOptions()->rand_seed};
+  Random random{test_seed()};
   raft::Entries log;
   std::string outdated;
 };
@@ -149,6 +157,7 @@ TEST_CASE_FIXTURE(Rotting, "rot: no read is wrong, and a verification misses not
   for (int trial = 0; trial < 100; ++trial) {
     CAPTURE(trial);
     const Random dice(random.next());
+    options.steps.scrubbed_pages = random.between(20, 512);
     const auto damage = [&](std::string& bytes) { damage_at_random(bytes, dice); };
     noticed += after(damage, trial % 2 == 0, [&](auto& replica) { read_everything(replica); }) != 0;
   }
@@ -183,11 +192,13 @@ TEST_CASE_FIXTURE(Rotting, "rot: snapshots and compaction do not pass damage on"
     length.u32(static_cast<std::uint32_t>(payload.size()));
     in_text(length.take() + payload.substr(0, payload.find("7002") + 4))(bytes);
   };
-  const Use compact = [](TestReplica& replica) {
+  const Use compact = [&](TestReplica& replica) {
     replica.apply({});
     replica.close();
+    TestReplica reopened(small_options(copy.path()));
+    if (const std::string found = difference(reopened.disk(), log); !found.empty()) fail(found);
   };
-  CHECK(after(in_configuration, true, compact) == kFatalExit);
+  CHECK(after(in_configuration, true, compact) == 0);
 }
 
 TEST_CASE("rot: log entries from an outdated page are not returned, although they match") {
@@ -206,7 +217,9 @@ TEST_CASE("rot: log entries from an outdated page are not returned, although the
     Cursor old(transaction, tables.log(0));
     for (int i = 0; i < 40 && old.next(); ++i)
       transaction.put(tables.log(1), old.key(), old.value());
-    read_entries(transaction, tables, logs[1], raft::Index(5), raft::Index(6), 1 << 20);
+    do_or_end([&] {
+      read_entries(transaction, tables, logs[1], raft::Index(5), raft::Index(6), 1 << 20);
+    });
   });
   CHECK(contains(ended.said, "damaged at log entry 41"));
 }

@@ -278,7 +278,7 @@ TEST_CASE("verification reports its progress, and ends with a summary") {
         std::ofstream(progress, std::ios::app) << done << " of " << all << " " << what << "\n";
       });
   REQUIRE(found.ok());
-  CHECK(*found == "70000 sequences, 0 idempotency keys, and the log up to entry 70");
+  CHECK(found->contents == "70000 sequences, 0 idempotency keys, and the log up to entry 70");
   CHECK(contains(read_text(progress), "256 of "));
   CHECK(contains(read_text(progress), " pages\n"));
   CHECK(contains(read_text(progress), "65536 of 70000 records\n"));

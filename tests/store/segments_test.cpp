@@ -10,6 +10,7 @@
 #include "base/random.h"
 #include "store/checked_engine.h"
 #include "store/files/durable.h"
+#include "tests/seed.h"
 #include "tests/store/fixture.h"
 #include "tests/store/map_table.h"
 
@@ -65,7 +66,7 @@ struct CheckedMap {
     const std::string number = std::to_string(random.below(1'000));
     return kind + std::string(random.chance(1, 4) ? 507 : 0, '5') + number;
   }
-  void restart() { checked.emplace(inner, inner.record, kSegmentsSince); }
+  void restart() { checked.emplace(inner, inner.record, kSegmentsSince, steps); }
   /// The changes are in no order, and may repeat a key.
   void change(int count, std::uint64_t percent_removed) {
     ByteWriter changes;
@@ -106,7 +107,8 @@ struct CheckedMap {
     return std::distance(inner.table.begin(), inner.table.lower_bound("a"));
   }
 
-  Random random{doctest::getContextOptions()->rand_seed};
+  Random random{test_seed()};
+  StepSizes steps;
   MapTable model;
   MapEngine inner;
   std::optional<CheckedEngine> checked;
@@ -138,6 +140,22 @@ TEST_CASE_FIXTURE(CheckedMap, "segments follow all changes, even while they are 
   for (const auto& [key, value] : model) write_change(removals, {key, std::nullopt});
   store(removals.take());
   CHECK(inner.table.size() == 1);
+}
+
+TEST_CASE_FIXTURE(CheckedMap, "each checkpoint adds segments, however small its step is") {
+  steps.extended_bytes = 1;
+  for (int i = 0; i < 500; ++i) model[any_key()].resize(i % 100 == 0 ? 20'000 : 50);
+  inner.table = model;
+  int checkpoints = 0;
+  for (restart(); checked->checksums() != Engine::Checksums::kComplete; restart()) {
+    const std::ptrdiff_t before = rows();
+    change(5, 0);
+    REQUIRE(rows() > before);
+    REQUIRE(lists_the_model({}));
+    compare();
+    ++checkpoints;
+  }
+  CHECK(checkpoints > 3);
 }
 
 TEST_CASE_FIXTURE(CheckedMap, "a segment has about 4 KiB") {

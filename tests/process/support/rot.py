@@ -21,9 +21,13 @@ def take(node, order):
     return wait_until(attempt, f"a number for order {order}", 30).text
 
 
+def create_series(node):
+    wait_until(lambda: curl("-X", "PUT", node.url + "series/invoices").status == 200, "the series")
+
+
 def issue_invoices(node):
     """Gives the orders 1 to 200 the numbers 1 to 200."""
-    wait_until(lambda: curl("-X", "PUT", node.url + "series/invoices").status == 200, "the series")
+    create_series(node)
     for order in range(1, 201):
         assert take(node, order) == str(order)
 

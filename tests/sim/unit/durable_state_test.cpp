@@ -30,6 +30,7 @@ struct Fixture {
     store::Journal::Placed placed = journal->place(save, durable.stored.journal_mark.checkpoint);
     journal->write(placed);
     journal->flush();
+    journal->confirm(placed);
     durable.log.push_back({save.entries[0], chain_of(durable.log.back().chain, save.entries[0])});
   }
 
@@ -111,6 +112,19 @@ TEST_CASE_FIXTURE(Fixture, "recovery fails only if a flipped bit damages acknowl
   }
   CHECK(refused > 100);
   CHECK(refused < 450);
+}
+
+TEST_CASE_FIXTURE(Fixture, "the newest record is damaged too, unless its receipt is lost") {
+  save(std::string(2'000, 'x'));
+  Random random(1);
+  const auto hits = [&] {
+    int count = 0;
+    for (int i = 0; i < 20; ++i) count += durable.draw_rot(random).acknowledged;
+    return count;
+  };
+  CHECK(hits() > 10);
+  durable.journal.crash(random, Fate::kLost);
+  CHECK(hits() == 0);
 }
 
 }  // namespace ticketd::sim
