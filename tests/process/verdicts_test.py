@@ -8,7 +8,7 @@ import signal
 from pathlib import Path
 
 import releases
-from support import rot
+from support import damages, rot
 from support.harness import ProcessTest, main, wait_until
 from support.http_client import curl
 from support.node import TICKETD, VOTER, spawn, ticketd
@@ -19,13 +19,16 @@ DROPPED = "Dropped the log up to entry"
 
 class OldLog(ProcessTest):
     @staticmethod
-    def issue_and_damage(node):
+    def issue_and_damage(node, restarts=False):
         """A second void changes nothing, so only the log has its reason."""
         rot.create_series(node)
         for reason in ("typo", "nowhere-else"):
             curl("-X", "PUT", f"{node.url}series/invoices/refs/draft/void?reason={reason}")
         rot.issue_invoices(node)
         rot.wait_stored(node)
+        if restarts:
+            node.stop()
+            node.rejoin()
         rot.flip(node.directory / "data.mdb", b"nowhere-else")
 
     def test_a_single_node_keeps_serving(self):
@@ -36,6 +39,18 @@ class OldLog(ProcessTest):
         self.assertIsNone(node.logged("restarted"))
         node.stop()
         self.assertEqual("", self.assert_exit(0, ticketd("verify", "--path", node.directory)).err)
+
+    def test_a_single_node_survives_a_page_of_zeros(self):
+        node = self.new_cluster(1, *SMALL, "--verify-interval", "1s")[1]
+        rot.issue_invoices(node)
+        rot.wait_stored(node)
+        node.pause()
+        with open(node.directory / "data.mdb", "r+b") as file:
+            entry = damages.database_parts(file.read())["log"][100].start
+            os.pwrite(file.fileno(), bytes(damages.PAGE_BYTES), entry - entry % damages.PAGE_BYTES)
+        node.resume()
+        node.wait_line(DROPPED)
+        self.assertEqual(["100", "201"], [rot.take(node, 100), rot.take(node, 201)])
 
     def test_a_stopped_node_is_verified_and_recovered(self):
         node = self.new_cluster(1, *SMALL, "--verify-interval", 0)[1]
@@ -48,7 +63,7 @@ class OldLog(ProcessTest):
     def test_a_leader_sends_a_snapshot_and_keeps_leading(self):
         cluster = self.new_cluster(1, *SMALL, "--verify-interval", 0)
         leader = cluster[1]
-        self.issue_and_damage(leader)
+        self.issue_and_damage(leader, restarts=True)  # or it would have the entries in memory
         cluster.add(2).join(leader).wait_line("installed a snapshot")
         leader.wait_line(DROPPED)
         self.assertEqual("201", rot.take(cluster[2], 201))

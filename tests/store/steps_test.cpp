@@ -1,6 +1,10 @@
 // Work that takes many steps: the limits of a step, and interruptions between any two.
 #include <doctest/doctest.h>
+#include <fcntl.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
+#include <algorithm>
 #include <atomic>
 #include <filesystem>
 #include <functional>
@@ -10,8 +14,29 @@
 
 #include "store/files/durable.h"
 #include "store/files/layout.h"
+#include "store/files/page_cache.h"
 #include "store/lmdb/verify.h"
 #include "tests/store/fixture.h"
+
+namespace {
+
+/// The offset of a byte that is wrong in direct reads, but not in the page cache.
+std::atomic<off_t> wrong_on_disk{-1};
+std::atomic<bool> has_read_wrong_byte{false};
+
+}  // namespace
+
+/// Overrides the C library's pread().
+extern "C" ssize_t read_from_bad_disk(int, void*, std::size_t, off_t) __asm__("pread");
+extern "C" ssize_t read_from_bad_disk(int descriptor, void* out, std::size_t size, off_t offset) {
+  const ssize_t count = ::syscall(SYS_pread64, descriptor, out, size, offset);
+  const off_t at = wrong_on_disk - offset;
+  if (at >= 0 && at < count && (::fcntl(descriptor, F_GETFL) & O_DIRECT) != 0) {
+    static_cast<char*>(out)[at] ^= 1;
+    has_read_wrong_byte = true;
+  }
+  return count;
+}
 
 namespace ticketd::store::testing {
 namespace {
@@ -199,6 +224,23 @@ TEST_CASE("steps: a verification finds damage in each page, and in the journal's
       replica.verify();
     });
     CHECK(ended.code == kFatalExit);
+  }
+}
+
+TEST_CASE_FIXTURE(Stepped, "steps: a verification compares all of the disk with the page cache") {
+  options.steps.scrubbed_bytes = 32 << 10;
+  const File file =
+      File::open(in_directory(options.path, kDatabaseFile), File::Mode::kRead).value();
+  wrong_on_disk = 0;
+  (void)compare_disk_with_cache(file, 0, 4'096);
+  wrong_on_disk = -1;
+  if (!has_read_wrong_byte) return;  // this file system has no direct reads
+  for (auto offset = static_cast<off_t>(file.size()) - 1; offset > 0; offset -= 20'000) {
+    const Ended ended = in_a_child([&] {
+      wrong_on_disk = offset;
+      TestReplica(options).verify();
+    });
+    CHECK(contains(ended.said, "the disk does not have what was written"));
   }
 }
 
