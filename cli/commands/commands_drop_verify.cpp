@@ -100,8 +100,8 @@ int verify(const VerifyCommand& command) {
   }
   // If a newer ticketd wrote the last entries, only the database can be described.
   const Result<std::string> contents = replica::contents_of_directory(path);
-  return print("the data in '" + path + "' is intact: " +
-               (contents ? *contents : found->contents) + "\n");
+  return print("the data in '" + path + "' is intact: " + (contents ? *contents : found->contents) +
+               "\n");
 }
 
 }  // namespace ticketd::cli

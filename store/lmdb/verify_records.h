@@ -23,7 +23,7 @@ struct Refused {
   Error why;
 };
 
-/// What a check has found in data whose state is intact.
+/// The result of a check that found the state intact.
 struct Verified {
   /// Describes damage to applied log entries, if there is any. A starting node drops them.
   std::string log_damage{};

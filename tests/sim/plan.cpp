@@ -250,19 +250,20 @@ void draw_disk(const Plan& plan, Knobs& knobs) {
   if (plan.faults.has(Fault::kDataRot) || verifying.chance(1, 4)) {
     knobs.verify_interval = log_uniform(verifying, kSecond / 2, 30 * kSecond);
   }
-  if (Random steps = stream(plan.seed, "steps"); steps.chance(1, 2)) {
-    knobs.steps.extended_bytes = log_uniform(steps, 1'000, 50'000);
-    knobs.steps.loaded_records = log_uniform(steps, 30, 1'000);
-    knobs.steps.loaded_bytes = log_uniform(steps, 2'000, 50'000);
-    knobs.verify_step_records = log_uniform(steps, 16, 256);
-    knobs.verify_step_bytes = log_uniform(steps, 500, 10'000);
-  }
   Random journal = stream(plan.seed, "journal");
   const bool tiny = plan.faults.has(Fault::kTinyLimits) && journal.chance(2, 3);
   const std::uint64_t blocks = tiny ? log_uniform(journal, 1, 8) : log_uniform(journal, 4, 31);
   knobs.half_bytes = (blocks + 1) * store::kBlockBytes;  // one more for a receipt
   knobs.checkpoint_bytes = knobs.half_bytes / journal.between(1, tiny ? 4 : 2);
   knobs.checkpoint_writes = static_cast<unsigned>(log_uniform(journal, 1, tiny ? 64 : 16));
+  // The time limits for convergence do not allow for many steps that are slow.
+  if (Random steps = stream(plan.seed, "steps"); knobs.checkpoint_writes <= 3) {
+    knobs.steps.extended_bytes = log_uniform(steps, 1'000, 50'000);
+    knobs.steps.loaded_records = log_uniform(steps, 30, 1'000);
+    knobs.steps.loaded_bytes = log_uniform(steps, 2'000, 50'000);
+    knobs.verify_step_records = log_uniform(steps, 32, 256);
+    knobs.verify_step_bytes = log_uniform(steps, 1'000, 10'000);
+  }
   Random power = stream(plan.seed, "power-cuts");
   if (plan.faults.has(Fault::kPowerCuts)) {
     knobs.durability = power.chance(1, 2) ? Durability::kMedium : Durability::kLow;

@@ -199,7 +199,8 @@ TEST_CASE("journal: a write that stops at any byte is unfinished, and not damage
     for (std::size_t end = kRecordHeaderBytes; end < last.record.size(); end += 1 + end / 50) {
       cut.file.bytes().replace(last.offset, end, last.record, 0, end);
       const Replayed found = replay(cut.file, 1, 0).value();
-      CHECK(found.end == (found.saves.size() == 2 ? JournalEnd::kNothing : JournalEnd::kUnfinished));
+      const bool is_whole = found.saves.size() == 2;
+      CHECK(found.end == (is_whole ? JournalEnd::kNothing : JournalEnd::kUnfinished));
     }
   }
 }

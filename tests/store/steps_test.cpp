@@ -115,7 +115,8 @@ TEST_CASE_FIXTURE(Stepped, "steps: an installation keeps its limits, and can sto
   });
 }
 
-TEST_CASE_FIXTURE(Stepped, "steps: starting over is all or nothing, and clearing keeps its limits") {
+TEST_CASE_FIXTURE(Stepped,
+                  "steps: starting over is all or nothing, and clearing keeps its limits") {
   REQUIRE(TestReplica(options).disk().set_doubt("a test").ok());
   SUBCASE("of records") { options.steps.cleared_records = 140; }
   SUBCASE("of bytes") { options.steps.cleared_bytes = 30'000; }

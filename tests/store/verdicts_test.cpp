@@ -96,7 +96,8 @@ TEST_CASE("old log: damage to any field of an applied entry costs only the appli
 TEST_CASE_FIXTURE(OldLog, "old log: a damaged page costs only the applied entries") {
   SUBCASE("a key is out of order") { flip(30, kKey); }
   SUBCASE("a page has only zeros") {
-    damage(30, [](auto& bytes, std::size_t at) { bytes.replace(at - at % 4096, 4096, 4096, '\0'); });
+    damage(30,
+           [](auto& bytes, std::size_t at) { bytes.replace(at - at % 4096, 4096, 4096, '\0'); });
   }
   check_readable_and_dropped();
 }
@@ -171,8 +172,12 @@ TEST_CASE_FIXTURE(OldLog, "old log: a checkpoint that meets damage still stores 
 
 TEST_CASE_FIXTURE(OldLog, "old log: a running node stops at unapplied entries and damaged pages") {
   std::function<void()> harm;
-  SUBCASE("an unapplied entry") { harm = [&] { flip(68); }; }
-  SUBCASE("a page") { harm = [&] { flip(30, kKey); }; }
+  SUBCASE("an unapplied entry") {
+    harm = [&] { flip(68); };
+  }
+  SUBCASE("a page") {
+    harm = [&] { flip(30, kKey); };
+  }
   const Ended ended = in_a_child([&] {
     TestReplica replica(options);
     harm();
@@ -205,7 +210,8 @@ TEST_CASE("a lost journal record leaves a doubt, wherever the next start is stop
     };
     // At durability low, a copy of the journal is in doubt anyway.
     if (level == Durability::kHigh) {
-      stop_at_every_step(old.options, [](const auto& of) { TestReplica(of).close(); }, check);
+      stop_at_every_step(
+          old.options, [](const auto& of) { TestReplica(of).close(); }, check);
     }
     check(old.options);
   }
@@ -214,7 +220,9 @@ TEST_CASE("a lost journal record leaves a doubt, wherever the next start is stop
 TEST_CASE_FIXTURE(OldLog, "a check finds damage if it crashes, and nothing if it cannot finish") {
   TestReplica(options).save(save_of({large_entry(71, 4, 600'000), large_entry(72, 4, 600'000)}));
   const auto finds_damage = [&](const std::function<void()>& trouble) {
-    return verify_directory(options.path, machines(), [&](auto...) { trouble(); }).error().is_damage;
+    return verify_directory(options.path, machines(), [&](auto...) { trouble(); })
+        .error()
+        .is_damage;
   };
   for (const int signal : {SIGSEGV, SIGBUS, SIGABRT}) CHECK(finds_damage([=] { ::raise(signal); }));
   CHECK(finds_damage([] { fatal_damage("a test"); }));
