@@ -81,11 +81,11 @@ class Release(unittest.TestCase):
                          formats)
 
     def test_the_table_of_releases_has_the_version_that_each_released_program_prints(self):
-        listed = re.findall(r"^\| `(\d.*?)`", (ROOT / "docs/upgrading.md").read_text("utf-8"),
-                            re.MULTILINE)
-        printed = [run(releases.unpack_program(name, self.directory), "--version").stdout.split()[1]
-                   for name in releases.NAMES]
-        self.assertEqual(printed, listed[:len(printed)])
+        rows = re.findall(r"^\| (`\d.*?) \|", (ROOT / "docs/upgrading.md").read_text("utf-8"),
+                          re.MULTILINE)
+        for index, name in enumerate(releases.NAMES):
+            printed = run(releases.unpack_program(name, self.directory), "--version").stdout
+            self.assertIn(f"`{printed.split()[1]}`", rows[index])
 
 
 if __name__ == "__main__":

@@ -19,7 +19,7 @@ from support.node import ticketd
 
 FOLDER = Path(__file__).parent / "released"
 # Names of the earlier releases, oldest first.
-NAMES = ("47ce03f", "173d1f1", "6514a30", "a9af12c")
+NAMES = ("47ce03f", "173d1f1", "6514a30", "a9af12c", "e35b860")
 
 FORWARD = 1000
 SEQUENCES = ("orders", "rows", "moved", "nearly", 'a/b é"', *(f"many-{n:03}" for n in range(200)))
@@ -69,8 +69,14 @@ def write(node):
             _take_under_key(connection, number)
         for path in ("?format=I-%7Bperiod%7D-%7Bnumber%7D&start=2", "/periods/25?last=4710",
                      "/refs/a?period=25", "/refs/b?period=26", "/refs/a/void?reason=late",
-                     "/refs/draft/void?reason=gone", "/refs/I-26-2/void?reason=by+number"):
-            connection.request("PUT", "/series/invoices" + path)
+                     "/refs/draft/void?reason=gone", "/numbers/I-26-2/void?reason=by+number",
+                     "/periods/25/close?last=4711", "/format?format=R-%7Bperiod%7D-%7Bnumber%7D",
+                     "/refs/c?period=26&date=2026-01-05&fingerprint=9f2c"):
+            assert connection.request("PUT", "/series/invoices" + path).status == 200, path
+    documents = node.directory.with_suffix(".csv")
+    documents.write_text("reference,number\nd,I-24-5\ne,I-24-7\n", encoding="ascii")
+    assert node.ticketd("series", "import", "invoices", documents, program=node.program).code == 0
+    documents.unlink()
 
 
 def read(node, has_series=True):

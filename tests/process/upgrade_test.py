@@ -175,7 +175,7 @@ class Cluster(ProcessTest):
                     self.assertLess(longest_s, 1.0)
 
     def assert_old_series(self, node, release):
-        if release == "a9af12c":
+        if release in ("a9af12c", "e35b860"):
             wait_until(lambda: put(node, "early?start=5").startswith("200"), "a declaration")
             self.assertEqual("200 5", put(node, "early/refs/a"))
             return
@@ -193,7 +193,7 @@ class Cluster(ProcessTest):
             self.assertEqual("200 1", put(node, "invoices/refs/order-1"))
 
     def test_a_new_log_format_is_activated_only_after_all_members_are_upgraded(self):
-        cluster, old = self.old_cluster(release=releases.NAMES[-1])
+        cluster, old = self.old_cluster(release="a9af12c")
         for node in (cluster[1], cluster[2]):
             self.assertEqual(0, node.stop())
             node.program = TICKETD
