@@ -43,6 +43,13 @@ struct DiskControl {
   std::atomic<std::uint64_t> failed;
   std::atomic<std::uint64_t> synced;
   std::atomic<std::uint32_t> hanging;
+
+  /// The shim numbers the calls that block from 0, and counts them in `held`. A call continues once
+  /// its number is below `released`, so the harness can stop a node at each of its calls.
+  std::atomic<std::uint64_t> held;
+  std::atomic<std::uint64_t> released;
+  /// Free space that the disk reports, or 0 for the real value.
+  std::atomic<std::uint64_t> free_bytes;
 };
 
 /// A simulated clock. At the real time t, it shows shown_ns + (t - true_ns) * rate_ppm / 1,000,000,

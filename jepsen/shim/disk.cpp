@@ -235,7 +235,10 @@ int fault(Operations operations) {
   if ((operations & disk.hung.load()) != 0) {
     constexpr std::uint64_t kPollIntervalUs = 1000;
     disk.hanging.fetch_add(1);
-    while ((operations & disk.hung.load()) != 0) sleep_us(kPollIntervalUs);
+    const std::uint64_t number = disk.held.fetch_add(1);
+    while ((operations & disk.hung.load()) != 0 && number >= disk.released.load()) {
+      sleep_us(kPollIntervalUs);
+    }
     disk.hanging.fetch_sub(1);
   }
   if ((operations & kSync) != 0) sleep_us(disk.sync_delay_us.load());
@@ -385,10 +388,12 @@ int stat_space(const char* path, struct statvfs* out) {
   static const Ask ask = reinterpret_cast<Ask>(::dlsym(RTLD_NEXT, "statvfs"));
   if (ask == nullptr) give_up("cannot find the function", "statvfs");
   const int result = ask(path, out);
-  if (control() == nullptr) return result;
+  if (control() == nullptr || result != 0) return result;
   const DiskControl& disk = control()->disk;
   if ((disk.failing.load() & kGrow) != 0 && disk.error.load() == ENOSPC) {
     out->f_bavail = out->f_bfree = 0;
+  } else if (const std::uint64_t free_bytes = disk.free_bytes.load(); free_bytes > 0) {
+    out->f_bavail = out->f_bfree = free_bytes / out->f_frsize;
   }
   return result;
 }

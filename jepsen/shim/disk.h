@@ -44,7 +44,7 @@ int sync_file(int descriptor);
 int rename_file(const char* from, const char* to);
 int remove_file(const char* path);
 
-/// Like statvfs(), but reports no free space while calls fail with ENOSPC.
+/// Like statvfs(), but reports DiskControl::free_bytes, or no space while calls fail with ENOSPC.
 int stat_space(const char* path, struct statvfs* out);
 
 }  // namespace ticketd::jepsen::shim

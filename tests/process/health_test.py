@@ -6,10 +6,8 @@ from catchup_test import compact_past, names
 from support.harness import ProcessTest, main, wait_until
 from support.http_client import curl, ticket
 from support.peer_client import Pump
-from support.shim import Shim
+from support.shim import SYNCS, Shim
 from support.slow_link import SlowLink
-
-SYNCS = 8  # kSync in jepsen/shim/control.h
 
 
 class Health(ProcessTest):

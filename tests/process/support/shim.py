@@ -7,11 +7,14 @@ import os
 import struct
 import time
 from ctypes import c_int32, c_int64, c_uint32, c_uint64
+from pathlib import Path
 
 from support.http_client import Connection
 from support.node import TICKETD
 
-LIBRARY = TICKETD.parent / "libticketd-shim.so"
+LIBRARY = Path(os.environ.get("TICKETD_TEST_SHIM", TICKETD.parent / "libticketd-shim.so"))
+# Kinds of calls, as in jepsen/shim/control.h.
+WRITES, GROWTH, SYNCS, NAMES = 2, 4, 8, 16
 
 
 class Control(ctypes.Structure):  # pylint: disable=too-few-public-methods
@@ -19,10 +22,11 @@ class Control(ctypes.Structure):  # pylint: disable=too-few-public-methods
     _fields_ = [("failing", c_uint32), ("error", c_int32), ("passes", c_int64),
                 ("failures", c_int64), ("hung", c_uint32), ("sync_delay_us", c_uint32),
                 ("failed", c_uint64), ("synced", c_uint64), ("hanging", c_uint64),
+                ("held", c_uint64), ("released", c_uint64), ("free_bytes", c_uint64),
                 ("version", c_uint64), ("real", c_int64 * 6), ("monotonic", c_int64 * 6)]
 
 
-class Shim:  # pylint: disable=too-few-public-methods
+class Shim:
     """Makes a node preload the shim library whenever it starts."""
 
     def __init__(self, node):
@@ -41,6 +45,10 @@ class Shim:  # pylint: disable=too-few-public-methods
         """Makes the node's wall clock show this time from now on."""
         true_ns, shown_ns, rate_ppm = time.time_ns(), time_s * 10**9, 1  # a rate of 0 means unset
         self.control.real[:3] = [true_ns, shown_ns, rate_ppm]
+
+    def shift_wall_clock(self, seconds):
+        """Makes the node's wall clock run this far ahead of the true time."""
+        self.control.real[:3] = [0, seconds * 10**9, 1_000_000]
 
 
 class Clock(Shim):
