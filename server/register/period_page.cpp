@@ -118,8 +118,9 @@ class PeriodPage {
   Html all_numbers() const {
     const std::uint64_t start = summary_.definition.start;
     const std::uint64_t first_line = start + scan_.account()->before;
+    // The first page has room for one line less if it begins with the numbers from before ticketd.
     const auto page_before = [&](std::uint64_t end) {
-      return end > first_line + query_.limit ? end - query_.limit : start;
+      return end >= first_line + query_.limit ? end - query_.limit : start;
     };
     const bool has_earlier = query_.from > start;
     const std::uint64_t previous = page_before(std::min(query_.from, period_.last + 1));
