@@ -86,7 +86,11 @@ int list_register(const SeriesCommand& command, SeriesClient& client) {
   });
   const series::RegisterCsv csv(periods, command.csv_separator.value_or(','));
   std::string text = command.csv_separator ? csv.header() : "";
-  const auto print_page = [&](const series::Outcome& page) {
+  const auto print_page = [&](const series::Outcome& page) -> Status {
+    if (command.csv_separator && !csv.has_columns_for(page.periods)) {
+      return Error{
+          "it has just got its first date, fingerprint or import. Run the same command again"};
+    }
     for (const series::Document& each : page.documents) {
       text += command.json            ? json.element(each)
               : command.csv_separator ? csv.row(each)

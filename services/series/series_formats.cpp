@@ -306,6 +306,11 @@ RegisterCsv::RegisterCsv(std::span<const Period> periods, char separator) : sepa
   }
 }
 
+bool RegisterCsv::has_columns_for(std::span<const Period> periods) const {
+  const RegisterCsv needed(periods);
+  return (has_details_ || !needed.has_details_) && (has_imports_ || !needed.has_imports_);
+}
+
 std::string RegisterCsv::header() const {
   return "\ufeff" +
          csv_row({"number", "text", "period", "state", "reference", "time", "user", "reason",

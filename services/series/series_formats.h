@@ -41,6 +41,8 @@ class RegisterCsv {
   /// The periods decide whether there are columns for dates and fingerprints, and for imports.
   explicit RegisterCsv(std::span<const Period> periods, char separator = ',');
 
+  /// Returns false if the lines of these periods need a column that this file lacks.
+  bool has_columns_for(std::span<const Period> periods) const;
   std::string header() const;
   std::string row(const Document& document) const;
 
