@@ -65,6 +65,7 @@ if(NOT TICKETD_SANITIZE)
   # With sanitizers, credential_changes would take minutes. The others preload the shim.
   process_test(credential_changes long)
   process_test(health long)
+  process_test(one_bad_machine long)
   process_test(timeouts)
   process_test(writeback)
 endif()

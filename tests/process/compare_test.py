@@ -51,6 +51,16 @@ class Compare(ProcessTest):
         self.assertEqual(0, done.returncode, done.stderr)
         self.assertRegex(done.stdout, r"\| none .*\n(\| [^|]+( \| [\d.,]+){5} \|\n){9}$")
 
+    def test_cost_measures_a_trouble_in_normal_service_and_during_a_repair(self):
+        done = subprocess.run(
+            [sys.executable, "-B", ROOT / "bench/cost", "--only", "trouble", "--troubles", "frozen",
+             "all-250ms", "--seconds", "0.1", "--build", TICKETD.parent,
+             "--directory", self.new_cluster().directory / "cost"],
+            capture_output=True, text=True, check=False)
+        self.assertEqual(0, done.returncode, done.stderr)
+        self.assertRegex(done.stdout, r"\n\| frozen( \| [\d,]+ \([\d.]+\)){4} \| 0 \|\n")
+        self.assertRegex(done.stdout, r"\n\| all-250ms \| [\d,]+ \([\d.]+\) \| 0 \| \d+ \|\n")
+
 
 if __name__ == "__main__":
     main()

@@ -30,9 +30,9 @@ _clusters = []
 class Cluster:
     """A cluster of real nodes. Its temporary directory is deleted when the cluster is closed."""
 
-    def __init__(self, *options):
+    def __init__(self, *options, parent=None):
         isolation.adopt_daemons()
-        self.directory = Path(tempfile.mkdtemp(prefix="ticketd-test-"))
+        self.directory = Path(tempfile.mkdtemp(prefix="ticketd-test-", dir=parent))
         # Use longer election timeouts in slow builds, where load alone would cause elections.
         as_usual = TIMING or not {"--election_timeout", "--election-timeout"}.isdisjoint(options)
         self.options = [*(() if as_usual else ("--election_timeout", 1000, "--heartbeat", 100)),
