@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "jepsen/availability.h"
 #include "jepsen/clients.h"
 #include "jepsen/history/fault_window.h"
 #include "jepsen/nemesis/choose.h"
@@ -84,8 +85,9 @@ const Nemesis& next_nemesis(const RunOptions& options, std::size_t injected, Ran
 
 /// Injects and heals one fault after another. After each fault, pauses long enough for the cluster
 /// to recover. RunOptions::in_turn shortens faults and pauses, so that every fault gets its turn.
-Status inject_faults(const RunOptions& options, FaultContext& context, const AllClients& clients,
+Status inject_faults(const ClientSetup& setup, FaultContext& context, const AllClients& clients,
                      std::vector<std::string>& failures) {
+  const RunOptions& options = setup.options;
   const Clock::time_point end = Clock::now() + options.time;
   Progress progress(clients, end);
   const auto timeouts = [&](unsigned low, unsigned high) {
@@ -95,28 +97,40 @@ Status inject_faults(const RunOptions& options, FaultContext& context, const All
   const auto record = [&](const std::string& event, const std::string& what) {
     for (const auto& each : clients) each->fault(event, what);
   };
-  progress.wait_until(timeouts(2, 4), "calm");
+  Probes probes(setup);
+  const auto calm_until = [&](Clock::time_point moment, const std::string& what) {
+    const auto begin = probes.now();
+    progress.wait_until(moment, what);
+    probes.wait_served(all_nodes(context));
+    probes.add({what, begin, probes.now(), all_nodes(context)});
+  };
+  calm_until(timeouts(2, 4), "calm");
   const std::size_t due = options.in_turn ? options.nemeses.size() : 0;
   for (std::size_t injected = 0; !options.nemeses.empty() && (injected < due || Clock::now() < end);
        ++injected) {
     const Nemesis& nemesis = next_nemesis(options, injected, context.random);
     const std::string name(nemesis.name);
     record(std::string(kBeginFault) + name, "");
+    const auto begin = probes.now();
     const std::string what = nemesis.inject(context);
+    const Nodes well = well_nodes(context, nemesis, setup.begin + begin);
     record(name, what);
     const std::string turn =
         options.in_turn ? " (" + std::to_string(injected + 1) + " of " + std::to_string(due) + ")"
                         : "";
     progress.wait_until(timeouts(1, options.in_turn ? 4 : 8), name + ": " + what + turn);
+    probes.wait_served(well);
     const auto healed = [&] { record(std::string(kHealedFault) + name, what); };
     if (Status done = heal(context, failures, healed); !done.ok()) return done;
+    probes.add({name + " of " + what, begin, probes.now(), well});
     const std::string outcome = std::exchange(context.outcome, {});
     if (!outcome.empty()) record(std::string(kOutcomeEvent), outcome);
     record(std::string(kEndFault) + name, what);
-    progress.wait_until(options.in_turn ? timeouts(2, 3) : timeouts(4, 10),
-                        outcome.empty() ? "calm" : "calm; the node " + outcome);
+    calm_until(options.in_turn ? timeouts(2, 3) : timeouts(4, 10),
+               outcome.empty() ? "calm" : "calm; the node " + outcome);
   }
-  progress.wait_until(end, "calm");
+  calm_until(end, "calm");
+  for (std::string& outage : probes.outages()) failures.push_back(std::move(outage));
   return heal(context, failures, [] {});
 }
 
@@ -205,7 +219,8 @@ Result<RunResult> run(const RunOptions& options, const Plugins& plugins) {
   const auto enter_network = [&network] {
     return *network ? (*network)->enter(Cluster::kClientHost) : Status();
   };
-  const auto started = start_clients(plugins, {options, cluster, enter_network, Clock::now()});
+  const ClientSetup setup{options, cluster, enter_network, Clock::now()};
+  const auto started = start_clients(plugins, setup);
   if (!started.ok()) return started.error();
   const AllClients& clients = *started;
   const auto cut_clients = [&clients](double share) {
@@ -215,7 +230,7 @@ Result<RunResult> run(const RunOptions& options, const Plugins& plugins) {
   FaultContext context{cluster, network->get(), cut_clients, random};
   context.election_timeout = options.election_timeout;
   RunResult result;
-  if (Status done = inject_faults(options, context, clients, result.failures); !done.ok()) {
+  if (Status done = inject_faults(setup, context, clients, result.failures); !done.ok()) {
     return done.error();
   }
 

@@ -256,6 +256,7 @@ Status Cluster::run(std::uint32_t number, std::vector<std::string> arguments,
   auto process = Process::start(launch);
   if (!process.ok()) return process.error();
   here.process.emplace(std::move(*process));
+  here.started = Clock::now();
   here.ending.reset();
   here.paused = false;
   return {};
@@ -305,6 +306,10 @@ bool Cluster::running(std::uint32_t number) {
   Node& here = node(number);
   if (here.process && !here.process->running()) kill(number);
   return here.process.has_value();
+}
+
+bool Cluster::running_since(std::uint32_t number, Clock::time_point moment) {
+  return running(number) && node(number).started < moment;
 }
 
 bool Cluster::paused(std::uint32_t number) const { return node(number).paused; }

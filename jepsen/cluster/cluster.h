@@ -132,6 +132,8 @@ class Cluster {
   /// Returns how the node's last process ended. Unset until running(), stop() or kill() has noticed
   /// that the process ended.
   std::optional<Ending> ending(std::uint32_t node) const;
+  /// Returns true if the node's process has been running since `moment`.
+  bool running_since(std::uint32_t node, Clock::time_point moment);
 
   /// Runs `ticketd status`. Returns nullopt if the node does not answer in time.
   std::optional<NodeStatus> status(std::uint32_t node, Duration timeout = Duration(2000));
@@ -159,6 +161,7 @@ class Cluster {
     std::uint16_t raft_port = 0, http_port = 0, redis_port = 0, zookeeper_port = 0;
     std::unique_ptr<NodeShim> shim;
     std::optional<Process> process;
+    Clock::time_point started;
     std::optional<Ending> ending;
     bool paused = false;
     bool removal_requested = false;

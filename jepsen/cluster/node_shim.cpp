@@ -156,6 +156,12 @@ void NodeShim::heal() {
   update.set(control_->clock.monotonic, CLOCK_MONOTONIC, 0, kNormalRate);
 }
 
+bool NodeShim::is_faulty() const {
+  const shim::DiskControl& disk = control_->disk;
+  return disk.failing != 0 || disk.sync_delay_us != 0 || disk.hung != 0 ||
+         control_->clock.real.rate_ppm != 0;
+}
+
 Result<Lost> NodeShim::cut_power(Random& random) {
   return jepsen::cut_power(directory_, data_, random);
 }

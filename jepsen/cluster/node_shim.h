@@ -46,6 +46,10 @@ class NodeShim {
   /// Blocks calls of the kinds in `operations` until heal().
   void hang(shim::Operations operations = ~shim::kRead);
   std::uint32_t hanging() const { return control_->disk.hanging.load(); }
+  /// Number of calls that hang() has ever blocked.
+  std::uint64_t held() const { return control_->disk.held.load(); }
+  /// Lets the first `count` of these calls continue.
+  void release(std::uint64_t count) { control_->disk.released.store(count); }
 
   /// Makes CLOCK_REALTIME wrong by `offset`.
   void jump_real(Nanoseconds offset);
@@ -60,6 +64,8 @@ class NodeShim {
   /// Repairs the disk, and corrects CLOCK_REALTIME. CLOCK_MONOTONIC continues from its current
   /// value at normal speed.
   void heal();
+  /// Returns true if the disk or a clock has a fault.
+  bool is_faulty() const;
 
   /// Simulates a power cut (power_cut.h). Requires that no process is using the data.
   Result<Lost> cut_power(Random& random);

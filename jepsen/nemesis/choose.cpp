@@ -7,9 +7,14 @@
 
 namespace ticketd::jepsen {
 
-Nodes shuffled_nodes(FaultContext& context) {
+Nodes all_nodes(const FaultContext& context) {
   Nodes nodes(context.cluster.size());
   std::iota(nodes.begin(), nodes.end(), 1U);
+  return nodes;
+}
+
+Nodes shuffled_nodes(FaultContext& context) {
+  Nodes nodes = all_nodes(context);
   context.random.shuffle(nodes);
   return nodes;
 }

@@ -11,6 +11,7 @@ namespace ticketd::jepsen {
 
 using Nodes = std::vector<std::uint32_t>;
 
+Nodes all_nodes(const FaultContext& context);
 /// Returns all nodes in random order.
 Nodes shuffled_nodes(FaultContext& context);
 /// Returns a random minority of the nodes that is as large as possible, but never empty.

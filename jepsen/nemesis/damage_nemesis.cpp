@@ -155,7 +155,76 @@ bool wait_verified(FaultContext& context, std::uint32_t node) {
   });
 }
 
+/// Lets the node's syncs pass one by one, until `witness` lists a newer incarnation than `old`, as
+/// a voter if `promoted`. Returns false if the node exits first, or on timeout.
+bool hold_repair(Cluster& cluster, const NodeStatus& old, std::uint32_t witness, bool promoted) {
+  const auto node = static_cast<std::uint32_t>(old.id);
+  const auto is_back = [&](const MemberStatus& member) {
+    return member.id == node && member.incarnation > old.incarnation && (member.voter || !promoted);
+  };
+  const bool in_time = wait_until(std::chrono::minutes(1), [&] {
+    const std::uint64_t held = cluster.shim(node)->held();
+    const auto status = cluster.status(witness);
+    if (status && std::ranges::any_of(status->members, is_back)) return true;
+    cluster.shim(node)->release(held);
+    return !cluster.running(node);
+  });
+  return in_time && cluster.running(node);
+}
+
+/// Replaces the hold on the node's syncs with a random trouble, and describes it.
+std::string begin_trouble(FaultContext& context, std::uint32_t node) {
+  NodeShim& node_shim = *context.cluster.shim(node);
+  switch (context.random.below(4)) {
+    case 0:
+      node_shim.hang();
+      return "hung disk";
+    case 1:
+      node_shim.slow_syncs(2 * context.election_timeout);
+      node_shim.hang(0);
+      return "slow disk";
+    case 2:
+      node_shim.fail(shim::kGrow, ENOSPC);
+      node_shim.hang(0);
+      return "full disk";
+    default:
+      context.cluster.pause(node);
+      node_shim.hang(0);
+      for (int slice = 0; slice < 3; ++slice) {
+        std::this_thread::sleep_for(context.election_timeout / 2);
+        context.cluster.resume(node);
+        std::this_thread::sleep_for(std::chrono::milliseconds(1));
+        context.cluster.pause(node);
+      }
+      return "starved";
+  }
+}
+
 }  // namespace
+
+std::string disturb_repair(FaultContext& context) {
+  Cluster& cluster = context.cluster;
+  if (cluster.size() < 3) return "skipped: the cluster has fewer than three nodes";
+  const Nodes bad = minority(context);
+  const std::uint32_t node = bad.front(), witness = all_except(context, bad).front();
+  const std::string name = node_names({node});
+  const auto old = cluster.status(node);
+  if (!old) return "skipped: " + name + " does not answer";
+  allow_repair(context, node);
+  if (!stop_cleanly(context, node)) return name + ", which did not exit cleanly";
+  fs::resize_file(cluster.data(node) / "data.mdb", 2 * kPageBytes);
+  cluster.shim(node)->hang(shim::kSync);
+  const bool promoted = context.random.chance(3, 4);
+  // heal() reports a node that does not start, or does not repair itself.
+  if (!cluster.start(node).ok() || !hold_repair(cluster, *old, witness, promoted)) {
+    return name + ", which did not come back";
+  }
+  for (const std::uint32_t other : bad) {
+    if (other != node) cluster.pause(other);
+  }
+  return node_names(bad) + ": " + begin_trouble(context, node) + " at the " +
+         (promoted ? "promotion" : "readmission") + " of " + name;
+}
 
 std::string damage_node(FaultContext& context, bool stopped) {
   Cluster& cluster = context.cluster;

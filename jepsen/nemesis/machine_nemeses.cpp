@@ -161,6 +161,7 @@ const std::vector<Nemesis>& machine_nemeses() {
       {"clock-jump", false, clock_jump, true},
       {"clock-strobe", false, clock_strobe, true},
       {"clock-drift", false, clock_drift, true},
+      {"bad-repair", false, disturb_repair, true},
   };
   return nemeses;
 }

@@ -26,6 +26,10 @@ Status recover_failing(FaultContext& context, std::vector<std::string>& failures
 /// Otherwise it is usually the leader, and has often just started, so that its reads are cold.
 std::string damage_node(FaultContext& context, bool stopped);
 
+/// Damages a node. When its repair has made it a member or a voter again, its disk hangs, or is
+/// slow or full, or the node is starved. Other nodes are paused, so that a bare majority is well.
+std::string disturb_repair(FaultContext& context);
+
 /// Damages a snapshot file of the receiver or of a sender.
 std::string damage_snapshot(FaultContext& context, std::uint32_t receiver);
 

@@ -49,12 +49,14 @@ void separate(FaultContext& context, const Nodes& some, const Nodes& others) {
 std::string partition_halves(FaultContext& context) {
   const Nodes some = minority(context), others = all_except(context, some);
   separate(context, some, others);
+  context.connected = others;
   return node_names(some) + " | " + node_names(others);
 }
 
 std::string partition_leader(FaultContext& context) {
   const Nodes some = leader(context);
-  separate(context, some, all_except(context, some));
+  context.connected = all_except(context, some);
+  separate(context, some, context.connected);
   return node_names(some) + " | all others";
 }
 
@@ -87,7 +89,8 @@ std::string partition_ring(FaultContext& context) {
 std::string partition_one_way(FaultContext& context) {
   const Nodes some = leader(context);
   const bool receives_nothing = context.random.chance(1, 2);
-  for (const std::uint32_t other : all_except(context, some)) {
+  context.connected = all_except(context, some);
+  for (const std::uint32_t other : context.connected) {
     if (receives_nothing) {
       cut(context, other, some.front());
     } else {
@@ -103,8 +106,9 @@ std::string partition_flapping(FaultContext& context) {
   const Nodes some = context.random.chance(1, 2) ? leader(context) : minority(context);
   LinkFaults faults;
   faults.flapping = milliseconds(context.random.between(20, 600));
+  context.connected = all_except(context, some);
   for (const std::uint32_t a : some) {
-    for (const std::uint32_t b : all_except(context, some)) {
+    for (const std::uint32_t b : context.connected) {
       context.network->links().set_faults(a, b, faults);
       context.network->links().set_faults(b, a, faults);
     }
@@ -375,12 +379,24 @@ const Nemesis* nemesis_named(std::string_view name) {
   return found == all_nemeses().end() ? nullptr : &*found;
 }
 
+Nodes well_nodes(FaultContext& context, const Nemesis& nemesis, Cluster::Clock::time_point begin) {
+  Cluster& cluster = context.cluster;
+  Nodes nodes = nemesis.needs_network ? context.connected : all_nodes(context);
+  std::erase_if(nodes, [&](std::uint32_t node) {
+    const NodeShim* const node_shim = cluster.shim(node);
+    return !cluster.running_since(node, begin) || cluster.paused(node) ||
+           !needs_only_restart(context, node) || (node_shim != nullptr && node_shim->is_faulty());
+  });
+  return nodes;
+}
+
 Status heal(FaultContext& context, std::vector<std::string>& failures,
             const std::function<void()>& healed) {
   constexpr std::chrono::seconds kJoinTimeout(30);
   Cluster& cluster = context.cluster;
   if (Status checked = check_stalled_logs(context, failures); !checked.ok()) return checked;
   if (context.network) context.network->heal();
+  context.connected.clear();
   heal_machines(context);
   for (std::uint32_t node = 1; node <= cluster.size(); ++node) cluster.resume(node);
   const auto needs_restart = [&](std::uint32_t node) { return needs_only_restart(context, node); };

@@ -46,6 +46,8 @@ struct FaultContext {
   /// The nodes that leave_behind() killed, each with a log index that the other nodes have
   /// compacted. The killed node can get past that index only by installing a snapshot.
   std::map<std::uint32_t, std::uint64_t> left_behind = {};
+  /// During a fault of the network: the nodes whose links to each other and to the clients work.
+  std::vector<std::uint32_t> connected = {};
   /// Failures that were noticed during a fault. heal() returns them.
   std::vector<std::string> failures = {};
   /// Election timeout of the nodes.
@@ -65,6 +67,10 @@ struct Nemesis {
 const std::vector<Nemesis>& all_nemeses();
 /// Returns the fault with this name, or null if there is none.
 const Nemesis* nemesis_named(std::string_view name);
+
+/// Returns the nodes that a fault has spared since `begin`. Call this after its injection.
+std::vector<std::uint32_t> well_nodes(FaultContext& context, const Nemesis& nemesis,
+                                      Cluster::Clock::time_point begin);
 
 /// Ends all faults, and waits until all nodes are running voters. Calls `healed` once, as soon as a
 /// majority is running and all links, disks and clocks work. Adds a failure for each node that
