@@ -24,7 +24,7 @@ char* bytes_of(UndoHeader* header) { return reinterpret_cast<char*>(header); }
 
 void* map_shared(int descriptor, std::uint64_t bytes) {
   const long address =
-      ::syscall(SYS_mmap, nullptr, bytes, PROT_READ | PROT_WRITE, MAP_SHARED, descriptor, 0);
+      ::syscall(SYS_mmap, nullptr, bytes, PROT_READ | PROT_WRITE, MAP_SHARED, descriptor, off_t{0});
   return address == -1 ? nullptr : reinterpret_cast<void*>(address);
 }
 
