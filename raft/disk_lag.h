@@ -25,12 +25,17 @@ class DiskLag {
     lags_at_ = *since_ + kFactor * (now - *since_) + options.heartbeat_interval;
   }
   void saved(Time now) {
-    lagged_ = lags_at_ && now >= *lags_at_ ? lagged_ + (now - *since_) : 0;
+    if (lags_at_ && now >= *lags_at_) {
+      lagged_ += now - *since_;
+    } else {
+      lagged_ -= std::min(lagged_, now - saved_at_);
+    }
+    saved_at_ = now;
     since_ = lags_at_ = std::nullopt;
   }
 
-  /// Returns the time at which consecutive saves will have lagged for an election timeout, unless
-  /// the outstanding one ends before.
+  /// Returns the time at which saves will have lagged for an election timeout, unless the
+  /// outstanding one ends before.
   std::optional<Time> deadline(const Options& options) const {
     if (!lags_at_) return std::nullopt;
     const Micros limit = options.election_timeout_max;
@@ -44,7 +49,8 @@ class DiskLag {
   /// When the first entries of the outstanding save and of the next one were appended.
   std::optional<Time> since_, next_since_;
   std::optional<Time> lags_at_;  // set only if since_ is
-  /// Total duration of the saves since the last one that did not lag.
+  Time saved_at_;
+  /// Duration of the saves that have lagged, less the time in which the disk has kept up since.
   Micros lagged_ = 0;
 };
 

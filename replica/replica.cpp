@@ -108,11 +108,11 @@ void Replica::turn() {
 /// Lets the services propose entries, and begins reads, if raft::Node is ready for them.
 void Replica::lead() {
   const bool ready = node_.ready_to_serve();
-  const bool waits =
-      machine_.disk().is_saving() || peers_.looks_for_old_members() || !clocks().is_settled();
+  const bool proposes = ready && !machine_.disk().is_saving() && !peers_.looks_for_old_members() &&
+                        clocks().is_settled();
   for (services::Service* service : services_.all) {
     // While a save is running, queue the requests, so that the next entry contains all of them.
-    ready && !waits ? service->propose() : service->hold_back();
+    proposes ? service->propose() : service->hold_back();
   }
   if (ready && reads_.has_new_callers()) reads_.begin(now());
 }
@@ -305,7 +305,9 @@ void Replica::on_alarm() {
 
 void Replica::report_to_members() {
   machine_.measure(next_report_);
-  next_report_ = now() + peers_.report_interval();
+  // Keep the beat. A timer that is set after each pause would miss pauses with the same period.
+  const raft::Micros interval = peers_.report_interval();
+  next_report_ = next_report_ + ((now() - next_report_) / interval + 1) * interval;
   peers_.introduce();
   report_.send();
   verifier_.compare_digests();

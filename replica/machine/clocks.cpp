@@ -26,7 +26,7 @@ const std::vector<std::uint64_t>& Clocks::sorted_clocks(std::uint64_t own_ms) co
   sorted_.assign(1, own_ms);
   for (const auto& [member, reading] : readings_) {
     if (!context_.members().is_voter(member)) continue;
-    sorted_.push_back(reading.clock_ms + (now - reading.at) / 1'000);
+    sorted_.push_back(reading.shown_at(now));
   }
   std::ranges::sort(sorted_);
   return sorted_;
@@ -35,8 +35,14 @@ const std::vector<std::uint64_t>& Clocks::sorted_clocks(std::uint64_t own_ms) co
 std::uint64_t Clocks::now_ms() const {
   const std::uint64_t own = context_.options.wall_clock_ms();
   const std::vector<std::uint64_t>& all = sorted_clocks(own);
-  const std::uint64_t median = std::clamp(own, all[(all.size() - 1) / 2], all[all.size() / 2]);
+  const std::uint64_t expected = confirmed_ ? confirmed_->shown_at(context_.now()) : own;
+  const std::uint64_t median = std::clamp(expected, all[(all.size() - 1) / 2], all[all.size() / 2]);
   return distance(own, median) > kToleranceMs ? median : own;
+}
+
+bool Clocks::is_settled() const {
+  return confirmed_ || comparisons_with_leader_ >= kReportsToWait ||
+         context_.options.wall_clock_ms() == 0 || is_confirmed(now_ms());
 }
 
 bool Clocks::is_confirmed(std::uint64_t time_ms) const {
@@ -51,7 +57,10 @@ void Clocks::compare() {
   std::erase_if(readings_, [this](const auto& each) {
     return context_.members().find(each.first) == nullptr;
   });
-  is_settled_ = ++comparisons_ >= kReportsToWait || is_settled();
+  if (const std::uint64_t time_ms = now_ms(); is_confirmed(time_ms)) {
+    confirmed_ = {time_ms, context_.now()};
+  }
+  if (context_.node.leader()) ++comparisons_with_leader_;
   // The distance within which most clocks are. Of two clocks that differ, both count as wrong.
   const std::uint64_t own = context_.options.wall_clock_ms();
   std::vector<std::uint64_t> distances = sorted_clocks(own);

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "net/wire/status.h"
@@ -26,8 +27,9 @@ class Clocks {
 
   /// Returns the Unix time by this machine's clock or, if that is outvoted, by the median clock.
   std::uint64_t now_ms() const;
-  /// Returns false for a moment after the start, until other clocks can outvote this one.
-  bool is_settled() const { return is_settled_ || is_confirmed(now_ms()); }
+  /// Returns false after the start, until a majority agrees on the time, or has had a leader for
+  /// long enough to report its clocks.
+  bool is_settled() const;
   /// See net::MemberStatus::clock_error_s.
   std::uint64_t error_s() const { return error_s_; }
 
@@ -38,6 +40,8 @@ class Clocks {
   struct Reading {
     std::uint64_t clock_ms = 0;
     raft::Time at;
+
+    std::uint64_t shown_at(raft::Time now) const { return clock_ms + (now - at) / 1'000; }
   };
 
   const std::vector<std::uint64_t>& sorted_clocks(std::uint64_t own_ms) const;
@@ -45,10 +49,11 @@ class Clocks {
 
   const Context& context_;
   std::map<raft::MemberId, Reading> readings_;
+  /// The last time that a majority has confirmed. It decides between two middle clocks.
+  std::optional<Reading> confirmed_;
   /// The result of sorted_clocks(), kept to reuse its memory.
   mutable std::vector<std::uint64_t> sorted_;
-  std::uint64_t comparisons_ = 0, disagreements_ = 0;
-  bool is_settled_ = context_.options.wall_clock_ms() == 0;
+  std::uint64_t comparisons_with_leader_ = 0, disagreements_ = 0;
   std::uint64_t error_s_ = 0;
 };
 

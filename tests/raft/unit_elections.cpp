@@ -422,13 +422,15 @@ TEST_CASE("a leader stays if the disks of its followers are about as slow as its
   CHECK_FALSE(leads_after_save(stage, 1'000'000, 4'200'000));
 }
 
-TEST_CASE("a leader steps down once its saves have lagged for an election timeout in a row") {
+TEST_CASE("a leader steps down once its saves have lagged for an election timeout in all") {
   Stage stage;
   stage.lead({2, 3});
   for (int round = 0; round < 3; ++round) {
+    stage.pass_heard_by(450'000, {2, 3});
     CHECK(leads_after_save(stage, 0, 0));
     for (int save = 0; save < 3; ++save) CHECK(leads_after_save(stage, 0, 150'000));
   }
+  CHECK(leads_after_save(stage, 0, 0));  // one quick save does not make up for them
   CHECK_FALSE(leads_after_save(stage, 0, 150'000));
   CHECK(stage.node().left_for_disk());
   CHECK(stage.take<TimeoutNowRequest>().size() == 1);

@@ -32,6 +32,7 @@ std::string error_of(const net::Reply& reply) {
 TEST_CASE("a follower can be backed up, and all members then learn the time of the backup") {
   Three cluster;
   const std::uint64_t asked = cluster.follower();
+  cluster.at(asked).clock_origin_ms = 1'800'000'000'000;
   REQUIRE(std::holds_alternative<ticket::Done>(cluster.take(cluster.await_leader(), 60)));
   cluster.settle();
   net::BackupCall call;

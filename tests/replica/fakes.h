@@ -98,6 +98,11 @@ class FakeDisk : public store::Disk {
   std::size_t prefetched = 0;        // number of records and ranges
   std::size_t largest_prefetch = 0;  // number of records in one call
   store::SpaceReport& space_report() { return space_; }
+  /// Reports so much data that it fills the databases of the other members too.
+  void set_database_full(bool is_full) {
+    space_.low = is_full;
+    space_.used_bytes = is_full ? space_.map_bytes : 0;
+  }
   raft::Micros flush = 300;
   store::DiskCounters counted;
   bool behind = false;
@@ -151,7 +156,7 @@ class FakeDisk : public store::Disk {
   std::string incoming_;
   raft::SnapshotId snapshot_;
   std::function<void(raft::Index)> compacted_;
-  store::SpaceReport space_;
+  store::SpaceReport space_{.map_bytes = 1'000};
   bool hung_ = false;
   bool reads_hang_ = false;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

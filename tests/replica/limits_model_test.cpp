@@ -34,7 +34,7 @@ class LimitedLocks : Cluster {
 
   void step() {
     if (random_.chance(1, 12)) is_low_ = !is_low_;
-    at(await_leader()).disk->space_report().low = is_low_;
+    at(await_leader()).disk->set_database_full(is_low_);
     random_.chance(1, 10) ? send_at_once() : send_one();
     const Counts now = count();
     REQUIRE(std::max({now.held, now.waiting, now.free}) <= locks.locks_max);

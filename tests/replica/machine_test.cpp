@@ -57,11 +57,22 @@ TEST_CASE_FIXTURE(ThreeWithClocks, "learners cannot outvote the clocks of the vo
 }
 
 TEST_CASE_FIXTURE(ThreeWithClocks, "a restarted member compares its clock before it writes") {
-  crash(3);
+  for (std::uint64_t id = 1; id <= 3; ++id) crash(id);
   set_error_s(3, 3'600);
   restart(3);
+  world.run_for(5 * kSecond);
+  for (std::uint64_t id = 1; id <= 2; ++id) restart(id);
   REQUIRE(world.run_until([this] { return at(3).replica->clocks().is_settled(); }));
   CHECK(used_error_s(3) == 0);
+}
+
+TEST_CASE_FIXTURE(ThreeWithClocks, "a clock stays outvoted when one of the other two is gone") {
+  const std::uint64_t leader = await_leader();
+  set_error_s(leader, 3'600);
+  const net::Reply reply = ask(leader, net::RemoveCall{raft::NodeId(follower()), {}});
+  REQUIRE(std::holds_alternative<net::DoneReply>(reply));
+  world.run_for(5 * kSecond);
+  CHECK(used_error_s(leader) == 0);
 }
 
 TEST_CASE_FIXTURE(ThreeWithClocks, "two members that disagree about the time still serve") {

@@ -174,13 +174,13 @@ TEST_CASE("if disk reads hang, the leader hands over leadership, and every reque
   CHECK(std::get<Done>(cluster.change(cluster.await_leader(), take("a"))).first == 1);
 }
 
-TEST_CASE("a leader keeps leading as long as each disk read is in time, whatever it applies") {
+TEST_CASE("a leader keeps leading while all disks read slowly but in time, whatever it applies") {
   for (const raft::Micros read_time : {2 * kSecond, 9 * kSecond / 2}) {
     Sequences cluster;
     REQUIRE(cluster.upgrade());
     Cluster::Node& leader = cluster.at(cluster.await_leader());
     const raft::Term term = leader.replica->node().current_term();
-    leader.disk->prefetch_time = read_time;
+    for (auto& [id, node] : cluster.nodes) node.disk->prefetch_time = read_time;
     // The requests themselves may time out.
     const auto ignore = [](const auto&) {};
     const auto tickets = [&] {
@@ -195,7 +195,7 @@ TEST_CASE("a leader keeps leading as long as each disk read is in time, whatever
     }
     for (const auto& change : changes) {
       const raft::Index before = leader.replica->position().index;
-      leader.disk->clear_cache();
+      for (auto& [id, node] : cluster.nodes) node.disk->clear_cache();
       change();
       cluster.world.run_for(5 * read_time);
       REQUIRE(leader.replica->node().current_term() == term);

@@ -330,8 +330,8 @@ TEST_CASE("holders can still renew and release their locks while new locks are r
     CHECK(cluster.refusal(6 - leader - follower, Take{"a", "dee", 1, 1})
               .starts_with("too many owners"));
   }
-  SUBCASE("new locks are refused while the leader is low on disk space") {
-    cluster.at(leader).disk->space_report().low = true;
+  SUBCASE("new locks are refused while the database is full") {
+    cluster.at(leader).disk->set_database_full(true);
     const lock::Answer refused = cluster.answer(cluster.begin(follower, Take{"c", "ann", 1}));
     CHECK(std::get<Refusal>(refused).why == Reason::kNoSpace);
   }

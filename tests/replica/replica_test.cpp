@@ -178,16 +178,16 @@ TEST_CASE("a request gets its ticket if its entry is committed after the leader 
   CHECK(std::get<Done>(*answer).first == 2);
 }
 
-TEST_CASE("the leader refuses requests while a voter is low on space") {
+TEST_CASE("the leader refuses requests while the data fills a voter's database") {
   Three cluster;
   const std::uint64_t leader = cluster.await_leader();
   REQUIRE(std::holds_alternative<Done>(cluster.take(leader)));
-  cluster.at(cluster.follower()).disk->space_report().low = true;
+  cluster.at(cluster.follower()).disk->set_database_full(true);
   cluster.world.run_for(1'000'000);
   const auto answer = cluster.take(leader);
   REQUIRE(std::holds_alternative<Refusal>(answer));
   CHECK(std::get<Refusal>(answer).why == Reason::kNoSpace);
-  cluster.at(cluster.follower()).disk->space_report().low = false;
+  cluster.at(cluster.follower()).disk->set_database_full(false);
   cluster.world.run_for(1'000'000);
   CHECK(std::holds_alternative<Done>(cluster.take(leader)));
 }

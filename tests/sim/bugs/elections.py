@@ -104,7 +104,7 @@ BUGS = (
         Edit("replica/machine/disk_watch.cpp", "saving_since_, pinging_since_}",
              "saving_since_}"),)),
     Bug("slow-disk-leads-on", "a leader stays although each of its saves holds up the others", (
-        Edit("raft/disk_lag.h", "lagged_ + (now - *since_) : 0;", "lagged_ : 0;"),),
+        Edit("raft/disk_lag.h", "      lagged_ += now - *since_;\n", ""),),
         ONE_BAD_MACHINE),
     Bug("slow-votes-not-awaited", "a candidate gives up before slow disks have saved the votes", (
         Edit("raft/ready.cpp", "      election_due = election_due + time_for_slow_votes();\n",
