@@ -76,7 +76,13 @@ std::optional<std::string> FakeDisk::Memory::find(std::string_view key) {
 
 std::vector<services::Record> FakeDisk::Memory::list(const services::Range& range) {
   if (cached && !cached_prefixes.contains(range.prefix)) ++blocking_reads;
-  return MapRecords::list(range);
+  std::vector<services::Record> listed = MapRecords::list(range);
+  std::size_t count = 0;
+  for (std::size_t bytes = 0; count < listed.size() && bytes < range.bytes_max; ++count) {
+    bytes += listed[count].value.size();
+  }
+  listed.resize(count);
+  return listed;
 }
 
 void FakeDisk::Memory::put(std::string_view key, std::string value) {

@@ -147,7 +147,7 @@ TEST_CASE("a snapshot at any moment of a verification causes no false alarm") {
     for (const std::uint64_t id : {1U, 3U}) cluster.at(id).disk->checkpoint(0);
     cluster.world.run_for(moment * 7'000);
     cluster.restart(2);
-    cluster.world.run_for(kSecond);
+    cluster.world.run_for(4 * kSecond);
     CHECK(cluster.at(2).verifications > 0);
     CHECK(cluster.ended() == 0);
   }

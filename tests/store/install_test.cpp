@@ -460,11 +460,11 @@ TEST_CASE(
     receiver.disk().install(chunks[0].snapshot_id,
                             [&](const Result<AppliedState>& state) { installed = state.ok(); });
     // Fill the journal by saving new terms, one block each. After 16 saves a checkpoint is due, but
-    // must wait for the snapshot installation. The next 64 saves fill the journal's other half.
+    // must wait for the snapshot installation. The next 63 saves fill the journal's other half.
     raft::Save save;
     save.hard_state = hard_state_of(1);
     receiver.loop().run_until([&] { return reached.load(); });
-    for (int i = 0; i < 80; ++i) {
+    for (int i = 0; i < 79; ++i) {
       receiver.save(save);
     }
     save.hard_state = hard_state_of(10);
