@@ -49,7 +49,10 @@ Date any_date(Random& random) {
 class RandomRequests {
  public:
   RandomRequests(Random& random, const sim::SeriesModel& model)
-      : random_(random), model_(model), main_kind_(random.below(kKinds)) {}
+      : random_(random),
+        model_(model),
+        main_kind_(random.below(kKinds)),
+        base_(random.chance(1, 2) ? 0 : kBases.at(random.below(kBases.size()))) {}
 
   /// Returns a valid change of one of the kinds in the bit set, or a Declare. Without some kinds, a
   /// run stays in states that it would otherwise leave at once, such as a series that has issued no
@@ -68,8 +71,8 @@ class RandomRequests {
     const std::uint64_t limit = random_.between(1, 4);
     return {
         Find{name_, {reference(), reference()}},
-        FindNumber{name_, text(random_.below(8), any_date(random_))},
-        Numbers{name_, period_, random_.below(6), limit},
+        FindNumber{name_, text(base_ + random_.below(8), any_date(random_))},
+        Numbers{name_, period_, base_ + random_.below(6), limit},
         Show{name_, one_of(random_, {"", "", "2", "26"}), limit},
         ShowPause{name_},
         List{one_of(random_, {"", "", "s", "st"}), one_of(random_, {"", "", "s", "st"}), limit}};
@@ -78,6 +81,8 @@ class RandomRequests {
  private:
   /// A series has no periods, restarts in one of three ways, or has {period}.
   static constexpr std::uint64_t kKinds = 5, kWithPeriod = 4;
+  /// Just below the numbers that need another digit, or another byte in a record or a key.
+  static constexpr std::array<std::uint64_t, 6> kBases{96, 124, 252, 996, 65'532, 16'777'212};
 
   bool usually() { return random_.chance(3, 4); }
   std::string reference() { return "r" + std::to_string(random_.below(30)); }
@@ -119,8 +124,8 @@ class RandomRequests {
 
   Declare declaration() {
     Declare declare{name_,
-                    {format(), usually() ? 1 : random_.below(3),
-                     random_.chance(1, 8) ? kNumberMax : random_.between(3, 14)},
+                    {format(), base_ + (usually() ? 1 : random_.below(3)),
+                     random_.chance(1, 8) ? kNumberMax : base_ + random_.between(3, 14)},
                     usually(),
                     usually(),
                     usually()};
@@ -130,7 +135,8 @@ class RandomRequests {
     if (declare.names_restart) declare.definition.restart = restart();
     declare.names_dates = random_.chance(1, 2);
     declare.definition.has_ordered_dates = declare.names_dates && usually();
-    declare.omit({!usually(), !usually(), !usually()});
+    // The model tries a new format on each number from the start on, so the start must be near.
+    declare.omit({!usually(), !usually() && base_ < 256, !usually()});
     return declare;
   }
 
@@ -171,7 +177,8 @@ class RandomRequests {
     choose_target();
     const std::string user = one_of(random_, {"", "ann", "bob"});
     const std::uint64_t next = one_->next(period_);
-    std::uint64_t number = usually() ? next - std::min(next, random_.below(3)) : random_.below(6);
+    std::uint64_t number =
+        usually() ? next - std::min(next, random_.below(3)) : base_ + random_.below(6);
     const std::uint64_t share = random_.below(100);
     if (share < 10) return declaration();
     if (share < 12) return Delete{name_};
@@ -180,8 +187,8 @@ class RandomRequests {
     }
     if (share < 20) return Void{name_, text(number, date_), "by number", user};
     if (share < 25) return VoidNumber{name_, text(number, date_), "by number", user};
-    if (share < 29) return Continue{name_, period_, random_.below(6), user};
-    if (share < 33) return Correct{name_, period_, random_.below(4), number, user};
+    if (share < 29) return Continue{name_, period_, base_ + random_.below(6), user};
+    if (share < 33) return Correct{name_, period_, base_ + random_.below(4), number, user};
     // Only earlier releases send an Add, and they know no series that restarts.
     if (share < 38 && !one_->restarts()) {
       Add add{name_, period_, {}, user};
@@ -203,7 +210,7 @@ class RandomRequests {
     }
     if (share < 61) {
       return Reformat{name_, format(),
-                      usually() ? std::nullopt : std::optional(random_.between(3, 14)),
+                      usually() ? std::nullopt : std::optional(base_ + random_.between(3, 14)),
                       usually() ? std::nullopt : std::optional(restart())};
     }
     if (share < 64) {
@@ -225,6 +232,8 @@ class RandomRequests {
   Random& random_;
   const sim::SeriesModel& model_;
   const std::uint64_t main_kind_;
+  /// Most numbers are a little higher than this one.
+  const std::uint64_t base_;
   const sim::OneSeriesModel undeclared_{};
   /// The results of choose_target().
   std::string name_;

@@ -2,8 +2,10 @@
 #include <doctest/doctest.h>
 
 #include <algorithm>
+#include <array>
 #include <functional>
 #include <random>
+#include <type_traits>
 
 #include "services/series/accounts.h"
 #include "services/series/searches.h"
@@ -71,9 +73,13 @@ struct Scanned : Applied<UnloadedRecords> {
 /// Fills period "26" with stretches of numbers in each state, in more lines than one step reads.
 void fill_at_random(Scanned& series, std::mt19937_64& random) {
   series.declare("s", "{period}-{number}");
-  std::uint64_t last = random() % 2 * 40;
+  for (const char* neighbor : {"2", "260"}) {
+    series.apply_all({Take{"s", neighbor, neighbor}, Void{"s", neighbor, "canceled"}});
+  }
+  std::uint64_t last =
+      std::array<std::uint64_t, 5>{0, 1, 40, 65'000, 4'294'967'000}.at(random() % 5);
   if (last > 0) series.ask(Continue{"s", "26", last});
-  while (last < 2 * kRecordsPerStep) {
+  for (const std::uint64_t end = last + 2 * kRecordsPerStep; last < end;) {
     const std::size_t count = 1 + random() % (random() % 4 == 0 ? 400 : 3);
     const auto kind = random() % 6;
     const Source source = kind % 2 == 0 ? Source::kImport : Source::kList;
@@ -110,17 +116,16 @@ TEST_CASE("the pages of exceptions have each number that is not simply issued, e
     fill_at_random(series, random);
     Exceptions expected, listed;
     for (const Document& line : series.all_lines("26")) {
-      const std::uint64_t first = line.state == State::kBefore ? 1 : *line.number;
-      for (auto number = first; number <= *line.number; ++number) {
-        add_exception(expected, line, number);
-      }
+      add_exception(expected, line, *line.number);
     }
     for (std::optional<std::uint64_t> from = 0; from;) {
       LineScan scan("s", {"26", *from, "", true, seed % 3 == 0 ? 5U : 1'000U});
       series.run(scan, seed % 3 == 1);
       for (const auto& [first, count, last_text] : scan.runs()) {
         const std::uint64_t last = *first.number + count - 1;
-        for (auto number = *first.number; number <= last; ++number) {
+        const bool is_before = first.state == State::kBefore;
+        CHECK((!is_before || first.number == 1));
+        for (auto number = is_before ? last : *first.number; number <= last; ++number) {
           add_exception(listed, first, number);
         }
         CHECK((count == 1 || last_text == "26-" + std::to_string(last)));
@@ -145,6 +150,31 @@ TEST_CASE("consecutive imported numbers are one exception, and each void is its 
   std::vector<std::uint64_t> counts;
   for (const LineScan::Run& run : scan.runs()) counts.push_back(run.count);
   CHECK(counts == std::vector<std::uint64_t>{3, 1, 1, 4});
+}
+
+TEST_CASE("a scan finds the last record wherever a step ends, and a late one stops after a step") {
+  Scanned series;
+  series.declare("s", "{number}");
+  series.take_many(kRecordsPerStep - 2, "");
+  for (std::size_t voids = 1; voids <= 4; ++voids) {
+    const std::string reference = series.reference();
+    series.apply_all({Take{"s", reference}, Void{"s", reference, "canceled"}});
+    LineScan timely("s", {"", 0, "", true, voids}), late("s", {"", 0, "", true, voids});
+    series.run(timely);
+    series.run(late, true);
+    CHECK((timely.runs().size() == voids && !timely.has_more()));
+    CHECK(late.has_more() == (voids > 1));
+    CHECK(late.next() == std::min(series.references, kRecordsPerStep) + 1);
+  }
+}
+
+TEST_CASE("a late search goes on until it has a name with which the next page can begin") {
+  Scanned series;
+  for (std::size_t i = 0; i < kRecordsPerStep; ++i) series.apply_all({Declare{std::to_string(i)}});
+  series.declare("s", "{number}");
+  NameSearch search({[](std::string_view name) { return name == "s"; }}, "", 10);
+  series.run(search, true);
+  CHECK(search.found().size() == 1);
 }
 
 TEST_CASE("a jump takes digits or a whole number, which may be of another period") {
@@ -184,6 +214,7 @@ TEST_CASE("samples are spread evenly from the first document to the last one") {
   series.declare("s", "{period}-{number}");
   series.take_many(3, "25");
   series.take_many(6, "26");
+  series.ask(VoidNumber{"s", "25-2", "a void is a document too"});
   const auto sampled = [&series](std::uint64_t count) {
     SampleScan scan("s", count);
     series.run(scan);
@@ -246,6 +277,9 @@ TEST_CASE("a series may get a new format, or be deleted, between any two steps o
           series.apply_all({Reformat{"s", "B-{number}"}, Take{"s", "new"}});
         };
         CHECK_NOTHROW(series.run(scan));
+        if constexpr (!std::is_base_of_v<Search, std::remove_cvref_t<decltype(scan)>>) {
+          CHECK(scan.lacks_series() == (is_deleted && steps > changes_after));
+        }
       };
       survives(PeriodScan("s", "", 10));
       survives(SampleScan("s", 10));
@@ -270,6 +304,10 @@ TEST_CASE("a search knows when it has not looked everywhere") {
   CHECK((digits.found().empty() && digits.has_skipped_periods()));
   CHECK_FALSE((plain.has_more() || plain.has_skipped_periods() || plain.awaits_resume()));
   CHECK(paused.awaits_resume());
+  series.ask(Resume{"s"});
+  PeriodScan resumed("s", "", 10);
+  series.run(resumed);
+  CHECK_FALSE(resumed.awaits_resume());
 }
 
 TEST_CASE("the pages of a search cover each selected series once, and never name another one") {

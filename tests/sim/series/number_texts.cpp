@@ -10,9 +10,10 @@ namespace ticketd::sim {
 namespace {
 
 /// Returns 0, which stands for an unknown part of a date, unless the text has only digits.
-unsigned value_of_digits(const std::string& text) {
+template <class Value = unsigned>
+Value value_of_digits(const std::string& text) {
   const bool is_number = !text.empty() && text.find_first_not_of("0123456789") == std::string::npos;
-  return is_number ? static_cast<unsigned>(std::stoul(text)) : 0;
+  return is_number ? static_cast<Value>(std::stoull(text)) : 0;
 }
 
 std::string zero_padded(std::uint64_t number, std::size_t width) {
@@ -51,7 +52,7 @@ std::string NumberText::print() const {
 }
 
 std::optional<NumberText> NumberText::read(const std::string& format, const std::string& text) {
-  constexpr std::size_t kDigitsMax = 9;
+  constexpr std::size_t kDigitsMax = 18;
   const std::size_t fixed = filled(format, "", "", {}).size();
   for (std::string digits = "0"; digits.size() <= kDigitsMax; digits += '0') {
     if (fixed + digits.size() > text.size()) break;
@@ -68,7 +69,7 @@ std::optional<NumberText> NumberText::read(const std::string& format, const std:
     const unsigned day = value_of_digits(cut("{day}", 2));
     if ((year != 0 && year < 1900) || month > 12 || day > 31) continue;
     NumberText values{format, cut("{period}", period.size()),
-                      value_of_digits(cut("{number", digits.size())),
+                      value_of_digits<std::uint64_t>(cut("{number", digits.size())),
                       series::Date::of(year, month, day)};
     if (values.print() == text) return values;
   }
