@@ -4,7 +4,8 @@ the cluster survives the loss of another node."""
 
 from catchup_test import compact_past, names
 from support.harness import ProcessTest, main, wait_until
-from support.http_client import curl, ticket
+from support.http_client import Connection, curl, ticket
+from support.pace import assert_holds
 from support.peer_client import Pump
 from support.shim import SYNCS, Shim
 from support.slow_link import SlowLink
@@ -14,9 +15,19 @@ class Health(ProcessTest):
     def assert_at_risk(self, leader, member, reason):
         wait_until(lambda: f"node {member.id} {reason}" in leader.status()["health"], reason)
         self.assert_exit(1, leader.ticketd("status", "--check"))
-        self.assertIn("\nticketd_failed_voters 1\n", curl(leader.url + "metrics").text)
-        readyz = f"http://{member.host}:{member.http_port}/readyz"
-        wait_until(lambda: "does not keep up" in curl(readyz).text, "a node that is not ready")
+        with Connection(leader.http_endpoint) as at_leader, \
+                Connection(member.http_endpoint) as at_member:
+            def is_not_ready():
+                return "does not keep up" in at_member.request("GET", "/readyz").text
+
+            def is_reported():
+                metrics, status = (at_leader.request("GET", path).text
+                                   for path in ("/metrics", "/status"))
+                return ("\nticketd_failed_voters 1\n" in metrics
+                        and f"node {member.id} {reason}" in status)
+            wait_until(is_not_ready, "a node that is not ready")
+            # In its first 6 s, a node says the same by another rule.
+            assert_holds(lambda: is_not_ready() and is_reported(), reason, 7)
 
     def lose_a_node_once_healthy(self, cluster):
         wait_until(lambda: "may lose 1" in cluster[1].status()["health"], "a healthy cluster", 60)

@@ -31,3 +31,11 @@ def wait_until(condition, what, timeout_s=20):
             what = what() if callable(what) else what
             raise AssertionError(f"timed out after {timeout_s * SLOWDOWN} s waiting for {what}")
         _never.wait(0.01)
+
+
+def assert_holds(condition, what, seconds):
+    """Polls `condition` for this long, and fails as soon as it is false."""
+    began = time.monotonic()
+    while (passed := time.monotonic() - began) < seconds:
+        assert condition(), f"no longer true after {passed:.1f} s: {what}"
+        _never.wait(0.1)
