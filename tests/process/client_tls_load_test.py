@@ -12,12 +12,14 @@ import ssl
 import time
 import unittest
 from contextlib import suppress
+from functools import partial
 
 from support.certificates import Certificate
 from support.harness import TIMING, ProcessTest, main, scaled
 from support.node import ticketd
 
 CLIENTS = int(os.environ.get("TICKETD_TEST_TLS_CLIENTS", scaled(3_000, at_least=200)))
+HANDSHAKE_S = 10  # how long a node waits for a client's part of the handshake
 
 
 class Storm(ProcessTest):
@@ -62,9 +64,10 @@ class Storm(ProcessTest):
         return min(count, soft - others)
 
     def connect(self, node, certificate, count):
-        """Opens all connections first, then performs all handshakes concurrently."""
+        """Opens all connections first, then performs all handshakes concurrently. On a busy machine
+        this process is too slow for that, so the clients that the node drops connect again."""
         context = ssl.create_default_context(cafile=certificate.file)
-        clients = []
+        clients, began = [], time.monotonic()
         for _ in range(count):
             plain = socket.create_connection(node.http_endpoint)
             plain.setblocking(False)
@@ -72,7 +75,25 @@ class Storm(ProcessTest):
                                          do_handshake_on_connect=False)
             self.addCleanup(client.close)
             clients.append(client)
-        self.each(clients, lambda client: client.do_handshake() or True)
+
+        def survives(step, client):
+            with suppress(ConnectionError, ssl.SSLEOFError, ssl.SSLZeroReturnError,
+                          ssl.SSLSyscallError):
+                if step(client):
+                    return client
+            self.assertGreater(time.monotonic() - began, HANDSHAKE_S, "a client was dropped early")
+            return None
+        # Only a response shows that the end of the handshake has arrived in time.
+        for step in (lambda client: client.do_handshake() or True,
+                     lambda client: client.send(b"GET /livez HTTP/1.1\r\nHost: shop\r\n\r\n"),
+                     lambda client: client.recv(4096)):
+            survivors = set(self.each(clients, partial(survives, step))) - {None}
+            for client in set(clients) - survivors:
+                client.close()
+            clients = list(survivors)
+        while dropped := count - len(clients):
+            node.wait_line("did not finish the TLS handshake")
+            clients += self.connect(node, certificate, min(dropped, 1 + count // 4))
         return clients
 
     def take_tickets(self, clients):
