@@ -1,5 +1,5 @@
-# Builds a release, and attaches its files to the run. Every step that runs a command calls a script
-# that the tests also run (tests/package/release_test.py).
+# Builds a release, and attaches its files to the run. tests/package/release_test.py runs the
+# commands of each job.
 name: release
 
 on:

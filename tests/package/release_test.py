@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""The workflow for a tag is valid and calls only tested scripts, and all parts of a release have
-the same version."""
+"""The workflow for a tag is valid and builds what it uploads, and all parts of a release have the
+same version."""
 
 import os
 import re
@@ -19,6 +19,12 @@ import releases  # pylint: disable=import-error,wrong-import-position
 from support.packages import require  # pylint: disable=import-error,wrong-import-position
 
 WORKFLOW = ROOT / ".github/workflows/release.yml"
+# Stand-ins for the slow tools, which other tests run. Each only creates its files.
+TOOLS = {"setup": "",
+         "helm": 'mkdir -p "$4" && touch "$4/ticketd-1.tgz"',
+         "cmake": "mkdir -p build/release && touch build/release/ticketd-1-linux.tar.gz",
+         "cpack": "touch ticketd_1.deb ticketd-dbgsym_1.ddeb",
+         "buildah": '[ "$1" != push ] || touch "$(echo "$3" | cut -d: -f2)"'}
 
 
 def find(pattern, file):
@@ -48,11 +54,33 @@ class Release(unittest.TestCase):
         wrong.write_text(WORKFLOW.read_text("utf-8").replace("matrix.debian", "matrix.os"), "utf-8")
         self.assertIn('property "os" is not defined', run("actionlint", wrong).stdout)
 
-    def test_the_workflow_runs_only_commands_that_tests_run(self):
-        self.assertEqual(
-            ['scripts/release check "$GITHUB_REF_NAME"', "scripts/release chart",  # below
-             "scripts/package", "scripts/release image"],  # in container_test.py
-            re.findall(r"\brun: (.*)", WORKFLOW.read_text("utf-8")))
+    def run_job(self, job, tag):
+        """Runs the commands of a job in a new checkout. Returns that, or None if one fails."""
+        checkout = Path(tempfile.mkdtemp(dir=self.directory))
+        scripts = shutil.copytree(ROOT / "scripts", checkout / "scripts")
+        shutil.copy(ROOT / "CMakeLists.txt", checkout)
+        for name, command in TOOLS.items():
+            (scripts / name).write_text(f"#!/bin/sh\n{command}\n", "ascii")
+            (scripts / name).chmod(0o755)
+        commands = "\n".join(['cd "$0"', *re.findall(r"\brun: (.*)", job)])
+        done = run("bash", "-ec", commands, checkout, GITHUB_REF_NAME=tag, TICKETD_DIST="",
+                   PATH=f"{scripts}:{os.environ['PATH']}")
+        return checkout if done.returncode == 0 else None
+
+    def test_each_job_uploads_what_it_builds_and_none_succeeds_with_a_wrong_tag(self):
+        jobs = dict(re.findall(r"(?m)^  (\w+):\n((?:    .*\n)+)",
+                               WORKFLOW.read_text("utf-8").partition("\njobs:")[2]))
+        refusing = {name for name, job in jobs.items() if not self.run_job(job, "v0.1.0")}
+        kinds = set()
+        for name, job in jobs.items():
+            self.assertTrue(refusing & {name, *re.findall(r"needs: (\w+)", job)}, name)
+            self.assertIsNotNone(checkout := self.run_job(job, f"v{VERSION}"), name)
+            uploaded = {path for pattern in re.findall(r"\bbuild/[^\s,]+", job)
+                        for path in checkout.glob(pattern)}
+            for file in checkout.glob("build/*/*"):
+                self.assertTrue(uploaded & {file, file.parent}, file)
+                kinds.add(file.suffix)
+        self.assertEqual({".tgz", ".gz", ".deb", ".ddeb", ".tar"}, kinds)
 
     def test_a_tag_is_refused_unless_it_names_the_version(self):
         self.assertEqual(0, run("scripts/release", "check", f"v{VERSION}").returncode)

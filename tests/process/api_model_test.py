@@ -78,7 +78,7 @@ class RepliesMatchModels(ProcessTest):  # pylint: disable=too-many-instance-attr
             "--election-timeout", 2000 * SLOWDOWN, "--request-timeout", "15s"]
         self.cluster.begin(2, redis=True)
         self.clients = {node: self.connect(node) for node in self.cluster.running}
-        self.sequences, self.series, self.locks = Sequences(), Series(), Locks()
+        self.sequences, self.series, self.locks = Sequences(), Series(self.download), Locks()
         self.stems = {}  # by model: the beginning of all its names in this round
         self.users = []
 
@@ -86,6 +86,11 @@ class RepliesMatchModels(ProcessTest):  # pylint: disable=too-many-instance-attr
         client = ModelClient(node, self.access.secrets, self.random)
         self.addCleanup(client.close)
         return client
+
+    def download(self, name, period):
+        return self.cluster[1].ticketd("series", "list", name, "--csv",
+                                       *([f"--period={period}"] if period else []),
+                                       env={"TICKETD_TOKEN": self.access.secrets["root"]}).out
 
     def choose_names_and_permissions(self, number):
         # Sequences and series may share names. Redis tells counters from locks by the "n".

@@ -3,12 +3,12 @@
 # An operation has one argument for each of its fields.
 # pylint: disable=too-many-arguments,too-many-public-methods,too-many-return-statements
 
+import hashlib
 import math
 import re
-from collections import defaultdict
 
 from support.models import (ANYTHING, DONE, FORBIDDEN, INVALID, MISSING, NEEDS_ESCAPING, NOT_UTF8,
-                            REPLAYED, Cli, Http, Learned, Matching, Outcome, Redis, Values,
+                            REPLAYED, Cli, Http, Matching, Outcome, Redis, Values,
                             name_values, now, operation, page, paging_values)
 from support.models.one_series import (DEFAULTS, PERIOD_LENGTHS, Definition, OneSeries, counts,
                                        default_restart, possible_restarts, prints_date)
@@ -50,10 +50,19 @@ def defined(outcome, series):
 
 
 class Series:
-    def __init__(self):
-        self.all = {}
-        # By name and period. The digest of a closed period never changes.
-        self.digests = defaultdict(lambda: Learned("a SHA-256", re.compile("[0-9a-f]{64}$").match))
+    def __init__(self, download):
+        """`download` returns the CSV of a series' period from a node."""
+        self.all, self.download = {}, download
+        self.closed_files = {}  # by name and period
+
+    def digest(self, name, period):
+        """Matches the SHA-256 of a closed period's CSV, which must be right and never change."""
+        def accepts(digest):
+            text, register = self.download(name, period), self.all[name].registers[period]
+            return (as_csv(register, register) == text
+                    and self.closed_files.setdefault((name, period), text) == text
+                    and hashlib.sha256(text.encode()).hexdigest() == digest)
+        return Matching("the SHA-256 of the register", accepts)
 
     def argument_values(self, stem, chosen):
         """Prefers the definition, the periods and the numbers that fit the chosen series."""
@@ -84,7 +93,7 @@ class Series:
             "label": Values(valid=periods + 12 * (fitting_periods if "{period}" in templates[0]
                                                   else (None,)), invalid=("a b", "p" * 65, "..")),
             "any_period": Values(valid=periods),
-            "last": Values(valid=(0, 1, 2, 5), invalid=(-1, 2**63)),
+            "last": Values(valid=(0, 1, 2, 5, 255, 65_535), invalid=(-1, 2**63)),
             "closing_last": Values(valid=(last, last, last + 1, last if period else None),
                                    invalid=(-1, 2**63)),
             "instead_of": Values(valid=(None, None, 1, 2, 5), invalid=(-1,)),
@@ -340,7 +349,7 @@ class Series:
             return FORBIDDEN, {}
         outcome, replies = self.close(user, name, period, closing_last)
         return outcome, replies and {"json": {"periods": [
-            {**series.period_summary(each), "sha256": self.digests[name, each]}
+            {**series.period_summary(each), "sha256": self.digest(name, each)}
             for each in ([period] if period else sorted(series.registers))]}}
 
     @operation(permission="advance", operation_label="series_change", weight=3, requests=[
