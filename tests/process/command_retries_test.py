@@ -229,8 +229,9 @@ class ManyRequests(OneNode):
         self.assert_exit(0, undisturbed.answer())
         requests = len(undisturbed.injected)
         self.assertGreater(requests, 4, undisturbed)
-        must_fail = [self.start(new_command(), [*no_faults(n), Fault.REPLY_LOST, Fault.FORBIDDEN])
-                     for n in range(requests)]
+        # The requests after the refusal would succeed, so a command must not overlook it.
+        refusal = [Fault.REPLY_LOST, Fault.FORBIDDEN, Fault.NONE]
+        must_fail = [self.start(new_command(), no_faults(n) + refusal) for n in range(requests)]
         # The timeout applies to each request. It is shorter than five late replies together.
         timeout_ms = int(4.5 * LATE_REPLY_S * 1000)
         must_succeed = [self.start(new_command(), [Fault.REPLY_LOST, Fault.NONE] * requests),

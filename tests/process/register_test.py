@@ -2,8 +2,8 @@
 """The pages under /register, and the download of a register of any size."""
 
 import base64
+import functools
 import hashlib
-import html
 import http.client
 import json
 import os
@@ -12,16 +12,19 @@ import socket
 import unittest
 import uuid
 from pathlib import Path
-from urllib.parse import quote, urlencode, urljoin
+from urllib.parse import quote, urlencode
 
 from support.browser import PROGRAM, Browser
-from support.harness import absent, main, wait_until
-from support.http_client import Connection, curl
+from support.faulty_proxy import Fault, ProxiedCommand
+from support.harness import SLOWDOWN, absent, main, wait_until
+from support.http_client import Connection, curl, request_bytes
+from support.register_pages import links_of, words_of
 from support.series_case import SeriesTest
 from support.users import Users
 
 HTML = ("-H", "Accept: text/html")
 HOSTILE = '"><img src=x onerror=alert(1)>&a=/#'
+GAP = 9_990  # the number that fill_long() leaves out
 NO_BROWSER = "" if PROGRAM else absent("chromium")
 # Directory for screenshots, and for the printed page.
 SCREENSHOTS = os.environ.get("TICKETD_TEST_SCREENSHOTS")
@@ -29,18 +32,6 @@ SCREENSHOTS = os.environ.get("TICKETD_TEST_SCREENSHOTS")
 
 def get(node, path, *options, **parameters):
     return curl(*HTML, *options, f"{node.url}register{path}?{urlencode(parameters)}")
-
-
-def words_of(response):
-    """Returns the text of a page's main part, with single spaces."""
-    main_part = re.sub("</?bdi[^>]*>", "", response.text.partition("<main>")[2])
-    return " ".join(html.unescape(re.sub("<[^>]*>", " ", main_part)).split())
-
-
-def links_of(url, response):
-    """Returns the URLs of a page's links by their labels."""
-    return {html.unescape(re.sub("<[^>]*>", "", label)): urljoin(url, html.unescape(target))
-            for target, label in re.findall('<a href="([^"]*)">(.*?)</a>', response.text)}
 
 
 def put_all(node, paths, *headers):
@@ -69,8 +60,8 @@ class Pages(SeriesTest):
     def fill_long(self, node):
         """Makes a register of 10 MB, which is more than a socket holds."""
         long = r"\x01" * 250  # each takes one byte in the database, but four in the CSV
-        file = self.write(node, "reference,number\n" +
-                          "".join(f"{long}{number},{number}\n" for number in range(1, 10_001)))
+        file = self.write(node, "reference,number\n" + "".join(
+            f"{long}{number},{number}\n" for number in range(1, 10_001) if number != GAP))
         self.ask("PUT", node)
         self.assert_exit(0, self.series(node, "import", file))
 
@@ -106,7 +97,7 @@ class Pages(SeriesTest):
         found = get(node, "/find", *auditor, document="order")
         self.assertIn("In open-1", words_of(found))
         for page in (found, *self.crawl(node, *auditor).values()):
-            self.assertNotIn("secret", page.text)
+            self.assertNotRegex(page.text, 'secret|status">')
         for path in ("/series", "/voids", "/period", "/csv", "/find"):
             self.assertEqual([401, 403, 403, 403], [
                 get(node, path, *user, series=name, document="order").status
@@ -177,39 +168,95 @@ class Pages(SeriesTest):
                 response = curl(version, node.url + path)
                 self.assertEqual(version == "--http1.0", "content-length" in response.headers)
                 self.assertEqual(digest, hashlib.sha256(response.body).hexdigest())
+        # Released versions send up to 8 MiB with their size.
+        self.assertIn("content-length", self.ask("GET", node, "/numbers", after=2_500).headers)
+        header, _, rest = response.body.split(b"\n", 2)
+        self.assertTrue(header + b"\n" + rest ==
+                        self.ask("GET", node, "/numbers", "--http1.0", after=1).body)
+
+    def download(self, node, version, meanwhile):
+        """Calls `meanwhile` after the download has begun. Returns the file, or None if it fails."""
+        with socket.socket() as connection:
+            connection.settimeout(30 * SLOWDOWN)
+            connection.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
+            connection.connect(node.http_endpoint)
+            connection.sendall(f"GET /register/csv?series={self.name} HTTP/{version}\r\n"
+                               "Host: test\r\n\r\n".encode())
+            with http.client.HTTPResponse(connection) as response:
+                response.begin()
+                self.assertEqual(200, response.status)
+                meanwhile()
+                try:
+                    return response.read()
+                except (http.client.IncompleteRead, ConnectionError):
+                    return None
+
+    def assert_breaks_off(self, node, version, meanwhile):
+        self.assertTrue(self.download(node, version, meanwhile) is None)
 
     def test_a_download_fails_if_it_would_be_wrong_or_incomplete(self):
         node = self.new_cluster(1)[1]
         self.fill_long(node)
+        self.assert_breaks_off(node, "1.0",
+                               lambda: self.ask("PUT", node, "/numbers/9999/void", reason="late"))
+        shorter = self.write(node, f"reference,number\nr,{GAP}\n")
+        self.assert_breaks_off(node, "1.0", lambda: self.series(node, "import", shorter))
+        self.assert_breaks_off(node, "1.1", lambda: self.take(node, "dated", date="2026-01-05"))
+        self.assert_breaks_off(node, "1.0", node.kill)
 
-        def assert_fails(version, disturb):
-            with socket.socket() as connection:
-                connection.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
-                connection.connect(node.http_endpoint)
-                connection.sendall(f"GET /register/csv?series={self.name} HTTP/{version}\r\n"
-                                   "Host: test\r\n\r\n".encode())
-                response = http.client.HTTPResponse(connection)
-                response.begin()
-                self.assertEqual(200, response.status)
-                disturb()
-                self.assertRaises((http.client.IncompleteRead, ConnectionError), response.read)
-        assert_fails("1.0", lambda: self.ask("PUT", node, "/numbers/9999/void", reason="late"))
-        assert_fails("1.1", lambda: self.take(node, "dated", date="2026-01-05"))
-        assert_fails("1.0", node.kill)
+    def test_a_download_outlasts_takes_and_a_new_leader_but_not_the_majority(self):
+        cluster = self.new_cluster(2, "--election-timeout", 1000 * SLOWDOWN)
+        node, other = cluster[1], cluster[2]
+        self.fill_long(node)
+        self.take(node, "within-a-page")
+        before = self.ask("GET", node, "/numbers").body
+        self.assertTrue(before == self.download(node, "1.0",
+                                                lambda: self.take_all(node, range(300))))
+        self.assertTrue(self.ask("GET", node, "/numbers").body ==
+                        self.download(node, "1.1", lambda: cluster.lead(other)))
+        self.assert_breaks_off(node, "1.1", other.kill)
+
+    def test_a_download_that_has_sent_nothing_starts_over_if_it_needs_more_columns(self):
+        node = self.new_cluster(1, "--durability", "low")[1]
+        self.ask("PUT", node)
+        self.take_all(node, range(10_000))
+        before = self.ask("GET", node, "/numbers").body
+        with Connection(node.http_endpoint) as reader, Connection(node.http_endpoint) as writer:
+            reader.send(request_bytes("GET", f"/register/csv?series={self.name}"))
+            for reference in ("plain", "dated?date=2026-01-05"):
+                writer.request("PUT", f"/series/{self.name}/refs/{reference}")
+            file = reader.response().body
+        is_early = file.startswith(before) and b"dated" not in file
+        self.assertTrue(is_early or file == self.ask("GET", node, "/numbers").body)
+
+    def test_the_command_fails_if_a_line_needs_a_column_that_it_has_not_printed(self):
+        node = self.new_cluster(1)[1]
+        self.ask("PUT", node)
+        self.take_all(node, range(1_001))
+        for code, details in ((0, {}), (1, {"fingerprint": "f"}), (0, {"date": "2026-01-05"})):
+            take = functools.partial(self.take, node, str(uuid.uuid4()), **details)
+            command = ProxiedCommand(node, ["series", "list", self.name, "--csv"],
+                                     [Fault.NONE, Fault.NONE, take], timeout_ms=20_000)
+            self.assert_exit(code, command.answer(), code and "incomplete.*same command")
 
     def test_after_a_restore_no_page_denies_what_may_be_lost(self):
         cluster = self.new_cluster(1)
         backup = cluster.directory / "backup"
-        put_all(cluster[1], ("a", "a/refs/first"))
+        put_all(cluster[1], ("a", "a/refs/first", "b", "b/refs/first", "b/close?last=1"))
         self.assert_exit(0, cluster[1].ticketd("backup", backup))
         node = self.restore(cluster, backup)
         pages = (("/find", {"document": "lost"}), ("/series", {"series": "lost"}),
-                 ("/voids", {"series": "a"}), ("/period", {"series": "a", "show": "exceptions"}))
+                 ("/voids", {"series": "a"}), ("/period", {"series": "a", "show": "exceptions"}),
+                 ("/period", {"series": "a", "period": "lost"}))
+        self.assertIn("no exceptions",
+                      words_of(get(node, "/period", series="b", show="exceptions")))
         for is_paused in (True, False):
+            self.assertEqual(is_paused, "paused since a recovery" in words_of(get(node, "")))
             for path, parameters in pages:
                 words = words_of(get(node, path, **parameters))
                 self.assertEqual(is_paused, "a recovery or a restore may have lost" in words, words)
-                self.assertEqual(is_paused, not re.search("There (is|are) no|No series", words))
+                self.assertEqual(is_paused,
+                                 not re.search("There (is|are) no|No series|register has", words))
             self.assert_exit(0, node.ticketd("series", "resume", "--all", "--yes"))
 
 

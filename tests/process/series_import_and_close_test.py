@@ -93,7 +93,7 @@ class History:  # pylint: disable=too-many-instance-attributes
         self.day += timedelta(self.random.choice((1, 20, 50)))
 
 
-class ImportAndClose(SeriesTest):
+class ImportAndClose(SeriesTest):  # pylint: disable=too-many-public-methods
     def setUp(self):
         super().setUp()
         self.random = seeded_random()
@@ -237,6 +237,112 @@ class ImportAndClose(SeriesTest):
             self.assertIn(f"imported: {count}\nvoids: 0\ngaps: 0\n", self.succeed("import", file))
         self.assertEqual([(text, f"old{number}", True) for number, text in sorted(texts.items())],
                          self.register("text", "reference", "imported")[:-len(taken)])
+
+    def interrupted(self, answered, action, *arguments):
+        """Runs a command of which one request is refused. Returns None if it has sent too few."""
+        refusal = self.random.choice((Fault.NO_SPACE, Fault.FORBIDDEN))
+        command = ProxiedCommand(self.node, ["series", action, self.name, *arguments, "--yes"],
+                                 [*[Fault.NONE] * answered, refusal, Fault.NONE], timeout_ms=20_000)
+        answer = command.answer()
+        if refusal not in command.injected:
+            self.assert_exit(0, answer)
+            return None
+        self.assertEqual((1, ""), (answer.code, answer.out), command)
+        return answer.err
+
+    def long_documents(self, period, numbers):
+        """Each field has its largest size, so that 150 documents fill a request."""
+        return [{"reference": f"{period}-{number}".ljust(255, "r"), "number": f"{period}-{number}",
+                 "state": "void", "reason": "w" * 255, "date": "2020-01-01",
+                 "fingerprint": "g" * 128} for number in numbers]
+
+    def test_an_import_that_stops_at_any_request_says_so_and_is_completed(self):
+        documents = (self.long_documents("2", range(65_400, 65_600)) +
+                     self.long_documents("26", (1, 3)) + self.long_documents("3", (7, 9)))
+        unnumbered = {**documents[0], "reference": "draft", "number": ""}
+        file = self.export([*documents, unnumbered])
+        for answered in itertools.count():
+            self.name = f"s{answered}"
+            self.ask("PUT", self.node, format="{period}-{number}")
+            self.take(self.node, documents[200]["reference"], period=26, date="2020-01-01",
+                      fingerprint="g" * 128)
+            before = self.succeed("get")
+            if error := self.interrupted(answered, "import", file):
+                self.assertRegex(error, "import is incomplete" +
+                                 "|nothing was changed" * (before == self.succeed("get")))
+                self.succeed("import", file, "--yes")
+            lines = self.register("reference", "text", *COLUMNS[2:])
+            self.assertTrue([tuple(each.values()) for each in documents] ==
+                            [line for line in lines if line[0]], answered)
+            self.assertEqual(["2-65399", "26-2", "3-6", "3-8"],
+                             [line[1] for line in lines if not line[0]])
+            self.assertEqual(410, self.ask("GET", self.node, "/refs/draft").status)
+            if not error:
+                break
+
+    def test_a_closing_that_stops_at_any_request_says_so_and_is_completed(self):
+        # Each request gets a period of its own. The backup has only the middle of each.
+        periods = [str(number) for number in range(1, 18)]
+        self.succeed("create", "--format", "{period}-{number}")
+        for period in periods:
+            self.ask("PUT", self.node, f"/periods/{period}", last=300)
+        self.take_all(self.node, [f"kept{period}?period={period}" for period in periods])
+        self.assert_exit(0, self.node.ticketd("backup", self.backup))
+        self.succeed("import", self.export(
+            each for period in periods for each in self.long_documents(period, range(101, 301))))
+        self.take_all(self.node, [f"lost{period}?period={period}" for period in periods])
+        files = [self.ask("GET", self.node, "/numbers", period=period).text for period in periods]
+        self.node = self.restore(self.cluster, self.backup)
+        for answered, (period, text) in enumerate(zip(periods, files)):
+            arguments = (self.write(self.node, text), "--period", period, "--last", 302)
+            before = self.succeed("get")
+            if error := self.interrupted(answered, "close", *arguments):
+                after = self.succeed("get")
+                self.assertEqual(answered + ("it is closed" in error), after.count("closed"), error)
+                self.assertTrue(before == after or "nothing was changed" not in error, error)
+            self.assertIn(hashlib.sha256(text.encode()).hexdigest(),
+                          self.succeed("close", *arguments, "--yes"))
+        self.assertIsNone(error, "the command has more requests than the test has periods")
+
+    def test_a_file_closes_a_series_that_is_not_paused_only_if_it_is_its_register(self):
+        self.succeed("create")
+        self.take_all(self.node, ("a", "b", "a/void?reason=late"))
+        text = self.succeed("list", "--csv")
+        rows = text.splitlines(keepends=True)
+        self.assert_refused("register at 1", "close", text.replace("late", "lost"), "--last=2")
+        self.assert_refused("register at 2", "close", "".join(rows[:2]), "--last=1")
+        self.assert_refused("only while a recovery", "close",
+                            text + rows[2].replace("2,2,,issued,b", "3,3,,issued,c"), "--last=3",
+                            "--yes")
+        self.succeed("void", "b", "--reason", "later")
+        self.assert_refused("register at 2", "close", text, "--last=2")
+        self.succeed("close", self.write(self.node, self.succeed("list", "--csv")), "--last=2",
+                     "--yes")
+
+    def test_closing_a_whole_series_asks_even_if_its_periods_are_closed(self):
+        self.succeed("create", "--format", "{period}-{number}")
+        self.take(self.node, "a", period=26)
+        self.succeed("close", "--period=26", "--last=1", "--yes")
+        self.assert_exit(1, self.series(self.node, "close"), "the whole series(?s:.*)--yes")
+
+    def test_an_import_of_many_periods_counts_its_gaps_and_checks_each_reference(self):
+        self.succeed("create", "--format", "{period}-{number}")
+        self.take(self.node, "own", period=9)
+        texts = [f"{period}-{number}" for period in (2, 26, 260) for number in range(100, 403)
+                 if number != 256]
+        lines = [f"r{text},{text}\n" for text in texts]
+        for index in (399, 400, len(lines) - 1):  # a request looks up 400 references
+            wrong = [*lines[:index], f"own,{texts[index]}\n", *lines[index + 1:]]
+            self.assert_refused("'own' has", "import", "".join(wrong), "--yes")
+        file, before = self.write(self.node, "".join(reversed(lines))), self.succeed("get")
+        report = "documents imported: 906\nvoids: 0\ngaps: 3\n" + "".join(
+            f"last number: {text}\n" for text in ("2-402", "26-402", "260-402", "9-1"))
+        self.assertIn(report, self.succeed("import", file, "--dry-run"))
+        self.assertEqual(before, self.succeed("get"))
+        self.assertEqual(report, self.succeed("import", file))
+        # More old numbers raise no doubt.
+        self.assertIn("voids: 1\n", self.succeed("import", self.export(
+            self.long_documents("26", [403]))))
 
     def test_import_refuses_contradictions_and_asks_about_doubts(self):
         self.succeed("create", "--format", "{year}-{number}", "--start", 2, "--dates", "ordered")

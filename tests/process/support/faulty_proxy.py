@@ -64,7 +64,8 @@ def _error_for(request, fault):
 
 class ProxiedCommand:
     """Starts `ticketd *words` in the background. Each of its requests, whether new or repeated,
-    gets the next of `faults`, and the last fault repeats. `injected` lists the faults so far."""
+    gets the next of `faults`, and the last fault repeats. `injected` lists the faults so far.
+    A function among the faults is called before its request is passed on."""
 
     def __init__(self, node, words, faults, timeout_ms):
         self.words, self.injected = words, []
@@ -105,6 +106,9 @@ class ProxiedCommand:
 
     def _forward(self, client, fault):
         hello = _read_frame(client)
+        if callable(fault):
+            fault()
+            fault = Fault.NONE
         if fault is Fault.UNREACHABLE:
             self.injected.append(fault)
             client.sendall(_refusal_of(hello))

@@ -118,12 +118,12 @@ class Connection:
         self.send(request_bytes(method, target, headers, body))
         return self.response(to_head=method == "HEAD")
 
-    def statuses(self, lines):
+    def statuses(self, lines, headers=()):
         """Sends requests such as "PUT /a" in pipelines of 100. Returns the set of statuses."""
         found = set()
         for first in range(0, len(lines), 100):
             some = lines[first:first + 100]
-            self.send(b"".join(request_bytes(*line.split()) for line in some))
+            self.send(b"".join(request_bytes(*line.split(), headers) for line in some))
             found |= {self.response().status for _ in some}
         return found
 
