@@ -3,8 +3,8 @@
 
 A step is a call that creates, renames or removes a file. The node must keep its damaged database
 until it votes again, give no wrong answer, and complete the repair once it can. Each step gets one
-of the faults, which depends on the seed. For another fault, add a `stop_by_` method. The other tests
-check when a repair may begin."""
+of the faults, which depends on the seed. For another fault, add a `stop_by_` method. The other
+tests check when a repair may begin."""
 
 import contextlib
 import itertools

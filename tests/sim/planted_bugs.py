@@ -12,13 +12,13 @@ Usage: planted_bugs.py list
 import sys
 from pathlib import Path
 
-from bugs import (connections, elections, lock_command, locks, members, redis, register,
+from bugs import (connections, elections, lock_command, locks, members, redis, register, repair,
                   replication, requests, series, store, tickets, tree, verification)
 
 ROOT = Path(__file__).resolve().parent.parent.parent
 
 SUBJECTS = (elections, replication, members, store, requests, tickets, locks, series, tree, redis,
-            connections, lock_command, verification, register)
+            connections, lock_command, verification, register, repair)
 BUGS = [bug for subject in SUBJECTS for bug in subject.BUGS]
 
 
