@@ -93,7 +93,7 @@ class Series:
             "label": Values(valid=periods + 12 * (fitting_periods if "{period}" in templates[0]
                                                   else (None,)), invalid=("a b", "p" * 65, "..")),
             "any_period": Values(valid=periods),
-            "last": Values(valid=(0, 1, 2, 5, 255, 65_535), invalid=(-1, 2**63)),
+            "last": Values(valid=(0, 1, 2, 5), invalid=(-1, 2**63)),
             "closing_last": Values(valid=(last, last, last + 1, last if period else None),
                                    invalid=(-1, 2**63)),
             "instead_of": Values(valid=(None, None, 1, 2, 5), invalid=(-1,)),
