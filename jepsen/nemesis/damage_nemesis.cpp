@@ -173,9 +173,10 @@ bool hold_repair(Cluster& cluster, const NodeStatus& old, std::uint32_t witness,
 }
 
 /// Replaces the hold on the node's syncs with a random trouble, and describes it.
-std::string begin_trouble(FaultContext& context, std::uint32_t node) {
+std::string begin_trouble(FaultContext& context, std::uint32_t node, bool promoted) {
   NodeShim& node_shim = *context.cluster.shim(node);
-  switch (context.random.below(4)) {
+  // A readmitted node has yet to open its directory, and would rightly exit on a full disk.
+  switch (context.random.below(promoted ? 4 : 3)) {
     case 0:
       node_shim.hang();
       return "hung disk";
@@ -183,7 +184,7 @@ std::string begin_trouble(FaultContext& context, std::uint32_t node) {
       node_shim.slow_syncs(2 * context.election_timeout);
       node_shim.hang(0);
       return "slow disk";
-    case 2:
+    case 3:
       node_shim.fail(shim::kGrow, ENOSPC);
       node_shim.hang(0);
       return "full disk";
@@ -222,7 +223,7 @@ std::string disturb_repair(FaultContext& context) {
   for (const std::uint32_t other : bad) {
     if (other != node) cluster.pause(other);
   }
-  return node_names(bad) + ": " + begin_trouble(context, node) + " at the " +
+  return node_names(bad) + ": " + begin_trouble(context, node, promoted) + " at the " +
          (promoted ? "promotion" : "readmission") + " of " + name;
 }
 
