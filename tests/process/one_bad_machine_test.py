@@ -48,6 +48,16 @@ class OneBadMachine(ProcessTest):
     def test_a_leader_with_a_wrong_clock(self):
         self.assert_survives("leader", "clock-behind", "clock-ahead")
 
+    def test_a_wrong_clock_stays_outvoted_while_another_node_is_replaced(self):
+        trial, other = self.trial, self.trial.cluster[2]
+        trial.give_role("leader")
+        with troubles.wrong_clock(trial.shim, -4):
+            trial.bad.wait_line("clock differs")
+            other.kill()
+            shutil.rmtree(other.directory)
+            other.join(trial.cluster[1], "--replace")
+        self.assert_recovers()
+
     def test_numbers_go_on_while_each_flush_of_a_repair_is_held(self):
         trial = self.trial
 
