@@ -13,8 +13,9 @@ SAMPLE_S = 0.02
 
 def written_bytes(pid: int) -> int:
     """Bytes written to files so far. ticketd writes whole blocks, so this equals the bytes that
-    reach the disk, apart from file system metadata. Reads wchar rather than write_bytes, which
-    overcounts: it adds a whole page cache folio even if only one block changed. wchar excludes
+    reach the disk, apart from file system metadata and from the journal's receipts: one block per
+    save, which the next record replaces in the page cache. Reads wchar rather than write_bytes,
+    which adds a whole page cache folio even if only one block changed. wchar excludes
     ticketd's socket traffic, which does not go through write()."""
     for line in Path(f"/proc/{pid}/io").read_text(encoding="utf-8").splitlines():
         if line.startswith("wchar:"):
