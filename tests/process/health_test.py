@@ -74,7 +74,9 @@ class Health(ProcessTest):
         try:
             hung.wait_line("a disk write has taken longer than --request-timeout")
             cluster.lead(cluster[1])
-            self.assert_exit(1, cluster[1].ticketd("status", "--check"), "disk of node 3 does not")
+            wait_until(lambda: "disk of node 3 does not answer" in cluster[1].ticketd("status").out,
+                       "a warning")
+            self.assert_exit(1, cluster[1].ticketd("status", "--check"))
         finally:
             disk.hung = 0
         self.lose_a_node_once_healthy(cluster)

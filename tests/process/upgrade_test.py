@@ -187,7 +187,7 @@ class Cluster(ProcessTest):
         """Activates the newest log format, and takes a number of a series at each node."""
         wait_until(lambda: cluster[1].ticketd("upgrade").code == 0, "the upgrade")
         for node in cluster.nodes.values():
-            wait_until(lambda node=node: node.status()["log_format"] == 7, "log format 7")
+            wait_until(lambda node=node: node.status()["log_format"] == 8, "log format 8")
             self.assertRegex(put(node, "invoices"), "^200 ")
             self.assertEqual(f"200 {node.id}", put(node, f"invoices/refs/order-{node.id}"))
             self.assertEqual("200 1", put(node, "invoices/refs/order-1"))
@@ -202,18 +202,18 @@ class Cluster(ProcessTest):
         wait_until(lambda: cluster[1].ticketd("transfer", 1).code == 0, "node 1 leads", 20)
         # Wait for this refusal, because the new leader must first learn which log formats the
         # members support.
-        self.wait_refused(cluster[1], "which only reads log formats up to 6, not 7")
-        self.wait_formats(cluster[1], 6, [7, 7, 6])
+        self.wait_refused(cluster[1], "which only reads log formats up to 6, not 8")
+        self.wait_formats(cluster[1], 6, [8, 8, 6])
         self.assertEqual(0, cluster[3].stop())
         self.wait_refused(cluster[1], "node 3 does not respond")
         cluster[3].program = TICKETD
         cluster[3].rejoin()
-        self.wait_formats(cluster[1], 6, [7, 7, 7])
+        self.wait_formats(cluster[1], 6, [8, 8, 8])
         self.assertIn("is now active", self.assert_exit(0, cluster[2].ticketd("upgrade")).out)
         self.assertIn("already", self.assert_exit(0, cluster[2].ticketd("upgrade")).out)
         cluster.wait_equal()
         for node, end in ((cluster[2], Node.stop), (cluster[3], Node.kill)):
-            self.wait_formats(node, 7, [7, 7, 7])
+            self.wait_formats(node, 8, [8, 8, 8])
             end(node)
             self.assert_refuses_data(old, node)
             node.rejoin()

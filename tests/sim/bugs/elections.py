@@ -21,9 +21,9 @@ BUGS = (
         Edit("raft/state.cpp", "  ENSURE_LE(now, to);\n  now = to;",
              "  now = Time(to.value % (std::uint64_t{1000} << 32));"),)),
     Bug("disk-tested-only-when-ready", "a leader tests its disk only after its first commit", (
-        Edit("raft/state.cpp", "  return leading && commit_index() < log.last_index() &&",
-             "  return leading && commit_index() >= leading->first_index &&\n"
-             "         commit_index() < log.last_index() &&"),)),
+        Edit("replica/machine/machine.cpp", "  disk_.expire(now);\n",
+             "  if (context_.node.ready_to_serve() || !context_.host.leads()) disk_.expire(now);\n"
+             ),)),
     Bug("vote-not-saved", "the term is saved without the vote", (
         Edit("raft/save_gate.cpp", "    save.hard_state = to_save;\n",
              "    save.hard_state = to_save;\n    save.hard_state->has_voted = false;\n"
@@ -43,9 +43,8 @@ BUGS = (
         Edit("raft/election.cpp", "return request.term > current_term() && !has_live_leader();",
              "return request.term > current_term();"),)),
     Bug("lost-connection-deposes", "a node that loses the leader campaigns without a pre-vote", (
-        Edit("raft/election.cpp", "  } else if (may_campaign()) {\n    become_pre_candidate();\n",
-             "  } else if (may_campaign() && fast_retry) {\n    become_candidate(false);\n"
-             "  } else if (may_campaign()) {\n    become_pre_candidate();\n"),)),
+        Edit("raft/election.cpp", "    become_pre_candidate();\n",
+             "    fast_retry ? become_candidate(false) : become_pre_candidate();\n"),)),
     Bug("any-loss-is-the-leaders",
         "a lost connection to any member counts as the death of the leader", (
         Edit("raft/election.cpp",
