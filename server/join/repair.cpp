@@ -142,13 +142,19 @@ Result<store::Identity> Repairs::ask_majority(const std::vector<std::string>& li
 }
 
 Status Repairs::count(const std::string& cause) {
-  if (within(kDayS, file_.repaired_s).size() >= kRepairsPerDayMax) {
-    return Error{"This node was repaired " + std::to_string(kRepairsPerDayMax) +
-                 " times within a day, so its disk is probably failing: replace the disk"};
+  const std::size_t today = within(kDayS, file_.repaired_s).size();
+  // Attempts on a full disk must not use up the repairs of the day.
+  const bool is_retry =
+      today > 0 && store::exists(store::in_directory(path_, store::kNewDatabaseFile));
+  if (!is_retry) {
+    if (today >= kRepairsPerDayMax) {
+      return Error{"This node was repaired " + std::to_string(kRepairsPerDayMax) +
+                   " times within a day, so its disk is probably failing: replace the disk"};
+    }
+    ++file_.repairs;
+    file_.repaired_s = within(kShownS, file_.repaired_s);
+    file_.repaired_s.push_back(now_s());
   }
-  ++file_.repairs;
-  file_.repaired_s = within(kShownS, file_.repaired_s);
-  file_.repaired_s.push_back(now_s());
   const LogEvent event("repair_begun", {{"repairs", file_.repairs}});
   logger::error("repairing this node: {}", cause);
   return file_.write(path_);

@@ -98,7 +98,7 @@ class RepairSteps(ProcessTest):
                 self.assertEqual(str(201 + step), rot.take(self.node, 201 + step))
                 metrics = curl(self.node.url + "metrics").text
                 totals.append(int(re.search(r"\nticketd_repairs_total (\d+)", metrics)[1]))
-                # A repair that must begin again counts again.
+                # A repair that must begin again may count again.
                 self.assertIn(totals[-1] - totals[-2], (1, 2) if is_held else (1,))
                 wait_until(lambda: len(self.cluster.members()[3]["repaired_s"]) ==
                            totals[-1] - totals[-4], "the repairs of the last week")
@@ -127,6 +127,16 @@ class RepairSteps(ProcessTest):
             self.assert_refuses("replace the disk")
         self.shift_clocks(24 * 3_600)
         self.repair()
+
+    def test_attempts_that_cannot_set_the_files_aside_count_as_one_repair(self):
+        self.damage()
+        obstacle = self.node.directory / "damaged"
+        obstacle.touch()
+        for _ in range(4):
+            self.assert_refuses("cannot .*/damaged")
+        obstacle.unlink()
+        self.repair()
+        self.assertIn("\nticketd_repairs_total 1\n", curl(self.node.url + "metrics").text)
 
     def test_a_node_asks_the_members_that_have_joined_after_it(self):
         for old, new in ((1, 4), (2, 5)):
