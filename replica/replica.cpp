@@ -289,8 +289,8 @@ void Replica::on_alarm() {
   if (led && !leads() && node_.left_for_disk() && !machine_.disk().hangs()) {
     const LogEvent event("disk_silent");
     logger::warn(
-        "a disk write has taken longer than --election-timeout; giving up leadership, because "
-        "another voter writes much faster (slow writes in a row count as one)");
+        "a disk write has taken longer than --election-timeout, alone or with the slow ones before "
+        "it, and another voter is much faster; giving up leadership");
   }
   ticked_at_ = now;
   for (services::Service* service : services_.all) service->tick(now);

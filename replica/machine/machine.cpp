@@ -16,6 +16,8 @@ constexpr raft::Micros kTimeoutsBetweenHandovers = 10;
 void Machine::expire(raft::Time now) {
   disk_.expire(now);
   if (!context_.node.ready_to_serve() || now < next_handover_) return;
+  // A successor might not know that no numbers may be issued.
+  if (!peers_.held_back().empty()) return;
   const char* why = trouble(now);
   const auto successor = why != nullptr ? untroubled_voter(now) : std::nullopt;
   if (!successor || !context_.node.transfer_leadership(now, successor)) return;

@@ -2,6 +2,7 @@
 #include <doctest/doctest.h>
 
 #include "replica/machine/starvation.h"
+#include "replica/members/old_members.h"
 #include "tests/replica/cluster.h"
 
 namespace ticketd::replica::testing {
@@ -102,6 +103,15 @@ TEST_CASE_FIXTURE(Three, "a leader hands over for lack of space only if that hel
   world.run_for(kSecond);
   CHECK((await_leader() != leader) == helps);
   CHECK(std::holds_alternative<ticket::Done>(take(await_leader())) == helps);
+}
+
+TEST_CASE_FIXTURE(Three, "a leader in trouble stays while it hears from a cluster with its data") {
+  Node& leader = at(await_leader());
+  const raft::Term term = leader.replica->node().current_term();
+  leader.replica->peers().told_of_other_cluster(successor_of(cluster_id), raft::NodeId(9), "x:1");
+  leader.disk->space_report().low = true;
+  world.run_for(kSecond);
+  CHECK(leader.replica->node().current_term() == term);
 }
 
 TEST_CASE_FIXTURE(Three, "an idle cluster notices a hung disk, for as long as it hangs") {
