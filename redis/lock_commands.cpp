@@ -307,9 +307,10 @@ Result<Value> run_lock_command(const Command& command, Arguments arguments, lock
     case CommandId::kExpire:
       return expire_lock(arguments, kSecond, 0, draft);
     case CommandId::kPexpireAt:
-      return expire_lock(arguments, kMillisecond, wall_clock_ms, draft);
     case CommandId::kExpireAt:
-      return expire_lock(arguments, kSecond, wall_clock_ms, draft);
+      if (wall_clock_ms == 0) return Error{"TRYAGAIN this node is still checking its clock"};
+      return expire_lock(arguments, command.id == CommandId::kExpireAt ? kSecond : kMillisecond,
+                         wall_clock_ms, draft);
     case CommandId::kPttl:
       return time_to_live(keys[0], kMillisecond, draft);
     case CommandId::kTtl:

@@ -18,7 +18,7 @@ namespace ticketd::redis {
 /// Runs a command for which is_lock_command() is true. The caller must have checked the number of
 /// arguments. `principal` must have permission for every key, or the command fails. On error, the
 /// command has changed nothing, and the message is the complete error reply. EXPIREAT and PEXPIREAT
-/// subtract `wall_clock_ms` from their date to get a time to live.
+/// subtract `wall_clock_ms` from their date to get a time to live. They fail if it is 0.
 Result<Value> run_lock_command(const Command& command, Arguments arguments, lock::Draft& draft,
                                access::Principal& principal, std::int64_t wall_clock_ms);
 

@@ -38,7 +38,7 @@ struct Options {
   serve::SlowRequests* slow_requests = nullptr;
   /// The access rules.
   std::shared_ptr<access::Guard> guard = std::make_shared<access::Guard>();
-  /// Returns the Unix time from which EXPIREAT counts.
+  /// Returns the Unix time from which EXPIREAT counts, or 0 if it is not known yet.
   std::function<std::uint64_t()> wall_clock_ms = now_ms;
   std::string version{ticketd::version()};
 };

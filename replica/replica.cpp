@@ -107,12 +107,11 @@ void Replica::turn() {
 
 /// Lets the services propose entries, and begins reads, if raft::Node is ready for them.
 void Replica::lead() {
-  const bool ready = node_.ready_to_serve();
-  const bool proposes = ready && !machine_.disk().is_saving() && !peers_.looks_for_old_members() &&
-                        clocks().is_settled();
+  const bool ready = node_.ready_to_serve() && clocks().is_settled();
+  const bool waits = machine_.disk().is_saving() || peers_.looks_for_old_members();
   for (services::Service* service : services_.all) {
     // While a save is running, queue the requests, so that the next entry contains all of them.
-    proposes ? service->propose() : service->hold_back();
+    ready && !waits ? service->propose() : service->hold_back();
   }
   if (ready && reads_.has_new_callers()) reads_.begin(now());
 }
@@ -235,6 +234,7 @@ void Replica::follow_changes() {
   if (std::exchange(configurations_, configurations) != configurations) {
     peers_.configured();
     callbacks_.configured();
+    report_.send();  // a new member needs our clock
   }
   if (node_.role() != role_ || node_.current_term() != role_term_ || node_.leader() != leader_) {
     count_term();

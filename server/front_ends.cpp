@@ -111,7 +111,7 @@ Status FrontEnds::listen_for_redis(asio::io_context& loop, std::size_t connectio
   redis_options.remote_admin = options_.redis_admin;
   redis_options.forward = options_.redis_forward;
   redis_options.counters = redis::CounterKeys(options_.redis_counters, options_.allow_delete);
-  redis_options.wall_clock_ms = [this] { return clocks_->now_ms(); };
+  redis_options.wall_clock_ms = [this] { return clocks_->is_settled() ? clocks_->now_ms() : 0; };
   redis_options.guard = guard_;
   redis_options.slow_requests = &slow_requests_;
   redis_options.limits.connections = connections;

@@ -20,10 +20,10 @@ void Clocks::reported(raft::MemberId member, const net::MemberStatus& status) {
   if (status.clock_ms != 0) readings_[member] = {status.clock_ms, context_.now()};
 }
 
-/// Returns what this node's clock and the known clocks of the voters show now.
+/// Returns what the known clocks of the voters show now.
 const std::vector<std::uint64_t>& Clocks::sorted_clocks(std::uint64_t own_ms) const {
   const raft::Time now = context_.now();
-  sorted_.assign(1, own_ms);
+  sorted_.assign(context_.members().is_voter(context_.self()) ? 1 : 0, own_ms);
   for (const auto& [member, reading] : readings_) {
     if (!context_.members().is_voter(member)) continue;
     sorted_.push_back(reading.shown_at(now));
@@ -35,6 +35,7 @@ const std::vector<std::uint64_t>& Clocks::sorted_clocks(std::uint64_t own_ms) co
 std::uint64_t Clocks::now_ms() const {
   const std::uint64_t own = context_.options.wall_clock_ms();
   const std::vector<std::uint64_t>& all = sorted_clocks(own);
+  if (all.empty()) return own;
   const std::uint64_t expected = confirmed_ ? confirmed_->shown_at(context_.now()) : own;
   const std::uint64_t median = std::clamp(expected, all[(all.size() - 1) / 2], all[all.size() / 2]);
   return distance(own, median) > kToleranceMs ? median : own;
@@ -49,8 +50,7 @@ bool Clocks::is_confirmed(std::uint64_t time_ms) const {
   const auto agreeing = std::ranges::count_if(
       sorted_clocks(context_.options.wall_clock_ms()),
       [time_ms](std::uint64_t each) { return distance(each, time_ms) <= kToleranceMs; });
-  return !context_.members().empty() &&
-         std::cmp_greater_equal(agreeing, context_.members().quorum_size());
+  return std::cmp_greater_equal(agreeing, context_.members().quorum_size());
 }
 
 void Clocks::compare() {
@@ -61,23 +61,23 @@ void Clocks::compare() {
     confirmed_ = {time_ms, context_.now()};
   }
   if (context_.node.leader()) ++comparisons_with_leader_;
-  // The distance within which most clocks are. Of two clocks that differ, both count as wrong.
+  // The distance within which most clocks are. If there are two and they differ, both are wrong.
   const std::uint64_t own = context_.options.wall_clock_ms();
   std::vector<std::uint64_t> distances = sorted_clocks(own);
   for (std::uint64_t& each : distances) each = distance(each, own);
   std::ranges::sort(distances);
-  const std::uint64_t error_ms = distances[distances.size() / 2];
+  const std::uint64_t error_ms = distances.empty() ? 0 : distances[distances.size() / 2];
   disagreements_ = error_ms > kToleranceMs ? disagreements_ + 1 : 0;
   const bool was_wrong = error_s_ != 0;
   error_s_ = disagreements_ >= kReportsToWait ? (error_ms + 500) / 1'000 : 0;
   if (error_s_ != 0 && !was_wrong) {
     const LogEvent event("clock_wrong", {{"seconds", error_s_}});
     logger::warn(
-        "this machine's clock differs by {} from those of the other voters: set it, "
+        "this machine's clock differs by {} from the other voters' clocks: set it, "
         "for example with `timedatectl set-ntp true`",
         span(error_s_));
   } else if (error_s_ == 0 && was_wrong) {
-    logger::info("this machine's clock agrees with those of the other voters again");
+    logger::info("this machine's clock agrees with the others again");
   }
 }
 

@@ -7,9 +7,9 @@
 namespace ticketd::replica {
 namespace {
 
-/// A handover that fails holds up requests for an election timeout, so wait this many before the
-/// next one.
-constexpr raft::Micros kTimeoutsBetweenHandovers = 10;
+/// A handover that fails holds up requests for an election timeout, or up to nine if disks are
+/// slow. So the next one begins this many later.
+constexpr raft::Micros kTimeoutsBetweenHandovers = 30;
 
 }  // namespace
 

@@ -2,11 +2,14 @@
 """A member that runs but stores nothing does not count. Once the status says "may lose 1" again,
 the cluster survives the loss of another node."""
 
+import time
+
 from catchup_test import compact_past, names
 from support.harness import ProcessTest, main, wait_until
 from support.http_client import Connection, curl, ticket
 from support.pace import assert_holds
 from support.peer_client import Pump
+from support.redis_client import redis_cli
 from support.shim import SYNCS, Shim
 from support.slow_link import SlowLink
 
@@ -80,6 +83,21 @@ class Health(ProcessTest):
         finally:
             disk.hung = 0
         self.lose_a_node_once_healthy(cluster)
+
+    def test_a_node_that_starts_with_a_wrong_clock_is_reported_and_ends_no_lock_early(self):
+        cluster = self.new_cluster(2)
+        wrong = cluster.add(3, redis=True)
+        Shim(wrong).shift_wall_clock(4 * 86_400)
+        wrong.join(cluster[1])
+        self.assertEqual("OK", redis_cli(wrong, "SET", "job", "ann", "NX", "EX", "600"))
+        for _ in range(3):
+            wrong.stop()
+            wrong.rejoin()
+            wait_until(lambda: redis_cli(wrong, "EXPIREAT", "job", str(int(time.time()) + 600))
+                       == "(integer) 1", "a new expiry")
+            self.assertEqual('"ann"', redis_cli(wrong, "GET", "job"))
+        wait_until(lambda: "clock of node 3 is off" in cluster[1].status()["health"], "the clock")
+        self.assertRegex(curl(wrong.url + "metrics").text, r"\nticketd_clock_error_seconds 345\d+")
 
     def test_a_follower_that_receives_a_snapshot_does_not_count(self):
         cluster = self.new_cluster(2, "--db-size", 32, "--election-timeout", 1500)

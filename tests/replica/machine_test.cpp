@@ -54,7 +54,7 @@ TEST_CASE_FIXTURE(ThreeWithClocks, "learners cannot outvote the clocks of the vo
   for (std::uint64_t id = 4; id <= 5; ++id) REQUIRE((upgrade() && join(id, false, true)));
   for (std::uint64_t id = 3; id <= 5; ++id) set_error_s(id, 3'600);
   world.run_for(2 * kSecond);
-  CHECK(used_error_s(1) == 0);
+  for (const auto& [id, node] : nodes) CHECK(used_error_s(id) == 0);
 }
 
 TEST_CASE_FIXTURE(ThreeWithClocks, "a restarted member compares its clock before it writes") {
