@@ -154,7 +154,7 @@ class NodeProcess {
   Prober old_members_{context_, peer_security_};
   bool stopping_ = false;
   /// True if the node abandons its cluster. This happens if the cluster never opened, or if it
-  /// has dropped this node before it could vote.
+  /// opened while this node was not a voter.
   bool forgets_ = false;
   /// True if the node was asked to stop.
   bool leaves_ = false;
@@ -263,7 +263,7 @@ void NodeProcess::wait_for_others() {
 void NodeProcess::forget_cluster() {
   logger::warn(
       "discarding this node's data and starting over: its new cluster never opened for requests, "
-      "or opened without this node, or the member that it was to replace is back");
+      "or opened without this node");
   forgets_ = true;
   // Close the replica first, because its data is about to be deleted. Otherwise it could still
   // acknowledge the log entry that opens the cluster, and then lose that entry.
@@ -385,12 +385,8 @@ void NodeProcess::end(replica::End why, const std::string& message) {
   // True if this node is not a voter in the newest configuration, and the cluster is not open yet.
   const bool opens_without =
       !newest.empty() && !newest.is_open() && !newest.is_voter(member_->replica().node().self());
-  // The member that this node was about to replace has answered again.
-  const bool was_turned_back = why == replica::End::kRemoved && disk_.replaces_by_list() &&
-                               !member_->replica().membership().has_joined() &&
-                               !member_->replica().membership().leaving();
   if (is_out && begin_.how == Begin::How::kByList &&
-      (opens_without || was_turned_back || probed().state == net::Probed::State::kClosed)) {
+      (opens_without || probed().state == net::Probed::State::kClosed)) {
     logger::warn("{}", message);
     return asio::post(context_, [this] { forget_cluster(); });
   }

@@ -169,7 +169,6 @@ Result<ListEntry::Entered> ListEntry::enter(
     if (state != State::kClosed) {
       identity.join_token = configuration.find(joined->self)->join_token;
     }
-    identity.replace = configuration.find(joined->self)->replaces.has_value();
     identity.learner = configuration.find(joined->self)->stays_learner();
     if (Status stored = disk.set_identity(identity); !stored) return stored.error();
     wait_for("");

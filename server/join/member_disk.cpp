@@ -37,7 +37,7 @@ Status MemberDisk::open(store::DirectoryLock lock, const std::string& local,
   Status done = open_unless_damaged(std::move(lock));
   for (bool goes_on = true; done && goes_on;) {
     const StartStep step = replica::decide_start(standing(), begin_.how);
-    // The previous restart has been counted by now, unless a repair is still to come.
+    // Allow another restart only after the previous one has been counted.
     if (begin_.follows_damage && step != StartStep::kRepair) store::allow_restart(true);
     done = take_step(step);
     goes_on = step == StartStep::kRepair || step == StartStep::kAskForReadmission;
@@ -160,7 +160,6 @@ Status MemberDisk::follow_list() {
   addresses_ = addresses_at(entered->address);
   contacts_ = entered->members;
   is_joining_ = !contacts_.empty();
-  replaces_by_list_ = disk_->opened().identity->replace;
   return {};
 }
 

@@ -73,8 +73,6 @@ class MemberDisk {
   replica::Standing standing() const;
   /// Returns true while the node is joining a cluster.
   bool is_joining() const { return is_joining_; }
-  /// Returns true if the node was empty, and its --cluster list has told it whom to replace.
-  bool replaces_by_list() const { return replaces_by_list_; }
 
   /// Deletes the node's data, so that the next attempt starts from scratch. Used if the cluster has
   /// refused the node, or has never opened.
@@ -106,13 +104,12 @@ class MemberDisk {
   raft::Addresses addresses_;
   std::unique_ptr<store::LmdbDisk> disk_;
   std::optional<Repairs> repairs_;
-  /// What is damaged, and the directory's lock. Both are set until a repair has opened `disk_`.
+  /// A description of the damage, and the lock. Both are set until a repair has opened `disk_`.
   std::string damage_;
   std::optional<store::DirectoryLock> damaged_directory_;
   bool is_restart_uncounted_ = false;
   std::vector<net::Peer> contacts_;
   bool is_joining_ = false;
-  bool replaces_by_list_ = false;
   bool was_removed_ = false;
   bool is_founding_permitted_ = false;
 };

@@ -119,7 +119,7 @@ Repairs::Repairs(std::string path)
 
 Result<store::Identity> Repairs::ask_majority(const std::vector<std::string>& list,
                                               const PeerSecurity& security,
-                                              const RunBlocking& run_blocking) const {
+                                              const RunBlocking& run_blocking) {
   std::optional<store::Identity> member = member_in(path_, list);
   if (!member || member->contacts.empty()) return Error{advice_for(member)};
   Result<net::Reply> reply = Error{};
@@ -134,10 +134,17 @@ Result<store::Identity> Repairs::ask_majority(const std::vector<std::string>& li
                  with_commas(member->contacts) + ") do not serve without it. " +
                  advice_for(member)};
   }
-  if (member->is_admitted() &&
-      members->configuration.configuration.find_node(member->node) == nullptr) {
+  const raft::Configuration& configuration = members->configuration.configuration;
+  const std::vector<std::string> addresses = replica::contacts_in(configuration, {});
+  const auto is_member = [&](const std::string& each) {
+    return std::ranges::count(addresses, each) > 0;
+  };
+  // A cluster that was recovered or restored without this node lacks its address.
+  if (member->is_admitted() ? configuration.find_node(member->node) == nullptr
+                            : !std::ranges::all_of(list, is_member)) {
     return Error{"The node keeps its data, because it was removed from the cluster"};
   }
+  file_.identity = *member;  // count() stores it, before the database is moved away
   return *member;
 }
 

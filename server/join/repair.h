@@ -39,7 +39,7 @@ class Repairs {
   /// of the identity are damaged, the node relies on its --cluster `list`, as with a new disk.
   Result<store::Identity> ask_majority(const std::vector<std::string>& list,
                                        const PeerSecurity& security,
-                                       const RunBlocking& run_blocking) const;
+                                       const RunBlocking& run_blocking);
   /// Logs and counts a repair. Fails if there were too many today.
   Status count(const std::string& cause);
 

@@ -138,6 +138,27 @@ class RepairSteps(ProcessTest):
         self.repair()
         self.assertIn("\nticketd_repairs_total 1\n", curl(self.node.url + "metrics").text)
 
+    def test_an_identity_from_the_database_is_stored_before_the_database_moves(self):
+        self.damage()
+        (self.node.directory / "member").write_bytes(b"")
+        self.run_steps(0)
+        while (self.node.directory / "data.mdb").exists():
+            self.disk.released += 1
+            wait_until(lambda: self.disk.held > self.disk.released, "the next step")
+        self.node.kill()
+        self.disk.hung = 0
+        self.repair()
+
+    def test_a_node_without_any_identity_keeps_its_data_if_the_cluster_lacks_its_address(self):
+        peers = ",".join(each.peer for each in self.cluster.nodes.values())
+        self.damage()
+        self.assert_exit(0, self.cluster[1].ticketd("remove", 3))
+        self.damaged = bytes(1 << 16)
+        for name in ("member", "data.mdb"):
+            (self.node.directory / name).write_bytes(self.damaged)
+        self.node.options += ["--cluster", peers]
+        self.assert_refuses("keeps its data")
+
     def test_a_node_asks_the_members_that_have_joined_after_it(self):
         for old, new in ((1, 4), (2, 5)):
             self.cluster.add(new).join(self.node)
