@@ -5,9 +5,12 @@ import json
 import os
 import subprocess
 from pathlib import Path
-from typing import Any, Iterator
+from typing import Any, Callable, Iterator
 
+import usage
 from servers import Failed, Ticketd, TicketdRedis, http, wait_until
+
+RECEIPT_BYTES = 4096
 
 
 class Cluster(Ticketd):
@@ -72,6 +75,17 @@ class Cluster(Ticketd):
             if line.startswith(metric + " "):
                 return float(line.split()[1])
         return 0
+
+    def written_bytes(self, place: int) -> int:
+        """Returns the bytes that a node has written to its disk. The receipt after each flush of
+        the journal does not count, because the next record replaces it in the page cache."""
+        flushes = int(self.metric(place, "ticketd_journal_flush_duration_seconds_count"))
+        return usage.written_bytes(self.pids[place]) - RECEIPT_BYTES * flushes
+
+    def count_writes(self) -> Callable[[], int]:
+        """Returns a function that gives the most bytes that any node has written since now."""
+        before = [self.written_bytes(place) for place in range(len(self.pids))]
+        return lambda: max(self.written_bytes(place) - start for place, start in enumerate(before))
 
     def roles(self) -> list[tuple[str, int]]:
         """Returns (role, index) of the leader and, if there is one, of a follower."""

@@ -5,7 +5,6 @@ import statistics
 from pathlib import Path
 from typing import Any, NamedTuple
 
-import usage
 from clusters import CLUSTERS, Cluster
 from postgresql import PostgreSQL
 from records import KEYS, SERIES, Kind, Records, room_for
@@ -55,10 +54,10 @@ def cell(results: list[Any] | None) -> str:
 
 
 def without_records(cluster: Cluster, load: Load, *limit: Any) -> Any:
-    written = usage.Writes(cluster.pids)
+    written = cluster.count_writes()
     found = cluster.bench("--sequence", "plain", "--clients", load.clients, "--pipeline",
                           load.pipeline, "--warmup", 0, *limit, strict=False)
-    return {**found, "written_bytes": written.most() / found["operations"]}
+    return {**found, "written_bytes": written() / found["operations"]}
 
 
 class RecordTable:

@@ -41,9 +41,9 @@ def one_client(given: argparse.Namespace, cluster: Cluster) -> list[list[str]]:
 def low_rate(given: argparse.Namespace, records: Records) -> list[str]:
     def written_kb(kind: tuple[str, ...]) -> float:
         records.wait_until_idle()
-        written = usage.Writes(records.cluster.pids)
+        written = records.cluster.count_writes()
         found = run(records.cluster, kind, 1, "--rate", LOW_RATE, "--time", 4 * given.seconds)
-        return written.most() / int(found["operations"]) / 1000
+        return written() / int(found["operations"]) / 1000
     plain, series = written_kb(PLAIN), written_kb(SERIES.options)
     return [f"kB that a node writes for a number, at {LOW_RATE} per second (plain: {plain:.1f})",
             f"{series:.1f}"]

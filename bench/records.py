@@ -82,9 +82,9 @@ class Records:
     def measure(self, clients: int, pipeline: int, cycles: int) -> Any:
         """Measures whole cycles on idle nodes, and leaves them idle. Returns the JSON of `ticketd
         bench`, with the `written_bytes` per number of the node that wrote most."""
-        count, written = self.count(), usage.Writes(self.cluster.pids)
+        count, written = self.count(), self.cluster.count_writes()
         # Begin in the middle of a cycle. Otherwise the last merge would begin when the load ends.
         self.add(self.cycle // 2)
         found = self.take(clients, pipeline, "--requests", cycles * self.cycle)
         self.wait_until_idle()
-        return {**found, "written_bytes": written.most() / (self.count() - count)}
+        return {**found, "written_bytes": written() / (self.count() - count)}

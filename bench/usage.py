@@ -13,25 +13,13 @@ SAMPLE_S = 0.02
 
 def written_bytes(pid: int) -> int:
     """Bytes written to files so far. ticketd writes whole blocks, so this equals the bytes that
-    reach the disk, apart from file system metadata and from the journal's receipts: one block per
-    save, which the next record replaces in the page cache. Reads wchar rather than write_bytes,
-    which adds a whole page cache folio even if only one block changed. wchar excludes
-    ticketd's socket traffic, which does not go through write()."""
+    reach the disk, apart from file system metadata and blocks that are replaced in the page
+    cache. Reads wchar rather than write_bytes, which adds a whole page cache folio even if only one
+    block changed. wchar excludes ticketd's socket traffic, which does not go through write()."""
     for line in Path(f"/proc/{pid}/io").read_text(encoding="utf-8").splitlines():
         if line.startswith("wchar:"):
             return int(line.split()[1])
     return 0
-
-
-class Writes:  # pylint: disable=too-few-public-methods
-    """Counts the bytes that processes write to files from now on."""
-
-    def __init__(self, pids: list[int]) -> None:
-        self.before = {pid: written_bytes(pid) for pid in pids}
-
-    def most(self) -> int:
-        """Returns the bytes of the process that has written most."""
-        return max(written_bytes(pid) - before for pid, before in self.before.items())
 
 
 def memory_kib(pid: int, field: str) -> int:
