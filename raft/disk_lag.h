@@ -10,7 +10,7 @@
 
 namespace ticketd::raft {
 
-/// Compares the leader's saves with those of its followers, who store the same entries at the same
+/// Compares the leader's saves with its followers' saves, which store the same entries at the same
 /// time. A save *lags* if another voter has stored its first entry, and the save takes several
 /// times as long as that. So a disk that is as slow as all others never lags. Part of the
 /// Leadership.

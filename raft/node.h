@@ -163,7 +163,7 @@ class Node {
   /// Call this when the save is durable.
   void saved(Time now, SaveId id);
   /// While the disk hangs, the node does not campaign, and steps down if it leads. A leader also
-  /// steps down by itself if its saves are much slower than those of its followers (DiskLag).
+  /// steps down by itself if its saves are much slower than another voter's (DiskLag).
   void set_disk_hangs(bool hangs);
   /// Returns true if the node has stepped down in the current term for one of these reasons.
   bool left_for_disk() const;

@@ -41,7 +41,7 @@ class DirectoryLock {
   const std::string& path() const { return path_; }
   /// Publishes this node's address to other processes.
   Status announce(const std::string& peer_address);
-  /// Sets the time of the file `lock`, and flushes it. Lack of space is no error.
+  /// Sets the time of the file `lock`, and flushes it. Ignores a lack of space.
   Status touch() const;
 
  private:

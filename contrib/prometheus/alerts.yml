@@ -65,7 +65,7 @@ groups:
         expr: ticketd_clock_error_seconds > 0
         for: 5m
         labels: {severity: warning}
-        annotations: {summary: "The machine's clock differs from those of the other voters: set it, and turn on NTP"}
+        annotations: {summary: "The machine's clock differs from the other voters' clocks: set it, and turn on NTP"}
       - alert: TicketdRepaired
         expr: increase(ticketd_repairs_total[1d]) > 0
         labels: {severity: warning}

@@ -232,7 +232,7 @@ tests:
       - {eval_time: 15m, alertname: TicketdClockWrong, exp_alerts: []}
       - eval_time: 45m
         alertname: TicketdClockWrong
-        exp_alerts: [{exp_labels: {job: t, instance: a, severity: warning}, exp_annotations: {summary: "The machine's clock differs from those of the other voters: set it, and turn on NTP"}}]
+        exp_alerts: [{exp_labels: {job: t, instance: a, severity: warning}, exp_annotations: {summary: "The machine's clock differs from the other voters' clocks: set it, and turn on NTP"}}]
   # Nodes should verify every hour. Node a last did so after one hour, and restarts after four.
   # Node b has turned verification off.
   - interval: 5m

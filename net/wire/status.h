@@ -86,7 +86,7 @@ struct MemberStatus {
   std::uint64_t used_bytes = 0;
   /// Unix time by the sender's own clock. 0 if it does not report the time.
   std::uint64_t clock_ms = 0;
-  /// How far that clock is from those of the other voters. 0 if it is close enough.
+  /// How far that clock is from the other voters' clocks. 0 if it is close enough.
   std::uint64_t clock_error_s = 0;
   bool disk_hangs = false;
   /// True if the sender's machine often keeps it from running.

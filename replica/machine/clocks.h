@@ -11,7 +11,7 @@
 
 namespace ticketd::replica {
 
-/// Compares this machine's clock with those that the voters report. The reports are carried forward
+/// Compares this machine's clock with the times that the voters report. These are carried forward
 /// by the monotonic clock, so a jump of this machine's clock is outvoted before any request sees
 /// it. Owned by Machine. Use only on the event loop's thread.
 class Clocks {

@@ -1,4 +1,4 @@
-// Watches the machine of this member, so that its troubles do not become those of the cluster.
+// Watches the machine of this member, so that its troubles do not hold up the cluster.
 #pragma once
 
 #include <optional>

@@ -20,8 +20,8 @@ std::string any_lack_of_space(const Context& context, const Peers& peers) {
   return voter ? lack_of_space(voter->node, peers.book().status(*voter)->disk_short) : "";
 }
 
-/// All voters store the same data. So if it has filled one database, it is about to fill all that
-/// are no larger, although they report that only after their next checkpoint.
+/// All voters store the same data. So if it has filled one database, it is about to fill all
+/// others of that size, although they report that only after their next checkpoint.
 bool majority_has_space(const Context& context, const Peers& peers) {
   std::uint64_t data_bytes = 0;
   std::vector<std::uint64_t> sizes;

@@ -25,7 +25,7 @@ enum class Standing : std::uint8_t {
   kInDoubt,
   /// The data cannot be opened.
   kDamaged,
-  /// The data is intact, but contradicts that of the cluster. An operator must look at it.
+  /// The data is intact, but contradicts the cluster's. Only an operator can resolve that.
   kExcluded,
 };
 

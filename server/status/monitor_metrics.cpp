@@ -235,7 +235,7 @@ void Monitor::write_disk_metrics(metrics::Page& page) {
   page.only("ticketd_verification_interval_seconds", Kind::kGauge,
             "Time between verifications (--verify-interval), or 0.", own.verify_interval_s);
   page.only("ticketd_clock_error_seconds", Kind::kGauge,
-            "How far this machine's clock is from those of the other voters, or 0 if they agree.",
+            "How far this machine's clock is from the other voters' clocks, or 0 if they agree.",
             own.clock_error_s);
   page.only("ticketd_repairs_total", Kind::kCounter,
             "Repairs of this node's data. A restart does not reset the count.", own.repairs);

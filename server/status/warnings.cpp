@@ -112,7 +112,7 @@ std::vector<std::string> machine_notes(const std::vector<MemberRow>& members, st
     }
     if (status.clock_error_s != 0) {
       notes.push_back("the clock of " + node + " differs by " + span(status.clock_error_s) +
-                      " from those of the other voters: set it, and turn on NTP");
+                      " from the other voters' clocks: set it, and turn on NTP");
     }
     if (status.disk_hangs) notes.push_back("the disk of " + node + " does not answer: check it");
     if (status.is_starved) {

@@ -37,7 +37,7 @@ MemberStatus member_status() {
           true, "0.1.0", 1'700'000'000, {3, 6'000, 7'000},
           TlsReport{tls::Mode::kPrefer, "ticketd-0a1b2c3d", true}, {3, {40, 50, 6}}, "5d3f2a10",
           1'800'000'000, true, 0xc0ffee, "invoices", 1'700'000'100, 86'400, 3,
-          {1'699'900'000, 1'699'990'000}, 8 << 20, 7 << 20};
+          {1'699'900'000, 1'699'990'000}, 8 << 20, 7 << 20, 1'700'000'200'123, 3'600, true, true};
 }
 
 StatusReply status_reply() {
@@ -58,9 +58,6 @@ StatusReply status_reply() {
   m.beginning = 6;
   m.map_bytes = 1000;
   m.used_bytes = 100;
-  m.clock_ms = 1'700'000'000'123;
-  m.clock_error_s = 3'600;
-  m.disk_hangs = m.is_starved = true;
   m.free_bytes = 900;
   m.space_low = true;
   m.journal_flushes = 11;

@@ -151,15 +151,17 @@ Plan calm_plan(unsigned voters, std::uint64_t operations) {
 }  // namespace
 
 TEST_CASE("a leader with a healthy majority must serve requests") {
-  // The leader refuses changes while a voter reports low space. That is a violation unless the
+  // The leader refuses changes while two voters report low space. That is a violation unless the
   // liveness checks were told about the low space.
   for (const bool excused : {false, true}) {
     Simulation simulation(calm_plan(3, 60));
     simulation.events.after(5'000'000, [&] {
-      simulation.process(2).disk().set_space(true, false);
-      if (excused) simulation.liveness.space_is_low_until(60'000'000);
+      for (Process* low : {&simulation.process(1), &simulation.process(2)}) {
+        low->disk().set_space(true, false);
+        if (excused) simulation.liveness.space_is_low_until(*low, 60'000'000);
+        simulation.events.after(40'000'000, [low] { low->disk().heal(); });
+      }
     });
-    simulation.events.after(45'000'000, [&] { simulation.process(2).disk().heal(); });
     CAPTURE(excused);
     if (excused) {
       CHECK_NOTHROW(simulation.run());
