@@ -152,6 +152,7 @@ ClusterOptions cluster_options(const RunOptions& options, const Plugins& plugins
   result.nodes = options.nodes;
   result.tls = options.tls;
   result.access = options.access;
+  result.permissions = {"observe"};  // for faults that watch the status
   const auto timeout_ms = options.election_timeout.count();
   result.options = {"--election-timeout", std::to_string(timeout_ms), "--heartbeat",
                     std::to_string(std::max<long>(1, timeout_ms / 10))};

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "jepsen/blocking_client.h"
 #include "jepsen/nemesis/choose.h"
 #include "jepsen/nemesis/nemeses.h"
 #include "jepsen/shim/undo_format.h"
@@ -157,18 +158,36 @@ bool wait_verified(FaultContext& context, std::uint32_t node) {
 
 /// Lets the node's syncs pass one by one, until `witness` lists a newer incarnation than `old`, as
 /// a voter if `promoted`. Returns false if the node exits first, or on timeout.
-bool hold_repair(Cluster& cluster, const NodeStatus& old, std::uint32_t witness, bool promoted) {
+bool hold_repair(FaultContext& context, const NodeStatus& old, std::uint32_t witness,
+                 bool promoted) {
+  Cluster& cluster = context.cluster;
   const auto node = static_cast<std::uint32_t>(old.id);
   const auto is_back = [&](const MemberStatus& member) {
     return member.id == node && member.incarnation > old.incarnation && (member.voter || !promoted);
   };
-  const bool in_time = wait_until(std::chrono::minutes(1), [&] {
-    const std::uint64_t held = cluster.shim(node)->held();
-    const auto status = cluster.status(witness);
-    if (status && std::ranges::any_of(status->members, is_back)) return true;
-    cluster.shim(node)->release(held);
-    return !cluster.running(node);
-  });
+  const auto keep_body = [](const client::HttpAnswer& answer, Step& step) {
+    step.path = answer.body;
+    return Status();
+  };
+  bool in_time = false;
+  // With a `ticketd status` for each sync, the node would not catch up. So ask over HTTP, on a
+  // thread that enters the clients' network.
+  std::thread([&] {
+    if (context.network && !context.network->enter(Cluster::kClientHost).ok()) return;
+    BlockingClient http(cluster.http_addresses(), cluster.credentials());
+    in_time = wait_until(std::chrono::minutes(1), [&] {
+      const std::uint64_t held = cluster.shim(node)->held();
+      Step step;
+      step.node = witness;
+      const Status asked =
+          http.ask_http(step, {"GET", "/status", "Accept: application/json\r\n"}, keep_body,
+                        Cluster::Clock::now() + context.election_timeout);
+      const auto status = parse_status(step.path);
+      if (asked.ok() && status && std::ranges::any_of(status->members, is_back)) return true;
+      cluster.shim(node)->release(held);
+      return !cluster.running(node);
+    });
+  }).join();
   return in_time && cluster.running(node);
 }
 
@@ -217,7 +236,7 @@ std::string disturb_repair(FaultContext& context) {
   cluster.shim(node)->hang(shim::kSync);
   const bool promoted = context.random.chance(3, 4);
   // heal() reports a node that does not start, or does not repair itself.
-  if (!cluster.start(node).ok() || !hold_repair(cluster, *old, witness, promoted)) {
+  if (!cluster.start(node).ok() || !hold_repair(context, *old, witness, promoted)) {
     return name + ", which did not come back";
   }
   for (const std::uint32_t other : bad) {
