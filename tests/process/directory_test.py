@@ -261,11 +261,15 @@ class FullDisk(ProcessTest):
         node.rejoin()
         self.assertEqual(last + 2, ticket(node))
 
-    def test_the_leader_refuses_requests_while_the_disk_of_a_voter_is_full(self):
+    def test_the_leader_refuses_requests_only_if_it_needs_the_voter_whose_disk_is_full(self):
         cluster = self.new_cluster(2, *SMALL)
         cluster.add(3, directory=self.disk / "node").join(cluster[1])
         leader = cluster.lead(cluster[1])
         filler = self.fill_disk()
+        wait_until(lambda: ticket(leader) and "3 is short of space" in leader.status()["health"],
+                   "a warning")
+        self.highest = ticket(leader)
+        cluster[2].stop()
         self.assert_refusal_for_lack_of_space(leader)
         filler.unlink()
         self.assertEqual(self.highest + 1, ticket(leader))

@@ -40,7 +40,7 @@ NOT_FOLLOWED = {
     "the message only mentions the command": {
         "admission": "verify", "commands_lock": "lock", "commands_recover": "verify",
         "commands_restore": "import, restore", "number_list": "list",
-        "principal": "import, series continue"},
+        "principal": "import, series continue", "commands_drop_verify": "recover"},
     "backup_test.py repeats the restore": {
         "commands_drop_verify": "restore", "lmdb_disk": "restore"},
     "durability_test.py runs it after a power cut": {"admission": "recover"},

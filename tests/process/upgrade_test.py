@@ -322,6 +322,8 @@ class Cluster(ProcessTest):
             # The node verifies its old records again as soon as all of them have checksums.
             node.wait_line("verified all data")
         self.assertEqual([], load.violations())
+        node.stop()
+        node.rejoin().wait_line("checking the whole database")  # only once
         rot.damage_stopped(node)
         with rot.repaired(node):
             cluster.lead(node.rejoin("--verify-interval", 0))

@@ -42,7 +42,9 @@ void Drills::run() {
         [this] { kill_full_leader(); });
   drill(can_survive(Fault::kPartitions), [this] { cut_all_links(); });
   drill(has_room(), [this] { check_availability(); });
-  drill(voters >= 3 && has_room(), [this] { one_machine_is_bad(); });
+  const bool has_bad_disks = can_survive(Fault::kHungDisk) || can_survive(Fault::kSlowDisk) ||
+                             can_survive(Fault::kFullDisk);
+  drill(has_bad_disks && has_room(), [this] { one_machine_is_bad(); });
   drill(plan.faults.has(Fault::kSlowDisk) && has_room(), [this] { all_disks_are_slow(); });
   drill(plan.faults.has(Fault::kMembership), [this] { request_impossible_join(); });
   // Run this drill last, because it may leave behind nodes that the cluster refused to admit.

@@ -63,7 +63,6 @@ void Drills::one_machine_is_bad() {
       {Fault::kFullDisk, "a full disk", [&] { bad.disk().set_space(true, true); }},
   };
   std::erase_if(troubles, [&faults](const Trouble& each) { return !faults.has(each.fault); });
-  if (troubles.empty()) return;
   const Trouble& trouble = troubles[random_.below(troubles.size())];
   if (faults.has(Fault::kWipes) && random_.chance(1, 2)) begin_repair(bad);
   simulation_.log(bad, "begins the drill with ", trouble.name);

@@ -232,6 +232,7 @@ void SimulatedTransport::send(const raft::Envelope& envelope) {
 }
 
 void SimulatedTransport::send(raft::MemberId to, const net::MemberStatus& status) {
+  simulation_.oracle.observed(process_.index(), process_.replica().node());
   simulation_.oracle.check_state_digest(process_.index(), status.applied_index, status.digest);
   send(to, Lane::kControl, status);
 }
