@@ -94,7 +94,7 @@ BUGS = (
     Bug("low-space-remembered-forever", "a dead voter's report of low space never expires", (
         Edit("replica/members/member_book.cpp", "if (fresh && report.status.space_low",
              "if (report.status.space_low"),),
-        ("--faults", "full-disk,crashes", "--operations", "100")),
+        test="test_replica"),
     Bug("format-raised-over-an-old-member",
         "a new log format is activated although a member cannot read it", (
         Edit("replica/members/format_upgrades.cpp",
@@ -141,11 +141,9 @@ BUGS = (
     Bug("old-member-counts-from-the-first-time", "hearing an old member again has no effect", (
         Edit("replica/members/old_members.cpp", "heard_[address] = {node, now, may_be_ahead};",
              "heard_.insert({address, {node, now, may_be_ahead}});"),), SHORT),
-    Bug("expired-report-hides-low-voter",
-        "an expired report of low space hides that of another voter", (
-            Edit("replica/members/member_book.cpp", "    if (fresh && report.status.space_low &&",
-                 "    if (!fresh && report.status.space_low) break;\n"
-                 "    if (report.status.space_low &&"),),
+    Bug("dead-voter-has-space", "a dead voter counts toward the majority that has space", (
+        Edit("replica/machine/space.cpp", "!member.voter || !peers.is_present(member.id)",
+             "!member.voter"),),
         test="test_replica_models"),
     Bug("wrong-list-never-forgiven", "the time for a wrong list runs on while it is right", (
         Edit("server/join/list_entry.cpp",
