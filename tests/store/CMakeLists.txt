@@ -24,6 +24,7 @@ ticketd_test(store_crash
   LINKS store_fixture store
   LABELS store
   TIMEOUT 300)
+ticketd_test_needs_a_core(store_crash)
 
 # With sanitizers, only these tests run long enough to repay the time for optimizing.
 if(TICKETD_SANITIZE)
