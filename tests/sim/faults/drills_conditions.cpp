@@ -276,10 +276,11 @@ Condition Drills::old_member_runs() {
 /// Each message and each write takes a good part of the time that its sender is willing to wait.
 Condition Drills::all_is_slow() {
   Knobs& knobs = simulation_.knobs;
-  constexpr Micros kStepsPerRequest = 32;
+  // Without a cache, a request also waits for the reads of all entries before its own.
+  const Micros steps = simulation_.plan.faults.has(Fault::kColdState) ? 128 : 32;
   // A member of the tree must confirm its contact with the leader within a second.
   const Micros step = std::min(knobs.raft.election_timeout_min / 5,
-                               std::min(knobs.request_timeout / 2, kSecond) / kStepsPerRequest);
+                               std::min(knobs.request_timeout / 2, kSecond) / steps);
   const auto set = [&knobs](Micros longest_step) {
     knobs.delay_min = knobs.write_min = longest_step / 2;
     knobs.delay_max = knobs.write_max = longest_step;
