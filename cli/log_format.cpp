@@ -13,8 +13,8 @@
 #include <string_view>
 #include <utility>
 
-#include "base/json.h"
-#include "base/log_event.h"
+#include "base/log/log_event.h"
+#include "base/text/json.h"
 
 namespace ticketd::cli {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "base/escaped.h"
-#include "base/percent.h"
+#include "base/text/escaped.h"
+#include "base/text/percent.h"
 
 namespace ticketd::http {
 

@@ -7,7 +7,7 @@
 
 #include "base/check.h"
 #include "base/digest.h"
-#include "base/percent.h"
+#include "base/text/percent.h"
 #include "http/answers.h"
 #include "http/parser/text.h"
 #include "net/serve/slow_requests.h"

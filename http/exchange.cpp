@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-#include "base/percent.h"
+#include "base/text/percent.h"
 #include "http/answers.h"
 #include "http/connection.h"
 

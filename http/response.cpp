@@ -5,7 +5,7 @@
 #include <cstring>
 
 #include "base/check.h"
-#include "base/percent.h"
+#include "base/text/percent.h"
 
 namespace ticketd::http {
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/percent.h"
+#include "base/text/percent.h"
 
 namespace ticketd::http {
 

@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/escaped.h"
+#include "base/text/escaped.h"
 #include "jepsen/history/step_history.h"
 #include "jepsen/nemesis/nemesis.h"
 #include "jepsen/plugin.h"

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/logger.h"
+#include "base/log/logger.h"
 
 namespace ticketd::net {
 

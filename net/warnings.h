@@ -3,7 +3,7 @@
 #include <set>
 #include <string>
 
-#include "base/logger.h"
+#include "base/log/logger.h"
 #include "net/clock.h"
 
 namespace ticketd::net {

@@ -7,7 +7,7 @@
 #include <memory>
 #include <string>
 
-#include "base/times.h"
+#include "base/text/times.h"
 #include "base/version.h"
 #include "net/access/guard.h"
 #include "net/serve/limits.h"

@@ -8,7 +8,7 @@
 #include "services/lock/records.h"
 #include "services/series/records.h"
 #include "services/tree/records.h"
-#include "store/read_only.h"
+#include "store/offline/read_only.h"
 
 namespace ticketd::replica {
 namespace {

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/times.h"
+#include "base/text/times.h"
 #include "replica/members/old_members.h"
 #include "replica/services.h"
 #include "services/ticket/records.h"

@@ -19,7 +19,7 @@
 #include "services/state_store.h"
 #include "services/ticket/query.h"
 #include "store/lmdb_disk.h"
-#include "store/restoration.h"
+#include "store/offline/restoration.h"
 
 namespace ticketd::replica {
 

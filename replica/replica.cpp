@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/log_event.h"
-#include "base/logger.h"
+#include "base/log/log_event.h"
+#include "base/log/logger.h"
 
 namespace ticketd::replica {
 

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/log_event.h"
-#include "base/logger.h"
+#include "base/log/log_event.h"
+#include "base/log/logger.h"
 #include "net/wire/retry_rules.h"
 #include "replica/machine/space.h"
 #include "replica/members/founding.h"

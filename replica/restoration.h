@@ -7,7 +7,7 @@
 #include "base/result.h"
 #include "raft/configuration.h"
 #include "replica/recovery.h"
-#include "store/restoration.h"
+#include "store/offline/restoration.h"
 #include "store/snapshot/snapshot_format.h"
 
 namespace ticketd::replica {

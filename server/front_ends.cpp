@@ -8,7 +8,7 @@
 #include <iterator>
 #include <utility>
 
-#include "base/logger.h"
+#include "base/log/logger.h"
 #include "http/routes/locks.h"
 #include "http/routes/series.h"
 #include "http/routes/tickets.h"

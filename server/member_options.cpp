@@ -6,7 +6,7 @@
 #include <memory>
 #include <random>
 
-#include "base/times.h"
+#include "base/text/times.h"
 #include "base/version.h"
 #include "replica/members/random_id.h"
 

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/hex.h"
+#include "base/text/hex.h"
 
 namespace ticketd::server {
 

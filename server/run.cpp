@@ -13,8 +13,8 @@
 #include <utility>
 #include <vector>
 
-#include "base/log_event.h"
-#include "base/logger.h"
+#include "base/log/log_event.h"
+#include "base/log/logger.h"
 #include "net/serve/event_loop.h"
 #include "net/tcp_transport.h"
 #include "replica/local_member.h"

@@ -15,7 +15,7 @@
 #include <stop_token>
 #include <string_view>
 
-#include "base/logger.h"
+#include "base/log/logger.h"
 
 namespace ticketd::server {
 namespace {

@@ -1,6 +1,6 @@
 #include "server/start_warnings.h"
 
-#include "base/logger.h"
+#include "base/log/logger.h"
 #include "server/join/host_advice.h"
 #include "server/security/peer_security.h"
 #include "server/security/permissions.h"

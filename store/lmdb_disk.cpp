@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/check.h"
-#include "store/checked_engine.h"
 #include "store/files/durable.h"
 #include "store/files/layout.h"
 #include "store/files/mapping_faults.h"
@@ -14,6 +13,7 @@
 #include "store/lmdb/log_table.h"
 #include "store/lmdb/read_opened.h"
 #include "store/open.h"
+#include "store/records/checked_engine.h"
 #include "store/snapshot/directory_snapshots.h"
 #include "store/worker.h"
 

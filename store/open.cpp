@@ -5,8 +5,8 @@
 #include <random>
 #include <utility>
 
-#include "base/log_event.h"
-#include "base/logger.h"
+#include "base/log/log_event.h"
+#include "base/log/logger.h"
 #include "store/files/durable.h"
 #include "store/files/file_system.h"
 #include "store/files/layout.h"

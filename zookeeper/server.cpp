@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/logger.h"
+#include "base/log/logger.h"
 #include "base/version.h"
 
 namespace ticketd::zookeeper {

@@ -8,9 +8,9 @@
 #include <filesystem>
 #include <utility>
 
-#include "base/escaped.h"
-#include "base/hex.h"
-#include "base/times.h"
+#include "base/text/escaped.h"
+#include "base/text/hex.h"
+#include "base/text/times.h"
 #include "cli/console.h"
 #include "replica/services.h"
 

@@ -7,7 +7,7 @@
 #include <system_error>
 #include <utility>
 
-#include "base/text_file.h"
+#include "base/text/text_file.h"
 #include "base/version.h"
 #include "cli/commands/command_line.h"
 #include "cli/console.h"

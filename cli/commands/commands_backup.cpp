@@ -1,7 +1,7 @@
 // backup: saves the state of a running cluster to a file, and verifies such files.
 #include <string>
 
-#include "base/times.h"
+#include "base/text/times.h"
 #include "base/version.h"
 #include "cli/commands/backup_file.h"
 #include "cli/commands/commands.h"

@@ -1,7 +1,7 @@
 // status, remove, transfer, upgrade: commands for the members of a running cluster.
 #include <algorithm>
 
-#include "base/times.h"
+#include "base/text/times.h"
 #include "cli/commands/commands.h"
 #include "cli/console.h"
 #include "cli/rpc/local_node.h"

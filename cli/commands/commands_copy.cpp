@@ -7,8 +7,8 @@
 #include <sstream>
 #include <utility>
 
-#include "base/json.h"
-#include "base/text_file.h"
+#include "base/text/json.h"
+#include "base/text/text_file.h"
 #include "cli/commands/commands.h"
 #include "cli/console.h"
 #include "cli/copy/copier.h"

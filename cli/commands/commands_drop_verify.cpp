@@ -10,10 +10,10 @@
 #include "replica/services.h"
 #include "server/join/repair.h"
 #include "server/run.h"
-#include "store/as_owner.h"
 #include "store/directory.h"
 #include "store/files/permissions.h"
 #include "store/lmdb/verify.h"
+#include "store/offline/as_owner.h"
 
 namespace ticketd::cli {
 namespace {

@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/escaped.h"
+#include "base/text/escaped.h"
 #include "cli/commands/commands.h"
 #include "cli/console.h"
 #include "cli/rpc/membership.h"

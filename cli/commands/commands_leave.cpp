@@ -7,8 +7,8 @@
 #include "cli/console.h"
 #include "cli/rpc/local_node.h"
 #include "cli/rpc/membership.h"
-#include "store/as_owner.h"
 #include "store/files/permissions.h"
+#include "store/offline/as_owner.h"
 
 namespace ticketd::cli {
 namespace {

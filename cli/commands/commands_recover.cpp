@@ -5,7 +5,7 @@
 #include <variant>
 #include <vector>
 
-#include "base/escaped.h"
+#include "base/text/escaped.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/newer_data.h"
 #include "cli/commands/recovery_preview.h"
@@ -19,11 +19,11 @@
 #include "replica/services.h"
 #include "server/join/repair.h"
 #include "server/run.h"
-#include "store/as_owner.h"
 #include "store/directory.h"
 #include "store/files/layout.h"
 #include "store/files/permissions.h"
 #include "store/lmdb/verify.h"
+#include "store/offline/as_owner.h"
 
 namespace ticketd::cli {
 namespace {

@@ -4,9 +4,9 @@
 #include <string>
 #include <utility>
 
-#include "base/escaped.h"
-#include "base/hex.h"
-#include "base/times.h"
+#include "base/text/escaped.h"
+#include "base/text/hex.h"
+#include "base/text/times.h"
 #include "cli/commands/backup_file.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/newer_data.h"
@@ -19,9 +19,9 @@
 #include "replica/services.h"
 #include "server/join/advertised.h"
 #include "server/run.h"
-#include "store/as_owner.h"
 #include "store/directory.h"
 #include "store/files/permissions.h"
+#include "store/offline/as_owner.h"
 
 namespace ticketd::cli {
 namespace {

@@ -5,7 +5,7 @@
 #include <filesystem>
 #include <optional>
 
-#include "base/logger.h"
+#include "base/log/logger.h"
 #include "cli/commands/commands.h"
 #include "cli/console.h"
 #include "cli/daemon/daemon.h"

@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <functional>
 
-#include "base/escaped.h"
-#include "base/json.h"
+#include "base/text/escaped.h"
+#include "base/text/json.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/number_list.h"
 #include "cli/console.h"

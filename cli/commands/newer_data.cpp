@@ -9,7 +9,7 @@
 #include <set>
 #include <utility>
 
-#include "base/escaped.h"
+#include "base/text/escaped.h"
 #include "cli/commands/backup_file.h"
 #include "cli/rpc/membership.h"
 #include "cli/rpc/rpc_client.h"
@@ -19,7 +19,7 @@
 #include "server/join/prober.h"
 #include "store/files/layout.h"
 #include "store/lmdb/verify.h"
-#include "store/read_only.h"
+#include "store/offline/read_only.h"
 
 namespace ticketd::cli {
 namespace {

@@ -6,8 +6,8 @@
 #include <set>
 #include <utility>
 
-#include "base/escaped.h"
-#include "base/text_file.h"
+#include "base/text/escaped.h"
+#include "base/text/text_file.h"
 #include "cli/commands/table_line.h"
 #include "cli/console.h"
 #include "cli/options/values.h"

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <utility>
 
-#include "base/escaped.h"
+#include "base/text/escaped.h"
 #include "server/join/advertised.h"
 
 namespace ticketd::cli {

@@ -4,7 +4,7 @@
 #include <cstddef>
 #include <optional>
 
-#include "base/text_file.h"
+#include "base/text/text_file.h"
 #include "net/access/file.h"
 
 namespace ticketd::cli {

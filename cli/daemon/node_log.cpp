@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/logger.h"
+#include "base/log/logger.h"
 #include "cli/console.h"
 #include "cli/daemon/daemon.h"
 #include "cli/log_format.h"

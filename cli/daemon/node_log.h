@@ -5,7 +5,7 @@
 #include <memory>
 #include <string>
 
-#include "base/log_writer.h"
+#include "base/log/log_writer.h"
 #include "cli/options/log_options.h"
 
 namespace spdlog {

@@ -6,8 +6,8 @@
 #include <utility>
 #include <variant>
 
-#include "base/log_event.h"
-#include "base/logger.h"
+#include "base/log/log_event.h"
+#include "base/log/logger.h"
 #include "cli/console.h"
 #include "cli/options/option_table.h"
 

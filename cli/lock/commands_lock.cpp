@@ -15,8 +15,8 @@
 #include <system_error>
 #include <thread>
 
-#include "base/escaped.h"
-#include "base/hex.h"
+#include "base/text/escaped.h"
+#include "base/text/hex.h"
 #include "cli/commands/commands.h"
 #include "cli/console.h"
 #include "cli/lock/job.h"

@@ -2,8 +2,8 @@
 #include <string>
 #include <thread>
 
-#include "base/escaped.h"
-#include "base/times.h"
+#include "base/text/escaped.h"
+#include "base/text/times.h"
 #include "cli/commands/commands.h"
 #include "cli/console.h"
 #include "cli/lock/lock_client.h"

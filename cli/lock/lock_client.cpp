@@ -4,8 +4,8 @@
 #include <utility>
 #include <variant>
 
-#include "base/escaped.h"
-#include "base/times.h"
+#include "base/text/escaped.h"
+#include "base/text/times.h"
 #include "cli/rpc/attempts.h"
 #include "replica/members/old_members.h"
 #include "services/lock/encoding.h"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/text_file.h"
+#include "base/text/text_file.h"
 #include "cli/options/given.h"
 #include "cli/options/values.h"
 

@@ -4,7 +4,7 @@
 #include <cstddef>
 #include <utility>
 
-#include "base/escaped.h"
+#include "base/text/escaped.h"
 #include "cli/options/option_values.h"
 #include "cli/options/values.h"
 #include "net/access/file.h"

@@ -14,7 +14,7 @@
 #include <optional>
 #include <system_error>
 
-#include "base/escaped.h"
+#include "base/text/escaped.h"
 #include "store/directory.h"
 #include "store/files/file.h"
 #include "store/files/layout.h"

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <utility>
 
-#include "base/escaped.h"
+#include "base/text/escaped.h"
 #include "cli/options/config_file.h"
 #include "cli/options/option_values.h"
 #include "cli/options/values.h"

@@ -4,7 +4,7 @@
 #include <type_traits>
 #include <variant>
 
-#include "base/text_file.h"
+#include "base/text/text_file.h"
 #include "base/unix_address.h"
 #include "services/ticket/change.h"
 

@@ -6,7 +6,7 @@
 
 #include <filesystem>
 
-#include "base/escaped.h"
+#include "base/text/escaped.h"
 #include "cli/options/given.h"
 
 namespace ticketd::cli {

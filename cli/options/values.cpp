@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "base/address.h"
-#include "base/text_file.h"
+#include "base/text/text_file.h"
 #include "base/unix_address.h"
 #include "net/access/file.h"
 

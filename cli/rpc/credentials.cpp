@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/text_file.h"
+#include "base/text/text_file.h"
 #include "cli/options/option_sources.h"
 #include "net/access/token.h"
 #include "net/tls/context.h"

@@ -5,12 +5,12 @@
 
 #include "cli/console.h"
 #include "replica/services.h"
-#include "store/as_owner.h"
 #include "store/files/layout.h"
 #include "store/files/permissions.h"
 #include "store/lmdb/database.h"
 #include "store/lmdb/schema.h"
 #include "store/lmdb_disk.h"
+#include "store/offline/as_owner.h"
 
 namespace ticketd::cli {
 namespace {

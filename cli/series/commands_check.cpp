@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <variant>
 
-#include "base/escaped.h"
-#include "base/times.h"
+#include "base/text/escaped.h"
+#include "base/text/times.h"
 #include "cli/console.h"
 #include "cli/progress.h"
 #include "cli/series/commands_series.h"

@@ -7,17 +7,17 @@
 #include <vector>
 
 #include "base/digest.h"
-#include "base/json.h"
-#include "base/text_file.h"
+#include "base/text/json.h"
+#include "base/text/text_file.h"
 #include "cli/console.h"
 #include "cli/series/commands_series.h"
 #include "cli/series/document_list.h"
 #include "cli/series/line_sender.h"
 #include "cli/series/register_file.h"
 #include "services/series/checks.h"
-#include "services/series/numbering.h"
-#include "services/series/series_formats.h"
-#include "services/series/words.h"
+#include "services/series/numbering/numbering.h"
+#include "services/series/text/views.h"
+#include "services/series/text/words.h"
 
 namespace ticketd::cli {
 namespace {

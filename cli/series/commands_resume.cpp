@@ -9,13 +9,13 @@
 #include <variant>
 #include <vector>
 
-#include "base/escaped.h"
-#include "base/times.h"
+#include "base/text/escaped.h"
+#include "base/text/times.h"
 #include "cli/console.h"
 #include "cli/series/commands_series.h"
 #include "cli/series/insertion_plan.h"
-#include "services/series/series_formats.h"
-#include "services/series/words.h"
+#include "services/series/text/views.h"
+#include "services/series/text/words.h"
 
 namespace ticketd::cli {
 namespace {

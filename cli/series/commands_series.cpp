@@ -3,17 +3,17 @@
 #include <utility>
 #include <variant>
 
-#include "base/escaped.h"
-#include "base/json.h"
+#include "base/text/escaped.h"
+#include "base/text/json.h"
 #include "cli/commands/table_line.h"
 #include "cli/console.h"
 #include "cli/rpc/local_node.h"
 #include "server/run.h"
 #include "services/series/checks.h"
-#include "services/series/numbering.h"
+#include "services/series/numbering/numbering.h"
 #include "services/series/series.h"
-#include "services/series/series_formats.h"
-#include "services/series/words.h"
+#include "services/series/text/views.h"
+#include "services/series/text/words.h"
 
 namespace ticketd::cli {
 namespace {

@@ -2,9 +2,9 @@
 
 #include <tuple>
 
-#include "base/escaped.h"
-#include "base/times.h"
-#include "services/series/words.h"
+#include "base/text/escaped.h"
+#include "base/text/times.h"
+#include "services/series/text/words.h"
 
 namespace ticketd::cli {
 

@@ -5,15 +5,15 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/escaped.h"
-#include "base/text_file.h"
+#include "base/text/escaped.h"
+#include "base/text/text_file.h"
 #include "cli/console.h"
 #include "cli/options/values.h"
 #include "cli/progress.h"
 #include "cli/series/list_cells.h"
 #include "cli/series/list_text.h"
 #include "net/access/file.h"
-#include "services/series/words.h"
+#include "services/series/text/words.h"
 
 namespace ticketd::cli {
 namespace {

@@ -14,7 +14,7 @@
 
 #include "base/result.h"
 #include "cli/series/packed_list.h"
-#include "services/series/numbering.h"
+#include "services/series/numbering/numbering.h"
 #include "services/series/request.h"
 
 namespace ticketd::cli {

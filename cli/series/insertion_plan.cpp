@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "cli/series/line_sender.h"
-#include "services/series/words.h"
+#include "services/series/text/words.h"
 
 namespace ticketd::cli {
 namespace {

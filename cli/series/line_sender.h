@@ -7,7 +7,7 @@
 
 #include "cli/progress.h"
 #include "cli/series/series_client.h"
-#include "services/series/numbering.h"
+#include "services/series/numbering/numbering.h"
 
 namespace ticketd::cli {
 

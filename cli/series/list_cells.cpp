@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "base/escaped.h"
-#include "base/text_file.h"
+#include "base/text/escaped.h"
+#include "base/text/text_file.h"
 #include "base/utf8.h"
 #include "cli/options/values.h"
 #include "net/access/file.h"

@@ -9,7 +9,7 @@
 #include "base/result.h"
 #include "cli/series/document_list.h"
 #include "cli/series/list_columns.h"
-#include "services/series/numbering.h"
+#include "services/series/numbering/numbering.h"
 #include "services/series/request.h"
 
 namespace ticketd::cli {

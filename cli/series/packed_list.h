@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "services/series/numbering.h"
+#include "services/series/numbering/numbering.h"
 #include "services/series/register.h"
 
 namespace ticketd::cli {

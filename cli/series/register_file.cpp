@@ -5,12 +5,12 @@
 #include <string>
 #include <unordered_set>
 
-#include "base/times.h"
+#include "base/text/times.h"
 #include "cli/commands/table_line.h"
 #include "cli/options/values.h"
 #include "cli/series/list_cells.h"
-#include "services/series/series_formats.h"
-#include "services/series/words.h"
+#include "services/series/text/views.h"
+#include "services/series/text/words.h"
 
 namespace ticketd::cli {
 namespace {

@@ -13,7 +13,7 @@
 #include "net/wire/protocol_version.h"
 #include "net/wire/wire.h"
 #include "services/series/series.h"
-#include "services/series/words.h"
+#include "services/series/text/words.h"
 
 namespace ticketd::cli {
 namespace {

@@ -7,9 +7,9 @@
 #include <utility>
 #include <variant>
 
-#include "base/escaped.h"
-#include "base/json.h"
-#include "base/times.h"
+#include "base/text/escaped.h"
+#include "base/text/json.h"
+#include "base/text/times.h"
 #include "http/answers.h"
 #include "http/exchange.h"
 #include "http/routes/strict_parameters.h"

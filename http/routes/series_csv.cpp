@@ -6,7 +6,7 @@
 #include <variant>
 
 #include "http/routes/series_responses.h"
-#include "services/series/series_formats.h"
+#include "services/series/text/views.h"
 
 namespace ticketd::http {
 

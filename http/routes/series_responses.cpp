@@ -4,10 +4,10 @@
 #include <utility>
 #include <variant>
 
-#include "base/json.h"
+#include "base/text/json.h"
 #include "http/answers.h"
-#include "services/series/series_formats.h"
-#include "services/series/words.h"
+#include "services/series/text/views.h"
+#include "services/series/text/words.h"
 
 namespace ticketd::http::series_handlers {
 namespace {

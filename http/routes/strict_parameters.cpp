@@ -4,8 +4,8 @@
 #include <set>
 #include <utility>
 
-#include "base/escaped.h"
-#include "base/json.h"
+#include "base/text/escaped.h"
+#include "base/text/json.h"
 #include "http/answers.h"
 #include "http/target.h"
 

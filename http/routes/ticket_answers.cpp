@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/json.h"
+#include "base/text/json.h"
 #include "http/answers.h"
 
 namespace ticketd::http {

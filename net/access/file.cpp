@@ -8,8 +8,8 @@
 
 #include "base/check.h"
 #include "base/digest.h"
-#include "base/percent.h"
-#include "base/text_file.h"
+#include "base/text/percent.h"
+#include "base/text/text_file.h"
 #include "net/access/token.h"
 
 namespace ticketd::access {

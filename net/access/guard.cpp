@@ -1,6 +1,6 @@
 #include "net/access/guard.h"
 
-#include "base/logger.h"
+#include "base/log/logger.h"
 
 namespace ticketd::access {
 

@@ -1,6 +1,6 @@
 #include "net/access/principal.h"
 
-#include "base/percent.h"
+#include "base/text/percent.h"
 #include "net/access/file.h"
 #include "net/access/token.h"
 

@@ -12,7 +12,7 @@
 
 #include "base/address.h"
 #include "base/check.h"
-#include "base/logger.h"
+#include "base/log/logger.h"
 
 namespace ticketd::serve {
 

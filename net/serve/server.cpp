@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/check.h"
-#include "base/logger.h"
+#include "base/log/logger.h"
 
 namespace ticketd::serve {
 

@@ -2,9 +2,9 @@
 
 #include <vector>
 
-#include "base/escaped.h"
-#include "base/log_event.h"
-#include "base/logger.h"
+#include "base/log/log_event.h"
+#include "base/log/logger.h"
+#include "base/text/escaped.h"
 
 namespace ticketd::serve {
 

@@ -12,7 +12,7 @@
 #include <cstring>
 #include <optional>
 
-#include "base/escaped.h"
+#include "base/text/escaped.h"
 #include "base/unix_address.h"
 
 namespace ticketd::serve {

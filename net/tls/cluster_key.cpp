@@ -7,7 +7,7 @@
 
 #include "base/check.h"
 #include "base/digest.h"
-#include "base/text_file.h"
+#include "base/text/text_file.h"
 
 namespace ticketd::tls {
 

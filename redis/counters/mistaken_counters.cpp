@@ -2,9 +2,9 @@
 
 #include <cstddef>
 
-#include "base/escaped.h"
-#include "base/log_event.h"
-#include "base/logger.h"
+#include "base/log/log_event.h"
+#include "base/log/logger.h"
+#include "base/text/escaped.h"
 #include "redis/commands.h"
 #include "services/lock/encoding.h"
 #include "services/lock/table.h"

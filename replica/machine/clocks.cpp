@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/log_event.h"
-#include "base/logger.h"
-#include "base/times.h"
+#include "base/log/log_event.h"
+#include "base/log/logger.h"
+#include "base/text/times.h"
 
 namespace ticketd::replica {
 namespace {

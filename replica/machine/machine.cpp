@@ -1,7 +1,7 @@
 #include "replica/machine/machine.h"
 
-#include "base/log_event.h"
-#include "base/logger.h"
+#include "base/log/log_event.h"
+#include "base/log/logger.h"
 #include "replica/machine/space.h"
 
 namespace ticketd::replica {

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <utility>
 
-#include "base/log_event.h"
-#include "base/logger.h"
+#include "base/log/log_event.h"
+#include "base/log/logger.h"
 #include "replica/machine/space.h"
 
 namespace ticketd::replica {

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "base/address.h"
-#include "base/log_event.h"
-#include "base/logger.h"
+#include "base/log/log_event.h"
+#include "base/log/logger.h"
 #include "replica/members/founding.h"
 
 namespace ticketd::replica {

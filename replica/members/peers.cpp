@@ -5,7 +5,7 @@
 
 #include "base/address.h"
 #include "base/check.h"
-#include "base/logger.h"
+#include "base/log/logger.h"
 #include "replica/members/founding.h"
 
 namespace ticketd::replica {

@@ -4,9 +4,9 @@
 #include <map>
 #include <utility>
 
-#include "base/log_event.h"
-#include "base/logger.h"
-#include "base/times.h"
+#include "base/log/log_event.h"
+#include "base/log/logger.h"
+#include "base/text/times.h"
 #include "replica/machine/space.h"
 
 namespace ticketd::replica {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/address.h"
-#include "base/logger.h"
+#include "base/log/logger.h"
 #include "net/client.h"
 #include "replica/members/joining.h"
 #include "replica/members/random_id.h"

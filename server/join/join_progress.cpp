@@ -2,8 +2,8 @@
 
 #include <chrono>
 
-#include "base/log_event.h"
-#include "base/logger.h"
+#include "base/log/log_event.h"
+#include "base/log/logger.h"
 
 namespace ticketd::server {
 

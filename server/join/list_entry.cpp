@@ -6,7 +6,7 @@
 #include <variant>
 
 #include "base/address.h"
-#include "base/logger.h"
+#include "base/log/logger.h"
 #include "net/client.h"
 #include "net/sockets.h"
 #include "replica/members/joining.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/logger.h"
+#include "base/log/logger.h"
 #include "server/join/advertised.h"
 #include "server/join/list_entry.h"
 

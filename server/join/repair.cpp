@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "base/address.h"
-#include "base/log_event.h"
-#include "base/logger.h"
-#include "base/times.h"
+#include "base/log/log_event.h"
+#include "base/log/logger.h"
+#include "base/text/times.h"
 #include "net/client.h"
 #include "replica/members/joining.h"
 #include "store/directory.h"

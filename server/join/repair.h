@@ -11,8 +11,8 @@
 #include "replica/context.h"
 #include "server/join/admission.h"
 #include "server/security/peer_security.h"
+#include "store/files/member_file.h"
 #include "store/lmdb_disk.h"
-#include "store/member_file.h"
 
 namespace ticketd::server {
 

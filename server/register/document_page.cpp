@@ -2,8 +2,8 @@
 #include <string>
 
 #include "server/register/pages.h"
-#include "services/series/series_formats.h"
-#include "services/series/words.h"
+#include "services/series/text/views.h"
+#include "services/series/text/words.h"
 
 namespace ticketd::register_pages {
 

@@ -4,7 +4,7 @@
 
 #include "server/status/assets.h"
 #include "server/status/units.h"
-#include "services/series/words.h"
+#include "services/series/text/words.h"
 
 namespace ticketd::register_pages {
 

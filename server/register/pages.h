@@ -4,8 +4,8 @@
 #include <string>
 
 #include "server/register/layout.h"
-#include "services/series/accounts.h"
-#include "services/series/searches.h"
+#include "services/series/reads/accounts.h"
+#include "services/series/reads/searches.h"
 
 namespace ticketd::register_pages {
 

@@ -5,7 +5,7 @@
 #include <utility>
 #include <variant>
 
-#include "base/times.h"
+#include "base/text/times.h"
 #include "http/answers.h"
 #include "http/routes/series.h"
 #include "http/routes/series_csv.h"

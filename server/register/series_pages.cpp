@@ -7,7 +7,7 @@
 #include "server/register/pages.h"
 #include "server/status/chart.h"
 #include "server/status/units.h"
-#include "services/series/words.h"
+#include "services/series/text/words.h"
 
 namespace ticketd::register_pages {
 

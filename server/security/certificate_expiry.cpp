@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
-#include "base/logger.h"
+#include "base/log/logger.h"
 #include "net/tls/validity.h"
 
 namespace ticketd::server {

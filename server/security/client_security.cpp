@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/logger.h"
+#include "base/log/logger.h"
 #include "net/tls/validity.h"
 #include "server/security/security_check.h"
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/address.h"
-#include "base/logger.h"
+#include "base/log/logger.h"
 #include "net/tls/validity.h"
 
 namespace ticketd::server {

@@ -3,8 +3,8 @@
 #include <asio/post.hpp>
 #include <utility>
 
-#include "base/logger.h"
-#include "base/text_file.h"
+#include "base/log/logger.h"
+#include "base/text/text_file.h"
 #include "net/access/file.h"
 
 namespace ticketd::server {

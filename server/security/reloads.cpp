@@ -4,7 +4,7 @@
 
 #include <utility>
 
-#include "base/logger.h"
+#include "base/log/logger.h"
 
 namespace ticketd::server {
 

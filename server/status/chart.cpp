@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "base/times.h"
+#include "base/text/times.h"
 #include "server/status/units.h"
 
 namespace ticketd::status {

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <vector>
 
-#include "base/escaped.h"
-#include "base/times.h"
+#include "base/text/escaped.h"
+#include "base/text/times.h"
 #include "server/status/series.h"
 
 namespace ticketd::status {

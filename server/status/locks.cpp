@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "base/escaped.h"
-#include "base/json.h"
-#include "base/times.h"
+#include "base/text/escaped.h"
+#include "base/text/json.h"
+#include "base/text/times.h"
 #include "server/status/units.h"
 #include "server/status/view.h"
 

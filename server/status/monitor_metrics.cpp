@@ -3,7 +3,7 @@
 #include <map>
 #include <utility>
 
-#include "base/hex.h"
+#include "base/text/hex.h"
 #include "base/version.h"
 #include "server/status/health.h"
 #include "server/status/monitor.h"

@@ -2,7 +2,7 @@
 #include <memory>
 #include <utility>
 
-#include "base/times.h"
+#include "base/text/times.h"
 #include "http/exchange.h"
 #include "server/status/monitor.h"
 #include "server/status/page.h"

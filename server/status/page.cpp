@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "base/hex.h"
-#include "base/times.h"
+#include "base/text/hex.h"
+#include "base/text/times.h"
 #include "server/status/assets.h"
 #include "server/status/chart.h"
 #include "server/status/health.h"

@@ -4,11 +4,11 @@
 #include <optional>
 #include <utility>
 
-#include "base/json.h"
-#include "base/times.h"
+#include "base/text/json.h"
+#include "base/text/times.h"
 #include "server/status/units.h"
 #include "services/series/encoding.h"
-#include "services/series/words.h"
+#include "services/series/text/words.h"
 
 namespace ticketd::status {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <optional>
 
-#include "base/escaped.h"
+#include "base/text/escaped.h"
 
 namespace ticketd::status {
 

@@ -5,7 +5,7 @@
 #include <cmath>
 #include <cstdio>
 
-#include "base/times.h"
+#include "base/text/times.h"
 
 namespace ticketd::status {
 

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <map>
 
-#include "base/escaped.h"
-#include "base/hex.h"
-#include "base/json.h"
-#include "base/times.h"
+#include "base/text/escaped.h"
+#include "base/text/hex.h"
+#include "base/text/json.h"
+#include "base/text/times.h"
 #include "server/status/health.h"
 #include "server/status/tls_steps.h"
 #include "server/status/units.h"

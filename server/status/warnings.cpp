@@ -4,9 +4,9 @@
 #include <map>
 
 #include "base/durability.h"
-#include "base/escaped.h"
-#include "base/hex.h"
-#include "base/times.h"
+#include "base/text/escaped.h"
+#include "base/text/hex.h"
+#include "base/text/times.h"
 #include "server/status/health.h"
 #include "server/status/series.h"
 #include "server/status/units.h"

@@ -1,5 +1,7 @@
 ticketd_library(series
-  SOURCES accounts.cpp changes.cpp checks.cpp collisions.cpp date.cpp edits.cpp encoding.cpp
-          format.cpp insertion.cpp numbering.cpp open_series.cpp reads.cpp records.cpp refusals.cpp
-          scan.cpp searches.cpp series.cpp series_formats.cpp state_machine.cpp words.cpp
+  SOURCES checks.cpp encoding.cpp open_series.cpp records.cpp series.cpp state_machine.cpp
+          changes/changes.cpp changes/edits.cpp changes/insertion.cpp changes/refusals.cpp
+          numbering/collisions.cpp numbering/date.cpp numbering/format.cpp numbering/numbering.cpp
+          reads/accounts.cpp reads/reads.cpp reads/scan.cpp reads/searches.cpp
+          text/views.cpp text/words.cpp
   LINKS services raft metrics base)

@@ -4,11 +4,11 @@
 #include <string>
 #include <variant>
 
-#include "base/escaped.h"
-#include "base/text_file.h"
+#include "base/text/escaped.h"
+#include "base/text/text_file.h"
 #include "base/utf8.h"
-#include "services/series/numbering.h"
-#include "services/series/words.h"
+#include "services/series/numbering/numbering.h"
+#include "services/series/text/words.h"
 
 namespace ticketd::series {
 

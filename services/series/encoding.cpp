@@ -7,7 +7,7 @@
 #include "services/fields.h"
 #include "services/request_queue.h"
 #include "services/series/checks.h"
-#include "services/series/numbering.h"
+#include "services/series/numbering/numbering.h"
 
 namespace ticketd::series {
 

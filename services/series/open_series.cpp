@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "services/series/words.h"
+#include "services/series/text/words.h"
 
 namespace ticketd::series {
 

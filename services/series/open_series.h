@@ -8,7 +8,7 @@
 
 #include "base/check.h"
 #include "services/series/encoding.h"
-#include "services/series/numbering.h"
+#include "services/series/numbering/numbering.h"
 #include "services/series/records.h"
 #include "services/series/request.h"
 #include "services/state_store.h"

@@ -19,7 +19,7 @@
 #include <vector>
 
 #include "services/limits.h"
-#include "services/series/numbering.h"
+#include "services/series/numbering/numbering.h"
 
 namespace ticketd::series {
 

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "services/series/date.h"
+#include "services/series/numbering/date.h"
 
 namespace ticketd::series {
 

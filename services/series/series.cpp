@@ -7,8 +7,8 @@
 #include <variant>
 
 #include "base/metrics/page.h"
-#include "services/series/reads.h"
-#include "services/series/words.h"
+#include "services/series/reads/reads.h"
+#include "services/series/text/words.h"
 
 namespace ticketd::services {
 template class Proposer<series::Request, series::Outcome>;

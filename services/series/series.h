@@ -10,8 +10,8 @@
 #include <string>
 
 #include "services/leader_service.h"
+#include "services/series/reads/scan.h"
 #include "services/series/request.h"
-#include "services/series/scan.h"
 #include "services/series/state_machine.h"
 
 // Compiled once, in series.cpp, and not in every file that uses the service.

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "services/series/numbering.h"
-#include "services/series/reads.h"
+#include "services/series/numbering/numbering.h"
+#include "services/series/reads/reads.h"
 
 namespace ticketd::series {
 

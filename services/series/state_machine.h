@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "services/series/changes.h"
+#include "services/series/changes/changes.h"
 #include "services/series/encoding.h"
 #include "services/state_machine.h"
 

@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/log_event.h"
-#include "base/logger.h"
+#include "base/log/log_event.h"
+#include "base/log/logger.h"
 #include "store/files/durable.h"
 #include "store/files/file.h"
 #include "store/files/layout.h"

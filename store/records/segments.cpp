@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/hash.h"
-#include "base/hex.h"
+#include "base/text/hex.h"
 #include "services/limits.h"
 #include "store/records/change_format.h"
 #include "store/records/key_order.h"

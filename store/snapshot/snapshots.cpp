@@ -6,8 +6,8 @@
 
 #include "base/check.h"
 #include "base/hash.h"
-#include "base/log_event.h"
-#include "base/logger.h"
+#include "base/log/log_event.h"
+#include "base/log/logger.h"
 #include "services/limits.h"
 #include "store/files/durable.h"
 #include "store/files/layout.h"

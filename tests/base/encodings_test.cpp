@@ -2,8 +2,8 @@
 #include <doctest/doctest.h>
 
 #include "base/digest.h"
-#include "base/percent.h"
 #include "base/random.h"
+#include "base/text/percent.h"
 
 namespace ticketd {
 namespace {

@@ -1,4 +1,4 @@
-#include "base/log_writer.h"
+#include "base/log/log_writer.h"
 
 #include <doctest/doctest.h>
 #include <fcntl.h>

@@ -1,5 +1,5 @@
 // Times as text. The digest of a closed period covers them, so they must be the same everywhere.
-#include "base/times.h"
+#include "base/text/times.h"
 
 #include <doctest/doctest.h>
 #include <sys/mman.h>

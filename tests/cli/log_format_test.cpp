@@ -8,7 +8,7 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
-#include "base/log_event.h"
+#include "base/log/log_event.h"
 
 namespace ticketd::cli {
 namespace {

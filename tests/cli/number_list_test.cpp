@@ -3,8 +3,8 @@
 
 #include <doctest/doctest.h>
 
-#include "base/escaped.h"
 #include "base/random.h"
+#include "base/text/escaped.h"
 
 namespace ticketd::cli {
 namespace {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/digest.h"
-#include "services/series/series_formats.h"
+#include "services/series/text/views.h"
 #include "tests/cli/parsed.h"
 
 namespace ticketd::cli {

@@ -3,7 +3,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/escaped.h"
+#include "base/text/escaped.h"
 #include "cli/commands/commands.h"
 #include "tests/cli/captured.h"
 #include "tests/cli/scripted_cluster.h"

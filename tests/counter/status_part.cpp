@@ -1,6 +1,6 @@
 #include <string>
 
-#include "base/json.h"
+#include "base/text/json.h"
 #include "tests/counter/front_ends.h"
 
 namespace ticketd::counter {

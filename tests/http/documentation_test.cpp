@@ -10,7 +10,7 @@
 #include "http/openapi.h"
 #include "http/options.h"
 #include "http/status.h"
-#include "services/series/date.h"
+#include "services/series/numbering/date.h"
 #include "services/series/register.h"
 #include "services/series/request.h"
 #include "tests/difference.h"

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "http/routes/strict_parameters.h"
-#include "services/series/series_formats.h"
+#include "services/series/text/views.h"
 #include "tests/services/series/largest.h"
 
 namespace ticketd::http {

@@ -9,10 +9,10 @@
 #include "services/ticket/records.h"
 #include "store/files/durable.h"
 #include "store/files/layout.h"
+#include "store/files/member_file.h"
 #include "store/journaling/journal_format.h"
 #include "store/lmdb/schema.h"
 #include "store/lmdb/verify.h"
-#include "store/member_file.h"
 #include "store/worker.h"
 #include "tests/store/fixture.h"
 

@@ -12,7 +12,7 @@
 #include "store/files/durable.h"
 #include "store/lmdb/record_walk.h"
 #include "store/lmdb/schema.h"
-#include "store/read_only.h"
+#include "store/offline/read_only.h"
 #include "tests/store/fixture.h"
 
 namespace ticketd::store::testing {

@@ -8,8 +8,8 @@
 #include <string>
 
 #include "base/random.h"
-#include "store/checked_engine.h"
 #include "store/files/durable.h"
+#include "store/records/checked_engine.h"
 #include "tests/seed.h"
 #include "tests/store/fixture.h"
 #include "tests/store/map_table.h"

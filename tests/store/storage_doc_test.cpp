@@ -7,10 +7,10 @@
 
 #include "services/ticket/records.h"
 #include "store/files/layout.h"
+#include "store/files/member_file.h"
 #include "store/journaling/journal_format.h"
 #include "store/lmdb/log_table.h"
 #include "store/lmdb/schema.h"
-#include "store/member_file.h"
 #include "store/records/segments.h"
 #include "store/snapshot/backup_format.h"
 #include "store/snapshot/snapshot_format.h"

@@ -16,7 +16,7 @@
 #include "store/files/durable.h"
 #include "store/files/layout.h"
 #include "store/lmdb/verify.h"
-#include "store/read_only.h"
+#include "store/offline/read_only.h"
 #include "tests/store/fixture.h"
 
 namespace ticketd::store::testing {

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "services/series/reads.h"
+#include "services/series/reads/reads.h"
 #include "services/series/state_machine.h"
 #include "tests/services/map_records.h"
 

@@ -1,5 +1,5 @@
 // Dates, formats, and the checks of what clients send.
-#include "services/series/format.h"
+#include "services/series/numbering/format.h"
 
 #include <doctest/doctest.h>
 
@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "base/random.h"
-#include "base/times.h"
+#include "base/text/times.h"
 #include "services/series/checks.h"
-#include "services/series/collisions.h"
+#include "services/series/numbering/collisions.h"
 
 namespace ticketd::series {
 namespace {

@@ -4,9 +4,9 @@
 #include <string>
 #include <vector>
 
-#include "services/series/format.h"
+#include "services/series/numbering/format.h"
 #include "services/series/request.h"
-#include "services/series/words.h"
+#include "services/series/text/words.h"
 
 namespace ticketd::series::largest {
 

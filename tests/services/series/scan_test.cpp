@@ -7,8 +7,8 @@
 #include <random>
 #include <type_traits>
 
-#include "services/series/accounts.h"
-#include "services/series/searches.h"
+#include "services/series/reads/accounts.h"
+#include "services/series/reads/searches.h"
 #include "tests/seed.h"
 #include "tests/services/series/applied.h"
 

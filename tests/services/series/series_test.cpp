@@ -5,7 +5,7 @@
 
 #include <deque>
 
-#include "services/series/searches.h"
+#include "services/series/reads/searches.h"
 #include "tests/services/tree/alone.h"
 
 namespace ticketd::series {

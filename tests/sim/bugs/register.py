@@ -37,7 +37,7 @@ BUGS = (
         ), test=VIEWS),
     Bug("late-search-ends-without-a-name",
         "a late search ends its page before the next one has a place to begin", (
-            Edit("services/series/scan.cpp", "is_late && may_end_page()", "is_late"),
+            Edit("services/series/reads/scan.cpp", "is_late && may_end_page()", "is_late"),
         ), test="test_series"),
     Bug("download-passes-its-measured-end",
         "a take breaks off a download over HTTP/1.0", (
@@ -51,7 +51,7 @@ BUGS = (
         ), test=DOWNLOADS),
     Bug("last-period-decides-the-columns",
         "the CSV of a whole series shows imports only if its last period has some", (
-            Edit("services/series/series_formats.cpp",
+            Edit("services/series/text/views.cpp",
                  "has_imports_ = has_imports_ || period.contents.imported > 0",
                  "has_imports_ = period.contents.imported > 0"),
         ), test=VIEWS),

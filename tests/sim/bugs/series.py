@@ -3,12 +3,12 @@
 from .bug import Bug, Edit
 from .options import LOW_SPACE, SERIES_CLIENTS, SHORT
 
-CHANGES = "services/series/changes.cpp"
+CHANGES = "services/series/changes/changes.cpp"
 OPEN_SERIES = "services/series/open_series.cpp"
 
 BUGS = (
     Bug("series-link-forgotten", "a repeated take gets a second number", (
-        Edit("services/series/edits.cpp", "    insert_link(link,",
+        Edit("services/series/changes/edits.cpp", "    insert_link(link,",
              "    if (false) insert_link(link,"),), SERIES_CLIENTS),
     Bug("series-early-void-forgotten", "a void of a reference without a number is not recorded", (
         Edit(CHANGES, "    edits_.insert_link(link_key(series.stored.id, request.reference),\n"
@@ -64,7 +64,7 @@ BUGS = (
                  "std::all_of(requests.begin(), requests.begin() + 1,\n"),),
         (*SERIES_CLIENTS, "--faults", "upgrades", "--nodes", "3", "--operations", "1000")),
     Bug("new-format-may-collide", "a new format is accepted although it can print an issued text", (
-        Edit("services/series/refusals.cpp", "if (!series.stored.highest) return {};",
+        Edit("services/series/changes/refusals.cpp", "if (!series.stored.highest) return {};",
              "if (series.stored.id != kNumberMax) return {};"),), test="test_series"),
     Bug("series-totals-stale-after-snapshot",
         "a snapshot leaves the totals of series in memory unchanged", (
@@ -74,13 +74,13 @@ BUGS = (
         (*SHORT, "--series-clients", "2")),
     Bug("deleting-resumed-series-lowers-paused-count",
         "deleting a resumed series lowers the count of paused ones", (
-            Edit("services/series/changes.cpp",
+            Edit("services/series/changes/changes.cpp",
                  "if (!issues_numbers(series.stored)) --totals_",
                  "if (totals_.is_paused || !issues_numbers(series.stored)) --totals_"),),
         test="test_series"),
     Bug("second-pause-spares-resumed-series",
         "a recovery during a pause does not pause the series that were resumed", (
-            Edit("services/series/changes.cpp", "++totals_.pauses;",
+            Edit("services/series/changes/changes.cpp", "++totals_.pauses;",
                  "if (!totals_.is_paused) ++totals_.pauses;"),),
         test="tests/process/disaster_recovery_test.py"),
     Bug("series-command-forgets-unknown-attempt",
@@ -95,7 +95,7 @@ BUGS = (
         test="tests/process/series_check_and_resume_test.py"),
     Bug("first-void-taken-for-a-repetition",
         "while space is low, the void of an issued number succeeds, but changes nothing", (
-            Edit("services/series/reads.cpp", "return series.repeat(state, *voided);",
+            Edit("services/series/reads/reads.cpp", "return series.repeat(state, *voided);",
                  "{\n"
                  "    if (auto known = series.find(state, voided->reference)) {\n"
                  "      return with_document(Verdict::kRepeated, *known);\n"

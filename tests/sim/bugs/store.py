@@ -15,7 +15,7 @@ BUGS = (
              "  const Status matches = machines_->match(census_, header_.state.position);\n",
              "  const Status matches;\n"),)),
     Bug("missing-record-believed", "a record that is not found needs no check", (
-        Edit("store/checked_engine.cpp", "    if (!segment_ || key <= segment_->after",
+        Edit("store/records/checked_engine.cpp", "    if (!segment_ || key <= segment_->after",
              "    if (!table_->get(key)) return std::nullopt;\n"
              "    if (!segment_ || key <= segment_->after"),), DATA_ROT),
     Bug("checkpoint-approves-damage", "a checkpoint does not check the segment that it rewrites", (
@@ -24,11 +24,11 @@ BUGS = (
              "return intact.error();\n",
              "    (void)segment->read(table, before);\n"),), DATA_ROT),
     Bug("lists-believed", "lists and the filter's scan read the table unchecked", (
-        Edit("store/checked_engine.cpp",
+        Edit("store/records/checked_engine.cpp",
              "    return std::make_unique<CheckedWalk>(*table_, *segments_, range);",
              "    return table_->walk(range);"),), DATA_ROT),
     Bug("segment-rows-not-verified", "only a starting node finds a damaged row of a segment", (
-        Edit("store/checked_engine.cpp",
+        Edit("store/records/checked_engine.cpp",
              "  intact(Segments::load(*inner_.view(generation_), stored_->checksum()));\n", ""),
     ), DATA_ROT),
     Bug("recount-ignores-entries", "a verification ignores entries that are applied meanwhile", (
@@ -137,7 +137,7 @@ BUGS = (
                  "  merging_.add_walks(range, walks);"),),
         test="test_store_formats"),
     Bug("restore-stops-after-a-transaction", "only the first 8 MiB of a backup are loaded", (
-        Edit("store/restoration.cpp", "    count += records.size();\n",
+        Edit("store/offline/restoration.cpp", "    count += records.size();\n",
              "    return records.size();\n"),), test="test_replica_recovery"),
     Bug("failed-flush-repeated", "a flush that fails is tried once more", (
         Edit("store/files/file.cpp", "return ::fdatasync(descriptor_) == 0 ? 0 : errno;",

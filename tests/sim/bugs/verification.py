@@ -31,7 +31,7 @@ BUGS = (
     Bug("killed-check-finds-damage", "a check that is killed counts as crashed", (
         Edit("store/lmdb/verify.cpp", "is_crash(number)", "number != 0"),), test=STORE_TEST),
     Bug("checksums-cover-old-damage", "only the last step of a migration breaks the seal", (
-        Edit("store/checked_engine.cpp", "!batch.switch_to", "next->is_complete()"),
+        Edit("store/records/checked_engine.cpp", "!batch.switch_to", "next->is_complete()"),
     ), test=STORE_TEST),
     Bug("scrubber-skips-the-disk", "every other part of the disk is not compared with the cache", (
         Edit(SCRUBBER, "progress_.offset += steps_.scrubbed_bytes;",

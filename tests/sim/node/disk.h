@@ -10,10 +10,10 @@
 #include <utility>
 #include <vector>
 
-#include "store/checked_engine.h"
 #include "store/disk.h"
 #include "store/journaled_disk.h"
 #include "store/journaling/journal.h"
+#include "store/records/checked_engine.h"
 #include "tests/sim/node/durable_state.h"
 #include "tests/sim/node/engine.h"
 #include "tests/sim/node/executor.h"

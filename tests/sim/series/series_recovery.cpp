@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "replica/services.h"
-#include "services/series/reads.h"
+#include "services/series/reads/reads.h"
 #include "services/series/state_machine.h"
 #include "tests/sim/violation.h"
 

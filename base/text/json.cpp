@@ -1,0 +1,104 @@
+#include "base/text/json.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <nlohmann/json.hpp>
+
+#include "base/check.h"
+
+namespace ticketd {
+namespace {
+
+using nlohmann::ordered_json;
+
+std::string dumped(const ordered_json& value, int indent = -1) {
+  return value.dump(indent, ' ', false, ordered_json::error_handler_t::replace);
+}
+
+void append_quoted(std::string_view text, std::string& out) {
+  const auto is_plain = [](char c) { return c >= ' ' && c <= '~' && c != '"' && c != '\\'; };
+  if (std::ranges::all_of(text, is_plain)) {
+    out.append(1, '"').append(text).append(1, '"');
+  } else {
+    out += dumped(text);
+  }
+}
+
+/// The library's parse() with a callback would take quadratic time for a list of objects.
+struct FieldReader final : ordered_json::json_sax_t {
+  bool start_object(std::size_t /*size*/) override {
+    return !std::exchange(is_inside, true) || on_value(std::nullopt);
+  }
+  bool end_object() override { return true; }
+  bool key(std::string& name) override { return on_name(name); }
+
+  bool null() override { return true; }
+  bool string(std::string& value) override { return on_value(value); }
+  bool number_integer(std::int64_t value) override { return on_value(std::to_string(value)); }
+  bool number_unsigned(std::uint64_t value) override { return on_value(std::to_string(value)); }
+
+  bool number_float(double /*value*/, const std::string& /*text*/) override {
+    return on_value(std::nullopt);
+  }
+  bool boolean(bool /*value*/) override { return on_value(std::nullopt); }
+  bool binary(binary_t& /*value*/) override { return on_value(std::nullopt); }
+  bool start_array(std::size_t /*size*/) override { return on_value(std::nullopt); }
+  bool end_array() override { return false; }
+  bool parse_error(std::size_t /*position*/, const std::string& /*token*/,
+                   const ordered_json::exception& /*error*/) override {
+    return false;
+  }
+
+  std::function<bool(const std::string&)> on_name;
+  std::function<bool(std::optional<std::string_view>)> on_value;
+  bool is_inside = false;
+};
+
+}  // namespace
+
+Json::Json(double number) : text_(dumped(number)) {}
+
+Json::Json(std::string_view text) { append_quoted(text, text_); }
+
+Json::Json(std::initializer_list<std::pair<std::string_view, Json>> fields) : text_("{}") {
+  for (const auto& [name, value] : fields) add(name, value);
+}
+
+Json Json::object() { return Json(std::initializer_list<std::pair<std::string_view, Json>>()); }
+
+Json Json::array() {
+  Json json;
+  json.text_ = "[]";
+  return json;
+}
+
+void Json::reopen(char bracket) {
+  ENSURE_EQ(text_.back(), bracket);
+  text_.pop_back();
+  if (text_.size() > 1) text_ += ',';
+}
+
+void Json::add(std::string_view name, const Json& value) {
+  reopen('}');
+  append_quoted(name, text_);
+  text_.append(1, ':').append(value.text_).append(1, '}');
+}
+
+void Json::push_back(const Json& element) {
+  reopen(']');
+  text_.append(element.text_).append(1, ']');
+}
+
+std::string Json::indented() const {
+  return dumped(ordered_json::parse(std::string_view(text_)), 2);
+}
+
+bool read_json_fields(std::string_view text, const std::function<bool(const std::string&)>& on_name,
+                      const std::function<bool(std::optional<std::string_view>)>& on_value) {
+  FieldReader reader;
+  reader.on_name = on_name;
+  reader.on_value = on_value;
+  return ordered_json::sax_parse(text, &reader);
+}
+
+}  // namespace ticketd

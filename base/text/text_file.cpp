@@ -1,0 +1,166 @@
+#include "base/text/text_file.h"
+
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstdint>
+#include <cstdio>
+#include <cstring>
+
+#include "base/text/escaped.h"
+
+namespace ticketd {
+namespace {
+
+void append_utf8(std::string& text, std::uint32_t character) {
+  constexpr std::uint32_t kLeads[] = {0, 0xc0, 0xe0, 0xf0};
+  int more = character < 0x80 ? 0 : character < 0x800 ? 1 : character < 0x10000 ? 2 : 3;
+  text += static_cast<char>(kLeads[more] | character >> (6 * more));
+  while (more-- > 0) text += static_cast<char>(0x80 | (character >> (6 * more) & 0x3f));
+}
+
+Result<std::string> from_utf16(std::string_view bytes, bool is_big_endian) {
+  const Error invalid{"the file begins as UTF-16, but is truncated or mixed: save it as UTF-8"};
+  if (bytes.size() % 2 != 0) return invalid;
+  std::string text;
+  std::uint32_t high_surrogate = 0;
+  for (std::size_t at = 0; at < bytes.size(); at += 2) {
+    const std::uint32_t first = static_cast<unsigned char>(bytes[at]);
+    const std::uint32_t second = static_cast<unsigned char>(bytes[at + 1]);
+    const std::uint32_t unit = is_big_endian ? first << 8 | second : second << 8 | first;
+    const bool is_low_surrogate = (unit & 0xfc00) == 0xdc00;
+    if (is_low_surrogate != (high_surrogate != 0)) return invalid;
+    if (is_low_surrogate) {
+      append_utf8(text, 0x10000 + ((high_surrogate & 0x3ff) << 10 | (unit & 0x3ff)));
+      high_surrogate = 0;
+    } else if ((unit & 0xfc00) == 0xd800) {
+      high_surrogate = unit;
+    } else {
+      append_utf8(text, unit);
+    }
+  }
+  if (high_surrogate != 0) return invalid;
+  return text;
+}
+
+}  // namespace
+
+Result<TextFile> TextFile::open(const std::string& path, std::size_t bytes_max) {
+  std::FILE* const opened = std::fopen(path.c_str(), "re");
+  if (opened == nullptr) return Error{"cannot open '" + path + "': " + std::strerror(errno)};
+  TextFile file;
+  file.path_ = path;
+  file.file_.reset(opened, [](std::FILE* each) { std::fclose(each); });
+  file.bytes_max_ = bytes_max;
+  if (struct stat status{}; ::fstat(::fileno(opened), &status) == 0 && S_ISREG(status.st_mode)) {
+    file.size_ = static_cast<std::size_t>(status.st_size);
+  }
+  if (Status fits = file.check_size(); !fits) return fits.error();
+  return file;
+}
+
+Status TextFile::check_size() const {
+  if (size() <= bytes_max_) return {};
+  return Error{"'" + path_ + "' is larger than " + std::to_string(bytes_max_ >> 20) +
+               " MiB: check that it is the right file"};
+}
+
+Result<std::string> TextFile::read(std::size_t bytes) {
+  std::string text;
+  std::array<char, 4096> part{};
+  while (const std::size_t count =
+             std::fread(part.data(), 1, std::min(part.size(), bytes - text.size()), file_.get())) {
+    text.append(part.data(), count);
+    bytes_read_ += count;
+    if (Status fits = check_size(); !fits) return fits.error();
+  }
+  if (std::ferror(file_.get()) != 0) {
+    return Error{"cannot read '" + path_ + "': " + std::strerror(errno)};
+  }
+  return text;
+}
+
+Result<std::string> read_text_file(const std::string& path, std::size_t bytes_max) {
+  Result<TextFile> file = TextFile::open(path, bytes_max);
+  return file ? file->read(std::string::npos) : file.error();
+}
+
+bool is_utf16(std::string_view beginning) {
+  // Without a byte order mark, UTF-16 shows in the zero byte of its first ASCII character.
+  const bool has_zero = beginning.size() >= 2 && (beginning[0] == '\0') != (beginning[1] == '\0');
+  return has_zero || beginning.starts_with("\xff\xfe") || beginning.starts_with("\xfe\xff");
+}
+
+Result<std::string> plain_text(std::string_view saved) {
+  Result<std::string> converted = std::string();
+  if (is_utf16(saved)) {
+    converted = from_utf16(saved, saved[0] == '\0' || saved.starts_with("\xfe\xff"));
+    if (!converted) return converted;
+    saved = *converted;
+  }
+  if (saved.starts_with("\xef\xbb\xbf")) saved.remove_prefix(3);
+  return with_line_feeds(saved);
+}
+
+std::string with_line_feeds(std::string_view saved) {
+  std::string text;
+  text.reserve(saved.size());
+  while (!saved.empty()) {
+    const std::size_t end = std::min(saved.find('\r'), saved.size());
+    text += saved.substr(0, end);
+    if (end < saved.size()) text += '\n';
+    saved.remove_prefix(
+        std::min(end + (saved.substr(end).starts_with("\r\n") ? 2 : 1), saved.size()));
+  }
+  return text;
+}
+
+std::string_view hidden_blank_in(std::string_view text) {
+  // Ranges of characters in UTF-8, which sorts like the code points. The joiners U+200C and U+200D
+  // are missing because some scripts need them.
+  constexpr std::string_view kRanges[][2] = {
+      {"\xc2\xa0", "\xc2\xa0"},           // no-break space
+      {"\xc2\xad", "\xc2\xad"},           // soft hyphen
+      {"\xe2\x80\x80", "\xe2\x80\x8b"},   // spaces of various widths
+      {"\xe2\x80\x8e", "\xe2\x80\x8f"},   // direction marks
+      {"\xe2\x80\xa8", "\xe2\x80\xaf"},   // line separators, more marks, narrow no-break space
+      {"\xe2\x81\x9f", "\xe2\x81\xa0"},   // mathematical space, word joiner
+      {"\xef\xbb\xbf", "\xef\xbb\xbf"}};  // byte order mark
+  // The ideographic space is common between Japanese words, so it counts only at the ends.
+  constexpr std::string_view kIdeographic = "\u3000";
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    if (static_cast<unsigned char>(text[at]) < 0xc2) continue;
+    const std::string_view rest = text.substr(at);
+    if (rest == kIdeographic || (at == 0 && rest.starts_with(kIdeographic))) {
+      return rest.substr(0, kIdeographic.size());
+    }
+    for (const auto& [first, last] : kRanges) {
+      const std::string_view character = rest.substr(0, first.size());
+      if (character >= first && character <= last) return character;
+    }
+  }
+  return {};
+}
+
+std::string escaped_with_blanks(std::string_view text) {
+  std::string shown;
+  for (std::string_view blank; !(blank = hidden_blank_in(text)).empty();) {
+    const auto at = static_cast<std::size_t>(blank.data() - text.data());
+    shown += escaped(text.substr(0, at));
+    // A single byte of a longer character is not UTF-8, so escaped() prints it as \xHH.
+    for (const char& byte : blank) shown += escaped({&byte, 1});
+    text.remove_prefix(at + blank.size());
+  }
+  return shown + escaped(text);
+}
+
+bool has_typographic_quote(std::string_view text) {
+  constexpr std::string_view kQuotes[] = {"\u2018", "\u2019", "\u201a", "\u201c",
+                                          "\u201d", "\u201e", "\u00ab", "\u00bb"};
+  return std::any_of(std::begin(kQuotes), std::end(kQuotes),
+                     [&](std::string_view quote) { return text.starts_with(quote); });
+}
+
+}  // namespace ticketd

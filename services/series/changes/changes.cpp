@@ -1,0 +1,341 @@
+#include "services/series/changes/changes.h"
+
+#include <optional>
+#include <string>
+#include <type_traits>
+#include <utility>
+#include <variant>
+
+#include "base/check.h"
+#include "services/series/changes/insertion.h"
+#include "services/series/changes/refusals.h"
+#include "services/series/text/words.h"
+
+namespace ticketd::series {
+
+namespace {
+
+/// Applies the requests of one batch.
+class Execution {
+ public:
+  Execution(services::StateStore& state, const Batch& batch)
+      : edits_(state, batch), state_(state), batch_(batch), totals_(edits_.totals()) {}
+
+  Effects run() {
+    Effects effects;
+    effects.decisions.reserve(batch_.requests.size());
+    for (const Request& request : batch_.requests) {
+      effects.decisions.push_back(
+          std::visit([this](const auto& typed) { return dispatch(typed); }, request));
+    }
+    effects.series = edits_.finish();
+    effects.totals = totals_;
+    effects.taken = taken_;
+    return effects;
+  }
+
+ private:
+  template <class Typed>
+  Decision dispatch(const Typed& request) {
+    if constexpr (requires { this->apply(request); }) {
+      return apply(request);
+    } else if constexpr (requires(OpenSeries & series) { this->apply(series, request); }) {
+      std::optional<OpenSeries>& series = edits_.series_named(request.series);
+      if (!series) return no_series(request.series);
+      if constexpr (std::is_same_v<Typed, Take>) {
+        if (auto refusal = series->refuse_period(request)) return *std::move(refusal);
+      } else if constexpr (!std::is_same_v<Typed, Close> && requires { request.period; }) {
+        if (auto refusal = series->refuse_period(request.period)) return *std::move(refusal);
+      }
+      return apply(*series, request);
+    } else {
+      UNREACHABLE("a read in the log");
+    }
+  }
+
+  Outcome with_summary(Verdict verdict, const OpenSeries& series) const {
+    return {.verdict = verdict, .series = {series.summary(totals_)}};
+  }
+  Outcome paused(const OpenSeries& series) const {
+    return {Verdict::kPaused, pause_text(series.summary(totals_))};
+  }
+  bool issues_numbers(const StoredSeries& series) const {
+    return !series.is_paused(totals_) && !series.is_paused_by_operator;
+  }
+
+  // --- Definitions -------------------------------------------------------------------------------
+
+  Outcome apply(const Declare& declare) {
+    std::optional<OpenSeries>& series = edits_.series_named(declare.series);
+    if (series && series->has_had(declare)) return with_summary(Verdict::kRepeated, *series);
+    if (auto refusal = refuse_declaration(series, declare)) return *std::move(refusal);
+    if (!series) {
+      series.emplace(declare.series, StoredSeries{.id = totals_.next_id++});
+      ++totals_.series;
+      if (series->stored.is_paused(totals_)) ++totals_.paused_series;
+    }
+    return define(*series, applied_to(series->stored.definition, declare));
+  }
+
+  Outcome apply(OpenSeries& series, const Reformat& request) {
+    StoredSeries& stored = series.stored;
+    Definition wanted = stored.definition;
+    wanted.format = request.format;
+    wanted.max = request.max.value_or(wanted.max);
+    if (wanted == stored.definition && request.restart.value_or(wanted.restart) == wanted.restart) {
+      return with_summary(Verdict::kRepeated, series);
+    }
+    if (auto refusal = refuse_reformat(edits_, series, wanted, request.restart)) {
+      return *std::move(refusal);
+    }
+    stored.earlier.push_back(stored.definition);
+    return define(series, wanted);
+  }
+
+  Outcome define(OpenSeries& series, const Definition& definition) {
+    StoredSeries& stored = series.stored;
+    stored.definition = definition;
+    series.numbering = Numbering(definition, stored.earlier);
+    edits_.end_warnings(series, [&definition](const Place& full) {
+      return !is_nearly_full(definition, full.number);
+    });
+    if (stored.highest && series.numbering.is_period(stored.last_period) &&
+        !edits_.is_closed(series, stored.last_period)) {
+      edits_.watch_range(series, {stored.last_period, stored.last});
+    }
+    return with_summary(Verdict::kDone, series);
+  }
+
+  /// The periods and links of the series stay, but nothing refers to their id anymore.
+  Outcome apply(OpenSeries& series, const Delete& request) {
+    if (!series.stored.counts.is_empty()) {
+      return conflict(name_of(series) + " has issued numbers, so it cannot be deleted");
+    }
+    if (series.stored.has_closed) {
+      return conflict(name_of(series) + " has closed numbers, so it cannot be deleted");
+    }
+    --totals_.series;
+    if (!issues_numbers(series.stored)) --totals_.paused_series;
+    if (series.stored.is_paused_by_operator) --totals_.series_paused_by_operator;
+    forget_nearly_full(series, "");
+    edits_.series_named(request.series).reset();
+    return {};
+  }
+
+  // --- Takes and voids ---------------------------------------------------------------------------
+
+  Decision apply(OpenSeries& series, const Take& take) {
+    const Key link = link_key(series.stored.id, take.reference);
+    if (state_.find(link)) return series.repeat(state_, take).value();
+    if (auto refusal = refuse_date(series, take.date, batch_.wall_clock_s))
+      return *std::move(refusal);
+    Place place{series.period_of(take)};
+    if (edits_.is_closed(series, place.period)) return closed(series, place.period);
+    if (!issues_numbers(series.stored)) return paused(series);
+    const std::optional<StoredPeriod>& period = edits_.period_of(series, place.period);
+    if (series.stored.definition.has_ordered_dates && period &&
+        take.date < period->contents.latest_date) {
+      return date_out_of_order(series, period->contents.latest_date);
+    }
+    place.number = edits_.next_number(series, place.period);
+    if (place.number > series.stored.definition.max) return reached_max(series, place.period);
+    const Imprint imprint{take.date, series.numbering.current_format()};
+    edits_.set_last(series, place, imprint, true);
+    edits_.put_line(series, place,
+                    {.packed_reference = std::string(link.rest()),
+                     .recorded = edits_.stamp(take.user),
+                     .imprint = imprint,
+                     .fingerprint = PackedFingerprint::of(take.fingerprint)});
+    ++taken_;
+    return NewNumber{place.number, imprint.format};
+  }
+
+  Outcome apply(OpenSeries& series, const Void& request) {
+    if (auto decided = series.repeat(state_, request)) return *std::move(decided);
+    if (const std::optional<Document> known = series.find(state_, request.reference)) {
+      return make_void(series, {known->period, *known->number}, request.reason, request.user);
+    }
+    const std::optional<Place> place = series.number_like(request.reference);
+    if (batch_.version > 1 && place) {
+      const std::optional<StoredPeriod>& period = edits_.period_of(series, place->period);
+      if (period && place->number <= period->last) {
+        return number_is_no_reference(series, request.reference, place->period);
+      }
+    }
+    // The reference may have a number that `resume` has yet to bring back.
+    if (series.stored.is_paused(totals_)) return paused(series);
+    edits_.insert_link(link_key(series.stored.id, request.reference),
+                       {.reason = request.reason, .voided = edits_.stamp(request.user)});
+    return with_document(Verdict::kDone, series.find(state_, request.reference).value());
+  }
+
+  Outcome apply(OpenSeries& series, const VoidNumber& request) {
+    const std::optional<PrintedNumber> printed = series.numbering.read(request.text);
+    std::optional<Document> known =
+        printed ? series.find_number(state_, edits_.period_of(series, printed->place.period),
+                                     printed->place, request.text)
+                : std::nullopt;
+    if (!known) {
+      if (series.stored.is_paused(totals_)) return paused(series);
+      return {Verdict::kNoNumber, no_number_text(request.text, series.summary(totals_))};
+    }
+    if (known->state == State::kVoid) return with_document(Verdict::kRepeated, *std::move(known));
+    if (known->reference.empty()) {
+      return conflict(known->text + " has no document in the register, so it cannot be voided");
+    }
+    return make_void(series, printed->place, request.reason, request.user);
+  }
+
+  /// Requires that the number is issued.
+  Outcome make_void(OpenSeries& series, const Place& place, const std::string& reason,
+                    const std::string& user) {
+    if (edits_.is_closed(series, place.period)) return closed(series, place.period);
+    const auto issued =
+        find_record<Line>(state_, line_key(series.stored.id, place.period, place.number));
+    Line line = issued.value();
+    line.state = State::kVoid;
+    line.reason = reason;
+    line.voided = edits_.stamp(user);
+    edits_.put_line(series, place, line, issued);
+    return with_document(Verdict::kDone, series.document(place.period, place.number, line));
+  }
+
+  // --- Periods -----------------------------------------------------------------------------------
+
+  Outcome apply(OpenSeries& series, const Continue& request) {
+    return continue_after(series, request, std::nullopt);
+  }
+
+  Outcome apply(OpenSeries& series, const Correct& request) {
+    return continue_after(series, {request.series, request.period, request.last, request.user},
+                          request.instead_of);
+  }
+
+  Outcome continue_after(OpenSeries& series, const Continue& request,
+                         std::optional<std::uint64_t> instead_of) {
+    std::optional<StoredPeriod>& period = edits_.period_of(series, request.period);
+    StoredSeries& stored = series.stored;
+    const bool is_at_start = request.last + 1 == stored.definition.start;
+    const bool is_known = period && period->before ? period->before == request.last : is_at_start;
+    if (!is_known) {
+      if (edits_.is_closed(series, request.period)) return closed(series, request.period);
+      auto refusal = refuse_continuation(series, period, request, instead_of);
+      if (refusal) return *std::move(refusal);
+      if (!series.numbering.has_periods()) stored.highest.reset();
+      if (is_at_start) {  // the period has no number anymore
+        period.reset();
+        if (stored.last_period == request.period) stored.last_period.clear();
+        forget_nearly_full(series, request.period);
+      } else {
+        const Imprint imprint{.format = series.numbering.current_format()};
+        StoredPeriod& continued =
+            edits_.set_last(series, {request.period, request.last}, imprint, false);
+        continued.before = request.last;
+        continued.continued = edits_.stamp(request.user);
+        continued.before_format = imprint.format;
+      }
+    }
+    Outcome outcome = with_summary(is_known ? Verdict::kRepeated : Verdict::kDone, series);
+    Summary& summary = outcome.series.front();
+    summary.last_period = request.period;
+    summary.last_text = period ? series.period(request.period, *period).last_text : "";
+    return outcome;
+  }
+
+  Outcome apply(OpenSeries& series, const Add& add) { return apply_insertion(edits_, series, add); }
+
+  Outcome apply(OpenSeries& series, const Insert& insert) {
+    return apply_insertion(edits_, series, insert);
+  }
+
+  Outcome apply(OpenSeries& series, const Close& close) {
+    std::optional<StoredPeriod>& period = edits_.period_of(series, close.period);
+    const bool is_repeated = edits_.is_closed(series, close.period);
+    // The register may still lack numbers and voids, which a closed period could never get.
+    if (!is_repeated && !close.is_restored && series.stored.is_paused(totals_))
+      return paused(series);
+    if (auto refusal = refuse_closing(series, period, close)) return *std::move(refusal);
+    if (!is_repeated) {
+      (close.period.empty() ? series.stored.closed : period->closed) = edits_.stamp(close.user);
+      series.stored.has_closed = true;
+      forget_nearly_full(series, close.period);
+    }
+    Outcome outcome = with_summary(is_repeated ? Verdict::kRepeated : Verdict::kDone, series);
+    if (close.last) outcome.periods.push_back(series.period(close.period, *period));
+    return outcome;
+  }
+
+  /// An empty label stands for all periods.
+  void forget_nearly_full(OpenSeries& series, const std::string& label) {
+    edits_.end_warnings(
+        series, [&label](const Place& full) { return label.empty() || full.period == label; });
+  }
+
+  // --- Pauses ------------------------------------------------------------------------------------
+
+  Outcome apply(OpenSeries& series, const SetPause& request) {
+    StoredSeries& stored = series.stored;
+    const bool needs_list = stored.is_paused(totals_);
+    if (needs_list && !request.is_paused) return conflict(pause_text(series.summary(totals_)));
+    if (std::exchange(stored.is_paused_by_operator, request.is_paused) == request.is_paused) {
+      return with_summary(Verdict::kRepeated, series);
+    }
+    const auto change = [&request](std::uint64_t& count) { request.is_paused ? ++count : --count; };
+    change(totals_.series_paused_by_operator);
+    if (!needs_list) change(totals_.paused_series);
+    return with_summary(Verdict::kDone, series);
+  }
+
+  Outcome apply(OpenSeries& series, const Resume& /*resume*/) {
+    if (!series.stored.is_paused(totals_)) return {Verdict::kRepeated};
+    series.stored.resumed = totals_.pauses;
+    if (issues_numbers(series.stored)) --totals_.paused_series;
+    return {};
+  }
+
+  Outcome apply(const ResumeAll& /*resume*/) {
+    totals_.paused_series = totals_.series_paused_by_operator;
+    return {std::exchange(totals_.is_paused, false) ? Verdict::kDone : Verdict::kRepeated};
+  }
+
+  Outcome apply(const Pause& /*pause*/) {
+    ++totals_.pauses;
+    if (batch_.version > 1) totals_.paused_s = batch_.wall_clock_s;
+    totals_.is_paused = true;
+    totals_.paused_series = totals_.series;
+    return {};
+  }
+
+  Edits edits_;
+  const services::StateStore& state_;
+  const Batch& batch_;
+  Totals& totals_;
+  std::uint64_t taken_ = 0;
+};
+
+}  // namespace
+
+Effects apply_batch(services::StateStore& state, const Batch& batch) {
+  return Execution(state, batch).run();
+}
+
+Outcome outcome_of(const Batch& batch, const Effects& effects, std::size_t index) {
+  const Decision& decision = effects.decisions.at(index);
+  if (const auto* complete = std::get_if<Outcome>(&decision)) return *complete;
+  const auto [number, format] = std::get<NewNumber>(decision);
+  const auto& take = std::get<Take>(batch.requests[index]);
+  // A series that has issued a number keeps its periods and all its formats.
+  const OpenSeries& series = effects.series.at(take.series).value();
+  Outcome outcome;
+  Document& document = outcome.documents.emplace_back();
+  document.reference = take.reference;
+  document.period = series.period_of(take);
+  document.number = number;
+  document.text = series.numbering.text(document.period, number, {take.date, format});
+  document.recorded = {batch.wall_clock_s, take.user};
+  document.date = take.date;
+  document.fingerprint = take.fingerprint;
+  return outcome;
+}
+
+}  // namespace ticketd::series

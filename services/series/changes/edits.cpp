@@ -1,0 +1,174 @@
+#include "services/series/changes/edits.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "services/series/reads/reads.h"
+
+namespace ticketd::series {
+
+namespace {
+
+constexpr std::uint64_t kSampleAgeS = 86'400;
+/// What LMDB adds to a record, and how full its pages are. Lines are appended, but links arrive in
+/// random order.
+constexpr std::uint64_t kRecordOverheadBytes = 11;
+constexpr std::uint64_t kLinkPagePercent = 69;
+
+}  // namespace
+
+Edits::Edits(services::StateStore& state, const Batch& batch)
+    : state_(state), batch_(batch), totals_(totals_of(state)), bytes_before_(totals_.bytes) {}
+
+Edits::SeriesByName Edits::finish() {
+  if (totals_.bytes != bytes_before_) take_sample();
+  for (const auto& [name, series] : series_) {
+    write(series_key(name), series ? std::optional(encode(series->stored)) : std::nullopt);
+  }
+  write_periods();
+  write(kTotalsKey, encode(totals_));
+  return std::move(series_);
+}
+
+std::optional<OpenSeries>& Edits::series_named(const std::string& name) {
+  const auto [at, is_new] = series_.try_emplace(name);
+  if (!is_new) return at->second;
+  auto stored = find_record<StoredSeries>(state_, series_key(name));
+  if (stored) at->second.emplace(name, *std::move(stored));
+  return at->second;
+}
+
+std::optional<StoredPeriod>& Edits::period_of(const OpenSeries& series, std::string_view label) {
+  const std::uint64_t id = series.stored.id;
+  if (recent_.period == nullptr || recent_.id != id || recent_.label != label) {
+    const auto [at, is_new] = periods_.try_emplace(period_key(id, label));
+    if (is_new) at->second = find_record<StoredPeriod>(state_, at->first);
+    recent_ = {id, std::string(label), &at->second};
+  }
+  return *recent_.period;
+}
+
+std::uint64_t Edits::next_number(const OpenSeries& series, std::string_view label) {
+  const std::optional<StoredPeriod>& period = period_of(series, label);
+  return period ? period->last + 1 : series.stored.definition.start;
+}
+
+bool Edits::is_closed(const OpenSeries& series, std::string_view label) {
+  const std::optional<StoredPeriod>& period = period_of(series, label);
+  return series.stored.closed || (period && period->closed);
+}
+
+std::optional<std::vector<Place>> Edits::last_numbers(const OpenSeries& series) {
+  write_periods();
+  const services::Range range = periods_for_reformat(series.stored.id);
+  std::vector<Place> lasts;
+  for (const auto& [key, value] : state_.list(range)) {
+    lasts.push_back({key.substr(range.prefix.size()), decode_record<StoredPeriod>(value)->last});
+  }
+  return lasts.size() < range.limit ? std::optional(std::move(lasts)) : std::nullopt;
+}
+
+StoredPeriod& Edits::set_last(OpenSeries& series, const Place& place, Imprint imprint,
+                              bool is_current) {
+  const auto& [label, last] = place;
+  std::optional<StoredPeriod>& period = period_of(series, label);
+  if (!period && series.numbering.restarts()) {
+    end_warnings(series, [&place](const Place& full) { return full.period < place.period; });
+  }
+  if (!period) period.emplace();
+  period->last = last;
+  period->last_imprint = imprint;
+  StoredSeries& stored = series.stored;
+  if (is_current || !stored.highest || label >= stored.last_period) {
+    stored.last_period = label;
+    stored.last = last;
+    stored.last_imprint = imprint;
+  }
+  stored.highest = std::max(stored.highest.value_or(0), last);
+  watch_range(series, place);
+  return *period;
+}
+
+void Edits::watch_range(OpenSeries& series, const Place& last) {
+  end_warnings(series, [&last](const Place& full) { return full.period == last.period; });
+  if (batch_.version == 1 || !is_nearly_full(series.stored.definition, last.number)) return;
+  std::vector<Place>& all = series.stored.nearly_full;
+  if (all.empty()) ++totals_.nearly_full_series;
+  if (all.size() == kNearlyFullPeriodsMax) all.erase(all.begin());
+  all.push_back(last);
+}
+
+void Edits::end_warnings(OpenSeries& series, const std::function<bool(const Place&)>& is_ended) {
+  std::vector<Place>& all = series.stored.nearly_full;
+  if (all.empty()) return;
+  std::erase_if(all, is_ended);
+  if (all.empty()) --totals_.nearly_full_series;
+}
+
+void Edits::put_line(OpenSeries& series, const Place& place, const Line& line,
+                     const std::optional<Line>& known) {
+  StoredSeries& stored = series.stored;
+  StoredPeriod& period = period_of(series, place.period).value();
+  const Key key = line_key(stored.id, place.period, place.number);
+  known ? write(key, encode(line)) : insert(key, encode(line));
+  if (!line.packed_reference.empty() && (!known || known->packed_reference.empty())) {
+    Key link(kLinkTag, stored.id);
+    link.append(line.packed_reference);
+    insert_link(link, {place.number, place.period});
+  }
+  if (known) count(series, period, *known, false);
+  count(series, period, line, true);
+  period.contents.latest_date = std::max(period.contents.latest_date, line.date());
+  if (!line.fingerprint.bytes.empty()) period.contents.has_fingerprints = true;
+  if (place.number != period.last) return;
+  period.last_imprint = line.imprint;
+  if (place.period == stored.last_period) stored.last_imprint = line.imprint;
+}
+
+void Edits::insert_link(std::string_view key, const Link& link) {
+  insert(key, encode(link), kLinkPagePercent);
+}
+
+void Edits::write(std::string_view key, std::optional<std::string> value) {
+  const std::optional<std::string> before = state_.find(key);
+  if (before != value) state_.change(key, before, std::move(value));
+}
+
+void Edits::write_periods() {
+  for (const auto& [key, period] : periods_) {
+    write(key, period ? std::optional(encode(*period)) : std::nullopt);
+  }
+}
+
+void Edits::insert(std::string_view key, std::string value, std::uint64_t page_percent) {
+  totals_.bytes += (key.size() + value.size() + kRecordOverheadBytes) * 100 / page_percent;
+  state_.change(key, std::nullopt, std::move(value));
+}
+
+void Edits::count(OpenSeries& series, StoredPeriod& period, const Line& line, bool is_added) {
+  const auto change = [is_added](std::uint64_t& count) { is_added ? ++count : --count; };
+  if (line.state == State::kGap) return change(period.contents.gaps);
+  if (line.is_imported) change(period.contents.imported);
+  for (Counts* counts : {&period.counts, &series.stored.counts, &totals_.counts}) {
+    change(line.state == State::kIssued ? counts->issued
+           : line.state == State::kVoid ? counts->voids
+                                        : counts->lost);
+  }
+}
+
+void Edits::take_sample() {
+  const Sample now{batch_.wall_clock_s, bytes_before_};
+  const bool was_clock_ahead =
+      now.time_s < totals_.older.time_s ||
+      (batch_.version > 1 && now.time_s + kSampleAgeS < totals_.newer.time_s);
+  if (now.bytes == 0 || was_clock_ahead) {
+    totals_.older = totals_.newer = now;
+    totals_.oldest = {};
+  }
+  if (now.time_s >= totals_.newer.time_s + kSampleAgeS) {
+    if (batch_.version > 1) totals_.oldest = totals_.older;
+    totals_.older = std::exchange(totals_.newer, now);
+  }
+}
+
+}  // namespace ticketd::series

@@ -1,0 +1,189 @@
+#include "services/series/changes/insertion.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "services/series/changes/refusals.h"
+#include "services/series/text/words.h"
+
+namespace ticketd::series {
+
+namespace {
+
+struct NewLine {
+  std::uint64_t number = 0;
+  Line line;
+};
+
+/// Inserts lines into one period: all of them, or none.
+class Insertion {
+ public:
+  Insertion(Edits& edits, OpenSeries& series, const std::string& label, Source source)
+      : edits_(edits),
+        series_(series),
+        label_(label),
+        source_(source),
+        period_(edits.period_of(series, label)) {}
+
+  Outcome run(const std::vector<NewLine>& lines) {
+    const bool lowers_before = source_ != Source::kList && period_ && !lines.empty() &&
+                               period_->before >= lines.front().number;
+    if (auto refusal = refuse(lines, lowers_before)) return *std::move(refusal);
+    for (const auto& [number, line] : lines) {
+      const std::optional<Line> known = line_at(number);
+      if (!changes(number, known, line)) continue;
+      const Place place{label_, number};
+      if (number == edits_.next_number(series_, label_)) {
+        edits_.set_last(series_, place, line.imprint, false);
+      }
+      edits_.put_line(series_, place, line, known);
+    }
+    if (lowers_before) {
+      const std::uint64_t first = lines.front().number;
+      period_->before =
+          first > series_.stored.definition.start ? std::optional(first - 1) : std::nullopt;
+    }
+    return {};
+  }
+
+  /// Restores the line that stands for the numbers from before ticketd.
+  Outcome restore_before(const NewLine& before) {
+    if (edits_.is_closed(series_, label_)) return closed(series_, label_);
+    if (!period_ || period_->before != before.number) {
+      return conflict(name_of(series_, label_) + " does not continue after " + text_of(before));
+    }
+    period_->continued = before.line.recorded;
+    period_->before_format = before.line.imprint.format;
+    if (period_->last != before.number) return {};
+    period_->last_imprint = period_->line_before().imprint;
+    if (label_ == series_.stored.last_period) series_.stored.last_imprint = period_->last_imprint;
+    return {};
+  }
+
+ private:
+  std::optional<Line> line_at(std::uint64_t number) const {
+    return find_record<Line>(edits_.state(), line_key(series_.stored.id, label_, number));
+  }
+  std::string text_of(const NewLine& added) const {
+    return series_.numbering.text(label_, added.number, added.line.imprint);
+  }
+
+  bool changes(std::uint64_t number, const std::optional<Line>& known, const Line& line) const {
+    if (!known) return true;
+    if (source_ != Source::kRegister)
+      return known->state > State::kVoid && line.state <= State::kVoid;
+    // The records may differ although the lines do not, because two formats can print one text.
+    return series_.document(label_, number, *known) != series_.document(label_, number, line);
+  }
+
+  /// If `lowers_before` is true, the first lines must lead up to the last number from before
+  /// ticketd.
+  std::optional<Outcome> refuse(const std::vector<NewLine>& lines, bool lowers_before) {
+    const Definition& definition = series_.stored.definition;
+    const std::uint64_t after_last = edits_.next_number(series_, label_);
+    std::uint64_t next =
+        lowers_before ? std::max(lines.front().number, definition.start) : after_last;
+    for (const NewLine& added : lines) {
+      const std::optional<Line> known = line_at(added.number);
+      if (changes(added.number, known, added.line) && edits_.is_closed(series_, label_)) {
+        return closed(series_, label_);
+      }
+      if (!known && (added.number != next++ || added.number > definition.max)) {
+        return conflict(text_of(added) + " is not the next number of " + name_of(series_, label_));
+      }
+      if (lowers_before && added.number == period_->before) next = after_last;
+      if (std::string why = contradiction(added, known); !why.empty())
+        return conflict(std::move(why));
+    }
+    if (next >= after_last) return std::nullopt;
+    return conflict(text_of(lines.back()) + " would leave a hole in " + name_of(series_, label_));
+  }
+
+  /// Returns why the line cannot be at its place, or an empty string.
+  std::string contradiction(const NewLine& added, const std::optional<Line>& known) const {
+    const std::string reference = unpacked(added.line.packed_reference);
+    const bool replaces = source_ == Source::kRegister;
+    if (reference.empty() && !replaces) return {};
+    if (known && !known->packed_reference.empty()) {
+      if (known->packed_reference != added.line.packed_reference) {
+        return text_of(added) + " belongs to " +
+               in_single_quotes(unpacked(known->packed_reference)) + ", not to " +
+               in_single_quotes(reference);
+      }
+      if (!replaces) return {};
+      if (known->state > added.line.state) return text_of(added) + " is void";
+      const std::string text = text_of({added.number, *known});
+      const bool is_same =
+          text == text_of(added) &&
+          (!known->date().is_set() || known->date() == added.line.date()) &&
+          (known->fingerprint.bytes.empty() || known->fingerprint == added.line.fingerprint);
+      return is_same ? "" : text + " has another text, date or fingerprint in the register";
+    }
+    const auto other = reference.empty() ? std::nullopt : series_.find(edits_.state(), reference);
+    if (!other) return {};
+    return in_single_quotes(reference) + " cannot have " + text_of(added) + ", because it " +
+           (other->number ? "has " + other->text : "is void");
+  }
+
+  Edits& edits_;
+  OpenSeries& series_;
+  const std::string& label_;
+  const Source source_;
+  std::optional<StoredPeriod>& period_;
+};
+
+}  // namespace
+
+Outcome apply_insertion(Edits& edits, OpenSeries& series, const Add& add) {
+  std::vector<NewLine> lines;
+  lines.reserve(add.numbers.size());
+  for (const auto& [number, reference] : add.numbers) {
+    lines.push_back({number,
+                     {.state = reference.empty() ? State::kLost : State::kIssued,
+                      .packed_reference = packed(reference),
+                      .recorded = edits.stamp(add.user),
+                      .is_recovered = true,
+                      .imprint = {.format = series.numbering.current_format()}}});
+  }
+  return Insertion(edits, series, add.period, Source::kList).run(lines);
+}
+
+Outcome apply_insertion(Edits& edits, OpenSeries& series, const Insert& insert) {
+  const bool is_exact = insert.source == Source::kRegister;
+  if (is_exact && !series.stored.is_paused(edits.totals())) {
+    return conflict(name_of(series) + " is not paused by a recovery, so nothing can be restored");
+  }
+  Insertion insertion(edits, series, insert.period, insert.source);
+  const Stamp now = edits.stamp(insert.user);
+  std::vector<NewLine> lines;
+  for (const Document& document : insert.documents) {
+    const std::optional<PrintedNumber> printed = series.numbering.read(document.text);
+    if (!printed || printed->place != Place{insert.period, *document.number} ||
+        !printed->imprint.date.agrees_with(document.date)) {
+      return conflict(in_single_quotes(document.text) + " does not fit its number or its date in " +
+                      name_of(series, insert.period));
+    }
+    const Status is_due = check_not_future(series.stored.definition, document.date, now.time_s);
+    if (!is_due) return unfit(is_due.error().message);
+    const bool has_reference = !document.reference.empty();
+    lines.push_back(
+        {*document.number,
+         {.state = document.state,
+          .packed_reference = packed(document.reference),
+          .recorded = is_exact ? document.recorded : now,
+          .is_recovered = is_exact ? document.is_recovered : insert.source == Source::kList,
+          .reason = document.reason,
+          .voided = is_exact ? document.voided : now,
+          .imprint = {document.date.completed_by(printed->imprint.date), printed->imprint.format},
+          .fingerprint = PackedFingerprint::of(document.fingerprint),
+          .is_imported = has_reference &&
+                         (is_exact ? document.is_imported : insert.source == Source::kImport)}});
+  }
+  const bool is_before = !lines.empty() && lines.front().line.state == State::kBefore;
+  return is_before ? insertion.restore_before(lines.front()) : insertion.run(lines);
+}
+
+}  // namespace ticketd::series

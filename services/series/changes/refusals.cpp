@@ -1,0 +1,240 @@
+#include "services/series/changes/refusals.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/text/escaped.h"
+#include "services/series/numbering/collisions.h"
+#include "services/series/text/words.h"
+
+namespace ticketd::series {
+
+namespace {
+
+/// Returns why the format or the restart would change what a period is, or an empty string.
+std::string other_periods(const Numbering& numbering, const Format& format,
+                          std::optional<Restart> named) {
+  const Restart restart = numbering.definition().restart;
+  if (format.has_period() != numbering.format().has_period()) {
+    return format.has_period() ? "it must not have {period}" : "it must keep {period}";
+  }
+  const std::string word(word_for(restart));
+  if (named && *named != restart) return "the restart must remain " + word;
+  if (const Status fits = check_restart(format, restart); !fits) return fits.error().message;
+  // In a declaration, this format would mean a counter for each year.
+  if (!named && !numbering.format().has_date() && default_restart(format) > restart) {
+    return "the counter would run on at the new year. If you want that, set restart to never";
+  }
+  return {};
+}
+
+/// Returns the text of a number of the series that the format could print again, or an empty
+/// string.
+std::string colliding_text(Edits& edits, const OpenSeries& series, const Format& format) {
+  if (!series.stored.highest) return {};
+  const Numbering& numbering = series.numbering;
+  const Place highest{"", *series.stored.highest};
+  std::optional<PrintedNumber> found = find_collision(numbering, {&highest, 1}, format);
+  // A label can be any text, but the real ones may rule a collision out.
+  if (found && format.has_period()) {
+    if (const auto lasts = edits.last_numbers(series))
+      found = find_collision(numbering, *lasts, format);
+  }
+  if (!found) return {};
+  const std::string& period = found->place.period;
+  return numbering.text(period.empty() ? series.stored.last_period : period,
+                        std::max(found->place.number, series.stored.definition.start),
+                        found->imprint);
+}
+
+}  // namespace
+
+Outcome unfit(std::string message) { return {Verdict::kUnfit, std::move(message)}; }
+Outcome conflict(std::string message) { return {Verdict::kConflict, std::move(message)}; }
+
+std::string name_of(const OpenSeries& series, std::string_view period) {
+  return (period.empty() ? "" : "period " + std::string(period) + " of ") + "series " +
+         in_single_quotes(series.name);
+}
+
+std::optional<Outcome> refuse_declaration(const std::optional<OpenSeries>& series,
+                                          const Declare& declare) {
+  const auto needs = [&declare](bool has, const std::string& permission) {
+    return has ? std::nullopt
+               : std::optional(Outcome{Verdict::kForbidden,
+                                       "this change of series " + in_single_quotes(declare.series) +
+                                           " needs the permission " + permission});
+  };
+  const Definition has = series ? series->stored.definition : Definition{};
+  const Definition wanted = applied_to(has, declare);
+  const Numbering numbering(wanted);
+  if (const Status fits = check_restart(numbering.format(), wanted.restart); !fits) {
+    return unfit(fits.error().message);
+  }
+  if (!series) return needs(declare.may_take, "take");
+  const StoredSeries& stored = series->stored;
+  const auto differs = [&](const std::string& why) {
+    return conflict(name_of(*series) + " has " + text_of(has) + ", but the request has " +
+                    text_of(wanted) + ". " + why);
+  };
+  // The parts of the request are valid, but may not fit the parts that the series keeps.
+  if (declare.omitted != Omitted{}) {
+    if (wanted.start > wanted.max) return differs("The start must not be above the max");
+    if (wanted.max > numbering.format().highest_max()) {
+      return differs("With that max, two numbers could print alike");
+    }
+  }
+  // Release 0.1.0+1517 sends kNumberMax for an omitted `max`, which must not remove the limit.
+  Definition raised = has;
+  raised.max = wanted.max;
+  const bool raises_max = wanted == raised && wanted.max > has.max && wanted.max != kNumberMax;
+  const bool has_issued = !stored.counts.is_empty();
+  const bool is_fixed = has_issued || stored.has_closed || !stored.earlier.empty();
+  if (raises_max && (is_fixed || !declare.may_take)) return needs(declare.may_advance, "advance");
+  if (has_issued) return differs("It has issued numbers, so only its max can be raised");
+  if (is_fixed) return differs("After a new format or a closing, only its max can be raised");
+  if (!declare.is_explicit) return differs("To change it, name the new format, start or max");
+  if (stored.highest &&
+      (wanted.start != has.start || wanted.max < stored.highest || wanted.restart != has.restart ||
+       numbering.has_periods() != series->numbering.has_periods())) {
+    return differs("That does not fit the numbers from before ticketd: delete the series first");
+  }
+  return needs(declare.may_take, "take");
+}
+
+std::optional<Outcome> refuse_reformat(Edits& edits, const OpenSeries& series,
+                                       const Definition& wanted, std::optional<Restart> restart) {
+  const StoredSeries& stored = series.stored;
+  if (stored.closed) return closed(series, "");
+  const auto refusal = [&](const std::string& why) {
+    return conflict(name_of(series) + " cannot get the format " + wanted.format + ": " + why);
+  };
+  const Format format = Format::parse(wanted.format).value();
+  if (const std::string why = other_periods(series.numbering, format, restart); !why.empty()) {
+    return refusal("its periods cannot change, and " + why);
+  }
+  if (wanted.max > format.highest_max()) return refusal(std::string(kNumberRunsIntoPeriod));
+  if (const std::uint64_t least = stored.highest.value_or(wanted.start); wanted.max < least) {
+    return refusal("the max must be at least " + std::to_string(least));
+  }
+  if (stored.earlier.size() == kReformatsMax) {
+    return refusal("it has had " + std::to_string(kReformatsMax) +
+                   " new formats, which is the limit. Use a new series");
+  }
+  const std::string text = colliding_text(edits, series, format);
+  if (text.empty()) return std::nullopt;
+  return refusal("it could print numbers such as " + text + " again. Begin it with other letters");
+}
+
+std::optional<Outcome> refuse_date(const OpenSeries& series, Date date, std::uint64_t now_s) {
+  if (!date.is_set()) {
+    if (!series.numbering.needs_date()) return std::nullopt;
+    return unfit(name_of(series) + " has " + text_of(series.stored.definition) +
+                 ", so the request needs the date of the document, as YYYY-MM-DD");
+  }
+  if (series.numbering.format().has(Format::Part::kShortYear) &&
+      date.year() / 100 != Format::kCentury / 100) {
+    return unfit(name_of(series) + " prints {yy}, so the date must be in the years 2000 to 2099");
+  }
+  const Status is_due = check_not_future(series.stored.definition, date, now_s);
+  return is_due ? std::nullopt : std::optional(unfit(is_due.error().message));
+}
+
+std::optional<Outcome> refuse_closing(const OpenSeries& series,
+                                      const std::optional<StoredPeriod>& period,
+                                      const Close& close) {
+  // A request whose period got lost on the way must not close all periods.
+  if (close.period.empty() && series.numbering.has_periods()) {
+    if (!close.last) return std::nullopt;
+    return unfit(name_of(series) +
+                 " has periods: name the period to close. To close all of them "
+                 "and all future ones, leave out the last number");
+  }
+  if (auto refusal = series.refuse_period(close.period)) return refusal;
+  if (!close.last) return unfit("last is missing: give the last number of " + name_of(series));
+  const std::string name = name_of(series, close.period);
+  if (!period) return conflict(name + " has no number, so it cannot be closed");
+  if (period->last == close.last) return std::nullopt;
+  return conflict("the last number of " + name + " is " + std::to_string(period->last) + ", not " +
+                  std::to_string(*close.last));
+}
+
+std::optional<Outcome> refuse_continuation(const OpenSeries& series,
+                                           const std::optional<StoredPeriod>& period,
+                                           const Continue& request,
+                                           std::optional<std::uint64_t> instead_of) {
+  const Definition& definition = series.stored.definition;
+  const std::string name = name_of(series, request.period);
+  if (period && (!period->counts.is_empty() || period->contents.gaps > 0)) {
+    return conflict(name + " has issued numbers, up to " + std::to_string(period->last) +
+                    ", so it cannot continue another system's numbers");
+  }
+  const Numbering& numbering = series.numbering;
+  if (numbering.restarts() && numbering.format().has(Format::Part::kShortYear) &&
+      !request.period.starts_with("20")) {
+    return unfit(name_of(series) + " prints {yy}, so the period must be in the years 2000 to 2099");
+  }
+  if (request.last > definition.max) {
+    return conflict(name + " ends at its max of " + std::to_string(definition.max));
+  }
+  const std::string continues =
+      name + " continues at " + std::to_string(period ? period->last + 1 : definition.start);
+  if (request.last + 1 < definition.start) {
+    return conflict(continues + ", and never goes back before its start");
+  }
+  if (instead_of && (!period || period->last != *instead_of)) {
+    return conflict(continues + ", not after " + std::to_string(*instead_of));
+  }
+  if (instead_of || !period || request.last > period->last) return std::nullopt;
+  const std::string wrong = std::to_string(period->last);
+  return conflict(continues + ", and never goes back unless " + wrong +
+                  " was a mistake: then run " +
+                  command_for("continue", series.name, " " + std::to_string(request.last),
+                              period_option(request.period) + " --instead-of " + wrong));
+}
+
+Outcome reached_max(const OpenSeries& series, std::string_view period) {
+  const Definition& definition = series.stored.definition;
+  const std::string reached =
+      name_of(series, period) + " has reached its max of " + std::to_string(definition.max);
+  const std::uint64_t highest = series.numbering.format().highest_max();
+  if (definition.max >= std::min(highest, kNumberMax - 1)) {
+    return conflict(reached + ", and its format has no room for more digits: use " +
+                    (period.empty() ? "" : "another period, or ") +
+                    "a new series with another format");
+  }
+  // An older log format resets omitted parts. With a newer one, they could match an earlier
+  // definition.
+  const bool has_newer_format =
+      series.numbering.format().has_date() || !series.stored.earlier.empty();
+  const std::string options = has_newer_format
+                                  ? " --max N"
+                                  : " --format=" + shell_quoted(definition.format) + " --start " +
+                                        std::to_string(definition.start) + " --max N";
+  return conflict(reached + ": declare the series again with a higher max" +
+                  (highest == kNumberMax ? "" : " of up to " + std::to_string(highest)) +
+                  ", as in " + command_for("create", series.name, "", options));
+}
+
+/// The message ends with its only date, so that a program can find it.
+Outcome date_out_of_order(const OpenSeries& series, Date latest) {
+  return conflict(name_of(series) +
+                  " has ordered dates, so the document needs a later date. The "
+                  "earliest possible one is " +
+                  latest.text());
+}
+
+Outcome closed(const OpenSeries& series, std::string_view period) {
+  return conflict(name_of(series, series.stored.closed ? "" : period) +
+                  " is closed, so it cannot change");
+}
+
+/// The message does not name the reference, because the client may lack the permission to read it.
+Outcome number_is_no_reference(const OpenSeries& series, std::string_view text,
+                               const std::string& period) {
+  return conflict(std::string(text) + " is a number of " + name_of(series) + ", but " +
+                  std::string(kVoidNeedsReference) + ": see " +
+                  command_for("list", series.name, "", period_option(period)));
+}
+
+}  // namespace ticketd::series

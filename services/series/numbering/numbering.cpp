@@ -1,0 +1,117 @@
+#include "services/series/numbering/numbering.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "services/series/text/words.h"
+
+namespace ticketd::series {
+
+namespace {
+
+/// With ordered dates, a typing error would block the period until that date. Two days allow for
+/// every time zone.
+constexpr std::uint64_t kDaysAheadMax = 366;
+constexpr std::uint64_t kOrderedDaysAheadMax = 2;
+
+/// Reads a label such as 2026-03. Returns an unset date for any other label.
+Date date_of(std::string_view period) {
+  constexpr std::string_view kNewYear = "0000-01-01";
+  const std::size_t known = std::min(period.size(), kNewYear.size());
+  const Result<Date> first_day = Date::parse(std::string(period).append(kNewYear.substr(known)));
+  if (!first_day) return {};
+  return Date::of(first_day->year(), known > 4 ? first_day->month() : 0,
+                  known > 7 ? first_day->day() : 0);
+}
+
+}  // namespace
+
+Numbering::Numbering(Definition definition, std::span<const Definition> earlier)
+    : definition_(std::move(definition)) {
+  formats_.reserve(earlier.size() + 1);
+  for (const Definition& each : earlier) formats_.push_back(Format::parse(each.format).value());
+  formats_.push_back(Format::parse(definition_.format).value());
+}
+
+bool Numbering::is_period(std::string_view label) const {
+  if (!restarts()) return label.empty() != format().has_period();
+  return label.find('?') == std::string_view::npos &&
+         period_of(date_of(label), definition_.restart) == label;
+}
+
+std::string Numbering::text(std::string_view period, std::uint64_t number, Imprint imprint) const {
+  const bool needs_period = restarts() && !imprint.date.is_complete();
+  return formats_.at(imprint.format)
+      .text(period, number,
+            needs_period ? imprint.date.completed_by(date_of(period)) : imprint.date);
+}
+
+std::optional<PrintedNumber> Numbering::read(std::string_view text) const {
+  for (std::size_t index = formats_.size(); index-- > 0;) {
+    std::optional<Format::Values> values = formats_[index].read(text);
+    if (!values) continue;
+    if (restarts()) values->period = period_of(values->date, definition_.restart);
+    if (!is_period(values->period)) continue;
+    return PrintedNumber{{std::move(values->period), values->number}, {values->date, index}};
+  }
+  return std::nullopt;
+}
+
+bool has_valid_formats(const Definition& definition, std::span<const Definition> earlier) {
+  const auto is_valid = [](const Definition& each) { return Format::parse(each.format).ok(); };
+  return is_valid(definition) && std::ranges::all_of(earlier, is_valid);
+}
+
+std::string period_of(Date date, Restart restart) {
+  constexpr std::array<std::size_t, 4> kLengths{0, 4, 7, 10};
+  return date.text().substr(0, kLengths.at(static_cast<std::size_t>(restart)));
+}
+
+Restart default_restart(const Format& format) {
+  const bool has_only_year = format.has_year() && !format.has_month_or_day();
+  return has_only_year && !format.has_period() ? Restart::kYearly : Restart::kNever;
+}
+
+Status check_restart(const Format& format, Restart restart) {
+  if (restart == Restart::kNever) return {};
+  if (format.has_period()) return Error{std::string(kPeriodExcludesRestart)};
+  const char* missing = !format.has_year() ? "{year} or {yy}"
+                        : restart >= Restart::kMonthly && !format.has(Format::Part::kMonth)
+                            ? "{month}"
+                        : restart == Restart::kDaily && !format.has(Format::Part::kDay) ? "{day}"
+                                                                                        : nullptr;
+  if (missing == nullptr) return {};
+  return Error{"two numbers could print alike in this format: with restart " +
+               std::string(word_for(restart)) + ", it needs " + missing};
+}
+
+Status check_not_future(const Definition& definition, Date date, std::uint64_t now_s) {
+  const bool is_ordered = definition.has_ordered_dates;
+  if (date <= Date::at(now_s + 86'400 * (is_ordered ? kOrderedDaysAheadMax : kDaysAheadMax)))
+    return {};
+  return Error{"the date " + date.text() + " is more than " + (is_ordered ? "two days" : "a year") +
+               " after the leader's date, " + Date::at(now_s).text() +
+               ": correct the date, or the leader's clock"};
+}
+
+Definition applied_to(const Definition& current, const Declare& declare) {
+  Definition wanted = declare.definition;
+  if (declare.omitted.format) wanted.format = current.format;
+  if (declare.omitted.start) wanted.start = current.start;
+  if (declare.omitted.max) wanted.max = current.max;
+  if (!declare.names_dates) wanted.has_ordered_dates = current.has_ordered_dates;
+  if (!declare.names_restart) {
+    wanted.restart = wanted.format == current.format
+                         ? current.restart
+                         : default_restart(Format::parse(wanted.format).value());
+  }
+  return wanted;
+}
+
+bool is_nearly_full(const Definition& definition, std::uint64_t last) {
+  return definition.max != kNumberMax &&
+         last + (definition.max - definition.start + 1) / 10 >= definition.max;
+}
+
+}  // namespace ticketd::series

@@ -1,0 +1,159 @@
+#include "services/series/reads/searches.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include "services/series/checks.h"
+
+namespace ticketd::series {
+
+namespace {
+
+/// Fewer than kRecordsPerStep, because each series takes several lookups.
+constexpr std::size_t kSearchedSeriesPerStep = 128;
+
+/// Replaces the ASCII letters of the case that begins with `from`.
+std::string with_case(std::string_view text, char from, char to) {
+  std::string changed(text);
+  for (char& letter : changed) {
+    if (letter >= from && letter < from + 26) letter = static_cast<char>(letter - from + to);
+  }
+  return changed;
+}
+
+std::string in_lower_case(std::string_view text) { return with_case(text, 'A', 'a'); }
+std::string in_upper_case(std::string_view text) { return with_case(text, 'a', 'A'); }
+
+}  // namespace
+
+std::vector<std::string> spellings_of(std::string_view typed) {
+  std::string_view text = typed;
+  text.remove_prefix(std::min(text.find_first_not_of(" \t"), text.size()));
+  text = text.substr(0, text.find_last_not_of(" \t") + 1);
+  std::vector<std::string> spellings;
+  for (const std::string& each :
+       {std::string(typed), std::string(text), in_lower_case(text), in_upper_case(text)}) {
+    if (check_reference(each) && std::ranges::find(spellings, each) == spellings.end()) {
+      spellings.push_back(each);
+    }
+  }
+  return spellings;
+}
+
+std::optional<std::uint64_t> counter_in(std::string_view text) {
+  std::uint64_t counter = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), counter);
+  const bool is_number = error == std::errc() && end == text.data() + text.size();
+  return is_number ? std::optional(counter) : std::nullopt;
+}
+
+// --- All series ----------------------------------------------------------------------------------
+
+services::Range Search::begin() {
+  return {series_key(selection_.prefix), series_key(selection_.after), series_per_step_};
+}
+
+void Search::visit(std::string_view key, std::string_view value) {
+  std::string name = selection_.prefix + std::string(key);
+  if (!selection_.includes(name)) return;
+  search(name, value) ? void(last_ = std::move(name)) : end_page();
+}
+
+void Search::end_page_after(std::string_view name) {
+  last_ = name;
+  end_page();
+}
+
+// --- By name -------------------------------------------------------------------------------------
+
+NameSearch::NameSearch(Selection selection, std::string_view text, std::size_t limit)
+    : Search(std::move(selection), kRecordsPerStep), text_(in_lower_case(text)), limit_(limit) {}
+
+bool NameSearch::search(std::string_view name, std::string_view record) {
+  if (in_lower_case(name).find(text_) == std::string::npos) return true;
+  if (found_.size() == limit_) return false;
+  found_.push_back(OpenSeries(name, decode_record<StoredSeries>(record).value()).summary(totals()));
+  return true;
+}
+
+// --- For a document ------------------------------------------------------------------------------
+
+DocumentSearch::DocumentSearch(Selection selection, std::string_view text, std::size_t limit)
+    : Search(std::move(selection), kSearchedSeriesPerStep),
+      limit_(limit),
+      spellings_(spellings_of(text)),
+      counter_(spellings_.empty() ? std::nullopt : counter_in(spellings_.back())) {}
+
+bool DocumentSearch::search(std::string_view name, std::string_view record) {
+  const StoredSeries stored = decode_record<StoredSeries>(record).value();
+  const Numbering numbering(stored.definition, stored.earlier);
+  candidates_.push_back({std::string(name), stored.id, {}});
+  Candidate& candidate = candidates_.back();
+  for (const std::string& text : spellings_) {
+    std::optional<PrintedNumber> printed = numbering.read(text);
+    if (printed && printed->place.number <= stored.highest) {
+      candidate.numbers.emplace_back(std::move(printed->place), text);
+    }
+  }
+  if (counter_ && counter_ <= stored.highest) {
+    candidate.numbers.emplace_back(Place{stored.last_period, *counter_}, "");
+    has_skipped_periods_ = has_skipped_periods_ || numbering.has_periods();
+  }
+  return true;
+}
+
+std::vector<std::string> DocumentSearch::wanted(const services::StateStore& state) const {
+  std::vector<std::string> keys;
+  for (const Candidate& candidate : candidates_) {
+    const auto exists = [&](std::string_view key) {
+      const bool is_cached = state.is_cached(key);
+      const bool is_there = is_cached && state.find(key);
+      if (!is_cached) keys.emplace_back(key);
+      if (is_there) keys.push_back(series_key(candidate.name));
+      return is_there;
+    };
+    for (const std::string& reference : spellings_) {
+      const Key key = link_key(candidate.id, reference);
+      const auto link = exists(key) ? find_record<Link>(state, key) : std::nullopt;
+      if (!link || !link->number) continue;
+      keys.emplace_back(line_key(candidate.id, link->period, *link->number));
+    }
+    for (const auto& [place, text] : candidate.numbers) {
+      if (!exists(period_key(candidate.id, place.period))) continue;
+      keys.emplace_back(line_key(candidate.id, place.period, place.number));
+    }
+  }
+  return keys;
+}
+
+void DocumentSearch::look_up(const services::StateStore& state) {
+  for (const Candidate& candidate : std::exchange(candidates_, {})) {
+    // The series is read again, because the document may have a format that it has only just got.
+    const auto find_in_series = [&](const auto& find) {
+      auto stored = find_record<StoredSeries>(state, series_key(candidate.name));
+      if (!stored || stored->id != candidate.id) return;
+      add(candidate.name, find(OpenSeries(candidate.name, *std::move(stored))));
+    };
+    for (const std::string& reference : spellings_) {
+      if (!state.find(link_key(candidate.id, reference))) continue;
+      find_in_series([&](const OpenSeries& series) { return series.find(state, reference); });
+    }
+    for (const auto& number : candidate.numbers) {
+      const auto period =
+          find_record<StoredPeriod>(state, period_key(candidate.id, number.first.period));
+      if (!period) continue;
+      find_in_series([&](const OpenSeries& series) {
+        return series.find_number(state, period, number.first, number.second);
+      });
+    }
+    if (found_.size() >= limit_) return end_page_after(candidate.name);
+  }
+}
+
+void DocumentSearch::add(const std::string& series, std::optional<Document> document) {
+  if (!document) return;
+  Found found{series, *std::move(document)};
+  if (std::ranges::find(found_, found) == found_.end()) found_.push_back(std::move(found));
+}
+
+}  // namespace ticketd::series
