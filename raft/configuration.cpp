@@ -13,7 +13,6 @@ namespace {
 /// The first byte of an encoded configuration says which layout it has. The first layout is used
 /// with the oldest log format, and can store only the front ends in kFirstFrontEnds.
 constexpr std::uint8_t kFirstLayout = 1, kSecondLayout = 2;
-constexpr LogFormat kFormatOfSecondLayout = 4;
 constexpr std::string_view kFirstFrontEnds[] = {"http", "redis"};
 
 enum Flags : std::uint8_t { kVoter = 1, kPromote = 2, kReplaces = 4, kAllFlags = 7 };
@@ -216,7 +215,7 @@ bool Configuration::is_full() const {
 
 Configuration Configuration::closed_for(std::vector<std::string> founders) const {
   ENSURE(!founders.empty() && founders.size() <= kMaxFounders);
-  ENSURE_GE(log_format_, kFormatOfSecondLayout);
+  ENSURE_GE(log_format_, kAnyFrontEndSince);
   Configuration changed = *this;
   changed.founders_ = std::make_shared<const std::vector<std::string>>(std::move(founders));
   return changed;
@@ -249,14 +248,14 @@ Configuration Configuration::without(MemberId id) const {
 Configuration Configuration::in_format(LogFormat log_format) const {
   Configuration changed = *this;
   changed.log_format_ = log_format;
-  if (log_format < kFormatOfSecondLayout) {
+  if (log_format < kAnyFrontEndSince) {
     changed.founders_.reset();
   }
   return changed;
 }
 
 Addresses Configuration::storable(const Addresses& addresses) const {
-  if (log_format_ >= kFormatOfSecondLayout) {
+  if (log_format_ >= kAnyFrontEndSince) {
     return addresses;
   }
   Addresses kept;
@@ -269,7 +268,7 @@ Addresses Configuration::storable(const Addresses& addresses) const {
 
 std::string Configuration::encode() const {
   ENSURE_LE(members().size(), kMaxMembers);
-  const bool first_layout = log_format_ < kFormatOfSecondLayout;
+  const bool first_layout = log_format_ < kAnyFrontEndSince;
   ByteWriter out;
   out.u8(first_layout ? kFirstLayout : kSecondLayout);
   if (!first_layout) {
@@ -294,7 +293,7 @@ Result<Configuration> Configuration::decode(std::string_view bytes) {
                  ", but this ticketd only reads formats up to " + std::to_string(kNewestLogFormat) +
                  ": start the newer ticketd that the other members run"};
   }
-  if (in.ok() && !first_layout && (layout == 0 || log_format < kFormatOfSecondLayout)) {
+  if (in.ok() && !first_layout && (layout == 0 || log_format < kAnyFrontEndSince)) {
     in.fail();
   }
   std::vector<std::string> founders;

@@ -7,21 +7,27 @@ namespace ticketd::raft {
 
 /// Every release can read all formats from the oldest one to its own newest. The active format is
 /// part of the Configuration, and leaders write nothing newer.
-///
-///   3  ticket commands; configurations with a peer, an HTTP and a Redis address (first release)
-///   4  commands of other services; configurations with any front end, and with learners that stay
-///      learners
-///   5  more ephemeral nodes for each session of the tree; commands of the lock service
-///   6  ticket commands that create a sequence below the start value of new sequences, or serve
-///      Redis counters; commands of the series service
-///   7  series commands of version 2 (see series::Batch)
-///   8  the same entries; tells in a handshake that a node has peer protocol 7
 using LogFormat = std::uint32_t;
 
+/// Has ticket commands, and configurations with a peer, an HTTP and a Redis address.
 inline constexpr LogFormat kOldestLogFormat = 3;
-inline constexpr LogFormat kNewestLogFormat = 8;
-/// The first log format that supports permanent learners. Older releases would promote such a
-/// learner if it rejoined with an empty disk.
+inline constexpr LogFormat kAnyFrontEndSince = 4;
+/// Older releases would promote a permanent learner if it rejoined with an empty disk.
 inline constexpr LogFormat kLearnersStaySince = 4;
+inline constexpr LogFormat kTreeSince = 4;
+/// Older releases allow a session fewer ephemeral nodes, and delete all of them in one entry.
+inline constexpr LogFormat kLargeSessionsSince = 5;
+inline constexpr LogFormat kLocksSince = 5;
+/// Ticket commands that serve Redis counters, or create a sequence below the usual start.
+inline constexpr LogFormat kCountersSince = 6;
+inline constexpr LogFormat kSeriesSince = 6;
+/// Older releases would not see the deferred changes in the database.
+inline constexpr LogFormat kDeferringSince = 6;
+/// Series commands of version 2 (see series::Batch).
+inline constexpr LogFormat kSeriesDatesSince = 7;
+/// Older releases would not update the checksums of the database's segments.
+inline constexpr LogFormat kSegmentsSince = 7;
+/// Has the same entries. Tells in a handshake that a node has peer protocol 7.
+inline constexpr LogFormat kNewestLogFormat = 8;
 
 }  // namespace ticketd::raft

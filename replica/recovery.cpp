@@ -154,7 +154,7 @@ std::uint64_t RecoveryPlan::moved(const ticket::Found& found) const {
 
 raft::LogFormat RecoveryPlan::log_format() const {
   const raft::LogFormat old = members.log_format();
-  return beginning == 0 ? std::max(old, series::kFirstLogFormat) : old;
+  return beginning == 0 ? std::max(old, raft::kSeriesSince) : old;
 }
 
 void RecoveryPlan::set_floors(std::map<std::string, std::uint64_t> last_numbers) {

@@ -198,7 +198,7 @@ void JournaledDisk::applied(const AppliedState& applied) {
   overlay_->settle();
   pending_.applied = applied;
   applied_index_ = applied.position.index;
-  may_defer_ = applied.configuration.configuration.log_format() >= kDeferringSince;
+  may_defer_ = applied.configuration.configuration.log_format() >= raft::kDeferringSince;
   scan_if_due();
   if (changes_fill(1)) checkpoint_due_ = true;
   begin_if_due();

@@ -304,7 +304,7 @@ std::string how_to_resume(const replica::RecoveryPlan& plan, const SuggestedComm
   if (known > kNamedMax) lines += "  ... and " + std::to_string(known - kNamedMax) + " more\n";
   const std::string all = commands.with_options("ticketd series resume --all");
   if (known == 0) {
-    const bool is_old = plan.log_format() < series::kFirstLogFormat;
+    const bool is_old = plan.log_format() < raft::kSeriesSince;
     return "Series are paused, although this data has none." +
            (is_old ? " They need `" + commands.with_options("ticketd upgrade") + "` first." : "") +
            "\nIf you had some, declare them again "
@@ -319,7 +319,7 @@ std::string how_to_resume(const replica::RecoveryPlan& plan, const SuggestedComm
          "and resume those series too. Then end the pause:\n  " +
          all +
          "\nIf one FILE has all series, and a column series, add FILE to that command instead.\n" +
-         (plan.log_format() < series::kSecondVersionSince ? "" : kRepeatBeforeResuming);
+         (plan.log_format() < raft::kSeriesDatesSince ? "" : kRepeatBeforeResuming);
 }
 
 }  // namespace ticketd::cli

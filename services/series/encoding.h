@@ -18,9 +18,6 @@ namespace ticketd::series {
 /// The first byte of the service's log entries.
 inline constexpr std::uint8_t kServiceNumber = 's';
 
-/// The first log format with commands of version 2.
-inline constexpr raft::LogFormat kSecondVersionSince = 7;
-
 /// The content of a log entry.
 struct Batch {
   std::uint64_t time_us = 0;
@@ -36,7 +33,7 @@ struct Batch {
 
 /// Returns the newest Batch::version that the log format allows.
 inline std::uint8_t version_in(raft::LogFormat format) {
-  return format < kSecondVersionSince ? 1 : 2;
+  return format < raft::kSeriesDatesSince ? 1 : 2;
 }
 /// Returns true if a release without log format 7 cannot decode the request.
 bool needs_second_version(const Request& request);

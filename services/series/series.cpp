@@ -97,7 +97,7 @@ std::optional<std::size_t> Series::size_in_group(const Request& request) const {
 }
 
 bool Series::adapt_to_log_format(Request& request) const {
-  return host().log_format() >= kSecondVersionSince || rewrite_for_first_version(request);
+  return host().log_format() >= raft::kSeriesDatesSince || rewrite_for_first_version(request);
 }
 
 bool Series::is_complete(const Request& request, const Outcome& outcome) const {

@@ -16,8 +16,6 @@
 
 namespace ticketd::series {
 
-inline constexpr raft::LogFormat kFirstLogFormat = 6;
-
 /// The requests that share a log entry.
 class BatchCommand final : public services::Command {
  public:
@@ -40,7 +38,7 @@ class BatchCommand final : public services::Command {
 class StateMachine final : public services::StateMachine {
  public:
   std::uint8_t number() const override { return kServiceNumber; }
-  raft::LogFormat first_log_format() const override { return kFirstLogFormat; }
+  raft::LogFormat first_log_format() const override { return raft::kSeriesSince; }
   Result<std::unique_ptr<services::Command>> decode(std::string_view entry) const override;
   bool accepts(std::string_view key, std::string_view value) const override;
   /// The definitions, so that `recover` and `restore` can name the series to resume.

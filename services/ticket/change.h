@@ -48,7 +48,7 @@ constexpr bool is_for_counters(Kind kind) { return kind >= Kind::kIncrement; }
 
 /// Returns the first log format that allows this kind.
 constexpr raft::LogFormat first_log_format(Kind kind) {
-  return kind >= Kind::kCreate ? 6 : raft::kOldestLogFormat;
+  return kind >= Kind::kCreate ? raft::kCountersSince : raft::kOldestLogFormat;
 }
 
 /// Fails unless the name consists of 1 to kMaxNameBytes bytes of valid UTF-8. The error is a

@@ -158,18 +158,11 @@ struct Batch {
   /// Milliseconds since 1970, from the leader's clock.
   std::uint64_t time_ms = 0;
   std::vector<Operation> operations;
-  /// See kLargeSessionsSince.
+  /// See raft::kLargeSessionsSince.
   bool large_sessions = false;
 
   bool operator==(const Batch&) const = default;
 };
-
-/// The log format that introduced the tree. Releases that only read earlier formats do not have the
-/// tree.
-inline constexpr raft::LogFormat kSinceLogFormat = 4;
-/// The log format that raised the limit of ephemeral nodes per session. Earlier releases have a
-/// lower limit, and delete all ephemeral nodes of a session in one entry.
-inline constexpr raft::LogFormat kLargeSessionsSince = 5;
 
 /// The first byte of an entry.
 inline constexpr std::uint8_t kMachineNumber = 't';

@@ -117,7 +117,7 @@ void Tree::propose() {
       queue_.pop_front();
     }
     std::string entry = encode_batch(host_->time_us(), options_.wall_clock_ms(), operations,
-                                     host_->log_format() >= kLargeSessionsSince);
+                                     host_->log_format() >= raft::kLargeSessionsSince);
     const auto place = host_->propose(entry);
     if (!place) {
       // The entry was not written, so put its operations back into the queue.

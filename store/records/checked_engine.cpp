@@ -34,7 +34,7 @@ Engine::Checksums checksums_of(const Segments& segments, bool are_allowed) {
 }
 
 bool allows_segments(const AppliedState& state) {
-  return state.configuration.configuration.log_format() >= kSegmentsSince;
+  return state.configuration.configuration.log_format() >= raft::kSegmentsSince;
 }
 
 class CheckedWalk final : public RecordWalk {
@@ -143,7 +143,7 @@ CheckedEngine::CheckedEngine(Engine& inner, const MetaRecord& record, raft::LogF
       stored_(std::make_shared<Segments>(
           intact(Segments::load(*inner.view(record.generation), record.segments)))),
       storing_(stored_) {
-  checksums_ = checksums_of(*stored_, log_format >= kSegmentsSince);
+  checksums_ = checksums_of(*stored_, log_format >= raft::kSegmentsSince);
 }
 
 std::unique_ptr<StateView> CheckedEngine::view(std::uint64_t generation) {

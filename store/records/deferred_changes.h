@@ -21,9 +21,6 @@
 
 namespace ticketd::store {
 
-/// Older releases would not see deferred changes. They refuse a directory with this log format.
-inline constexpr raft::LogFormat kDeferringSince = 6;
-
 /// A B-tree rewrites a page for each changed record, unless many changes share a page. So
 /// checkpoints defer scattered changes: they append them to the table as a sorted run, in rows of
 /// kReservedKind. When enough have been collected, later checkpoints merge them into the table in

@@ -16,8 +16,6 @@
 
 namespace ticketd::store {
 
-/// Releases before 1.0.0 would not update the checksums. They refuse data with this log format.
-inline constexpr raft::LogFormat kSegmentsSince = 7;
 
 /// Divides the keys of the state table into consecutive ranges of about one page, and keeps a
 /// checksum of all records in each. A segment is always read as a whole, so its checksum reveals a

@@ -168,7 +168,7 @@ TEST_CASE("a recovery keeps an old log format, unless series could not learn of 
     Survivor node({{Kind::kTake, "known", {5}, ""}});
     CHECK(node.recover(forward).members.log_format() == raft::kOldestLogFormat);
     CHECK(node.plan(0)->members.log_format() ==
-          (forward == 0 ? series::kFirstLogFormat : raft::kOldestLogFormat));
+          (forward == 0 ? raft::kSeriesSince : raft::kOldestLogFormat));
   }
 }
 

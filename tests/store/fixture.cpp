@@ -459,7 +459,7 @@ std::string difference(LmdbDisk& disk, const raft::Entries& log) {
     if (disk.state().find(key) != value) out << "record " << key << "; ";
   }
   if (records_of(disk.state()) != state.records) out << "the list of records; ";
-  if (state.applied.configuration.configuration.log_format() >= kSegmentsSince &&
+  if (state.applied.configuration.configuration.log_format() >= raft::kSegmentsSince &&
       !disk.counters().has_checksums) {
     out << "segments; ";
   }

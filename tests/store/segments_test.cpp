@@ -66,7 +66,7 @@ struct CheckedMap {
     const std::string number = std::to_string(random.below(1'000));
     return kind + std::string(random.chance(1, 4) ? 507 : 0, '5') + number;
   }
-  void restart() { checked.emplace(inner, inner.record, kSegmentsSince, steps); }
+  void restart() { checked.emplace(inner, inner.record, raft::kSegmentsSince, steps); }
   /// The changes are in no order, and may repeat a key.
   void change(int count, std::uint64_t percent_removed) {
     ByteWriter changes;

@@ -143,7 +143,7 @@ TEST_CASE_FIXTURE(TwoMembers, "without space, a group gets the numbers that it h
 }
 
 TEST_CASE_FIXTURE(TwoMembers, "before log format 7, a date in any take refuses its whole group") {
-  leader.format = kSecondVersionSince - 1;
+  leader.format = raft::kSeriesDatesSince - 1;
   const std::vector<Request> takes{Take{"s", "a"}, Take{"s", "b", "", "", Date::of(2020, 1, 1)}};
   leader.series.ask_together(takes, [this](const Series::Answers& all) {
     for (const Answer& answer : all) leader.answers += GroupMember::in_short(answer) + " ";

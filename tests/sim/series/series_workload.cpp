@@ -353,7 +353,7 @@ class SeriesWorkload final : public Workload {
   }
 
   void ask(Process& process) {
-    if (!process.up() || process.newest_format() < series::kFirstLogFormat) return;
+    if (!process.up() || process.newest_format() < raft::kSeriesSince) return;
     ++sent_;
     const bool is_group = random_.chance(1, 12);
     send(process, is_group ? requests_.draw_group() : std::vector{requests_.draw(audit_.model())},
