@@ -123,7 +123,7 @@ series::Request void_request(Values& values) {
 series::Request first_request(Values& values, std::string_view action) {
   const std::vector<std::string>& words = values.given.further;
   if (words.empty() || values.given.flag("all")) {
-    return action == "resume" ? series::Request(series::ResumeAll{}) : series::List{};
+    return action == "resume" ? series::Request(series::EndAllRecoveryPauses{}) : series::List{};
   }
   const std::string& name = words.front();
   const std::string period = values.text("period");
@@ -151,8 +151,8 @@ series::Request first_request(Values& values, std::string_view action) {
     return series::Close{name, period, last, "", words.size() == 2};
   }
   if (action == "import") return series::Insert{name, "", series::Source::kImport, {}};
-  if (action == "pause") return series::SetPause{name, true};
-  if (action == "resume" && words.size() == 1) return series::SetPause{name, false};
+  if (action == "pause") return series::SetOperatorPause{name, true};
+  if (action == "resume" && words.size() == 1) return series::SetOperatorPause{name, false};
   if (action == "continue") {
     const auto last = parse_number(words[1], 0, series::kNumberMax);
     if (!last) values.wrong("series continue: LAST " + last.error().message);
@@ -162,7 +162,7 @@ series::Request first_request(Values& values, std::string_view action) {
     return series::Continue{name, period, last ? *last : 0};
   }
   if (action == "delete") return series::Delete{name};
-  if (action == "resume") return series::Resume{name};
+  if (action == "resume") return series::EndRecoveryPause{name};
   return series::Numbers{name, period};
 }
 

@@ -31,7 +31,7 @@ constexpr const char* kRepeatBeforeResuming =
 /// Nothing shows whether a whole series was lost, so --all also asks a person who is at a terminal.
 /// A script goes on, unless there is a reason for doubt.
 Status confirm(const SeriesCommand& command, bool is_in_doubt) {
-  const bool is_for_all = std::holds_alternative<series::ResumeAll>(command.request);
+  const bool is_for_all = std::holds_alternative<series::EndAllRecoveryPauses>(command.request);
   if (is_for_all && !command.yes && ::isatty(STDIN_FILENO) != 0) {
     print_note(
         "A series that was declared in the lost time, and is not declared again by now, will issue "
@@ -48,7 +48,7 @@ class Resumption {
       : command_(command),
         list_(list),
         client_(client),
-        is_for_all_(std::holds_alternative<series::ResumeAll>(command.request)) {}
+        is_for_all_(std::holds_alternative<series::EndAllRecoveryPauses>(command.request)) {}
 
   /// `summaries` must outlive this object.
   Status plan(const std::vector<series::Summary>& summaries) {
@@ -188,7 +188,7 @@ Status end_pauses_of_operators(const std::vector<series::Summary>& summaries,
                                SeriesClient& client) {
   for (const series::Summary& each : summaries) {
     if (!each.is_paused_by_operator) continue;
-    const Result<series::Outcome> ended = client.ask(series::SetPause{each.name, false});
+    const Result<series::Outcome> ended = client.ask(series::SetOperatorPause{each.name, false});
     if (!ended) return ended.error();
     print_note("ended an operator's pause of " + escaped(each.name));
   }
@@ -216,7 +216,7 @@ int resume_without_list(const SeriesCommand& command, const std::vector<series::
 }  // namespace
 
 int resume_series(const SeriesCommand& command, SeriesClient& client) {
-  const auto* one = std::get_if<series::Resume>(&command.request);
+  const auto* one = std::get_if<series::EndRecoveryPause>(&command.request);
   const auto summaries = client.summaries(one != nullptr ? one->series : "");
   if (!summaries) return fail_unchanged(summaries.error());
   if (command.file.empty()) return resume_without_list(command, *summaries, client);

@@ -193,7 +193,8 @@ int run_series(const SeriesCommand& command, RpcClient& rpc) {
   if (!contacts) return fail(contacts.error());
   SeriesClient client(rpc, *std::move(contacts), command.target.timeout);
   const series::Request& request = command.request;
-  if (is_one_of<series::Resume, series::ResumeAll>(request)) return resume_series(command, client);
+  if (is_one_of<series::EndRecoveryPause, series::EndAllRecoveryPauses>(request))
+    return resume_series(command, client);
   if (std::holds_alternative<series::Insert>(request)) return import_series(command, client);
   if (std::holds_alternative<series::Close>(request)) return close_series(command, client);
   if (!command.file.empty()) return check_series(command, client);

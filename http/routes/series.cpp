@@ -137,7 +137,7 @@ void void_number(const Exchange& exchange, series::Series& service) {
 template <bool kIsPaused>
 void set_pause(const Exchange& exchange, series::Series& service) {
   Call call(exchange, {});
-  call.ask(service, series::SetPause{call.name(), kIsPaused}, summarized);
+  call.ask(service, series::SetOperatorPause{call.name(), kIsPaused}, summarized);
 }
 
 template <bool kHasPeriod>

@@ -264,11 +264,11 @@ ParsedCall series_close(Arguments arguments, access::Principal& principal) {
 }
 
 ParsedCall series_pause(Arguments arguments, access::Principal& /*principal*/) {
-  return series_call(series::SetPause{std::string(arguments[1]), true}, reply_done);
+  return series_call(series::SetOperatorPause{std::string(arguments[1]), true}, reply_done);
 }
 
 ParsedCall series_resume(Arguments arguments, access::Principal& /*principal*/) {
-  return series_call(series::SetPause{std::string(arguments[1]), false}, reply_done);
+  return series_call(series::SetOperatorPause{std::string(arguments[1]), false}, reply_done);
 }
 
 }  // namespace ticketd::redis

@@ -46,8 +46,8 @@ constexpr bool kIsOneOf = (std::is_same_v<Request, Kinds> || ...);
 template <class Request>
 constexpr Permission kSeriesPermission =
     kIsOneOf<Request, series::Take, series::Void, series::VoidNumber> ? Permission::kTake
-    : kIsOneOf<Request, series::Continue, series::Correct, series::Reformat, series::SetPause,
-               series::Close, series::Insert>
+    : kIsOneOf<Request, series::Continue, series::Correct, series::Reformat,
+               series::SetOperatorPause, series::Close, series::Insert>
         ? Permission::kAdvance
     : kIsOneOf<Request, series::Delete> ? Permission::kDelete
     : kIsOneOf<Request, series::Find, series::FindNumber, series::Numbers, series::Show,

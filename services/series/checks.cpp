@@ -107,7 +107,7 @@ Status check_own(const Correct& request) {
   return Error{"a number must be at most " + std::to_string(kNumberMax)};
 }
 
-Status check_own(const Add& add) {
+Status check_own(const LegacyInsert& add) {
   for (const Used& used : add.numbers) {
     if (used.reference.empty()) continue;
     if (Status valid = check_reference(used.reference); !valid) return valid;

@@ -42,7 +42,7 @@ bool is_applicable(const Request& request) {
   if (const auto* reformat = std::get_if<Reformat>(&request)) {
     return Format::parse(reformat->format).ok();
   }
-  if (const auto* add = std::get_if<Add>(&request)) return are_distinct(add->numbers);
+  if (const auto* add = std::get_if<LegacyInsert>(&request)) return are_distinct(add->numbers);
   const auto* insert = std::get_if<Insert>(&request);
   if (insert == nullptr) return true;
   const auto fits_state = [insert](const Document& line) {
@@ -53,10 +53,10 @@ bool is_applicable(const Request& request) {
   return are_distinct(insert->documents) && std::ranges::all_of(insert->documents, fits_state);
 }
 
-/// Returns the Add that does the same in a series of release 0.1.0+1517, which has neither dates
-/// nor fingerprints.
-Add as_add(const Insert& insert) {
-  Add add{insert.series, insert.period, {}, insert.user};
+/// Returns the LegacyInsert that does the same in a series of release 0.1.0+1517, which has neither
+/// dates nor fingerprints.
+LegacyInsert as_add(const Insert& insert) {
+  LegacyInsert add{insert.series, insert.period, {}, insert.user};
   for (const Document& line : insert.documents)
     add.numbers.push_back({*line.number, line.reference});
   return add;
@@ -149,7 +149,7 @@ void fields(auto& io, Is<Used> auto& used) {
   io.text(used.reference);
 }
 
-void fields(auto& io, Is<Add> auto& add) {
+void fields(auto& io, Is<LegacyInsert> auto& add) {
   io.name(add.series);
   io.text(add.period);
   io.list(add.numbers, kPageMax);
@@ -172,14 +172,14 @@ void fields(auto& io, Is<Close> auto& close) {
   io.flag(close.is_restored);
 }
 
-void fields(auto& io, Is<SetPause> auto& request) {
+void fields(auto& io, Is<SetOperatorPause> auto& request) {
   io.name(request.series);
   io.flag(request.is_paused);
 }
 
-void fields(auto& io, Is<Resume> auto& resume) { io.name(resume.series); }
-void fields(auto& /*io*/, Is<ResumeAll> auto& /*resume*/) {}
-void fields(auto& /*io*/, Is<Pause> auto& /*pause*/) {}
+void fields(auto& io, Is<EndRecoveryPause> auto& resume) { io.name(resume.series); }
+void fields(auto& /*io*/, Is<EndAllRecoveryPauses> auto& /*resume*/) {}
+void fields(auto& /*io*/, Is<BeginRecoveryPause> auto& /*pause*/) {}
 
 void fields(auto& io, Is<Find> auto& find) {
   io.name(find.series);

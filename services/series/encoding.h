@@ -27,7 +27,7 @@ struct Batch {
   std::vector<Request> requests;
   /// An entry is always applied by the rules of its version. Version 2 allows the requests and
   /// fields of needs_second_version(). It also refuses a Void that names a number, and records the
-  /// time of a Pause and the periods that are nearly full.
+  /// time of a BeginRecoveryPause and the periods that are nearly full.
   std::uint8_t version = 2;
 };
 

@@ -130,7 +130,7 @@ struct Used {
 };
 
 /// The form of an Insert from Source::kList that release 0.1.0+1517 knows.
-struct Add {
+struct LegacyInsert {
   std::string series;
   std::string period;
   /// In ascending order, with distinct references.
@@ -173,21 +173,21 @@ struct Close {
 };
 
 /// Begins or ends an operator's pause of one series. It is independent of a recovery's pause.
-struct SetPause {
+struct SetOperatorPause {
   std::string series;
   bool is_paused = true;
 };
 
 /// Ends a recovery's pause of one series.
-struct Resume {
+struct EndRecoveryPause {
   std::string series;
 };
 
 /// Ends a recovery's pause of all series, including future ones.
-struct ResumeAll {};
+struct EndAllRecoveryPauses {};
 
 /// Keeps all series from issuing numbers. Written by a recovery or a restore.
-struct Pause {};
+struct BeginRecoveryPause {};
 
 // --- Reads ---------------------------------------------------------------------------------------
 
@@ -232,9 +232,10 @@ struct ShowPause {
 };
 
 /// The position of a type in this list is its code in the log, so add new types at the end.
-using Request = std::variant<Declare, Delete, Take, Void, Continue, Add, Resume, ResumeAll, Pause,
-                             Find, Numbers, Show, List, Correct, ShowPause, Reformat, VoidNumber,
-                             Insert, Close, SetPause, FindNumber>;
+using Request =
+    std::variant<Declare, Delete, Take, Void, Continue, LegacyInsert, EndRecoveryPause,
+                 EndAllRecoveryPauses, BeginRecoveryPause, Find, Numbers, Show, List, Correct,
+                 ShowPause, Reformat, VoidNumber, Insert, Close, SetOperatorPause, FindNumber>;
 
 template <class... Kinds>
 bool is_one_of(const Request& request) {
@@ -279,8 +280,8 @@ struct Outcome {
   Verdict verdict = Verdict::kDone;
   /// The reason for a refusal, in one line with users' text escaped.
   std::string message{};
-  /// The series of a Declare, a Reformat, a Close, a SetPause or a read. For a Continue or a
-  /// Correct, the series with the last number of the request's period.
+  /// The series of a Declare, a Reformat, a Close, a SetOperatorPause or a read. For a Continue or
+  /// a Correct, the series with the last number of the request's period.
   std::vector<Summary> series{};
   /// For a Close with a last number, its period.
   std::vector<Period> periods{};

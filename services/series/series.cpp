@@ -70,10 +70,11 @@ void Series::step_first_scan() {
   });
 }
 
-/// Numbers, voids and closings are final. Only a recovery undoes a Resume, and it makes a new
-/// cluster, which no copy reaches. A delayed copy of any other change could undo a later one.
+/// Numbers, voids and closings are final. Only a recovery undoes an EndRecoveryPause, and it makes
+/// a new cluster, which no copy reaches. A delayed copy of any other change could undo a later one.
 services::Effect effect_of(const Request& request) {
-  if (is_one_of<Take, Void, VoidNumber, Add, Insert, Close, Resume, ResumeAll>(request)) {
+  if (is_one_of<Take, Void, VoidNumber, LegacyInsert, Insert, Close, EndRecoveryPause,
+                EndAllRecoveryPauses>(request)) {
     return services::Effect::kIdempotent;
   }
   if (is_change(request)) return services::Effect::kNotIdempotent;
@@ -111,7 +112,8 @@ bool Series::hides_first_attempt(const Request& /*change*/, const Outcome& outco
 }
 
 std::optional<services::Refusal> Series::refuse(const Request& change) const {
-  return full(1, !is_one_of<Delete, SetPause, Resume, ResumeAll>(change));
+  return full(1,
+              !is_one_of<Delete, SetOperatorPause, EndRecoveryPause, EndAllRecoveryPauses>(change));
 }
 
 /// A client that has lost its reply must get its number even if the database is full, and an
@@ -189,7 +191,9 @@ bool has_promised_parts(const Request& request, const Outcome& outcome) {
   if (is_one_of<List>(request)) return !outcome.more || !outcome.series.empty();
   const auto* close = std::get_if<Close>(&request);
   if (close != nullptr && close->last && outcome.periods.size() != 1) return false;
-  if (is_one_of<Delete, Add, Insert, Resume, ResumeAll, Pause>(request)) return true;
+  if (is_one_of<Delete, LegacyInsert, Insert, EndRecoveryPause, EndAllRecoveryPauses,
+                BeginRecoveryPause>(request))
+    return true;
   const auto has_number = [](const Document& document) { return document.number.has_value(); };
   const bool is_register = is_one_of<Numbers>(request);
   return outcome.series.size() == 1 &&

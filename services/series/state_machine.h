@@ -43,7 +43,8 @@ class StateMachine final : public services::StateMachine {
   bool accepts(std::string_view key, std::string_view value) const override;
   /// The definitions, so that `recover` and `restore` can name the series to resume.
   std::string_view recovery_prefix() const override { return {&kSeriesTag, 1}; }
-  /// Returns a Pause, even if there is no series: one may have been declared in the lost time.
+  /// Returns a BeginRecoveryPause, even if there is no series: one may have been declared in the
+  /// lost time.
   std::vector<std::string> recovery(const std::vector<services::Record>& records,
                                     const services::Resumed& at) const override;
 };

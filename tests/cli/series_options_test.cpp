@@ -23,9 +23,9 @@ TEST_CASE("each action of series becomes its request") {
       {"list", List{}},
       {"list s --period 26 --csv", series::Numbers{"s", "26"}},
       {"check s -", series::Numbers{"s"}},
-      {"resume s file", Resume{"s"}},
-      {"resume --all", ResumeAll{}},
-      {"resume --all file", ResumeAll{}},
+      {"resume s file", EndRecoveryPause{"s"}},
+      {"resume --all", EndAllRecoveryPauses{}},
+      {"resume --all file", EndAllRecoveryPauses{}},
       {"check --all file", List{}},
       {"continue s 47 --instead-of 470", Correct{"s", "", 47, 470}},
       {"continue s 4710 --period 26", Continue{"s", "26", 4710}},
@@ -42,8 +42,8 @@ TEST_CASE("each action of series becomes its request") {
        Reformat{"s", "A{number}", 9, Restart::kNever}},
       {"close s", Close{"s"}},
       {"close s file --period 26 --last 7", Close{"s", "26", 7, "", true}},
-      {"pause s", SetPause{"s", true}},
-      {"resume s", SetPause{"s", false}},
+      {"pause s", SetOperatorPause{"s", true}},
+      {"resume s", SetOperatorPause{"s", false}},
       {"import s file", Insert{"s", "", Source::kImport, {}}},
       {"delete s", Delete{"s"}}};
   for (const auto& each : cases) {

@@ -48,7 +48,7 @@ TEST_CASE("no request of a series makes the event loop of a member wait for the 
            series::Insert{"a", "25", series::Source::kImport, {imported}},
            series::Reformat{"a", "R{period}-{number}"}, series::FindNumber{"a", "26-1"},
            series::VoidNumber{"a", "26-1", "why"}, series::Void{"a", "old", "why"},
-           series::Close{"a", "25", 1}, series::SetPause{"a"},
+           series::Close{"a", "25", 1}, series::SetOperatorPause{"a"},
            series::Declare{"d", {"{year}-{number}"}},
            series::Take{"d", "first", "", "", series::Date::of(1970, 1, 1)}}) {
     CAPTURE(request.index());

@@ -242,7 +242,9 @@ class Execution {
     return outcome;
   }
 
-  Outcome apply(OpenSeries& series, const Add& add) { return apply_insertion(edits_, series, add); }
+  Outcome apply(OpenSeries& series, const LegacyInsert& add) {
+    return apply_insertion(edits_, series, add);
+  }
 
   Outcome apply(OpenSeries& series, const Insert& insert) {
     return apply_insertion(edits_, series, insert);
@@ -273,7 +275,7 @@ class Execution {
 
   // --- Pauses ------------------------------------------------------------------------------------
 
-  Outcome apply(OpenSeries& series, const SetPause& request) {
+  Outcome apply(OpenSeries& series, const SetOperatorPause& request) {
     StoredSeries& stored = series.stored;
     const bool needs_list = stored.is_paused(totals_);
     if (needs_list && !request.is_paused) return conflict(pause_text(series.summary(totals_)));
@@ -286,19 +288,19 @@ class Execution {
     return with_summary(Verdict::kDone, series);
   }
 
-  Outcome apply(OpenSeries& series, const Resume& /*resume*/) {
+  Outcome apply(OpenSeries& series, const EndRecoveryPause& /*resume*/) {
     if (!series.stored.is_paused(totals_)) return {Verdict::kRepeated};
     series.stored.resumed = totals_.pauses;
     if (issues_numbers(series.stored)) --totals_.paused_series;
     return {};
   }
 
-  Outcome apply(const ResumeAll& /*resume*/) {
+  Outcome apply(const EndAllRecoveryPauses& /*resume*/) {
     totals_.paused_series = totals_.series_paused_by_operator;
     return {std::exchange(totals_.is_paused, false) ? Verdict::kDone : Verdict::kRepeated};
   }
 
-  Outcome apply(const Pause& /*pause*/) {
+  Outcome apply(const BeginRecoveryPause& /*pause*/) {
     ++totals_.pauses;
     if (batch_.version > 1) totals_.paused_s = batch_.wall_clock_s;
     totals_.is_paused = true;

@@ -137,7 +137,7 @@ class Insertion {
 
 }  // namespace
 
-Outcome apply_insertion(Edits& edits, OpenSeries& series, const Add& add) {
+Outcome apply_insertion(Edits& edits, OpenSeries& series, const LegacyInsert& add) {
   std::vector<NewLine> lines;
   lines.reserve(add.numbers.size());
   for (const auto& [number, reference] : add.numbers) {

@@ -5,7 +5,7 @@
 
 namespace ticketd::series {
 
-Outcome apply_insertion(Edits& edits, OpenSeries& series, const Add& add);
+Outcome apply_insertion(Edits& edits, OpenSeries& series, const LegacyInsert& add);
 Outcome apply_insertion(Edits& edits, OpenSeries& series, const Insert& insert);
 
 }  // namespace ticketd::series

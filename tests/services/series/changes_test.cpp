@@ -169,13 +169,13 @@ TEST_CASE("a recovery pauses old and new series until each is resumed, or all ar
   CHECK(series.verdict(Void{"s", "b", "known"}) == kDone);
   series.ask(Declare{"later"});
   CHECK(totals_of(series.state).paused_series == 2);
-  CHECK(series.verdict(Resume{"s"}) == kDone);
+  CHECK(series.verdict(EndRecoveryPause{"s"}) == kDone);
   CHECK(series.take("c") == "3");
   CHECK(series.verdict(Take{"later", "a"}) == kPaused);
 
   series.recover();
   CHECK(series.verdict(Take{"s", "d"}) == kPaused);
-  CHECK(series.verdict(ResumeAll{}) == kDone);
+  CHECK(series.verdict(EndAllRecoveryPauses{}) == kDone);
   series.ask(Declare{"last"});
   for (const char* name : {"s", "later", "last"}) CHECK(series.verdict(Take{name, "d"}) == kDone);
 }
@@ -190,7 +190,7 @@ TEST_CASE("a recovery pauses series even if its data has none, or is too old for
   for (Applied<>* series : {&without_series, &old_format}) {
     series->ask(Declare{"s"});
     CHECK(series->verdict(Take{"s", "a"}) == kPaused);
-    series->ask(ResumeAll{});
+    series->ask(EndAllRecoveryPauses{});
     CHECK(series->take("a") == "1");
   }
 }
@@ -198,12 +198,12 @@ TEST_CASE("a recovery pauses series even if its data has none, or is too old for
 TEST_CASE("added numbers extend the register, and may later replace lost ones") {
   Declared series;
   series.take("a");
-  const Add add{"s", "", {{1, "a"}, {2}, {3}, {4, "d"}}};
+  const LegacyInsert add{"s", "", {{1, "a"}, {2}, {3}, {4, "d"}}};
   for (int times = 0; times < 2; ++times) {
     CHECK(series.verdict(add) == kDone);
     CHECK(series.lines() == "1=a 2:lost 3:lost 4=d");
   }
-  CHECK(series.verdict(Add{"s", "", {{1}, {3, "c"}}}) == kDone);
+  CHECK(series.verdict(LegacyInsert{"s", "", {{1}, {3, "c"}}}) == kDone);
   CHECK(series.take("c") == "3");
   CHECK(series.take("e") == "5");
   CHECK(series.ask(Show{"s"}).periods.at(0).counts == Counts{4, 0, 1});
@@ -213,7 +213,7 @@ TEST_CASE("one contradiction keeps all numbers of a request from being added") {
   Declared series({"{number}", 1, 7});
   series.ask(Continue{"s", "", 2});
   series.take("a");
-  series.ask(Add{"s", "", {{4}}});
+  series.ask(LegacyInsert{"s", "", {{4}}});
   series.ask(Void{"s", "void", "no"});
   for (const std::vector<Used>& numbers :
        std::vector<std::vector<Used>>{{{2, "before"}},
@@ -224,7 +224,7 @@ TEST_CASE("one contradiction keeps all numbers of a request from being added") {
                                       {{5, "x"}, {7, "hole"}},
                                       {{5}, {6}, {7}, {8, "above max"}}}) {
     CAPTURE(numbers.back().number);
-    CHECK(series.verdict(Add{"s", "", numbers}) == kConflict);
+    CHECK(series.verdict(LegacyInsert{"s", "", numbers}) == kConflict);
   }
 }
 

@@ -18,8 +18,9 @@ Batch every_change() {
           {Declare{"s", {"I-{period}-{number:3}", 2, 900}}, Declare{"t"}, Delete{"t"},
            Continue{"s", "26", 254, "ann"}, Take{"s", "a", "26", "bob"},
            Take{"s", "123e4567-e89b-12d3-a456-426614174000", "26"}, Void{"s", "a", "why", "cy"},
-           Void{"s", "b", "early"}, Pause{}, Add{"s", "27", {{2}, {3, "c"}}, "dee"}, Resume{"s"},
-           ResumeAll{}},
+           Void{"s", "b", "early"}, BeginRecoveryPause{},
+           LegacyInsert{"s", "27", {{2}, {3, "c"}}, "dee"}, EndRecoveryPause{"s"},
+           EndAllRecoveryPauses{}},
           1};
 }
 
@@ -44,7 +45,7 @@ Batch every_change_of_version_2() {
        Close{"d", "2026-02", 2, "eve"},
        Reformat{"d", "R{year}{month}{number}", 2, Restart::kMonthly},
        Take{"d", "b", "", "", date, "no hash"}, VoidNumber{"d", "R2026032", "twice", "fay"},
-       SetPause{"d"}, Close{"s"}});
+       SetOperatorPause{"d"}, Close{"s"}});
   return batch;
 }
 
@@ -115,8 +116,8 @@ TEST_CASE("entries with a read or a newer version, and invalid calls, are refuse
   ++newer[1];
   CHECK(decode_batch(newer).error().message.find("upgrade") != std::string::npos);
   for (const Request& request : std::vector<Request>{
-           Take{"s", ".."}, Declare{"s", {"x"}}, Add{"s", "", {{2, "a"}, {2, "b"}}},
-           Add{"s", "", {{1, "a"}, {2, "a"}}}, Numbers{"s", "", 0, kPageMax + 1}}) {
+           Take{"s", ".."}, Declare{"s", {"x"}}, LegacyInsert{"s", "", {{2, "a"}, {2, "b"}}},
+           LegacyInsert{"s", "", {{1, "a"}, {2, "a"}}}, Numbers{"s", "", 0, kPageMax + 1}}) {
     CHECK_FALSE(decode_request(encode(request)));
   }
 }

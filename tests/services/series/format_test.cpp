@@ -226,7 +226,7 @@ TEST_CASE("a bad request gets a message that names its cause") {
       {Take{"s", "a", "", "", {}, std::string(129, 'f')}, "1 to 128 bytes"},
       {Void{"s", "a", ""}, "the reason"},
       {Find{"s", {"a", ""}}, "a reference"},
-      {Add{"s", "", {{1, "\xfe"}}}, "UTF-8"}};
+      {LegacyInsert{"s", "", {{1, "\xfe"}}}, "UTF-8"}};
   for (const auto& each : cases) {
     CAPTURE(each.second);
     CHECK(fault_of(each.first).find(each.second) != std::string::npos);

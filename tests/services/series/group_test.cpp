@@ -153,7 +153,7 @@ TEST_CASE_FIXTURE(TwoMembers, "before log format 7, a date in any take refuses i
 }
 
 TEST_CASE_FIXTURE(TwoMembers, "the part of the status that earlier releases read has nothing new") {
-  leader.change(SetPause{"s"});
+  leader.change(SetOperatorPause{"s"});
   const std::string released = leader.series.status();
   CHECK(released == encode(Totals{.next_id = 1, .series = 1, .paused_series = 1}));
   const Totals whole = decode_record<Totals>(released + leader.series.added_status()).value();

@@ -189,9 +189,9 @@ class RandomRequests {
     if (share < 25) return VoidNumber{name_, text(number, date_), "by number", user};
     if (share < 29) return Continue{name_, period_, base_ + random_.below(6), user};
     if (share < 33) return Correct{name_, period_, base_ + random_.below(4), number, user};
-    // Only earlier releases send an Add, and they know no series that restarts.
+    // Only earlier releases send a LegacyInsert, and they know no series that restarts.
     if (share < 38 && !one_->restarts()) {
-      Add add{name_, period_, {}, user};
+      LegacyInsert add{name_, period_, {}, user};
       for (std::uint64_t left = random_.between(1, 3); left > 0; --left) {
         add.numbers.push_back({number, random_.chance(1, 2) ? reference() : ""});
         number += usually() ? 1U : 2U;
@@ -218,10 +218,10 @@ class RandomRequests {
       return Close{name_, is_whole ? "" : period_,
                    is_whole && usually() ? std::nullopt : std::optional(number), user, !usually()};
     }
-    if (share < 67) return SetPause{name_, !usually()};
-    if (share < 69) return Pause{};
-    if (share < 71) return ResumeAll{};
-    if (share < 73) return Resume{name_};
+    if (share < 67) return SetOperatorPause{name_, !usually()};
+    if (share < 69) return BeginRecoveryPause{};
+    if (share < 71) return EndAllRecoveryPauses{};
+    if (share < 73) return EndRecoveryPause{name_};
     const bool derives_period = restart() != Restart::kNever;
     const bool has_date = derives_period ? random_.chance(7, 8) : usually();
     return Take{

@@ -304,7 +304,7 @@ TEST_CASE("a search knows when it has not looked everywhere") {
   CHECK((digits.found().empty() && digits.has_skipped_periods()));
   CHECK_FALSE((plain.has_more() || plain.has_skipped_periods() || plain.awaits_resume()));
   CHECK(paused.awaits_resume());
-  series.ask(Resume{"s"});
+  series.ask(EndRecoveryPause{"s"});
   PeriodScan resumed("s", "", 10);
   series.run(resumed);
   CHECK_FALSE(resumed.awaits_resume());

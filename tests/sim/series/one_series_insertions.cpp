@@ -78,7 +78,8 @@ void OneSeriesModel::set_before(const std::string& label, std::uint64_t first,
 
 // --- Lists, imports and restored registers -------------------------------------------------------
 
-series::Outcome OneSeriesModel::change(const series::Add& request, const series::Batch& entry) {
+series::Outcome OneSeriesModel::change(const series::LegacyInsert& request,
+                                       const series::Batch& entry) {
   std::vector<Document> lines;
   lines.reserve(request.numbers.size());
   for (const auto& [number, reference] : request.numbers) {

@@ -284,7 +284,7 @@ series::Outcome OneSeriesModel::change(const series::Close& request, const serie
   return outcome;
 }
 
-series::Outcome OneSeriesModel::change(const series::SetPause& request,
+series::Outcome OneSeriesModel::change(const series::SetOperatorPause& request,
                                        const series::Batch& /*entry*/) {
   using enum series::Verdict;
   if (is_paused && !request.is_paused) return {kConflict};
@@ -292,7 +292,7 @@ series::Outcome OneSeriesModel::change(const series::SetPause& request,
   return {.verdict = was_paused == request.is_paused ? kRepeated : kDone, .series = {summary()}};
 }
 
-series::Outcome OneSeriesModel::change(const series::Resume& /*request*/,
+series::Outcome OneSeriesModel::change(const series::EndRecoveryPause& /*request*/,
                                        const series::Batch& /*entry*/) {
   return {std::exchange(is_paused, false) ? series::Verdict::kDone : series::Verdict::kRepeated};
 }

@@ -55,11 +55,11 @@ class OneSeriesModel {
   series::Outcome change(const series::Continue& request, const series::Batch& entry,
                          std::optional<std::uint64_t> instead_of = {});
   series::Outcome change(const series::Correct& request, const series::Batch& entry);
-  series::Outcome change(const series::Add& request, const series::Batch& entry);
+  series::Outcome change(const series::LegacyInsert& request, const series::Batch& entry);
   series::Outcome change(const series::Insert& request, const series::Batch& entry);
   series::Outcome change(const series::Close& request, const series::Batch& entry);
-  series::Outcome change(const series::SetPause& request, const series::Batch& entry);
-  series::Outcome change(const series::Resume& request, const series::Batch& entry);
+  series::Outcome change(const series::SetOperatorPause& request, const series::Batch& entry);
+  series::Outcome change(const series::EndRecoveryPause& request, const series::Batch& entry);
 
   series::Outcome read(const series::Find& find) const;
   series::Outcome read(const series::FindNumber& find) const;
@@ -86,7 +86,7 @@ class OneSeriesModel {
   std::vector<series::Definition> earlier;
   /// True during the pause after a recovery.
   bool is_paused = false;
-  /// The time of the last Pause.
+  /// The time of the last BeginRecoveryPause.
   std::uint64_t paused_s = 0;
   /// Has only periods with a number.
   std::map<std::string, Period> periods;

@@ -25,11 +25,11 @@ series::Outcome SeriesModel::change(const series::Request& request, const series
   const auto* declare = std::get_if<series::Declare>(&request);
   if (declare != nullptr && !series_.contains(declare->series)) return create(*declare);
   if (const auto* deletion = std::get_if<series::Delete>(&request)) return remove(deletion->series);
-  if (std::holds_alternative<series::Pause>(request)) {
+  if (std::holds_alternative<series::BeginRecoveryPause>(request)) {
     if (entry.version >= 2) paused_s_ = entry.wall_clock_s;
     return set_all_paused(true);
   }
-  if (std::holds_alternative<series::ResumeAll>(request)) {
+  if (std::holds_alternative<series::EndAllRecoveryPauses>(request)) {
     return are_new_series_paused_ ? set_all_paused(false) : series::Outcome{kRepeated};
   }
   const auto change_one = [&]<class Typed>(const Typed& typed) -> series::Outcome {

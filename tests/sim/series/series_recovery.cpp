@@ -65,8 +65,8 @@ class RecoveredSeries {
       expect(new_take(latest, label), kPaused);
     }
     expect(series::Void{name, "new", "abandoned"}, kPaused);
-    expect(series::Resume{name}, kDone);
-    accept(series::SetPause{name, false});
+    expect(series::EndRecoveryPause{name}, kDone);
+    accept(series::SetOperatorPause{name, false});
     for (const series::Insert& list : lists) check_resumed(list, latest);
     for (const auto& [label, period] : latest.periods) {
       if (!latest.is_closed(label)) continue;
@@ -80,7 +80,7 @@ class RecoveredSeries {
     using enum series::Verdict;
     expect(series::Declare{"unknown"}, kDone);
     expect(series::Take{"unknown", "new"}, kPaused);
-    expect(series::ResumeAll{}, kDone);
+    expect(series::EndAllRecoveryPauses{}, kDone);
     expect_number(series::Take{"unknown", "new"}, kDone, 1);
   }
 

@@ -47,7 +47,7 @@ class SeriesRequests {
       return declare;
     }
     if (one != nullptr && random_.chance(1, one->issues_numbers() ? 128 : 4)) {
-      return series::SetPause{name, one->issues_numbers()};
+      return series::SetOperatorPause{name, one->issues_numbers()};
     }
     if (one != nullptr && !one->periods.empty() && random_.chance(1, 8)) {
       return draw_for_numbers(*one, index, user);
@@ -363,7 +363,7 @@ class SeriesWorkload final : public Workload {
   /// A change that the log has decided already is a repetition, and needs no space.
   Need need_of(const series::Request& request) const {
     if (!series::is_change(request)) return Need::kLeader;
-    if (series::is_one_of<series::Delete, series::SetPause>(request)) return Need::kChange;
+    if (series::is_one_of<series::Delete, series::SetOperatorPause>(request)) return Need::kChange;
     const std::optional<series::Outcome> decided = audit_.model().read(request);
     return decided && !decided->documents.empty() ? Need::kChange : Need::kSpace;
   }

@@ -185,16 +185,16 @@ TEST_CASE_FIXTURE(SeriesHistory, "a read of a series must see a state from while
 TEST_CASE_FIXTURE(SeriesHistory, "a recovery must pause a series, and keep its register") {
   SUBCASE("a number was lost") {
     forge(take_for("b"), issued("b", 2));
-    CHECK_NOTHROW(recover(series::Pause{}));
+    CHECK_NOTHROW(recover(series::BeginRecoveryPause{}));
   }
-  SUBCASE("no pause") { CHECK_THROWS_AS(recover(series::ResumeAll{}), Violation); }
+  SUBCASE("no pause") { CHECK_THROWS_AS(recover(series::EndAllRecoveryPauses{}), Violation); }
   SUBCASE("the register has an extra line") {
     apply(take_for("b"));
-    CHECK_THROWS_AS(recover(series::Pause{}), Violation);
+    CHECK_THROWS_AS(recover(series::BeginRecoveryPause{}), Violation);
   }
   SUBCASE("a link is missing") {
     records.remove(series::link_key(0, "a"));
-    CHECK_THROWS_AS(recover(series::Pause{}), Violation);
+    CHECK_THROWS_AS(recover(series::BeginRecoveryPause{}), Violation);
   }
 }
 
