@@ -16,6 +16,7 @@
 #include "cli/series/register_file.h"
 #include "services/series/checks.h"
 #include "services/series/numbering/numbering.h"
+#include "services/series/text/register_csv.h"
 #include "services/series/text/views.h"
 #include "services/series/text/words.h"
 

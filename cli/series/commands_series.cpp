@@ -12,6 +12,7 @@
 #include "services/series/checks.h"
 #include "services/series/numbering/numbering.h"
 #include "services/series/series.h"
+#include "services/series/text/register_csv.h"
 #include "services/series/text/views.h"
 #include "services/series/text/words.h"
 

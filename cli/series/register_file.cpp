@@ -9,7 +9,7 @@
 #include "cli/commands/table_line.h"
 #include "cli/options/values.h"
 #include "cli/series/list_cells.h"
-#include "services/series/text/views.h"
+#include "services/series/text/register_csv.h"
 #include "services/series/text/words.h"
 
 namespace ticketd::cli {

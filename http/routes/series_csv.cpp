@@ -6,7 +6,7 @@
 #include <variant>
 
 #include "http/routes/series_responses.h"
-#include "services/series/text/views.h"
+#include "services/series/text/register_csv.h"
 
 namespace ticketd::http {
 

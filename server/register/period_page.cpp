@@ -3,7 +3,7 @@
 #include <string>
 
 #include "server/register/pages.h"
-#include "services/series/text/views.h"
+#include "services/series/text/register_csv.h"
 #include "services/series/text/words.h"
 
 namespace ticketd::register_pages {

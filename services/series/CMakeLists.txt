@@ -3,5 +3,5 @@ ticketd_library(series
           changes/changes.cpp changes/edits.cpp changes/insertion.cpp changes/refusals.cpp
           numbering/collisions.cpp numbering/date.cpp numbering/format.cpp numbering/numbering.cpp
           reads/accounts.cpp reads/reads.cpp reads/scan.cpp reads/searches.cpp
-          text/views.cpp text/words.cpp
+          text/register_csv.cpp text/views.cpp text/words.cpp
   LINKS services raft metrics base)

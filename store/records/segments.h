@@ -16,7 +16,6 @@
 
 namespace ticketd::store {
 
-
 /// Divides the keys of the state table into consecutive ranges of about one page, and keeps a
 /// checksum of all records in each. A segment is always read as a whole, so its checksum reveals a
 /// record that is changed, missing or outdated.

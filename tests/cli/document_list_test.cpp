@@ -16,7 +16,7 @@
 #include "cli/series/line_sender.h"
 #include "net/wire/codec.h"
 #include "services/series/encoding.h"
-#include "services/series/text/views.h"
+#include "services/series/text/register_csv.h"
 #include "tests/cli/scripted_cluster.h"
 #include "tests/services/series/largest.h"
 

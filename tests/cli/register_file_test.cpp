@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/digest.h"
-#include "services/series/text/views.h"
+#include "services/series/text/register_csv.h"
 #include "tests/cli/parsed.h"
 
 namespace ticketd::cli {

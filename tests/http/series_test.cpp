@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "http/routes/strict_parameters.h"
+#include "services/series/text/register_csv.h"
 #include "services/series/text/views.h"
 #include "tests/services/series/largest.h"
 

@@ -1,17 +1,12 @@
-// Series and their registers as text, JSON and CSV. HTTP and the command line share them.
+// Series and their registers as text and JSON. HTTP and the command line share them.
 #pragma once
 
-#include <span>
 #include <string>
-#include <string_view>
 
 #include "base/text/json.h"
 #include "services/series/request.h"
 
 namespace ticketd::series {
-
-/// Returns what an auditor must know about the number. May be empty. It is part of the CSV.
-std::string explanation(const Document& document);
 
 /// Numbers of a series are strings, because JavaScript rounds large integers.
 Json json_for(const Document& document);
@@ -31,28 +26,5 @@ std::string shown_text(const Outcome& shown);
 std::string closing_text(const Summary& summary, const Period* period);
 /// Explains why a Find of `reference` has found nothing. Has no newline.
 std::string without_number(const std::string& reference, const Summary& summary);
-
-/// Writes the register for a spreadsheet: in UTF-8 with a byte order mark, and so that no cell is
-/// taken for a formula, or loses digits.
-///
-/// Auditors keep the SHA-256 of a closed period's file, so no release may change a byte of it.
-class RegisterCsv {
- public:
-  /// The periods decide whether there are columns for dates and fingerprints, and for imports.
-  explicit RegisterCsv(std::span<const Period> periods, char separator = ',');
-
-  /// Returns false if the lines of these periods need a column that this file lacks.
-  bool has_columns_for(std::span<const Period> periods) const;
-  std::string header() const;
-  std::string row(const Document& document) const;
-
- private:
-  std::string end_of_row(const std::string& date, std::string_view fingerprint,
-                         std::string_view imported) const;
-
-  char separator_;
-  bool has_details_ = false;
-  bool has_imports_ = false;
-};
 
 }  // namespace ticketd::series

@@ -51,7 +51,7 @@ BUGS = (
         ), test=DOWNLOADS),
     Bug("last-period-decides-the-columns",
         "the CSV of a whole series shows imports only if its last period has some", (
-            Edit("services/series/text/views.cpp",
+            Edit("services/series/text/register_csv.cpp",
                  "has_imports_ = has_imports_ || period.contents.imported > 0",
                  "has_imports_ = period.contents.imported > 0"),
         ), test=VIEWS),
