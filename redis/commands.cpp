@@ -8,7 +8,7 @@
 #include "redis/calls/calls.h"
 #include "redis/counters/counter_commands.h"
 #include "services/lock/request.h"
-#include "services/series/request.h"
+#include "services/series/series.h"
 
 namespace ticketd::redis {
 
@@ -22,36 +22,32 @@ constexpr std::nullopt_t kNothing = std::nullopt;
 constexpr access::Permission kTake = access::Permission::kTake;
 constexpr access::Permission kRead = access::Permission::kRead;
 constexpr access::Permission kLock = access::Permission::kLock;
-constexpr access::Permission kAdvance = access::Permission::kAdvance;
 constexpr access::Permission kObserve = access::Permission::kObserve;
 constexpr access::Permission kAdmin = access::Permission::kAdmin;
 
-constexpr auto kCommands = std::to_array<Command>({
+Command of_series(std::string_view name, std::size_t least, std::size_t most,
+                  std::string_view flags, const series::Request& kind, ParseCall* parse) {
+  return {CommandId::kOfSeries, name, describe(kind).permission, least, most, flags, nullptr,
+          Keys::kFirst, parse, series::operation_of(kind)};
+}
+
+const auto kCommands = std::to_array<Command>({
     {CommandId::kTicket, "TICKET", kTake, 1, 6, "write denyoom fast", take_ticket, Keys::kFirst},
     {CommandId::kOfCounters, "INCR", kTake, 2, 2, "write denyoom fast", increment, Keys::kFirst},
     {CommandId::kOfCounters, "INCRBY", kTake, 3, 3, "write denyoom fast", increment, Keys::kFirst},
     {CommandId::kTicketGet, "TICKET.GET", kRead, 2, 2, "readonly fast", read_last, Keys::kFirst},
     {CommandId::kTicketMget, "TICKET.MGET", kRead, 2, kAny, "readonly fast", read_each, Keys::kAll},
-    {CommandId::kOfSeries, "SERIES.TAKE", kTake, 3, 9, "write denyoom fast", nullptr, Keys::kFirst,
-     series_take, &series::kTakeOperation},
-    {CommandId::kOfSeries, "SERIES.GET", kRead, 3, 3, "readonly fast", nullptr, Keys::kFirst,
-     series_get, &series::kReadOperation},
-    {CommandId::kOfSeries, "SERIES.VOID", kTake, 4, 7, "write denyoom fast", nullptr, Keys::kFirst,
-     series_void, &series::kChangeOperation},
-    {CommandId::kOfSeries, "SERIES.CREATE", kTake, 2, 12, "write denyoom", nullptr, Keys::kFirst,
-     series_create, &series::kChangeOperation},
-    {CommandId::kOfSeries, "SERIES.GETNUMBER", kRead, 3, 3, "readonly fast", nullptr, Keys::kFirst,
-     series_get_number, &series::kReadOperation},
-    {CommandId::kOfSeries, "SERIES.VOIDNUMBER", kTake, 4, 5, "write denyoom fast", nullptr,
-     Keys::kFirst, series_void_number, &series::kChangeOperation},
-    {CommandId::kOfSeries, "SERIES.REFORMAT", kAdvance, 4, 8, "write denyoom", nullptr, Keys::kFirst,
-     series_reformat, &series::kChangeOperation},
-    {CommandId::kOfSeries, "SERIES.CLOSE", kAdvance, 2, 6, "write denyoom", nullptr, Keys::kFirst,
-     series_close, &series::kChangeOperation},
-    {CommandId::kOfSeries, "SERIES.PAUSE", kAdvance, 2, 2, "write", nullptr, Keys::kFirst,
-     series_pause, &series::kChangeOperation},
-    {CommandId::kOfSeries, "SERIES.RESUME", kAdvance, 2, 2, "write", nullptr, Keys::kFirst,
-     series_resume, &series::kChangeOperation},
+    of_series("SERIES.TAKE", 3, 9, "write denyoom fast", series::Take{}, series_take),
+    of_series("SERIES.GET", 3, 3, "readonly fast", series::Find{}, series_get),
+    of_series("SERIES.VOID", 4, 7, "write denyoom fast", series::Void{}, series_void),
+    of_series("SERIES.CREATE", 2, 12, "write denyoom", series::Declare{}, series_create),
+    of_series("SERIES.GETNUMBER", 3, 3, "readonly fast", series::FindNumber{}, series_get_number),
+    of_series("SERIES.VOIDNUMBER", 4, 5, "write denyoom fast", series::VoidNumber{},
+              series_void_number),
+    of_series("SERIES.REFORMAT", 4, 8, "write denyoom", series::Reformat{}, series_reformat),
+    of_series("SERIES.CLOSE", 2, 6, "write denyoom", series::Close{}, series_close),
+    of_series("SERIES.PAUSE", 2, 2, "write", series::SetOperatorPause{}, series_pause),
+    of_series("SERIES.RESUME", 2, 2, "write", series::SetOperatorPause{}, series_resume),
     {CommandId::kSet, "SET", kLock, 3, kAny, "write denyoom", nullptr, Keys::kFirst},
     {CommandId::kSetNx, "SETNX", kLock, 3, 3, "write denyoom fast", nullptr, Keys::kFirst},
     {CommandId::kGet, "GET", kLock, 2, 2, "readonly fast", nullptr, Keys::kFirst},

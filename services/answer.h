@@ -10,6 +10,20 @@
 
 namespace ticketd::services {
 
+/// Decides whether a request needs a log entry, and whether it is repeated if its reply is lost.
+enum class Effect {
+  /// No entry. Repeated.
+  kRead,
+  /// Like kRead, but it takes long to answer, so fewer may be pending.
+  kLongRead,
+  /// A change that does no harm if it is carried out twice. Repeated.
+  kIdempotent,
+  /// Any other change. Not repeated: its client gets Unknown.
+  kNotIdempotent,
+};
+
+constexpr bool is_read(Effect effect) { return effect <= Effect::kLongRead; }
+
 /// Why a request has failed, in any service or on the peer port. Nothing was done, except with
 /// kUnknown. The numbers are part of the peer protocol.
 enum class Reason : std::uint8_t {

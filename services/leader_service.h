@@ -21,20 +21,6 @@
 
 namespace ticketd::services {
 
-/// Decides whether a request needs a log entry, and whether it is repeated if its reply is lost.
-enum class Effect {
-  /// No entry. Repeated.
-  kRead,
-  /// Like kRead, but it takes long to answer, so fewer may be pending.
-  kLongRead,
-  /// A change that does no harm if it is carried out twice. Repeated.
-  kIdempotent,
-  /// Any other change. Not repeated: its client gets Unknown.
-  kNotIdempotent,
-};
-
-constexpr bool is_read(Effect effect) { return effect <= Effect::kLongRead; }
-
 /// The records to load from the disk before a read is answered.
 struct Needs {
   /// Records that are not cached. They may refer to further ones.

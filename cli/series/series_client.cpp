@@ -24,7 +24,7 @@ static_assert((kReferencesMax + 2) * (series::kTextBytesMax + 16) < net::kClient
 
 /// Tells the user what to do if the outcome of the change is unknown.
 std::string advice_for(const series::Request& change) {
-  if (effect_of(change) == services::Effect::kIdempotent) return "Run the same command again";
+  if (describe(change).effect == services::Effect::kIdempotent) return "Run the same command again";
   return "Run " + series::command_for("get", series_of(change), "") +
          " before you repeat the command";
 }
@@ -33,7 +33,7 @@ std::string advice_for(const series::Request& change) {
 
 Result<series::Outcome> SeriesClient::ask(series::Request request) {
   auto [outcome, was_unanswered, is_final] =
-      repeat<series::Outcome>(rpc_, effect_of(request), [&] { return attempt(request); });
+      repeat<series::Outcome>(rpc_, describe(request).effect, [&] { return attempt(request); });
   if (outcome && !has_promised_parts(request, *outcome)) return Error{services::kUndecodableReply};
   if (outcome && !outcome->is_refused()) return std::move(outcome);
   const std::string& why = outcome ? outcome->message : outcome.error().message;
@@ -46,16 +46,16 @@ Result<series::Outcome> SeriesClient::ask(series::Request request) {
 series::Answer SeriesClient::attempt(series::Request& request) {
   using services::Reason;
   const auto timeout_us = static_cast<std::uint64_t>(timeout_.count()) * 1'000;
-  const bool is_new = needs_second_version(request);
-  net::ServiceCall call{series::kServiceNumber, encode(request), timeout_us};
-  if (is_new) call.oldest_version = net::kOldestVersionOfSeriesDates;
+  const raft::LogFormat format = describe(request).first_log_format;
+  const net::ServiceCall call{series::kServiceNumber, encode(request), timeout_us,
+                              net::protocol_version_of(format)};
   series::Answer answer = services::decode_answer(service_answer(rpc_.call_leader(contacts_, call)),
                                                   series::kOutcomeCodec);
   auto* refusal = std::get_if<services::Refusal>(&answer);
   if (refusal == nullptr) return answer;
   if (refusal->why == Reason::kRefused) {
-    // A leader older than 1.0.0 lacks this service, or this request.
-    if (is_new && rewrite_for_first_version(request)) return attempt(request);
+    // An older leader lacks this service, or this request.
+    if (rewrite_for(format - 1, request)) return attempt(request);
     refusal->message = services::kNeedsNewerFormat;
   } else if (refusal->why == Reason::kNoSpace || refusal->message == services::kNeedsNewerFormat) {
     refusal->why = Reason::kRefused;  // do not wait for an operator

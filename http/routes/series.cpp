@@ -82,10 +82,12 @@ class Call : public StrictParameters {
            std::size_t elements = 1) {
     if (refuse(request)) return;
     const Reply reply = exchange_.later(series::operation_of(request), elements * kElementBytes);
-    service.ask(
-        std::move(request),
-        [reply, format = std::move(format), wants_json = exchange_.request().prefers_json()](
-            const series::Answer& answer) { respond(reply, answer, format, wants_json); });
+    const services::Effect effect = describe(request).effect;
+    service.ask(std::move(request),
+                [reply, effect, format = std::move(format),
+                 wants_json = exchange_.request().prefers_json()](const series::Answer& answer) {
+                  respond(reply, answer, effect, format, wants_json);
+                });
   }
 
  private:
@@ -204,7 +206,8 @@ void list(const Exchange& exchange, series::Series& service) {
   const series::List request{call.text("prefix").value_or(""), call.text("after").value_or(""),
                              call.limit()};
   if (call.refuse(request)) return;
-  if (const auto refusal = exchange.refuse(Permission::kRead, {request.prefix, true})) {
+  if (const auto refusal =
+          exchange.refuse(series::describe(request).permission, {request.prefix, true})) {
     return exchange.answer(*refusal, &series::kReadOperation);
   }
   call.ask(service, request, call.paged(page_of_series), request.limit);
@@ -213,51 +216,45 @@ void list(const Exchange& exchange, series::Series& service) {
 }  // namespace
 }  // namespace series_handlers
 
-std::vector<Route> series_routes(series::Series& series) {
-  using access::Permission;
+std::vector<Route> series_routes(series::Series& service) {
+  using enum Method;
   namespace handlers = series_handlers;
-  const auto route = [&series](Method method, std::string_view path, Permission needs,
-                               auto handler) {
-    const metrics::Operation* counted = method == Method::kGet      ? &series::kReadOperation
-                                        : handler == handlers::take ? &series::kTakeOperation
-                                                                    : &series::kChangeOperation;
+  const auto route = [&service](Method method, std::string_view path, const series::Request& kind,
+                                auto handler) {
     // Even a GET reads its body, so that no parameter is ignored.
     return Route{
         .path = path,
         .method = method,
-        .answer = [&series, handler](const Exchange& exchange) { handler(exchange, series); },
+        .answer = [&service, handler](const Exchange& exchange) { handler(exchange, service); },
         .takes_body = true,
-        .needs = needs,
-        .counted = counted,
+        .needs = describe(kind).permission,
+        .counted = operation_of(kind),
         .operations = {&series::kTakeOperation, &series::kChangeOperation,
                        &series::kReadOperation}};
   };
-  Route declare = route(Method::kPut, "/series/{name}", Permission::kTake, handlers::declare);
-  declare.or_needs = Permission::kAdvance;
-  Route list = route(Method::kGet, "/series", Permission::kRead, handlers::list);
+  Route declare = route(kPut, "/series/{name}", series::Declare{}, handlers::declare);
+  declare.or_needs = describe(series::Declare{.series = "", .may_take = false}).permission;
+  Route list = route(kGet, "/series", series::List{}, handlers::list);
   list.has_names_in_parameters = true;
   return {
-      route(Method::kPut, "/series/{name}/refs/{reference}", Permission::kTake, handlers::take),
-      route(Method::kGet, "/series/{name}/refs/{reference}", Permission::kRead, handlers::look_up),
-      route(Method::kPut, "/series/{name}/refs/{reference}/void", Permission::kTake,
-            handlers::make_void),
-      route(Method::kGet, "/series/{name}/numbers", Permission::kRead, handlers::read_register),
-      route(Method::kGet, "/series/{name}/numbers/{number}", Permission::kRead,
+      route(kPut, "/series/{name}/refs/{reference}", series::Take{}, handlers::take),
+      route(kGet, "/series/{name}/refs/{reference}", series::Find{}, handlers::look_up),
+      route(kPut, "/series/{name}/refs/{reference}/void", series::Void{}, handlers::make_void),
+      route(kGet, "/series/{name}/numbers", series::Numbers{}, handlers::read_register),
+      route(kGet, "/series/{name}/numbers/{number}", series::FindNumber{},
             handlers::look_up_number),
-      route(Method::kPut, "/series/{name}/numbers/{number}/void", Permission::kTake,
+      route(kPut, "/series/{name}/numbers/{number}/void", series::VoidNumber{},
             handlers::void_number),
-      route(Method::kPut, "/series/{name}/format", Permission::kAdvance, handlers::reformat),
-      route(Method::kPut, "/series/{name}/pause", Permission::kAdvance, handlers::set_pause<true>),
-      route(Method::kDelete, "/series/{name}/pause", Permission::kAdvance,
+      route(kPut, "/series/{name}/format", series::Reformat{}, handlers::reformat),
+      route(kPut, "/series/{name}/pause", series::SetOperatorPause{}, handlers::set_pause<true>),
+      route(kDelete, "/series/{name}/pause", series::SetOperatorPause{},
             handlers::set_pause<false>),
-      route(Method::kPut, "/series/{name}/close", Permission::kAdvance, handlers::close<false>),
-      route(Method::kPut, "/series/{name}/periods/{period}/close", Permission::kAdvance,
-            handlers::close<true>),
-      route(Method::kPut, "/series/{name}/periods/{period}", Permission::kAdvance,
-            handlers::continue_period),
+      route(kPut, "/series/{name}/close", series::Close{}, handlers::close<false>),
+      route(kPut, "/series/{name}/periods/{period}/close", series::Close{}, handlers::close<true>),
+      route(kPut, "/series/{name}/periods/{period}", series::Continue{}, handlers::continue_period),
       std::move(declare),
-      route(Method::kGet, "/series/{name}", Permission::kRead, handlers::show),
-      route(Method::kDelete, "/series/{name}", Permission::kDelete, handlers::remove),
+      route(kGet, "/series/{name}", series::Show{}, handlers::show),
+      route(kDelete, "/series/{name}", series::Delete{}, handlers::remove),
       std::move(list)};
 }
 

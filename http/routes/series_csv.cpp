@@ -23,8 +23,9 @@ class CsvDownload : public std::enable_shared_from_this<CsvDownload> {
     service_.ask(next_, [self = shared_from_this(), reply](const series::Answer& answer) {
       const auto* page = std::get_if<series::Outcome>(&answer);
       if (page != nullptr && !page->is_refused()) return self->add(*page, reply);
-      self->has_begun_ ? reply.break_off()
-                       : series_handlers::respond(reply, answer, nullptr, false);
+      self->has_begun_
+          ? reply.break_off()
+          : series_handlers::respond(reply, answer, services::Effect::kLongRead, nullptr, false);
     });
   }
 

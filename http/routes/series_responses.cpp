@@ -14,8 +14,6 @@ namespace {
 
 using series::Verdict;
 
-constexpr std::string_view kRepeatAdvice = "Repeat it at any node.";
-
 Response as_text(std::string text, Status status = Status::kOk) {
   return {.status = status, .body = std::move(text), .type = ContentType::kUtf8};
 }
@@ -137,15 +135,16 @@ Response found_number(const std::string& text, const Outcome& outcome, bool want
   return wants_json ? numbered(lookup, true) : as_text(line_for(lookup.documents.front()));
 }
 
-void respond(const Reply& reply, const series::Answer& answer, const Format& format,
-             bool wants_json) {
+void respond(const Reply& reply, const series::Answer& answer, services::Effect effect,
+             const Format& format, bool wants_json) {
   const auto of_outcome = [&](const Outcome& outcome) {
     Response response =
         outcome.is_refused() ? not_done(outcome, wants_json) : format(outcome, wants_json);
     response.replayed = outcome.verdict == Verdict::kRepeated;
     return response;
   };
-  reply.send(response_to(answer, of_outcome, kRepeatAdvice), series::counted_as(answer));
+  reply.send(response_to(answer, of_outcome, series::advice_after_unknown(effect)),
+             series::counted_as(answer));
 }
 
 }  // namespace ticketd::http::series_handlers

@@ -23,7 +23,7 @@ Response page_of_series(const Outcome& page, bool wants_json, bool has_after);
 Response found_reference(const std::string& reference, const Outcome& outcome, bool wants_json);
 Response found_number(const std::string& text, const Outcome& outcome, bool wants_json);
 
-void respond(const Reply& reply, const series::Answer& answer, const Format& format,
-             bool wants_json);
+void respond(const Reply& reply, const series::Answer& answer, services::Effect effect,
+             const Format& format, bool wants_json);
 
 }  // namespace ticketd::http::series_handlers

@@ -20,7 +20,10 @@ inline constexpr std::uint8_t kOldestVersionOfForwardCalls = 4;
 inline constexpr std::uint8_t kOldestVersionOfAcknowledgments = 5;
 /// The first version that carries the changes of Redis counters.
 inline constexpr std::uint8_t kOldestVersionOfCounters = 5;
-/// The first version that carries the series requests of log format 7.
-inline constexpr std::uint8_t kOldestVersionOfSeriesDates = 6;
+
+/// Returns the version of the first release that has this log format.
+constexpr std::uint8_t protocol_version_of(std::uint32_t log_format) {
+  return static_cast<std::uint8_t>(log_format - 1);
+}
 
 }  // namespace ticketd::net

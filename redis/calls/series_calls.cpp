@@ -118,13 +118,15 @@ void reply_lookup(const series::Outcome& found, ReplyWriter& reply) {
 /// Writes the reply for an outcome that is not a refusal.
 using ReplyOutcome = void(const series::Outcome&, ReplyWriter&);
 
-void reply_series(const series::Answer& answer, ReplyOutcome* write, ReplyWriter& reply) {
+void reply_series(const series::Answer& answer, services::Effect effect, ReplyOutcome* write,
+                  ReplyWriter& reply) {
   if (const auto* refused = std::get_if<services::Refusal>(&answer)) {
     return reply_not_done(*refused, reply);
   }
   if (const auto* unknown = std::get_if<services::Unknown>(&answer)) {
     return reply.error("UNKNOWN outcome unknown: " + unknown->message +
-                       ". The request may still take effect. Repeat it at any node.");
+                       ". The request may still take effect. " +
+                       std::string(series::advice_after_unknown(effect)));
   }
   const auto& outcome = std::get<series::Outcome>(answer);
   outcome.is_refused() ? reply_refused(outcome, reply) : write(outcome, reply);
@@ -134,6 +136,7 @@ struct SeriesCall : Call {
   SeriesCall(series::Request&& its_request, ReplyOutcome* its_write)
       : Call(Order::kAlone, series::operation_of(its_request), kSeriesCallBytes),
         request(std::move(its_request)),
+        effect(describe(request).effect),
         write(its_write) {}
 
   void start(Connection& connection) override {
@@ -143,10 +146,11 @@ struct SeriesCall : Call {
   }
   void on_answer(Connection& connection, const series::Answer& answer) {
     connection.answer(*this, series::counted_as(answer),
-                      [&](ReplyWriter& reply) { reply_series(answer, write, reply); });
+                      [&](ReplyWriter& reply) { reply_series(answer, effect, write, reply); });
   }
 
   series::Request request;
+  const services::Effect effect;
   ReplyOutcome* const write;
 };
 

@@ -2,7 +2,6 @@
 
 #include <optional>
 #include <string>
-#include <type_traits>
 #include <utility>
 #include <variant>
 
@@ -39,21 +38,6 @@ Permission permission_of(ticket::Kind kind) {
   }
   return Permission::kAdmin;
 }
-
-template <class Request, class... Kinds>
-constexpr bool kIsOneOf = (std::is_same_v<Request, Kinds> || ...);
-
-template <class Request>
-constexpr Permission kSeriesPermission =
-    kIsOneOf<Request, series::Take, series::Void, series::VoidNumber> ? Permission::kTake
-    : kIsOneOf<Request, series::Continue, series::Correct, series::Reformat,
-               series::SetOperatorPause, series::Close, series::Insert>
-        ? Permission::kAdvance
-    : kIsOneOf<Request, series::Delete> ? Permission::kDelete
-    : kIsOneOf<Request, series::Find, series::FindNumber, series::Numbers, series::Show,
-               series::ShowPause>
-        ? Permission::kRead
-        : Permission::kAdmin;
 
 /// Returns the message for a refusal, with advice for the operator.
 std::string in_words(const access::Refusal& refusal) {
@@ -125,7 +109,7 @@ class PrincipalRights final : public net::CallerRights {
         call.request.clear();  // it may be a group, whose users would not be replaced
         return needs(Permission::kAdmin);
       }
-      Refused refusal = std::visit([this](auto& each) { return authorize_series(each); }, *request);
+      Refused refusal = authorize_series(*request);
       call.request = series::encode(*request);
       return refusal;
     }
@@ -173,31 +157,21 @@ class PrincipalRights final : public net::CallerRights {
     }
   }
 
-  Refused authorize_series(series::Declare& declare) {
-    const auto may = [&](Permission permission) {
-      return has_all_permissions() || principal_.may(permission, {declare.series});
+  /// Also replaces what the request claims about its sender.
+  Refused authorize_series(series::Request& request) {
+    const std::string name = series_of(request);
+    const auto set_user = [this](auto& typed) {
+      if constexpr (requires { typed.user; }) typed.user = principal_.user_name();
     };
-    declare.may_take = may(Permission::kTake);
-    declare.may_advance = may(Permission::kAdvance);
-    return needs(declare.may_advance ? Permission::kAdvance : Permission::kTake, {declare.series});
-  }
-  Refused authorize_series(series::List& list) {
-    return needs(Permission::kRead, {list.prefix, true});
-  }
-  template <class Request>
-  Refused authorize_series(Request& request) {
-    if constexpr (requires { request.user; }) request.user = principal_.user_name();
-    // Only an administrator may bring back what a recovery has lost.
-    if constexpr (std::is_same_v<Request, series::Insert>) {
-      if (request.source != series::Source::kImport) return needs(Permission::kAdmin);
-    } else if constexpr (std::is_same_v<Request, series::Close>) {
-      if (request.is_restored) return needs(Permission::kAdmin);
+    std::visit(set_user, request);
+    if (auto* declare = std::get_if<series::Declare>(&request)) {
+      declare->may_take = has_all_permissions() || principal_.may(Permission::kTake, {name});
+      declare->may_advance = has_all_permissions() || principal_.may(Permission::kAdvance, {name});
     }
-    if constexpr (kSeriesPermission<Request> == Permission::kAdmin) {
-      return needs(Permission::kAdmin);
-    } else {
-      return needs(kSeriesPermission<Request>, {request.series});
-    }
+    const Permission permission = describe(request).permission;
+    const auto* list = std::get_if<series::List>(&request);
+    if (list != nullptr) return needs(permission, {list->prefix, true});
+    return takes_names(permission) ? needs(permission, {name}) : needs(permission);
   }
 
   const std::shared_ptr<access::Guard> guard_;

@@ -55,7 +55,7 @@ bool is_applicable(const Request& request) {
 
 /// Returns the LegacyInsert that does the same in a series of release 0.1.0+1517, which has neither
 /// dates nor fingerprints.
-LegacyInsert as_add(const Insert& insert) {
+LegacyInsert as_legacy(const Insert& insert) {
   LegacyInsert add{insert.series, insert.period, {}, insert.user};
   for (const Document& line : insert.documents)
     add.numbers.push_back({*line.number, line.reference});
@@ -370,26 +370,13 @@ bool is_simply_issued(std::string_view line) {
   return !is_recovered && (in.at_end() || (in.u8() & kImportedBit) == 0);
 }
 
-bool needs_second_version(const Request& request) {
-  if (const auto* take = std::get_if<Take>(&request)) {
-    return take->date.is_set() || !take->fingerprint.empty();
-  }
-  if (const auto* voided = std::get_if<Void>(&request)) return !voided->fingerprint.empty();
-  if (const auto* declare = std::get_if<Declare>(&request)) {
-    const Definition& definition = declare->definition;
-    return declare->omitted != Omitted{} || declare->names_restart || declare->names_dates ||
-           definition != Definition{definition.format, definition.start, definition.max} ||
-           Format::parse(definition.format)->has_date();
-  }
-  return request.index() > Request(List{}).index();
-}
-
-bool rewrite_for_first_version(Request& request) {
+bool rewrite_for(raft::LogFormat format, Request& request) {
+  if (describe(request).first_log_format <= format) return true;
   if (auto* declare = std::get_if<Declare>(&request)) declare->omitted = {};
   if (const auto* show = std::get_if<ShowPause>(&request)) request = Show{show->series, "", 1};
   const auto* insert = std::get_if<Insert>(&request);
-  if (insert != nullptr && insert->source == Source::kList) request = as_add(*insert);
-  return !needs_second_version(request);
+  if (insert != nullptr && insert->source == Source::kList) request = as_legacy(*insert);
+  return describe(request).first_log_format <= format;
 }
 
 std::string encode(const Batch& batch) {
@@ -411,7 +398,9 @@ Result<Batch> decode_batch(std::string_view entry) {
   }
   auto batch = version > 0 ? decoded<Batch>(entry.substr(2)) : std::nullopt;
   const auto fits = [version](const Request& each) {
-    return is_change(each) && is_applicable(each) && (version > 1 || !needs_second_version(each));
+    const Description rules = describe(each);
+    return !is_read(rules.effect) && version_in(rules.first_log_format) <= version &&
+           is_applicable(each);
   };
   if (!batch || !std::ranges::all_of(batch->requests, fits)) {
     return Error{"a malformed series command"};

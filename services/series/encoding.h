@@ -10,8 +10,8 @@
 #include "base/result.h"
 #include "raft/log_format.h"
 #include "services/call_encoding.h"
+#include "services/series/description.h"
 #include "services/series/records.h"
-#include "services/series/request.h"
 
 namespace ticketd::series {
 
@@ -25,9 +25,8 @@ struct Batch {
   std::uint64_t wall_clock_s = 0;
   /// Contains only changes (see is_change()).
   std::vector<Request> requests;
-  /// An entry is always applied by the rules of its version. Version 2 allows the requests and
-  /// fields of needs_second_version(). It also refuses a Void that names a number, and records the
-  /// time of a BeginRecoveryPause and the periods that are nearly full.
+  /// An entry is always applied by the rules of its version. Version 2 refuses a Void that names a
+  /// number, and records the time of a recovery and the periods that are nearly full.
   std::uint8_t version = 2;
 };
 
@@ -35,11 +34,9 @@ struct Batch {
 inline std::uint8_t version_in(raft::LogFormat format) {
   return format < raft::kSeriesDatesSince ? 1 : 2;
 }
-/// Returns true if a release without log format 7 cannot decode the request.
-bool needs_second_version(const Request& request);
-/// Rewrites the request into the one that such a release would have sent. Returns false if there is
-/// none.
-bool rewrite_for_first_version(Request& request);
+/// Rewrites the request into the one that a release with this log format would have sent. Returns
+/// false if there is none.
+bool rewrite_for(raft::LogFormat format, Request& request);
 
 std::string encode(const Batch& batch);
 std::string encode(const Request& request);

@@ -251,10 +251,6 @@ inline std::string series_of(const Request& request) {
   return std::visit(name_in, request);
 }
 
-inline bool is_change(const Request& request) {
-  return !is_one_of<Find, FindNumber, Numbers, Show, List, ShowPause>(request);
-}
-
 // --- Outcomes ------------------------------------------------------------------------------------
 
 enum class Verdict : std::uint8_t {

@@ -70,22 +70,8 @@ void Series::step_first_scan() {
   });
 }
 
-/// Numbers, voids and closings are final. Only a recovery undoes an EndRecoveryPause, and it makes
-/// a new cluster, which no copy reaches. A delayed copy of any other change could undo a later one.
-services::Effect effect_of(const Request& request) {
-  if (is_one_of<Take, Void, VoidNumber, LegacyInsert, Insert, Close, EndRecoveryPause,
-                EndAllRecoveryPauses>(request)) {
-    return services::Effect::kIdempotent;
-  }
-  if (is_change(request)) return services::Effect::kNotIdempotent;
-  if (is_one_of<FindNumber>(request)) return services::Effect::kRead;
-  const auto* find = std::get_if<Find>(&request);
-  return find != nullptr && find->references.size() <= 1 ? services::Effect::kRead
-                                                         : services::Effect::kLongRead;
-}
-
 services::Effect Series::effect_of(const Request& request) const {
-  return series::effect_of(request);
+  return describe(request).effect;
 }
 
 /// Only takes form groups. If a take and a void of its reference were repeated together, the take
@@ -98,7 +84,7 @@ std::optional<std::size_t> Series::size_in_group(const Request& request) const {
 }
 
 bool Series::adapt_to_log_format(Request& request) const {
-  return host().log_format() >= raft::kSeriesDatesSince || rewrite_for_first_version(request);
+  return rewrite_for(host().log_format(), request);
 }
 
 bool Series::is_complete(const Request& request, const Outcome& outcome) const {
@@ -112,14 +98,13 @@ bool Series::hides_first_attempt(const Request& /*change*/, const Outcome& outco
 }
 
 std::optional<services::Refusal> Series::refuse(const Request& change) const {
-  return full(1,
-              !is_one_of<Delete, SetOperatorPause, EndRecoveryPause, EndAllRecoveryPauses>(change));
+  return full(1, describe(change).if_full != IfFull::kServed);
 }
 
 /// A client that has lost its reply must get its number even if the database is full, and an
 /// application must be able to start.
 bool Series::may_be_repetition(const Request& change) const {
-  return is_one_of<Declare, Take, Void, VoidNumber>(change);
+  return describe(change).if_full == IfFull::kServedIfRepeated;
 }
 
 services::Needs Series::needs_of(const Request& read) const {
@@ -182,18 +167,16 @@ std::string Series::status() const {
 std::string Series::added_status() const { return encode(totals_).substr(status().size()); }
 
 bool has_promised_parts(const Request& request, const Outcome& outcome) {
-  if (outcome.is_refused()) return true;
-  if (is_one_of<Take, Void, VoidNumber>(request)) return outcome.documents.size() == 1;
+  const Returns returns = describe(request).returns;
+  if (outcome.is_refused() || returns == Returns::kNothing) return true;
+  if (returns == Returns::kDocument) return outcome.documents.size() == 1;
   const auto is_valid = [](const Summary& summary) {
     return has_valid_formats(summary.definition, summary.earlier);
   };
   if (!std::ranges::all_of(outcome.series, is_valid)) return false;
-  if (is_one_of<List>(request)) return !outcome.more || !outcome.series.empty();
+  if (returns == Returns::kListOfSeries) return !outcome.more || !outcome.series.empty();
   const auto* close = std::get_if<Close>(&request);
   if (close != nullptr && close->last && outcome.periods.size() != 1) return false;
-  if (is_one_of<Delete, LegacyInsert, Insert, EndRecoveryPause, EndAllRecoveryPauses,
-                BeginRecoveryPause>(request))
-    return true;
   const auto has_number = [](const Document& document) { return document.number.has_value(); };
   const bool is_register = is_one_of<Numbers>(request);
   return outcome.series.size() == 1 &&

@@ -27,9 +27,6 @@ struct Options {
   std::function<std::uint64_t()> wall_clock_ms = [] { return std::uint64_t{0}; };
 };
 
-/// Tells members and the command line whether they may repeat the request.
-services::Effect effect_of(const Request& request);
-
 /// Issues consecutive numbers, each to one reference, and stores them permanently. Clients may ask
 /// any member. A request must have passed check(). ask_together() accepts only takes.
 ///

@@ -60,7 +60,8 @@ class RandomRequests {
   Request change(std::uint64_t kinds = ~std::uint64_t{0}, std::uint8_t version = 2) {
     while (true) {
       Request drawn = any_change();
-      if (!decode_request(encode(drawn)) || (version == 1 && needs_second_version(drawn))) continue;
+      if (!decode_request(encode(drawn)) || version < version_in(describe(drawn).first_log_format))
+        continue;
       if ((kinds >> drawn.index() & 1) != 0 || is_one_of<Declare>(drawn)) return drawn;
     }
   }

@@ -1,0 +1,30 @@
+// What members and all front ends must know about each request of series.
+#pragma once
+
+#include "net/access/permission.h"
+#include "raft/log_format.h"
+#include "services/series/request.h"
+
+namespace ticketd::series {
+
+/// What the leader does with a request while space is low.
+enum class IfFull { kServed, kServedIfRepeated, kRefused };
+/// What the outcome has, unless it is a refusal.
+enum class Returns { kNothing, kDocument, kSeries, kListOfSeries };
+
+struct Description {
+  /// Applies to the name of the series.
+  access::Permission permission;
+  raft::LogFormat first_log_format;
+  /// Tells members, clients and the command line whether they may repeat the request.
+  services::Effect effect;
+  IfFull if_full;
+  Returns returns;
+};
+
+Description describe(const Request& request);
+inline bool is_change(const Request& request) { return !is_read(describe(request).effect); }
+/// Returns the sentence that tells a client what to do after an unknown outcome.
+std::string_view advice_after_unknown(services::Effect effect);
+
+}  // namespace ticketd::series
