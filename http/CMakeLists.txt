@@ -5,8 +5,8 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS openapi.json)
 configure_file(openapi.cpp.in openapi.cpp @ONLY)
 
 ticketd_library(http
-  SOURCES answers.cpp connection.cpp exchange.cpp pipeline.cpp response.cpp router.cpp server.cpp
-          target.cpp
+  SOURCES answers.cpp connection.cpp exchange.cpp pipeline.cpp problem.cpp response.cpp router.cpp
+          server.cpp target.cpp
           parser/accept.cpp parser/cross_site.cpp parser/line_scanner.cpp parser/parser.cpp
           parser/parser_head.cpp parser/text.cpp
           routes/locks.cpp routes/monitor.cpp routes/series.cpp routes/series_csv.cpp

@@ -56,41 +56,55 @@ std::string how_to_see_more(std::string_view last, bool has_after) {
               (has_after ? " and remove the old value" : ""));
 }
 
-[[gnu::noinline]] Response bad_request(const Error& why) {
-  return {.status = Status::kBadRequest, .body = line(why.message)};
+Response with_json(const Json& json, Response response) {
+  response.body = json.text();
+  response.type = ContentType::kJson;
+  return response;
+}
+
+[[gnu::noinline]] Response refused(Verdict verdict, std::string message) {
+  const auto status = static_cast<Status>(row_of(verdict).http_status);
+  return {.status = status,
+          .body = line(message),
+          .wrong_token = verdict == Verdict::kWrongToken,
+          .retry = status == Status::kServiceUnavailable,
+          .problem = Problem{verdict, std::move(message)}};
+}
+
+[[gnu::noinline]] Response bad_request(const Error& why, Status status) {
+  Response response = refused(Verdict::kInvalidRequest, why.message);
+  response.status = status;
+  return response;
 }
 
 [[gnu::noinline]] Response denied(const access::Refusal& refusal) {
   using access::Denial;
-  const bool needs_token = refusal.why == Denial::kNoToken;
-  return {.status = refusal.why == Denial::kNoRight ? Status::kForbidden : Status::kUnauthorized,
-          .body = line(refusal.message +
-                       (needs_token ? ": send it as \"Authorization: Bearer TOKEN\"" : "")),
-          .wrong_token = refusal.why == Denial::kWrongToken};
+  if (refusal.why == Denial::kNoRight) return refused(Verdict::kForbidden, refusal.message);
+  if (refusal.why == Denial::kWrongToken) return refused(Verdict::kWrongToken, refusal.message);
+  return refused(Verdict::kNoToken,
+                 refusal.message + ": send it as \"Authorization: Bearer TOKEN\"");
 }
 
 Response of_foreign_page() {
-  return {.status = Status::kForbidden,
-          .body = line(
-              "Refused: this request came from a web page that may belong to another site. Such "
-              "pages can only use GET and HEAD. To allow yours, start the nodes with --web-pages "
-              "SITE.")};
+  return refused(
+      Verdict::kCrossSite,
+      "Refused: this request came from a web page that may belong to another site. Such "
+      "pages can only use GET and HEAD. To allow yours, start the nodes with --web-pages SITE.");
 }
 
 Response not_found(std::string_view path) {
-  return {.status = Status::kNotFound, .body = line(why_not_found(path))};
+  return refused(Verdict::kNoRoute, std::string(why_not_found(path)));
 }
 
 Response slash_at_the_end() {
-  return {.status = Status::kNotFound,
-          .body = line("Not found. The path ends with a slash: remove it.")};
+  return refused(Verdict::kNoRoute, "Not found. The path ends with a slash: remove it.");
 }
 
 Response method_not_allowed(std::string_view path, std::string allow, std::string_view server) {
-  Response response{.status = Status::kMethodNotAllowed, .allow = std::move(allow)};
-  response.body = path == "/" || path == "*"
-                      ? how_to_take_a_ticket(server)
-                      : line("Method not allowed here. Allowed: " + response.allow + ".");
+  Response response =
+      refused(Verdict::kWrongMethod, "Method not allowed here. Allowed: " + allow + ".");
+  response.allow = std::move(allow);
+  if (path == "/" || path == "*") response.body = how_to_take_a_ticket(server);
   return response;
 }
 
@@ -101,31 +115,27 @@ Response redirect(Status status, std::string_view leader, std::string_view targe
 Response see_status() { return {.status = Status::kSeeOther, .location = "status"}; }
 
 Response leader_unavailable() {
-  return {.status = Status::kServiceUnavailable, .reason = "Leader unavailable", .retry = true};
+  return {.status = Status::kServiceUnavailable,
+          .reason = "Leader unavailable",
+          .retry = true,
+          .problem = Problem{Verdict::kNoLeader, "Nothing was done: no leader is available"}};
 }
 
-Response nothing_done(std::string_view why) {
-  return {.status = Status::kServiceUnavailable,
-          .body = line("Nothing was done: " + std::string(why)),
-          .retry = true};
+Response nothing_done(Verdict verdict, std::string_view why) {
+  return refused(verdict, "Nothing was done: " + std::string(why));
 }
 
 Response refused(const services::Refusal& refusal) {
-  using services::Reason;
-  const auto with = [&refusal](Status status) -> Response {
-    return {.status = status, .body = line(refusal.message), .replayed = refusal.replayed};
-  };
-  if (refusal.why == Reason::kNoSpace) return with(Status::kInsufficientStorage);
-  if (refusal.why == Reason::kKeyReused) return with(Status::kUnprocessableContent);
-  if (refusal.why == Reason::kForbidden) return with(Status::kForbidden);
-  const bool conflicts = refusal.why == Reason::kOverflow || refusal.why == Reason::kBehind;
-  return conflicts ? with(Status::kConflict) : nothing_done(refusal.message);
+  Response response = refused(verdict_of(refusal), refusal.message);
+  response.replayed = refusal.replayed;
+  return response.retry ? nothing_done(verdict_of(refusal), refusal.message) : response;
 }
 
-Response outcome_unknown(const services::Unknown& unknown, std::string_view advice) {
-  return {.status = Status::kGatewayTimeout,
-          .body = line("outcome unknown: " + unknown.message +
-                       ". The request may still take effect. " + std::string(advice))};
+Response outcome_unknown(const services::Unknown& unknown, std::string_view advice,
+                         bool may_retry) {
+  Response response = refused(Verdict::kOutcomeUnknown, text_of(unknown, advice));
+  response.problem->may_retry = may_retry;
+  return response;
 }
 
 metrics::Outcome counted_as(Status status) {
@@ -144,44 +154,42 @@ metrics::Outcome counted_as(Status status) {
 
 Response leader_without_address() {
   return nothing_done(
+      Verdict::kNoLeader,
       "cannot redirect, because the leader's HTTP address is unknown. Try another node.");
 }
 
-Response refused(const RequestError& error) {
-  return {.status = error.status, .body = line(error.message)};
-}
+Response refused(const RequestError& error) { return bad_request({error.message}, error.status); }
 
 Response cut_short() {
-  return {.status = Status::kBadRequest,
-          .body = line("malformed request: the connection ended in the middle of it")};
+  return bad_request({"malformed request: the connection ended in the middle of it"});
 }
 
 Response too_slow(std::chrono::milliseconds limit) {
-  return {
-      .status = Status::kRequestTimeout,
-      .body = line("the request was not complete after " + std::to_string(limit.count()) + " ms")};
+  return bad_request(
+      {"the request was not complete after " + std::to_string(limit.count()) + " ms"},
+      Status::kRequestTimeout);
 }
 
 Response too_many_connections(std::size_t limit) {
-  return nothing_done("too many connections (limit: " + std::to_string(limit) + ")");
+  return nothing_done(Verdict::kTooManyConnections,
+                      "too many connections (limit: " + std::to_string(limit) + ")");
 }
 
 Response no_room_to_wait() {
   return nothing_done(
+      Verdict::kTooManyConnections,
       "this node has too few free connections for requests that wait. Try another node.");
 }
 
 Response not_yet_admitted() {
-  return nothing_done("this node is waiting to be admitted to its cluster. Try another node.");
+  return nothing_done(Verdict::kNoLeader,
+                      "this node is waiting to be admitted to its cluster. Try another node.");
 }
 
 Response https_only(std::string_view host) {
-  return {.status = Status::kBadRequest,
-          .body = line("this port speaks HTTPS: " + origin(host, true) + "/")};
+  return bad_request({"this port speaks HTTPS: " + origin(host, true) + "/"});
 }
 
-Response http_only() {
-  return {.status = Status::kBadRequest, .body = line("this port does not speak HTTPS")};
-}
+Response http_only() { return bad_request({"this port does not speak HTTPS"}); }
 
 }  // namespace ticketd::http

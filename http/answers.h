@@ -25,8 +25,12 @@ std::string origin(std::string_view host, bool secure);
 /// request has the parameter `after`, which must not be repeated.
 std::string how_to_see_more(std::string_view last, bool has_after);
 
-/// Returns a 400 response with `why` as its body.
-Response bad_request(const Error& why);
+/// Returns the response with `json` as its body.
+Response with_json(const Json& json, Response response = {});
+/// Returns a refusal with the verdict's status, and the message as a line of text.
+Response refused(Verdict verdict, std::string message);
+/// Returns the refusal of an invalid request, with `why` as its body.
+Response bad_request(const Error& why, Status status = Status::kBadRequest);
 /// Returns 401 if a different token may help, otherwise 403.
 Response denied(const access::Refusal& refusal);
 /// Returns the 403 response to a cross-site request from a web page (CSRF).
@@ -46,18 +50,19 @@ Response leader_unavailable();
 /// Returns the 503 response for when the leader has no HTTP address to redirect to.
 Response leader_without_address();
 /// Returns a 503 response for a request that had no effect and may be retried.
-Response nothing_done(std::string_view why);
+Response nothing_done(Verdict verdict, std::string_view why);
 /// Returns the response to a request that a service has refused.
 Response refused(const services::Refusal& refusal);
 /// Returns a 504 response. `advice` is a sentence that says how to repeat the request safely.
-Response outcome_unknown(const services::Unknown& unknown, std::string_view advice);
+Response outcome_unknown(const services::Unknown& unknown, std::string_view advice,
+                         bool may_retry);
 /// Returns `format(outcome)`, or one of the two responses above.
 template <class Outcome, class Format>
 Response response_to(const services::Answer<Outcome>& answer, Format format,
-                     std::string_view advice) {
+                     std::string_view advice, bool may_retry) {
   if (const auto* outcome = std::get_if<Outcome>(&answer)) return format(*outcome);
   if (const auto* refusal = std::get_if<services::Refusal>(&answer)) return refused(*refusal);
-  return outcome_unknown(std::get<services::Unknown>(answer), advice);
+  return outcome_unknown(std::get<services::Unknown>(answer), advice, may_retry);
 }
 /// Returns how the metrics count the response to a service's answer.
 metrics::Outcome counted_as(Status status);

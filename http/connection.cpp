@@ -42,6 +42,12 @@ bool is_preflight(const Request& request, Framing framing) {
   return request.method == Method::kOptions && !framing.site.empty();
 }
 
+[[gnu::noinline]] Response as_problem_json(Response refusal) {
+  refusal.body = refusal.problem->json(refusal.status);
+  refusal.type = ContentType::kProblemJson;
+  return refusal;
+}
+
 /// Returns the response to a client that lacks the route's permission. Reads only the path.
 std::optional<Response> check_permission(const Exchange& exchange, const Route& route) {
   if (!route.needs) return std::nullopt;
@@ -87,6 +93,7 @@ void Connection::take(std::string_view& input) {
   const Framing framing{.http10 = request.http10,
                         .persistent = persistent,
                         .without_body = request.method == Method::kHead,
+                        .wants_problem = request.accept.wants_problem(),
                         .site = known_site(request.origin)};
   if (!persistent) {
     connection_.end_input();
@@ -165,6 +172,13 @@ void Connection::send_close_reason(serve::Reason why) { push(words_for(why), {})
 
 std::string Connection::written(const Response& response, Framing framing) {
   std::string bytes;
+  if (response.problem) {
+    owner_.counted_requests(connection_.transport()).refused(name_of(response.problem->verdict));
+    if (framing.wants_problem) {
+      owner_.writer().write(bytes, as_problem_json(response), framing);
+      return bytes;
+    }
+  }
   owner_.writer().write(bytes, response, framing);
   return bytes;
 }

@@ -87,7 +87,8 @@ void write_framing(Pieces& out, Framing framing) {
   write_header(out, "Access-Control-Allow-Origin", framing.site);
   out.append(
       "Access-Control-Allow-Credentials: true\r\n"
-      "Access-Control-Expose-Headers: Idempotency-Replayed, Retry-After, Ticketd-Applied-Index\r\n"
+      "Access-Control-Expose-Headers: Idempotency-Replayed, Retry-After, Ticketd-Applied-Index, "
+      "Ticketd-Error\r\n"
       "Vary: Origin\r\n");
 }
 
@@ -101,6 +102,8 @@ std::string_view media_type(ContentType type) {
       return "text/csv; charset=utf-8";
     case ContentType::kJson:
       return "application/json";
+    case ContentType::kProblemJson:
+      return "application/problem+json";
     case ContentType::kHtml:
       return "text/html; charset=utf-8";
     case ContentType::kMetrics:
@@ -224,6 +227,9 @@ void ResponseWriter::set_time(std::time_t now) {
                  response.wrong_token ? "Bearer realm=\"ticketd\", error=\"invalid_token\""
                                        : "Bearer realm=\"ticketd\"");
     write_header(out, "WWW-Authenticate", "Basic realm=\"ticketd\"");
+  }
+  if (response.problem) {
+    write_header(out, "Ticketd-Error", name_of(response.problem->verdict));
   }
   if (response.retry) {
     write_header(out, "Retry-After", "1");

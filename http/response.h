@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "http/problem.h"
 #include "http/status.h"
 
 namespace ticketd::http {
@@ -17,6 +18,7 @@ enum class ContentType : std::uint8_t {
   kUtf8,
   kCsv,
   kJson,
+  kProblemJson,
   kHtml,
   /// The text format of Prometheus.
   kMetrics,
@@ -56,6 +58,8 @@ struct Response {
   /// The size of all parts. Required for HTTP/1.0, which has no chunks: its clients would take a
   /// lost connection for the end of the body.
   std::uint64_t partial_bytes = 0;
+  /// Set if the response is a refusal.
+  std::optional<Problem> problem{};
 };
 
 /// The properties of a response that depend on the request's headers and method.
@@ -66,6 +70,8 @@ struct Framing {
   bool persistent = false;
   /// True for a HEAD request: write the headers that describe the body, but not the body.
   bool without_body = false;
+  /// True if the client wants a refusal as application/problem+json.
+  bool wants_problem = false;
   /// Origin of the web page that sent the request, if --web-pages lists that origin. The response
   /// then gets CORS headers, so that the page can read it. Must outlive the response.
   std::string_view site{};

@@ -27,7 +27,8 @@ inline constexpr LogFormat kDeferringSince = 6;
 inline constexpr LogFormat kSeriesDatesSince = 7;
 /// Older releases would not update the checksums of the database's segments.
 inline constexpr LogFormat kSegmentsSince = 7;
-/// Has the same entries. Tells in a handshake that a node has peer protocol 7.
+/// A release with this format decodes the exact verdicts of series, even before it is active.
+inline constexpr LogFormat kNamedRefusalsSince = 8;
 inline constexpr LogFormat kNewestLogFormat = 8;
 
 }  // namespace ticketd::raft

@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "redis/counters/counter_commands.h"
+#include "redis/refusals.h"
 #include "redis/replies/replies.h"
 #include "services/lock/draft.h"
 #include "services/lock/encoding.h"
@@ -308,7 +309,8 @@ Result<Value> run_lock_command(const Command& command, Arguments arguments, lock
       return expire_lock(arguments, kSecond, 0, draft);
     case CommandId::kPexpireAt:
     case CommandId::kExpireAt:
-      if (wall_clock_ms == 0) return Error{"TRYAGAIN this node is still checking its clock"};
+      if (wall_clock_ms == 0)
+        return Error{error_text(Verdict::kBusy, "this node is still checking its clock")};
       return expire_lock(arguments, command.id == CommandId::kExpireAt ? kSecond : kMillisecond,
                          wall_clock_ms, draft);
     case CommandId::kPttl:

@@ -100,6 +100,11 @@ void Pipeline::count(const Slot& slot, metrics::Requests& requests,
   if (done < slot.times) {
     requests.answered({slot.counted.operation, metrics::Outcome::kRefused, slot.counted.came}, now,
                       slot.times - done);
+    requests.refused(name_of(Verdict::kSequenceUsedUp), slot.times - done);
+  }
+  const metrics::Outcome outcome = slot.counted.outcome;
+  if (outcome >= metrics::Outcome::kRefused && outcome != metrics::Outcome::kRedirected) {
+    requests.refused(name_in(slot.text), slot.times);
   }
 }
 

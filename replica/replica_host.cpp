@@ -171,8 +171,9 @@ void Replica::ask_leader(const services::StateMachine& machine, std::string requ
     }
     done(services::Refusal{Reason::kNoLeader, "no leader accepted the request in time"});
   };
-  leader_calls_.ask(net::ServiceCall{machine.number(), std::move(request), 0}, timeout, idempotent,
-                    answered);
+  leader_calls_.ask(
+      net::ServiceCall{machine.number(), std::move(request), 0, raft::kNewestLogFormat}, timeout,
+      idempotent, answered);
 }
 
 // --- Events from the transport -------------------------------------------------------------------
@@ -274,7 +275,7 @@ void Replica::answer(const net::ServiceCall& call, const net::Responder& respond
   const raft::Micros timeout = std::min<raft::Micros>(call.timeout_us, this->timeout());
   for (services::Service* service : services_.all) {
     if (service->machine().number() != call.service) continue;
-    if (service->serve(call.request, timeout, reply)) return;
+    if (service->serve(call.request, {timeout, call.newest_log_format}, reply)) return;
   }
   respond(error(Reason::kRefused, "this ticketd has no service " + std::to_string(call.service) +
                                       " that accepts calls"));

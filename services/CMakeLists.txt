@@ -1,1 +1,3 @@
-ticketd_library(services SOURCES batch_delay.cpp state_store.cpp state_machine.cpp service.cpp LINKS raft base)
+ticketd_library(services
+  SOURCES batch_delay.cpp state_store.cpp state_machine.cpp service.cpp verdict.cpp
+  LINKS raft base)

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <variant>
 
 #include "raft/configuration.h"
@@ -73,6 +74,12 @@ struct Refusal {
 struct Unknown {
   std::string message;
 };
+
+/// Returns the message for a client. `advice` is a sentence that says what to do next.
+inline std::string text_of(const Unknown& unknown, std::string_view advice) {
+  return "outcome unknown: " + unknown.message + ". The request may still take effect. " +
+         std::string(advice);
+}
 
 template <class Outcome>
 using Answer = std::variant<Outcome, Refusal, Unknown>;

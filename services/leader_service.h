@@ -57,21 +57,19 @@ class LeaderService : public Proposer<Request, Outcome> {
     begin_call(std::move(changes), host().now() + host().timeout(), std::move(done));
   }
 
-  bool serve(std::string_view bytes, raft::Micros timeout,
-             std::function<void(LeaderReply)> reply) final {
+  bool serve(std::string_view bytes, Caller caller, std::function<void(LeaderReply)> reply) final {
     std::vector<Request> asked = decode_requests(bytes, requests_);
     if (asked.empty() || (asked.size() > 1 && !size_of_group(asked))) return false;
-    GroupDone done = [codec = outcomes_, reply = std::move(reply)](const Answers& answers) {
-      reply(encode_answers(answers, codec));
-    };
+    GroupDone done = [codec = codec_for(caller.newest_log_format), reply = std::move(reply)](
+                         const Answers& answers) { reply(encode_answers(answers, codec)); };
     if (auto refusal = this->closed()) {
       done(Answers(asked.size(), *refusal));
     } else if (!adapt_all(asked)) {
       done(Answers(asked.size(), Refusal{Reason::kBusy, std::string(kNeedsNewerFormat)}));
     } else if (is_read(effect_of(asked.front()))) {
-      serve_reads(std::move(asked), timeout, std::move(done));
+      serve_reads(std::move(asked), caller.timeout, std::move(done));
     } else {
-      serve_changes(std::move(asked), bytes.size(), timeout, std::move(done));
+      serve_changes(std::move(asked), bytes.size(), caller.timeout, std::move(done));
     }
     return true;
   }
@@ -107,6 +105,8 @@ class LeaderService : public Proposer<Request, Outcome> {
   /// Rewrites a request that the active log format does not allow, or returns false if that is not
   /// possible. A whole group is refused then.
   virtual bool adapt_to_log_format(Request& /*request*/) const { return true; }
+  /// Returns how to encode outcomes for a caller whose release has this log format.
+  virtual Codec<Outcome> codec_for(raft::LogFormat /*callers_format*/) const { return outcomes_; }
   /// Called before read(), and again after the keys have been loaded.
   virtual Needs needs_of(const Request& /*read*/) const { return {}; }
   /// Returns the reason if the leader must not queue this change. An override must end with full().

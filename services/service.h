@@ -36,6 +36,14 @@ enum class Life {
 /// request.
 using LeaderReply = Answer<std::string>;
 
+/// The member or the command that has sent a request to the leader.
+struct Caller {
+  /// How long it waits for the reply.
+  raft::Micros timeout = 0;
+  /// See net::ServiceCall::newest_log_format.
+  raft::LogFormat newest_log_format = raft::kNewestLogFormat;
+};
+
 /// The interface through which a service uses its member. Implemented by replica::Replica. Use only
 /// on the event loop's thread. Each callback is called exactly once, even during shutdown, except
 /// that cache() drops its callback after the service is closed.
@@ -150,9 +158,9 @@ class Service {
   /// Answers all pending requests.
   virtual void close() = 0;
 
-  /// Handles a request that a member sent with Host::ask_leader(). The sender waits for the reply
-  /// for at most `timeout`. Returns false if the service does not support the request.
-  virtual bool serve(std::string_view request, raft::Micros timeout,
+  /// Handles a request that a member sent with Host::ask_leader(). Returns false if the service
+  /// does not support the request.
+  virtual bool serve(std::string_view request, Caller caller,
                      std::function<void(LeaderReply)> reply) = 0;
   virtual RequestCounts request_counts() const { return {}; }
   /// Adds the metrics of this service (docs/metrics.md).

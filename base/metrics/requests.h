@@ -6,6 +6,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <string_view>
 #include <vector>
 
@@ -91,11 +92,18 @@ class Requests {
     return row != rows_.end() ? *row : rows_.emplace_back(Row{operation});
   }
 
+  /// `name` must be a constant.
+  void refused(std::string_view name, std::uint64_t times = 1) { refusals_[name] += times; }
+  std::uint64_t refusals(std::string_view name) const {
+    return refusals_.contains(name) ? refusals_.at(name) : 0;
+  }
+
   const std::vector<Row>& rows() const { return rows_; }
   std::uint64_t redirects() const;
 
  private:
   std::vector<Row> rows_;
+  std::map<std::string_view, std::uint64_t> refusals_;
 };
 
 }  // namespace ticketd::metrics

@@ -32,14 +32,19 @@ std::string advice_for(const series::Request& change) {
 }  // namespace
 
 Result<series::Outcome> SeriesClient::ask(series::Request request) {
+  Result<series::Outcome> outcome = ask_for_verdict(std::move(request));
+  if (outcome && outcome->is_refused()) return Error{outcome->message};
+  return outcome;
+}
+
+Result<series::Outcome> SeriesClient::ask_for_verdict(series::Request request) {
   auto [outcome, was_unanswered, is_final] =
       repeat<series::Outcome>(rpc_, describe(request).effect, [&] { return attempt(request); });
   if (outcome && !has_promised_parts(request, *outcome)) return Error{services::kUndecodableReply};
-  if (outcome && !outcome->is_refused()) return std::move(outcome);
-  const std::string& why = outcome ? outcome->message : outcome.error().message;
   // If the reference has a document, an earlier attempt cannot change the answer.
-  const bool has_document = outcome && !outcome->documents.empty();
-  if (!was_unanswered || !is_change(request) || has_document) return Error{why};
+  const bool is_decided = outcome && (!outcome->is_refused() || !outcome->documents.empty());
+  if (is_decided || !was_unanswered || !is_change(request)) return std::move(outcome);
+  const std::string& why = outcome ? outcome->message : outcome.error().message;
   return Error{"outcome unknown: " + why + ". " + advice_for(request)};
 }
 
@@ -48,7 +53,7 @@ series::Answer SeriesClient::attempt(series::Request& request) {
   const auto timeout_us = static_cast<std::uint64_t>(timeout_.count()) * 1'000;
   const raft::LogFormat format = describe(request).first_log_format;
   const net::ServiceCall call{series::kServiceNumber, encode(request), timeout_us,
-                              net::protocol_version_of(format)};
+                              raft::kNewestLogFormat, net::protocol_version_of(format)};
   series::Answer answer = services::decode_answer(service_answer(rpc_.call_leader(contacts_, call)),
                                                   series::kOutcomeCodec);
   auto* refusal = std::get_if<services::Refusal>(&answer);
@@ -57,7 +62,8 @@ series::Answer SeriesClient::attempt(series::Request& request) {
     // An older leader lacks this service, or this request.
     if (rewrite_for(format - 1, request)) return attempt(request);
     refusal->message = services::kNeedsNewerFormat;
-  } else if (refusal->why == Reason::kNoSpace || refusal->message == services::kNeedsNewerFormat) {
+  } else if (refusal->why == Reason::kNoSpace ||
+             verdict_of(*refusal) == series::Verdict::kOldLogFormat) {
     refusal->why = Reason::kRefused;  // do not wait for an operator
   }
   return answer;

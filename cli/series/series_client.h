@@ -26,6 +26,8 @@ class SeriesClient {
 
   /// Repeats the request until it gets an answer, as long as that is safe. A refusal is an error.
   Result<series::Outcome> ask(series::Request request);
+  /// Like ask(), but a refusal by the series is an outcome.
+  Result<series::Outcome> ask_for_verdict(series::Request request);
   /// Returns the series with all its periods.
   Result<series::Outcome> show(const std::string& name);
   Status for_all_series(const OnPage& on_page);

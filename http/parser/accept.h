@@ -21,6 +21,8 @@ class Accept {
   /// wins. With equal weights, `other` wins if the client names it, or matches it more specifically
   /// than `usual`. So clients that accept both through "*/*", or neither, get the usual type.
   bool prefers(Media other, Media usual) const;
+  /// Returns true if the client names application/problem+json. A wildcard does not count.
+  bool wants_problem() const { return wants_problem_; }
 
  private:
   enum class Match : std::uint8_t { kNone, kAnyType, kAnySubtype, kExact };
@@ -34,6 +36,7 @@ class Accept {
 
   /// Indexed by Media.
   std::array<Range, 4> ranges_{};
+  bool wants_problem_ = false;
 };
 
 }  // namespace ticketd::http

@@ -21,7 +21,6 @@ namespace ticketd::http {
 namespace {
 
 using lock::Outcome;
-using lock::Verdict;
 using lock::View;
 using metrics::Operation;
 
@@ -104,59 +103,60 @@ std::string text_of(const View& view, std::uint64_t now_us) {
   return view.text.empty() ? text : text + ": " + escaped(view.text);
 }
 
-Response json_response(Status status, const Json& json) {
-  return {.status = status, .body = json.text(), .type = ContentType::kJson};
-}
-
 /// Returns a response that describes the lock in `outcome`. Plain text starts with `preface`.
-Response described(Status status, const Outcome& outcome, bool as_json, std::string preface = {}) {
+Response described(Verdict verdict, const Outcome& outcome, bool as_json,
+                   const std::string& preface = {}) {
   const View& view = outcome.locks.at(0);
-  if (as_json) return json_response(status, json_of(view, outcome.time_us));
-  return {.status = status, .body = line(preface.append(text_of(view, outcome.time_us)))};
+  const std::string text = preface + text_of(view, outcome.time_us);
+  Response response =
+      verdict == Verdict::kDone ? Response{.body = line(text)} : refused(verdict, text);
+  if (response.problem)
+    response.problem->details.emplace_back("lock", json_of(view, outcome.time_us));
+  return as_json ? with_json(json_of(view, outcome.time_us), std::move(response)) : response;
 }
 
 /// Returns the response to a Take or Renew request. A successful plain-text response contains only
 /// the fencing number.
-Response held(const Outcome& outcome, bool as_json, std::string if_refused) {
-  if (outcome.verdict == Verdict::kQueueFull) {
-    return nothing_done(
-        "the queue of this lock is full (limit: " + std::to_string(lock::kQueueMax) + ")");
+Response held(const Outcome& outcome, bool as_json, Verdict if_refused, const char* preface) {
+  if (outcome.verdict == lock::Verdict::kQueueFull) {
+    return nothing_done(Verdict::kLockQueueFull, "the queue of this lock is full (limit: " +
+                                                     std::to_string(lock::kQueueMax) + ")");
   }
-  if (outcome.verdict != Verdict::kDone) {
-    return described(Status::kConflict, outcome, as_json, std::move(if_refused));
-  }
-  if (as_json) return described(Status::kOk, outcome, true);
+  if (outcome.verdict != lock::Verdict::kDone)
+    return described(if_refused, outcome, as_json, preface);
+  if (as_json) return described(Verdict::kDone, outcome, true);
   return {.body = std::to_string(outcome.locks.at(0).number)};
 }
 
 Response taken(const Outcome& outcome, bool as_json) {
-  return held(outcome, as_json, "Not taken: ");
+  return held(outcome, as_json, Verdict::kLockHeld, "Not taken: ");
 }
 
 /// Returns the response to a Take that wanted to wait, but was not allowed to.
 Response taken_at_once(const Outcome& outcome, bool as_json) {
-  return outcome.verdict == Verdict::kDone ? taken(outcome, as_json) : no_room_to_wait();
+  return outcome.verdict == lock::Verdict::kDone ? taken(outcome, as_json) : no_room_to_wait();
 }
 
 Response renewed(const Outcome& outcome, bool as_json) {
-  return held(outcome, as_json, "Not renewed, so stop using the lock: ");
+  return held(outcome, as_json, Verdict::kNotLockHolder, "Not renewed, so stop using the lock: ");
 }
 
 Response released(const Outcome& outcome, bool as_json) {
-  if (outcome.verdict == Verdict::kDone) return described(Status::kOk, outcome, as_json, "Done: ");
-  return described(Status::kConflict, outcome, as_json,
+  if (outcome.verdict == lock::Verdict::kDone)
+    return described(Verdict::kDone, outcome, as_json, "Done: ");
+  return described(Verdict::kNotLockHolder, outcome, as_json,
                    "Not released, because your owner or number does not match the lock: ");
 }
 
 Response dequeued(const Outcome& outcome, bool as_json) {
-  if (outcome.verdict == Verdict::kDone) return released(outcome, as_json);
+  if (outcome.verdict == lock::Verdict::kDone) return released(outcome, as_json);
   return described(
-      Status::kConflict, outcome, as_json,
+      Verdict::kFencingNumberMissing, outcome, as_json,
       "Not released, because the fencing number is missing. You hold the lock, so add number=N: ");
 }
 
 Response shown(const Outcome& outcome, bool as_json) {
-  return described(outcome.locks.at(0).is_held() ? Status::kOk : Status::kNotFound, outcome,
+  return described(outcome.locks.at(0).is_held() ? Verdict::kDone : Verdict::kLockFree, outcome,
                    as_json);
 }
 
@@ -165,7 +165,7 @@ Response listed(const Outcome& page, bool as_json, bool has_after) {
     Json locks = Json::array();
     for (const View& view : page.locks) locks.push_back(json_of(view, page.time_us));
     const Json next = page.more ? Json(page.locks.back().name) : Json();
-    return json_response(Status::kOk, {{"locks", std::move(locks)}, {"next", next}});
+    return with_json({{"locks", std::move(locks)}, {"next", next}});
   }
   Response response;
   for (const View& view : page.locks) response.body += line(text_of(view, page.time_us));
@@ -189,7 +189,7 @@ struct Responder {
   void operator()(const lock::Answer& answer) const {
     const Response response = response_to(
         answer, [this](const Outcome& outcome) { return format(outcome, as_json); },
-        "Repeat it with the same owner.");
+        "Repeat it with the same owner.", true);
     // Do not count it as a failure of the cluster if the client has stopped waiting.
     const bool has_given_up =
         waits && !std::holds_alternative<Outcome>(answer) && reply.client_has_left();

@@ -12,64 +12,33 @@
 namespace ticketd::http::series_handlers {
 namespace {
 
-using series::Verdict;
-
-Response as_text(std::string text, Status status = Status::kOk) {
-  return {.status = status, .body = std::move(text), .type = ContentType::kUtf8};
-}
-
-Response as_json(const Json& json, Status status = Status::kOk) {
-  return {.status = status, .body = json.text(), .type = ContentType::kJson};
-}
-
-Status status_for(Verdict verdict) {
-  switch (verdict) {
-    case Verdict::kDone:
-    case Verdict::kRepeated:
-      return Status::kOk;
-    case Verdict::kNoSeries:
-    case Verdict::kNoNumber:
-      return Status::kNotFound;
-    case Verdict::kUnfit:
-      return Status::kBadRequest;
-    case Verdict::kOtherDocument:
-      return Status::kUnprocessableContent;
-    case Verdict::kVoid:
-      return Status::kGone;
-    case Verdict::kPaused:
-      return Status::kServiceUnavailable;
-    case Verdict::kConflict:
-      return Status::kConflict;
-    case Verdict::kForbidden:
-      return Status::kForbidden;
-  }
-  UNREACHABLE("unknown verdict");
-}
+Response as_text(std::string text) { return {.body = std::move(text), .type = ContentType::kUtf8}; }
 
 /// A refusal that is about a document describes it, if the client prefers JSON.
 Response not_done(const Outcome& outcome, bool wants_json) {
-  const Status status = status_for(outcome.verdict);
-  if (wants_json && !outcome.documents.empty()) {
-    Json json = json_for(outcome.documents.front());
-    json.add("error", outcome.message);
-    return as_json(json, status);
-  }
-  Response response = outcome.verdict == Verdict::kPaused ? nothing_done(outcome.message)
-                                                          : as_text(line(outcome.message), status);
+  Response response = outcome.verdict == Verdict::kPaused
+                          ? nothing_done(outcome.verdict, outcome.message)
+                          : refused(outcome.verdict, outcome.message);
   response.type = ContentType::kUtf8;
-  return response;
+  for (const auto& [name, value] : outcome.details)
+    response.problem->details.emplace_back(name, value);
+  if (outcome.documents.empty()) return response;
+  Json document = json_for(outcome.documents.front());
+  response.problem->details.emplace_back("document", document);
+  document.add("error", outcome.message);
+  return wants_json ? with_json(document, std::move(response)) : response;
 }
 
 }  // namespace
 
 Response defined(const Outcome& outcome, bool wants_json) {
   const series::Summary& summary = outcome.series.front();
-  return wants_json ? as_json(json_for(summary)) : as_text(definition_line(summary));
+  return wants_json ? with_json(json_for(summary)) : as_text(definition_line(summary));
 }
 
 Response summarized(const Outcome& outcome, bool wants_json) {
   const series::Summary& summary = outcome.series.front();
-  return wants_json ? as_json(json_for(summary)) : as_text(line_for(summary));
+  return wants_json ? with_json(json_for(summary)) : as_text(line_for(summary));
 }
 
 Response closed(const Outcome& outcome, bool wants_json) {
@@ -78,16 +47,16 @@ Response closed(const Outcome& outcome, bool wants_json) {
   if (!wants_json) return as_text(line(closing_text(summary, period)));
   // Each route has one type of response, also for a series without periods.
   const bool is_whole_series = period == nullptr || period->label.empty();
-  return as_json(is_whole_series ? json_for(summary) : json_for(*period));
+  return with_json(is_whole_series ? json_for(summary) : json_for(*period));
 }
 
 Response deleted(const Outcome& /*outcome*/, bool wants_json) {
-  return wants_json ? as_json({{"deleted", true}}) : as_text("deleted\n");
+  return wants_json ? with_json({{"deleted", true}}) : as_text("deleted\n");
 }
 
 Response numbered(const Outcome& outcome, bool wants_json) {
   const series::Document& document = outcome.documents.front();
-  return wants_json ? as_json(json_for(document)) : as_text(document.text);
+  return wants_json ? with_json(json_for(document)) : as_text(document.text);
 }
 
 Response voided(const Outcome& outcome, bool wants_json) {
@@ -95,7 +64,7 @@ Response voided(const Outcome& outcome, bool wants_json) {
 }
 
 Response with_periods(const Outcome& outcome, bool wants_json, bool has_after) {
-  if (wants_json) return as_json(shown_json(outcome));
+  if (wants_json) return with_json(shown_json(outcome));
   return as_text(shown_text(outcome) +
                  (outcome.more ? how_to_see_more(outcome.periods.back().label, has_after) : ""));
 }
@@ -109,28 +78,28 @@ Response page_of_series(const Outcome& page, bool wants_json, bool has_after) {
   Json all = Json::array();
   for (const series::Summary& summary : page.series) all.push_back(json_for(summary));
   const Json next = page.more ? Json(page.series.back().name) : Json();
-  return as_json({{"series", std::move(all)}, {"next", next}});
+  return with_json({{"series", std::move(all)}, {"next", next}});
 }
 
 Response page_of_numbers(const Outcome& page, bool /*wants_json*/) {
   Json all = Json::array();
   for (const series::Document& document : page.documents) all.push_back(json_for(document));
   const Json next = page.more ? Json(std::to_string(*page.documents.back().number)) : Json();
-  return as_json({{"numbers", std::move(all)}, {"next", next}});
+  return with_json({{"numbers", std::move(all)}, {"next", next}});
 }
 
 Response found_reference(const std::string& reference, const Outcome& outcome, bool wants_json) {
   const Outcome lookup = series::as_lookup(outcome);
   if (lookup.is_refused()) return not_done(lookup, wants_json);
   if (!lookup.documents.empty()) return numbered(lookup, wants_json);
-  return as_text(line(without_number(reference, lookup.series.front())), Status::kNotFound);
+  return not_done({Verdict::kNoReference, without_number(reference, lookup.series.front())}, false);
 }
 
 Response found_number(const std::string& text, const Outcome& outcome, bool wants_json) {
   const Outcome lookup = series::as_lookup(outcome);
   if (lookup.is_refused()) return not_done(lookup, wants_json);
   if (lookup.documents.empty()) {
-    return as_text(line(no_number_text(text, lookup.series.front())), Status::kNotFound);
+    return not_done({Verdict::kNoNumber, no_number_text(text, lookup.series.front())}, false);
   }
   return wants_json ? numbered(lookup, true) : as_text(line_for(lookup.documents.front()));
 }
@@ -143,7 +112,8 @@ void respond(const Reply& reply, const series::Answer& answer, services::Effect 
     response.replayed = outcome.verdict == Verdict::kRepeated;
     return response;
   };
-  reply.send(response_to(answer, of_outcome, series::advice_after_unknown(effect)),
+  const bool may_retry = effect != services::Effect::kNotIdempotent;
+  reply.send(response_to(answer, of_outcome, series::advice_after_unknown(effect), may_retry),
              series::counted_as(answer));
 }
 

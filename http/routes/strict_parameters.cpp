@@ -111,7 +111,9 @@ void StrictParameters::require(const ticketd::Status& valid) {
 }
 
 void StrictParameters::fail(const std::string& message, Status status) {
-  if (!refusal_) refusal_ = {.status = status, .body = line(message), .type = refusal_type_};
+  if (refusal_) return;
+  refusal_ = bad_request({message}, status);
+  refusal_->type = refusal_type_;
 }
 
 }  // namespace ticketd::http

@@ -52,8 +52,7 @@ std::string page_json(const ticket::QueryResult& result) {
 
 Response done(Shape shape, const ticket::Done& answer) {
   if (shape == Shape::kRemoved && answer.count == 0) {
-    return {.status = Status::kNotFound,
-            .body = line("No such sequence: it was never used, or it was deleted.")};
+    return refused(Verdict::kNoSequence, "No such sequence: it was never used, or it was deleted.");
   }
   Response response{.body = std::to_string(answer.first), .replayed = answer.replayed};
   if (shape == Shape::kRange) {
@@ -81,29 +80,31 @@ Response found(Shape shape, const ticket::QueryResult& result) {
 }
 
 Response empty_lookup() {
-  return {.status = Status::kBadRequest, .body = "Cannot query an empty list of sequences"};
+  Response response = bad_request({"Cannot query an empty list of sequences"});
+  response.body.pop_back();  // the first release sends no newline
+  return response;
 }
 
 Response delete_forbidden() {
-  return {.status = Status::kForbidden,
-          .body = line("Deleting is disabled, because a deleted sequence starts over and repeats "
-                       "its numbers. To allow it, start the nodes with --allow-delete.")};
+  return refused(Verdict::kDeleteDisabled,
+                 "Deleting is disabled, because a deleted sequence starts over and repeats "
+                 "its numbers. To allow it, start the nodes with --allow-delete.");
 }
 
 Response not_a_form() {
-  return {.status = Status::kUnsupportedMediaType,
-          .body = line("Send the keys as key=a&key=b with the Content-Type "
-                       "application/x-www-form-urlencoded.")};
+  return bad_request(
+      {"Send the keys as key=a&key=b with the Content-Type application/x-www-form-urlencoded."},
+      Status::kUnsupportedMediaType);
 }
 
 Response not_done(const services::Refusal& answer) {
   return answer.why == services::Reason::kNoLeader ? leader_unavailable() : refused(answer);
 }
 
-Response outcome_unknown(const services::Unknown& answer) {
-  return outcome_unknown(answer,
-                         "Retry with the same Idempotency-Key; without one, a retry takes new "
-                         "numbers.");
+Response outcome_unknown(const services::Unknown& answer, bool may_retry) {
+  return outcome_unknown(
+      answer, "Retry with the same Idempotency-Key; without one, a retry takes new numbers.",
+      may_retry);
 }
 
 }  // namespace ticketd::http

@@ -24,6 +24,6 @@ Response not_a_form();
 /// Returns 403, 409, 422, 503 or 507 for a request that changed nothing.
 Response not_done(const services::Refusal& answer);
 /// Returns 504 for a request that may or may not have taken a ticket.
-Response outcome_unknown(const services::Unknown& answer);
+Response outcome_unknown(const services::Unknown& answer, bool may_retry);
 
 }  // namespace ticketd::http

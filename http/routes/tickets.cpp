@@ -39,6 +39,7 @@ struct Answerer {
   Shape shape;
   /// Status for a redirect to the leader.
   Status moved;
+  bool has_idempotency_key = false;
 
   void operator()(const ticket::Answer& answer) const {
     const auto* done = std::get_if<ticket::Done>(&answer);
@@ -51,7 +52,7 @@ struct Answerer {
     const auto* done = std::get_if<ticket::Done>(&answer);
     if (done != nullptr) return reply.send(http::done(shape, *done), ticket::outcome_of(answer));
     if (const auto* unknown = std::get_if<services::Unknown>(&answer)) {
-      return reply.send(outcome_unknown(*unknown), metrics::Outcome::kUnknown);
+      return reply.send(outcome_unknown(*unknown, has_idempotency_key), metrics::Outcome::kUnknown);
     }
     refuse(std::get<services::Refusal>(answer));
   }
@@ -107,10 +108,11 @@ class Handler {
     // nothing about the node's speed.
     const bool waits = read != nullptr && read->at_least;
     if (waits && !exchange.begin_waiting()) return exchange.answer(no_room_to_wait());
-    const Answerer done{exchange.later(waits ? nullptr : route_.counted, bytes_at_most(asked)),
-                        asked.shape, redirect_status(exchange.request().method, mode_)};
     auto* change = std::get_if<ticket::Request>(&asked.what);
-    if (change != nullptr && done.shape == Shape::kNumber && !redirects) {
+    const bool has_key = change != nullptr && !change->key.empty();
+    const Answerer done{exchange.later(waits ? nullptr : route_.counted, bytes_at_most(asked)),
+                        asked.shape, redirect_status(exchange.request().method, mode_), has_key};
+    if (change != nullptr && done.shape == Shape::kNumber && !redirects && !has_key) {
       // Fast path for the most frequent request. A callback that captures only the Reply is small
       // enough to avoid an allocation.
       const auto answered = [reply = done.reply](const ticket::Answer& answer) {

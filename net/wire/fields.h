@@ -199,6 +199,7 @@ void fields(A& wire, M& m) {
   wire("service", m.service);
   wire.text("request", m.request, services::kMaxCallBytes);
   wire("timeout_us", m.timeout_us);
+  if (wire.since(7)) wire("newest_log_format", m.newest_log_format);
 }
 
 template <class A, Like<OverviewCall> M>

@@ -63,8 +63,8 @@ class LockCall : public Call {
     metrics::Outcome counted = reply_ ? metrics::Outcome::kDone : metrics::Outcome::kRefused;
     if (const auto* unknown = std::get_if<services::Unknown>(&answer)) {
       counted = metrics::Outcome::kUnknown;
-      reply_ = Error{"UNKNOWN outcome unknown: " + unknown->message +
-                     ". The request may still take effect. Use GET to see who holds the lock."};
+      reply_ = Error{error_text(Verdict::kOutcomeUnknown,
+                                text_of(*unknown, "Use GET to see who holds the lock."))};
     } else if (const auto* refused = std::get_if<services::Refusal>(&answer)) {
       counted = metrics::Outcome::kNotDone;
       reply_ = Error{error_text(*refused)};
@@ -182,7 +182,10 @@ class ScriptCall final : public LockCall {
     Result<std::string> reply = server.scripts().interpreter().run(
         *script_, all.first(keys_), all.subspan(keys_), run, connection.protocol_of(*this));
     if (!reply && counter_.has_result() && reply.error().message.starts_with("TRYAGAIN ")) {
-      return Error{"ERR the script has run its command, but then failed: " + reply.error().message};
+      // The name of the refusal would say that nothing was done.
+      const std::string& why = reply.error().message;
+      return Error{"ERR the script has run its command, but then failed: " +
+                   why.substr(0, why.rfind(" ["))};
     }
     return reply;
   }

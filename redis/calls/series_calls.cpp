@@ -21,7 +21,9 @@ namespace {
 /// Upper bound for a request and its reply, with all texts escaped.
 constexpr std::size_t kSeriesCallBytes = 4 << 10;
 
-Error invalid(const Error& error) { return Error{"ERR " + error.message}; }
+Error invalid(const Error& error) {
+  return Error{error_text(Verdict::kInvalidRequest, error.message)};
+}
 
 /// The values of pairs such as PERIOD 2026, in the order of their keywords.
 template <std::size_t kCount>
@@ -46,8 +48,8 @@ Result<std::optional<std::uint64_t>> number_after(std::string_view keyword,
   if (!value) return std::optional<std::uint64_t>();
   const std::int64_t number = parse_integer(*value).value_or(-1);
   if (number >= 0) return std::optional(static_cast<std::uint64_t>(number));
-  return Error{"ERR " + std::string(keyword) + " must be a whole number from 0 to " +
-               std::to_string(series::kNumberMax)};
+  return invalid({std::string(keyword) + " must be a whole number from 0 to " +
+                  std::to_string(series::kNumberMax)});
 }
 
 /// Stores a text that may be missing, but not empty.
@@ -71,26 +73,6 @@ Result<std::optional<std::string_view>> read_reason(Arguments arguments, std::st
   return given->back();
 }
 
-std::string error_code(series::Verdict verdict) {
-  switch (verdict) {
-    case series::Verdict::kNoSeries:
-      return "NOSERIES ";
-    case series::Verdict::kNoNumber:
-      return "NONUMBER ";
-    case series::Verdict::kVoid:
-      return "VOID ";
-    case series::Verdict::kPaused:
-      return "PAUSED ";
-    case series::Verdict::kOtherDocument:
-    case series::Verdict::kConflict:
-      return "CONFLICT ";
-    case series::Verdict::kForbidden:
-      return "NOPERM ";
-    default:
-      return "ERR ";
-  }
-}
-
 void reply_number(const series::Outcome& outcome, ReplyWriter& reply) {
   if (outcome.documents.empty()) return reply.null();
   const series::Document& document = outcome.documents.front();
@@ -100,7 +82,12 @@ void reply_number(const series::Outcome& outcome, ReplyWriter& reply) {
 void reply_done(const series::Outcome& /*outcome*/, ReplyWriter& reply) { reply.ok(); }
 
 void reply_refused(const series::Outcome& outcome, ReplyWriter& reply) {
-  reply.error(error_code(outcome.verdict) + outcome.message);
+  // Programs take the earliest date from the end of the reply. A leader of 1.0.0 names neither that
+  // refusal nor its date.
+  if (outcome.verdict == Verdict::kConflict) return reply.error("CONFLICT " + outcome.message);
+  const bool has_date = outcome.verdict == Verdict::kDateOutOfOrder && !outcome.details.empty();
+  reply.error(error_text(outcome.verdict, outcome.message) +
+              (has_date ? " " + outcome.details.front().value : ""));
 }
 
 void reply_reference(const series::Outcome& found, ReplyWriter& reply) {
@@ -124,9 +111,8 @@ void reply_series(const series::Answer& answer, services::Effect effect, ReplyOu
     return reply_not_done(*refused, reply);
   }
   if (const auto* unknown = std::get_if<services::Unknown>(&answer)) {
-    return reply.error("UNKNOWN outcome unknown: " + unknown->message +
-                       ". The request may still take effect. " +
-                       std::string(series::advice_after_unknown(effect)));
+    return reply.error(error_text(Verdict::kOutcomeUnknown,
+                                  text_of(*unknown, series::advice_after_unknown(effect))));
   }
   const auto& outcome = std::get<series::Outcome>(answer);
   outcome.is_refused() ? reply_refused(outcome, reply) : write(outcome, reply);

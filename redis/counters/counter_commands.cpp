@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "redis/refusals.h"
 
 namespace ticketd::redis {
 
@@ -154,9 +155,10 @@ Result<const Command*> command_for_keys(const Command& command, Arguments argume
                  " is a counter, but another key is a lock: send one command for each kind"};
   }
   if (row->needs == access::Permission::kDelete && !counters.allow_delete()) {
-    return Error{
-        "ERR deleting is disabled, because a deleted counter starts over and repeats its numbers; "
-        "to allow it, start the nodes with --allow-delete"};
+    return Error{error_text(
+        Verdict::kDeleteDisabled,
+        "deleting is disabled, because a deleted counter starts over and repeats its numbers; "
+        "to allow it, start the nodes with --allow-delete")};
   }
   return row;
 }

@@ -18,6 +18,7 @@
 #include "redis/lock_commands.h"
 #include "redis/lua/sandbox.h"
 #include "redis/lua/script_timer.h"
+#include "redis/refusals.h"
 
 namespace ticketd::redis {
 
@@ -289,7 +290,8 @@ class Interpreter::State {
       fatal = {verdict == ScriptTimer::Verdict::kScriptTooSlow
                    ? "ERR the script ran too long (limit: " +
                          std::to_string(kScriptTimeMax.count()) + " ms)"
-                   : "TRYAGAIN slow scripts have recently used too much time on this node"};
+                   : error_text(Verdict::kBusy,
+                                "slow scripts have recently used too much time on this node")};
     }
     lua_pushnil(lua);
     lua_error(lua);

@@ -6,6 +6,7 @@
 #include "base/digest.h"
 #include "redis/commands.h"
 #include "redis/limits.h"
+#include "redis/refusals.h"
 #include "redis/replies/replies.h"
 
 namespace ticketd::redis {
@@ -32,7 +33,8 @@ bool Scripts::may_compile(std::size_t bytes) {
 Result<Scripts::Bytecode> Scripts::load(std::string_view source) {
   std::string raw_digest = sha1(source);
   if (Bytecode known = use(raw_digest)) return known;
-  if (!may_compile(source.size())) return Error{"TRYAGAIN too many new scripts in this second"};
+  if (!may_compile(source.size()))
+    return Error{error_text(Verdict::kBusy, "too many new scripts in this second")};
   auto compiled = interpreter_.compile(source);
   if (!compiled) return compiled.error();
   if (cache_.size() == kScriptsMax) {

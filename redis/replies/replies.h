@@ -12,6 +12,7 @@
 #include "net/access/principal.h"
 #include "redis/commands.h"
 #include "redis/parser.h"
+#include "redis/refusals.h"
 #include "redis/reply.h"
 #include "redis/requests.h"
 #include "redis/session.h"

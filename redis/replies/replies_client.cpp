@@ -125,8 +125,9 @@ void reply_ping(Arguments arguments, ReplyWriter& reply) {
 
 std::string denied(const access::Refusal& refusal) {
   using access::Denial;
-  return (refusal.why == Denial::kNoRight ? "NOPERM " : "NOAUTH ") + refusal.message +
-         (refusal.why == Denial::kNoToken ? ": send it with AUTH" : "");
+  if (refusal.why == Denial::kNoRight) return error_text(Verdict::kForbidden, refusal.message);
+  if (refusal.why == Denial::kWrongToken) return error_text(Verdict::kWrongToken, refusal.message);
+  return error_text(Verdict::kNoToken, refusal.message + ": send it with AUTH");
 }
 
 void reply_auth(Arguments arguments, access::Principal& principal, ReplyWriter& reply) {

@@ -34,19 +34,11 @@ void reply_run(Shape shape, ticket::Done done, std::uint32_t times, ReplyWriter&
 }
 
 std::string error_text(const services::Refusal& refusal) {
-  switch (refusal.why) {
-    case services::Reason::kNoLeader:
-      return std::string(kNoLeader);
-    case services::Reason::kBusy:
-    case services::Reason::kKeysFull:
-      return "TRYAGAIN " + refusal.message;
-    case services::Reason::kNoSpace:
-      return "NOSPACE " + refusal.message;
-    case services::Reason::kBehind:
-      return "ERR SET must move a counter forward, but " + refusal.message;
-    default:
-      return "ERR " + refusal.message;
-  }
+  const Verdict verdict = verdict_of(refusal);
+  if (verdict == Verdict::kNoLeader) return std::string(kNoLeader);
+  const bool is_set = verdict == Verdict::kSequenceAhead;
+  return error_text(verdict,
+                    (is_set ? "SET must move a counter forward, but " : "") + refusal.message);
 }
 
 void reply_not_done(const services::Refusal& answer, ReplyWriter& reply) {
@@ -54,10 +46,11 @@ void reply_not_done(const services::Refusal& answer, ReplyWriter& reply) {
 }
 
 std::string error_text(const services::Unknown& unknown, bool for_counters) {
-  return "UNKNOWN outcome unknown: " + unknown.message + ". The request may still take effect. " +
-         (for_counters
-              ? "A retry may leave a gap, but never repeats a number."
-              : "Retry with the same IDEMPOTENT token; without one, a retry takes new numbers.");
+  const char* advice =
+      for_counters
+          ? "A retry may leave a gap, but never repeats a number."
+          : "Retry with the same IDEMPOTENT token; without one, a retry takes new numbers.";
+  return error_text(Verdict::kOutcomeUnknown, text_of(unknown, advice));
 }
 
 /// A redirect must name the slot of the client's key, even though the leader owns all slots. A

@@ -117,7 +117,7 @@ class PageRequest : public http::StrictParameters {
       visit.is_current = is_current;
       run_all(service, scans, [=](const series::Answer& answer) mutable {
         if (const auto* refusal = std::get_if<services::Refusal>(&answer)) {
-          return reply.send(error_page(http::nothing_done(refusal->message), visit));
+          return reply.send(error_page(http::refused(*refusal), visit));
         }
         visit.awaits_resume = scans.front()->awaits_resume();
         const Page page = scans.front()->lacks_series() ? no_such_series(visit) : write(visit);

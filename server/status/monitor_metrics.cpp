@@ -8,6 +8,7 @@
 #include "server/status/health.h"
 #include "server/status/monitor.h"
 #include "server/status/process_figures.h"
+#include "services/verdict.h"
 
 namespace ticketd::server {
 
@@ -140,6 +141,15 @@ void Monitor::write_request_metrics(metrics::Page& page) const {
                    row.count(outcome));
       }
     }
+  }
+  page.family("ticketd_refusals_total", Kind::kCounter,
+              "Refused requests, by the name of the refusal.");
+  for (const services::VerdictRow& row : services::refusal_rows()) {
+    std::uint64_t count = 0;
+    for (const auto& [protocol, server, transport] : front_ends_) {
+      count += server->requests(transport).refusals(row.name);
+    }
+    page.value({{"name", row.name}}, count);
   }
   page.family("ticketd_request_duration_seconds", Kind::kHistogram,
               "Time from reading a request to writing its response.");

@@ -21,6 +21,7 @@ namespace {
 constexpr std::uint8_t kVersion = 2;
 /// Ample for a message with several escaped texts.
 constexpr std::size_t kMessageBytesMax = 8 << 10;
+constexpr std::size_t kDetailsMax = 16;
 static_assert(kTextBytesMax == services::kFieldBytesMax && kNumberMax == services::kFieldNumberMax);
 
 /// Returns true if the numbers ascend, and no two have the same reference.
@@ -271,15 +272,33 @@ void fields(auto& io, Is<Summary> auto& summary) {
   io.added(summary.is_paused_by_operator, summary.earlier, summary.closed);
 }
 
-void fields(auto& io, Is<Outcome> auto& outcome) {
-  io.choice(outcome.verdict, Verdict::kNoNumber);
+void fields(auto& io, Is<Detail> auto& detail) {
+  io.name(detail.name);
+  io.text(detail.value);
+}
+
+void fields(auto& io, Is<std::vector<Detail>> auto& details) { io.list(details, kDetailsMax); }
+
+/// A reader that does not know the exact verdict keeps the general one.
+template <Is<Outcome> Typed>
+void fields(auto& io, Typed& outcome) {
+  Verdict verdict = general(outcome.verdict);
+  std::uint64_t exact =
+      verdict == outcome.verdict ? 0 : static_cast<std::uint64_t>(outcome.verdict);
+  io.choice(verdict, Verdict::kNoNumber);
   io.text(outcome.message, kMessageBytesMax);
   io.list(outcome.series, kPageMax);
   io.list(outcome.periods, kPageMax);
   io.list(outcome.documents, kPageMax);
   io.flag(outcome.more);
   io.number(outcome.now_s);
-  io.added(outcome.paused_s);
+  io.added(outcome.paused_s, exact, outcome.details);
+  if constexpr (!std::is_const_v<Typed>) {
+    const bool is_known =
+        exact <= static_cast<std::uint64_t>(services::refusal_rows().back().verdict) &&
+        general(static_cast<Verdict>(exact)) == verdict;
+    outcome.verdict = is_known ? static_cast<Verdict>(exact) : verdict;
+  }
 }
 
 // --- Records -------------------------------------------------------------------------------------
@@ -390,6 +409,13 @@ std::string encode(const StoredSeries& series) { return encoded(series); }
 std::string encode(const StoredPeriod& period) { return encoded(period); }
 std::string encode(const Link& link) { return encoded(link); }
 std::string encode(const Line& line) { return encoded(line); }
+
+std::string encode_for_older_caller(const Outcome& outcome) {
+  Outcome known = outcome;
+  known.verdict = general(outcome.verdict);
+  known.details.clear();
+  return encode(known);
+}
 
 Result<Batch> decode_batch(std::string_view entry) {
   const auto version = static_cast<std::uint8_t>(entry.size() > 1 ? entry[1] : 0);

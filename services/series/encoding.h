@@ -41,6 +41,8 @@ bool rewrite_for(raft::LogFormat format, Request& request);
 std::string encode(const Batch& batch);
 std::string encode(const Request& request);
 std::string encode(const Outcome& outcome);
+/// Leaves out what releases before raft::kNamedRefusalsSince cannot decode.
+std::string encode_for_older_caller(const Outcome& outcome);
 std::string encode(const Totals& totals);
 std::string encode(const StoredSeries& series);
 std::string encode(const StoredPeriod& period);

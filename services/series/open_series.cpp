@@ -11,19 +11,22 @@ namespace {
 
 /// Refuses a request whose reference belongs to another document. `difference` continues a sentence
 /// about the stored one.
-Outcome other_document(const Document& known, const std::string& difference) {
-  return with_document(
-      Verdict::kOtherDocument, known,
-      in_single_quotes(known.reference) + " has the number " + known.text + difference);
+Outcome other_document(const Document& known, const char* field, const std::string& difference) {
+  return {
+      .verdict = Verdict::kOtherDocument,
+      .message = in_single_quotes(known.reference) + " has the number " + known.text + difference,
+      .details = {{"differs", field}},
+      .documents = {known}};
 }
 
 std::optional<Outcome> refuse_fingerprint(const Document& known, std::string_view fingerprint) {
   if (known.fingerprint.empty() || known.fingerprint == fingerprint) return std::nullopt;
   return other_document(
-      known, fingerprint.empty()
-                 ? " with a fingerprint, which the request must repeat"
-                 : " with another fingerprint: the document has changed, or its reference was "
-                   "used again. Give a new document a new reference");
+      known, "fingerprint",
+      fingerprint.empty()
+          ? " with a fingerprint, which the request must repeat"
+          : " with another fingerprint: the document has changed, or its reference was "
+            "used again. Give a new document a new reference");
 }
 
 }  // namespace
@@ -121,15 +124,16 @@ std::optional<Outcome> OpenSeries::repeat(const services::StateStore& state,
   if (!known) return std::nullopt;
   if (auto refusal = refuse_fingerprint(*known, take.fingerprint)) return refusal;
   if (!known->date.agrees_with(take.date)) {
-    return other_document(*known, " with the date " + known->date.text() +
-                                      ", so it gets none with the date " + take.date.text());
+    return other_document(*known, "date",
+                          " with the date " + known->date.text() +
+                              ", so it gets none with the date " + take.date.text());
   }
   if (known->state == State::kVoid) return with_document(Verdict::kVoid, *known, void_text(*known));
   const std::string period = period_of(take);
   if (known->period == period || (numbering.restarts() && !take.date.is_set())) {
     return with_document(Verdict::kRepeated, *std::move(known));
   }
-  return other_document(*known,
+  return other_document(*known, "period",
                         " in period " + known->period + ", so it gets none in period " + period);
 }
 
@@ -152,15 +156,16 @@ std::optional<Outcome> OpenSeries::refuse_period(std::string_view period) const 
                            : " has the format " + stored.definition.format +
                                  (period.empty() ? ", so the request needs a period, such as 2026"
                                                  : ", so the request must not have a period");
-  return Outcome{Verdict::kUnfit, "series " + in_single_quotes(name) + why};
+  return Outcome{Verdict::kInvalidPeriod, "series " + in_single_quotes(name) + why};
 }
 
 std::optional<Outcome> OpenSeries::refuse_period(const Take& take) const {
   if (!numbering.restarts()) return refuse_period(take.period);
   if (take.period.empty()) return std::nullopt;
-  return Outcome{Verdict::kUnfit, "series " + in_single_quotes(name) +
-                                      " derives the period from the date, so the request must "
-                                      "have a date instead of a period"};
+  return Outcome{Verdict::kInvalidPeriod,
+                 "series " + in_single_quotes(name) +
+                     " derives the period from the date, so the request must "
+                     "have a date instead of a period"};
 }
 
 Document void_without_number(std::string_view reference, const Link& link) {

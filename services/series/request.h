@@ -12,6 +12,7 @@
 #include "base/metrics/requests.h"
 #include "services/answer.h"
 #include "services/series/register.h"
+#include "services/verdict.h"
 
 namespace ticketd::series {
 
@@ -253,29 +254,21 @@ inline std::string series_of(const Request& request) {
 
 // --- Outcomes ------------------------------------------------------------------------------------
 
-enum class Verdict : std::uint8_t {
-  kDone,
-  /// An earlier request has done it already.
-  kRepeated,
-  // All others are refusals. Nothing was changed.
-  kNoSeries,
-  /// The period or the date is missing, or is not one that the series can have.
-  kUnfit,
-  /// The reference has a number with another period, date or fingerprint.
-  kOtherDocument,
-  kVoid,
-  kPaused,
-  /// The period has no number left, or the request contradicts what is recorded.
-  kConflict,
-  kForbidden,
-  /// No number has the text of a VoidNumber.
-  kNoNumber,
+using services::Verdict;
+
+/// A value that a program needs after a refusal, such as the earliest possible date.
+struct Detail {
+  std::string name;
+  std::string value;
+
+  bool operator==(const Detail&) const = default;
 };
 
 struct Outcome {
   Verdict verdict = Verdict::kDone;
   /// The reason for a refusal, in one line with users' text escaped.
   std::string message{};
+  std::vector<Detail> details{};
   /// The series of a Declare, a Reformat, a Close, a SetOperatorPause or a read. For a Continue or
   /// a Correct, the series with the last number of the request's period.
   std::vector<Summary> series{};

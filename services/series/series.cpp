@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "base/metrics/page.h"
+#include "services/series/changes/refusals.h"
 #include "services/series/reads/reads.h"
 #include "services/series/text/words.h"
 
@@ -85,6 +86,11 @@ std::optional<std::size_t> Series::size_in_group(const Request& request) const {
 
 bool Series::adapt_to_log_format(Request& request) const {
   return rewrite_for(host().log_format(), request);
+}
+
+services::Codec<Outcome> Series::codec_for(raft::LogFormat callers_format) const {
+  if (callers_format >= raft::kNamedRefusalsSince) return kOutcomeCodec;
+  return {encode_for_older_caller, decode_outcome};
 }
 
 bool Series::is_complete(const Request& request, const Outcome& outcome) const {
@@ -188,7 +194,7 @@ Outcome as_lookup(Outcome found) {
   if (found.is_refused()) return found;
   const Summary& summary = found.series.front();
   if (found.documents.empty()) {
-    return summary.is_paused ? Outcome{Verdict::kPaused, pause_text(summary)} : found;
+    return summary.is_paused ? paused(summary) : found;
   }
   if (found.documents.front().state == State::kVoid) {
     found.verdict = Verdict::kVoid;

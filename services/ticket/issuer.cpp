@@ -145,14 +145,14 @@ void Issuer::tick(raft::Time now) {
 
 /// Handles an import request. A sequence that is already past the requested number is left
 /// unchanged, without an error.
-bool Issuer::serve(std::string_view request, raft::Micros timeout,
+bool Issuer::serve(std::string_view request, services::Caller caller,
                    std::function<void(services::LeaderReply)> reply) {
   Result<std::vector<Request>> moves = decode_import(request);
   if (!moves) {
     reply(encode(Imported{0, moves.error().message}));
     return true;
   }
-  change(host().now(), *std::move(moves), timeout,
+  change(host().now(), *std::move(moves), caller.timeout,
          [reply = std::move(reply)](const GroupAnswer& all) { reply(encode(imported(all))); });
   return true;
 }

@@ -68,7 +68,7 @@ class Issuer final : public Proposer {
   void close() override;
   /// Handles only imports (services/ticket/import.h). All other ticket requests have their own
   /// message types, for compatibility with existing releases.
-  bool serve(std::string_view request, raft::Micros timeout,
+  bool serve(std::string_view request, services::Caller caller,
              std::function<void(services::LeaderReply)> reply) override;
   void write_metrics(metrics::Page& page) const override;
   void check_invariants() const override;

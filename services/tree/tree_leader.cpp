@@ -51,7 +51,7 @@ std::string first_entry(std::uint64_t time_us, std::uint64_t time_ms) {
 
 // --- From members to the log ---------------------------------------------------------------------
 
-bool Tree::serve(std::string_view request, raft::Micros /*timeout*/,
+bool Tree::serve(std::string_view request, services::Caller /*caller*/,
                  std::function<void(services::LeaderReply)> reply) {
   if (request.empty()) return false;
   const std::string_view rest = request.substr(1);

@@ -94,7 +94,7 @@ TEST_CASE(
   Counter counter;
   counter.start(host);
   std::optional<services::LeaderReply> answer;
-  counter.serve(encode_number(5), host.timeout(), [&](auto given) { answer = std::move(given); });
+  counter.serve(encode_number(5), {host.timeout()}, [&](auto given) { answer = std::move(given); });
   host.time = raft::Time(host.timeout());
   host.turn(counter);
   REQUIRE(answer);

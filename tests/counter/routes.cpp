@@ -19,7 +19,7 @@ void ask(Counter& counter, Request request, const http::Exchange& exchange) {
   counter.ask(request, [reply = exchange.later(counted, 0)](const Counter::Answer& answer) {
     const http::Response response = http::response_to(
         answer, [](std::uint64_t count) { return http::Response{.body = std::to_string(count)}; },
-        "Read the count before you repeat it.");
+        "Read the count before you repeat it.", false);
     reply.send(response, http::counted_as(response.status));
   });
 }

@@ -131,7 +131,7 @@ void add_calls(std::vector<Sample>& all) {
   add("Transfer", TransferCall{raft::NodeId(2)});
   add("Leave", LeaveCall{});
   add("Upgrade", UpgradeCall{});
-  add("Service", ServiceCall{2, "count", 1'000'000});
+  add("Service", ServiceCall{2, "count", 1'000'000, 8});
   add("Backup", BackupCall{Index(190), raft::SnapshotId{Index(200), Term(5)}, 0xf1, 992, true});
   add("Overview", OverviewCall{});
   add("Forward", ForwardCall{{{.sequence = "orders", .times = 3}, {.value = 17, .key = "retry-1"}},

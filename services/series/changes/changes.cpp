@@ -56,9 +56,7 @@ class Execution {
   Outcome with_summary(Verdict verdict, const OpenSeries& series) const {
     return {.verdict = verdict, .series = {series.summary(totals_)}};
   }
-  Outcome paused(const OpenSeries& series) const {
-    return {Verdict::kPaused, pause_text(series.summary(totals_))};
-  }
+  Outcome paused(const OpenSeries& series) const { return series::paused(series.summary(totals_)); }
   bool issues_numbers(const StoredSeries& series) const {
     return !series.is_paused(totals_) && !series.is_paused_by_operator;
   }
@@ -109,10 +107,12 @@ class Execution {
   /// The periods and links of the series stay, but nothing refers to their id anymore.
   Outcome apply(OpenSeries& series, const Delete& request) {
     if (!series.stored.counts.is_empty()) {
-      return conflict(name_of(series) + " has issued numbers, so it cannot be deleted");
+      return {Verdict::kSeriesInUse,
+              name_of(series) + " has issued numbers, so it cannot be deleted"};
     }
     if (series.stored.has_closed) {
-      return conflict(name_of(series) + " has closed numbers, so it cannot be deleted");
+      return {Verdict::kSeriesInUse,
+              name_of(series) + " has closed numbers, so it cannot be deleted"};
     }
     --totals_.series;
     if (!issues_numbers(series.stored)) --totals_.paused_series;
@@ -181,7 +181,8 @@ class Execution {
     }
     if (known->state == State::kVoid) return with_document(Verdict::kRepeated, *std::move(known));
     if (known->reference.empty()) {
-      return conflict(known->text + " has no document in the register, so it cannot be voided");
+      return {Verdict::kNoDocument,
+              known->text + " has no document in the register, so it cannot be voided"};
     }
     return make_void(series, printed->place, request.reason, request.user);
   }
@@ -278,7 +279,8 @@ class Execution {
   Outcome apply(OpenSeries& series, const SetOperatorPause& request) {
     StoredSeries& stored = series.stored;
     const bool needs_list = stored.is_paused(totals_);
-    if (needs_list && !request.is_paused) return conflict(pause_text(series.summary(totals_)));
+    if (needs_list && !request.is_paused)
+      return {Verdict::kListRequired, pause_text(series.summary(totals_))};
     if (std::exchange(stored.is_paused_by_operator, request.is_paused) == request.is_paused) {
       return with_summary(Verdict::kRepeated, series);
     }

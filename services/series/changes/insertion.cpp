@@ -13,6 +13,8 @@ namespace ticketd::series {
 
 namespace {
 
+Outcome conflict(std::string message) { return {Verdict::kConflict, std::move(message)}; }
+
 struct NewLine {
   std::uint64_t number = 0;
   Line line;
@@ -167,7 +169,7 @@ Outcome apply_insertion(Edits& edits, OpenSeries& series, const Insert& insert) 
                       name_of(series, insert.period));
     }
     const Status is_due = check_not_future(series.stored.definition, document.date, now.time_s);
-    if (!is_due) return unfit(is_due.error().message);
+    if (!is_due) return {Verdict::kDateInFuture, is_due.error().message};
     const bool has_reference = !document.reference.empty();
     lines.push_back(
         {*document.number,

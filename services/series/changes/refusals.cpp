@@ -11,19 +11,20 @@ namespace ticketd::series {
 
 namespace {
 
-/// Returns why the format or the restart would change what a period is, or an empty string.
-std::string other_periods(const Numbering& numbering, const Format& format,
+/// Fails if the format or the restart would change what a period is.
+Status check_same_periods(const Numbering& numbering, const Format& format,
                           std::optional<Restart> named) {
   const Restart restart = numbering.definition().restart;
   if (format.has_period() != numbering.format().has_period()) {
-    return format.has_period() ? "it must not have {period}" : "it must keep {period}";
+    return Error{format.has_period() ? "it must not have {period}" : "it must keep {period}"};
   }
   const std::string word(word_for(restart));
-  if (named && *named != restart) return "the restart must remain " + word;
-  if (const Status fits = check_restart(format, restart); !fits) return fits.error().message;
+  if (named && *named != restart) return Error{"the restart must remain " + word};
+  if (Status fits = check_restart(format, restart); !fits) return fits;
   // In a declaration, this format would mean a counter for each year.
   if (!named && !numbering.format().has_date() && default_restart(format) > restart) {
-    return "the counter would run on at the new year. If you want that, set restart to never";
+    return Error{
+        "the counter would run on at the new year. If you want that, set restart to never"};
   }
   return {};
 }
@@ -47,10 +48,12 @@ std::string colliding_text(Edits& edits, const OpenSeries& series, const Format&
                         found->imprint);
 }
 
-}  // namespace
+std::vector<Detail> last_of(const std::optional<StoredPeriod>& period) {
+  if (!period) return {};
+  return {{"last", std::to_string(period->last)}};
+}
 
-Outcome unfit(std::string message) { return {Verdict::kUnfit, std::move(message)}; }
-Outcome conflict(std::string message) { return {Verdict::kConflict, std::move(message)}; }
+}  // namespace
 
 std::string name_of(const OpenSeries& series, std::string_view period) {
   return (period.empty() ? "" : "period " + std::string(period) + " of ") + "series " +
@@ -69,13 +72,14 @@ std::optional<Outcome> refuse_declaration(const std::optional<OpenSeries>& serie
   const Definition wanted = applied_to(has, declare);
   const Numbering numbering(wanted);
   if (const Status fits = check_restart(numbering.format(), wanted.restart); !fits) {
-    return unfit(fits.error().message);
+    return Outcome{Verdict::kInvalidRequest, fits.error().message};
   }
   if (!series) return needs(declare.may_take, "take");
   const StoredSeries& stored = series->stored;
   const auto differs = [&](const std::string& why) {
-    return conflict(name_of(*series) + " has " + text_of(has) + ", but the request has " +
-                    text_of(wanted) + ". " + why);
+    return Outcome{Verdict::kOtherDefinition, name_of(*series) + " has " + text_of(has) +
+                                                  ", but the request has " + text_of(wanted) +
+                                                  ". " + why};
   };
   // The parts of the request are valid, but may not fit the parts that the series keeps.
   if (declare.omitted != Omitted{}) {
@@ -107,11 +111,12 @@ std::optional<Outcome> refuse_reformat(Edits& edits, const OpenSeries& series,
   const StoredSeries& stored = series.stored;
   if (stored.closed) return closed(series, "");
   const auto refusal = [&](const std::string& why) {
-    return conflict(name_of(series) + " cannot get the format " + wanted.format + ": " + why);
+    return Outcome{Verdict::kUnfitFormat,
+                   name_of(series) + " cannot get the format " + wanted.format + ": " + why};
   };
   const Format format = Format::parse(wanted.format).value();
-  if (const std::string why = other_periods(series.numbering, format, restart); !why.empty()) {
-    return refusal("its periods cannot change, and " + why);
+  if (const Status same = check_same_periods(series.numbering, format, restart); !same) {
+    return refusal("its periods cannot change, and " + same.error().message);
   }
   if (wanted.max > format.highest_max()) return refusal(std::string(kNumberRunsIntoPeriod));
   if (const std::uint64_t least = stored.highest.value_or(wanted.start); wanted.max < least) {
@@ -129,15 +134,18 @@ std::optional<Outcome> refuse_reformat(Edits& edits, const OpenSeries& series,
 std::optional<Outcome> refuse_date(const OpenSeries& series, Date date, std::uint64_t now_s) {
   if (!date.is_set()) {
     if (!series.numbering.needs_date()) return std::nullopt;
-    return unfit(name_of(series) + " has " + text_of(series.stored.definition) +
-                 ", so the request needs the date of the document, as YYYY-MM-DD");
+    return Outcome{Verdict::kDateMissing,
+                   name_of(series) + " has " + text_of(series.stored.definition) +
+                       ", so the request needs the date of the document, as YYYY-MM-DD"};
   }
   if (series.numbering.format().has(Format::Part::kShortYear) &&
       date.year() / 100 != Format::kCentury / 100) {
-    return unfit(name_of(series) + " prints {yy}, so the date must be in the years 2000 to 2099");
+    return Outcome{Verdict::kInvalidRequest,
+                   name_of(series) + " prints {yy}, so the date must be in the years 2000 to 2099"};
   }
   const Status is_due = check_not_future(series.stored.definition, date, now_s);
-  return is_due ? std::nullopt : std::optional(unfit(is_due.error().message));
+  if (is_due) return std::nullopt;
+  return Outcome{Verdict::kDateInFuture, is_due.error().message};
 }
 
 std::optional<Outcome> refuse_closing(const OpenSeries& series,
@@ -146,17 +154,23 @@ std::optional<Outcome> refuse_closing(const OpenSeries& series,
   // A request whose period got lost on the way must not close all periods.
   if (close.period.empty() && series.numbering.has_periods()) {
     if (!close.last) return std::nullopt;
-    return unfit(name_of(series) +
-                 " has periods: name the period to close. To close all of them "
-                 "and all future ones, leave out the last number");
+    return Outcome{Verdict::kInvalidPeriod,
+                   name_of(series) +
+                       " has periods: name the period to close. To close all of them "
+                       "and all future ones, leave out the last number"};
   }
   if (auto refusal = series.refuse_period(close.period)) return refusal;
-  if (!close.last) return unfit("last is missing: give the last number of " + name_of(series));
+  if (!close.last)
+    return Outcome{Verdict::kInvalidRequest,
+                   "last is missing: give the last number of " + name_of(series)};
   const std::string name = name_of(series, close.period);
-  if (!period) return conflict(name + " has no number, so it cannot be closed");
+  if (!period)
+    return Outcome{Verdict::kWrongLastNumber, name + " has no number, so it cannot be closed"};
   if (period->last == close.last) return std::nullopt;
-  return conflict("the last number of " + name + " is " + std::to_string(period->last) + ", not " +
-                  std::to_string(*close.last));
+  return Outcome{Verdict::kWrongLastNumber,
+                 "the last number of " + name + " is " + std::to_string(period->last) + ", not " +
+                     std::to_string(*close.last),
+                 last_of(period)};
 }
 
 std::optional<Outcome> refuse_continuation(const OpenSeries& series,
@@ -166,42 +180,52 @@ std::optional<Outcome> refuse_continuation(const OpenSeries& series,
   const Definition& definition = series.stored.definition;
   const std::string name = name_of(series, request.period);
   if (period && (!period->counts.is_empty() || period->contents.gaps > 0)) {
-    return conflict(name + " has issued numbers, up to " + std::to_string(period->last) +
-                    ", so it cannot continue another system's numbers");
+    return Outcome{Verdict::kPeriodInUse,
+                   name + " has issued numbers, up to " + std::to_string(period->last) +
+                       ", so it cannot continue another system's numbers",
+                   last_of(period)};
   }
   const Numbering& numbering = series.numbering;
   if (numbering.restarts() && numbering.format().has(Format::Part::kShortYear) &&
       !request.period.starts_with("20")) {
-    return unfit(name_of(series) + " prints {yy}, so the period must be in the years 2000 to 2099");
+    return Outcome{
+        Verdict::kInvalidPeriod,
+        name_of(series) + " prints {yy}, so the period must be in the years 2000 to 2099"};
   }
   if (request.last > definition.max) {
-    return conflict(name + " ends at its max of " + std::to_string(definition.max));
+    return Outcome{Verdict::kWrongLastNumber,
+                   name + " ends at its max of " + std::to_string(definition.max), last_of(period)};
   }
   const std::string continues =
       name + " continues at " + std::to_string(period ? period->last + 1 : definition.start);
   if (request.last + 1 < definition.start) {
-    return conflict(continues + ", and never goes back before its start");
+    return Outcome{Verdict::kWrongLastNumber, continues + ", and never goes back before its start",
+                   last_of(period)};
   }
   if (instead_of && (!period || period->last != *instead_of)) {
-    return conflict(continues + ", not after " + std::to_string(*instead_of));
+    return Outcome{Verdict::kWrongLastNumber,
+                   continues + ", not after " + std::to_string(*instead_of), last_of(period)};
   }
   if (instead_of || !period || request.last > period->last) return std::nullopt;
   const std::string wrong = std::to_string(period->last);
-  return conflict(continues + ", and never goes back unless " + wrong +
-                  " was a mistake: then run " +
-                  command_for("continue", series.name, " " + std::to_string(request.last),
-                              period_option(request.period) + " --instead-of " + wrong));
+  return Outcome{Verdict::kWrongLastNumber,
+                 continues + ", and never goes back unless " + wrong + " was a mistake: then run " +
+                     command_for("continue", series.name, " " + std::to_string(request.last),
+                                 period_option(request.period) + " --instead-of " + wrong),
+                 last_of(period)};
 }
 
 Outcome reached_max(const OpenSeries& series, std::string_view period) {
   const Definition& definition = series.stored.definition;
-  const std::string reached =
-      name_of(series, period) + " has reached its max of " + std::to_string(definition.max);
+  const Detail max{"max", std::to_string(definition.max)};
+  const std::string reached = name_of(series, period) + " has reached its max of " + max.value;
   const std::uint64_t highest = series.numbering.format().highest_max();
   if (definition.max >= std::min(highest, kNumberMax - 1)) {
-    return conflict(reached + ", and its format has no room for more digits: use " +
-                    (period.empty() ? "" : "another period, or ") +
-                    "a new series with another format");
+    return Outcome{Verdict::kMaxReached,
+                   reached + ", and its format has no room for more digits: use " +
+                       (period.empty() ? "" : "another period, or ") +
+                       "a new series with another format",
+                   {max}};
   }
   // An older log format resets omitted parts. With a newer one, they could match an earlier
   // definition.
@@ -211,30 +235,43 @@ Outcome reached_max(const OpenSeries& series, std::string_view period) {
                                   ? " --max N"
                                   : " --format=" + shell_quoted(definition.format) + " --start " +
                                         std::to_string(definition.start) + " --max N";
-  return conflict(reached + ": declare the series again with a higher max" +
-                  (highest == kNumberMax ? "" : " of up to " + std::to_string(highest)) +
-                  ", as in " + command_for("create", series.name, "", options));
+  return Outcome{Verdict::kMaxReached,
+                 reached + ": declare the series again with a higher max" +
+                     (highest == kNumberMax ? "" : " of up to " + std::to_string(highest)) +
+                     ", as in " + command_for("create", series.name, "", options),
+                 {max}};
+}
+
+Outcome paused(const Summary& series) {
+  return {Verdict::kPaused,
+          pause_text(series),
+          {{"paused_by", series.is_paused ? "recovery" : "operator"}}};
 }
 
 /// The message ends with its only date, so that a program can find it.
 Outcome date_out_of_order(const OpenSeries& series, Date latest) {
-  return conflict(name_of(series) +
-                  " has ordered dates, so the document needs a later date. The "
-                  "earliest possible one is " +
-                  latest.text());
+  return Outcome{Verdict::kDateOutOfOrder,
+                 name_of(series) +
+                     " has ordered dates, so the document needs a later date. The "
+                     "earliest possible one is " +
+                     latest.text(),
+                 {{"earliest_date", latest.text()}}};
 }
 
 Outcome closed(const OpenSeries& series, std::string_view period) {
-  return conflict(name_of(series, series.stored.closed ? "" : period) +
-                  " is closed, so it cannot change");
+  const std::string ending = " is closed, so it cannot change";
+  if (series.stored.closed) return {Verdict::kSeriesClosed, name_of(series) + ending};
+  return {
+      Verdict::kPeriodClosed, name_of(series, period) + ending, {{"period", std::string(period)}}};
 }
 
 /// The message does not name the reference, because the client may lack the permission to read it.
 Outcome number_is_no_reference(const OpenSeries& series, std::string_view text,
                                const std::string& period) {
-  return conflict(std::string(text) + " is a number of " + name_of(series) + ", but " +
-                  std::string(kVoidNeedsReference) + ": see " +
-                  command_for("list", series.name, "", period_option(period)));
+  return Outcome{Verdict::kNumberAsReference,
+                 std::string(text) + " is a number of " + name_of(series) + ", but " +
+                     std::string(kVoidNeedsReference) + ": see " +
+                     command_for("list", series.name, "", period_option(period))};
 }
 
 }  // namespace ticketd::series

@@ -11,8 +11,6 @@
 
 namespace ticketd::series {
 
-Outcome unfit(std::string message);
-Outcome conflict(std::string message);
 /// Returns "series 'invoices'" or "period 2026 of series 'invoices'".
 std::string name_of(const OpenSeries& series, std::string_view period = {});
 
@@ -36,6 +34,7 @@ std::optional<Outcome> refuse_continuation(const OpenSeries& series,
                                            std::optional<std::uint64_t> instead_of);
 /// Refuses a take in a period that has no number left.
 Outcome reached_max(const OpenSeries& series, std::string_view period);
+Outcome paused(const Summary& series);
 Outcome date_out_of_order(const OpenSeries& series, Date latest);
 /// Refuses a change of a period that is closed, or whose series is.
 Outcome closed(const OpenSeries& series, std::string_view period);

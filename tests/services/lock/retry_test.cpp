@@ -73,7 +73,7 @@ TEST_CASE("pending lists are limited, and leave room for other reads") {
   Locks locks{Options{}};
   locks.start(leader);
   const auto serve = [&](const Request& request) {
-    REQUIRE(locks.serve(encode(request), 1, [](const services::LeaderReply& /*reply*/) {}));
+    REQUIRE(locks.serve(encode(request), {1}, [](const services::LeaderReply& /*reply*/) {}));
   };
   for (int round = 0; round < 2; ++round) {
     for (int i = 0; i < 20'000; ++i) serve(List{});

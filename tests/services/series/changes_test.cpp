@@ -34,9 +34,9 @@ TEST_CASE("a reference gets one number, whenever it asks") {
 TEST_CASE("a take without a series or with the wrong kind of period takes nothing") {
   Declared plain, yearly(kYearly);
   CHECK(plain.verdict(Take{"t", "a"}) == kNoSeries);
-  CHECK(plain.verdict(Take{"s", "a", "26"}) == kUnfit);
-  CHECK(yearly.verdict(Take{"s", "a"}) == kUnfit);
-  CHECK(yearly.verdict(Numbers{"s"}) == kUnfit);
+  CHECK(plain.verdict(Take{"s", "a", "26"}) == kInvalidPeriod);
+  CHECK(yearly.verdict(Take{"s", "a"}) == kInvalidPeriod);
+  CHECK(yearly.verdict(Numbers{"s"}) == kInvalidPeriod);
 }
 
 TEST_CASE("references that differ only in how a UUID is spelled are different") {
@@ -91,17 +91,17 @@ TEST_CASE("a period ends at max, even at the highest one, and continues when max
   Declared series({"{number}", 0, 1});
   CHECK(series.take("a") == "0");
   CHECK(series.take("b") == "1");
-  CHECK(series.verdict(Take{"s", "c"}) == kConflict);
+  CHECK(series.verdict(Take{"s", "c"}) == kMaxReached);
   CHECK(series.take("b") == "1");
   CHECK(series.verdict(Declare{"s", {"{number}", 0, 5}, true, true, false}) == kForbidden);
-  CHECK(series.verdict(Declare{"s", {"{number}", 0}}) == kConflict);
+  CHECK(series.verdict(Declare{"s", {"{number}", 0}}) == kOtherDefinition);
   CHECK(series.verdict(Declare{"s", {"{number}", 0, 5}, true, false, true}) == kDone);
-  CHECK(series.verdict(Declare{"s", {"{number}", 0, 4}}) == kConflict);
+  CHECK(series.verdict(Declare{"s", {"{number}", 0, 4}}) == kOtherDefinition);
   CHECK(series.take("c") == "2");
 
   Declared last({"{number}", kNumberMax});
   CHECK(last.take("a") == std::to_string(kNumberMax));
-  CHECK(last.verdict(Take{"s", "b"}) == kConflict);
+  CHECK(last.verdict(Take{"s", "b"}) == kMaxReached);
   CHECK(last.lines("", kNumberMax + 1).empty());
 }
 
@@ -109,7 +109,7 @@ TEST_CASE("without periods, a corrected continuation no longer limits the max") 
   Declared series;
   REQUIRE(series.verdict(Continue{"s", "", 47'100}) == kDone);
   const Declare four_digits{"s", {.max = 9'999}};
-  CHECK(series.verdict(four_digits) == kConflict);
+  CHECK(series.verdict(four_digits) == kOtherDefinition);
   const Correct correction{.series = "s", .period = "", .last = 4'710, .instead_of = 47'100};
   REQUIRE(series.verdict(correction) == kDone);
   CHECK(series.verdict(four_digits) == kDone);
@@ -118,7 +118,7 @@ TEST_CASE("without periods, a corrected continuation no longer limits the max") 
 TEST_CASE("a series can be redefined or deleted only until it has issued a number") {
   Declared series(kYearly);
   CHECK(series.verdict(Declare{"s", kYearly}) == kRepeated);
-  CHECK(series.verdict(Declare{.series = "s", .is_explicit = false}) == kConflict);
+  CHECK(series.verdict(Declare{.series = "s", .is_explicit = false}) == kOtherDefinition);
   CHECK(series.verdict(Declare{.series = "s", .may_take = false}) == kForbidden);
   CHECK(series.verdict(Declare{.series = "new", .may_take = false}) == kForbidden);
   CHECK(series.verdict(Void{"s", "a", "no"}) == kDone);
@@ -129,7 +129,7 @@ TEST_CASE("a series can be redefined or deleted only until it has issued a numbe
   CHECK(series.verdict(Declare{"s", {"B{number}"}}) == kDone);
   CHECK(series.take("a") == "B1");
   series.ask(Void{"s", "a", "no"});
-  CHECK(series.verdict(Delete{"s"}) == kConflict);
+  CHECK(series.verdict(Delete{"s"}) == kSeriesInUse);
   CHECK(series.ask(Declare{"s", {"C{number}"}})
             .message.find(
                 "has format B{number}, start 1, no max, but the request has format C{number}") !=
@@ -139,19 +139,19 @@ TEST_CASE("a series can be redefined or deleted only until it has issued a numbe
 TEST_CASE("a period continues another system's numbers, forward only and before its first own") {
   Declared series({kYearly.format, 1, 999});
   CHECK(series.verdict(Continue{"s", "26", 0}) == kRepeated);
-  CHECK(series.verdict(Continue{"s", "26", 1'000}) == kConflict);
+  CHECK(series.verdict(Continue{"s", "26", 1'000}) == kWrongLastNumber);
   CHECK(series.verdict(Continue{"s", "26", 40}) == kDone);
   CHECK(series.verdict(Continue{"s", "26", 41}) == kDone);
-  CHECK(series.verdict(Continue{"s", "26", 40}) == kConflict);
+  CHECK(series.verdict(Continue{"s", "26", 40}) == kWrongLastNumber);
   for (const Definition& other :
        {Definition{"{number}", 1, 999}, Definition{kYearly.format, 2, 999},
         Definition{kYearly.format, 1, 40}}) {
-    CHECK(series.verdict(Declare{"s", other}) == kConflict);
+    CHECK(series.verdict(Declare{"s", other}) == kOtherDefinition);
   }
   CHECK(series.verdict(Declare{"s", {"{number}/{period}"}}) == kDone);
   CHECK(series.take("a", "26") == "42/26");
   CHECK(series.verdict(Continue{"s", "26", 41}) == kRepeated);
-  CHECK(series.verdict(Continue{"s", "26", 50}) == kConflict);
+  CHECK(series.verdict(Continue{"s", "26", 50}) == kPeriodInUse);
   CHECK(series.lines("26") == "41:before 42=a");
   CHECK(series.lines("26", 7) == "41:before 42=a");
   CHECK(series.lines("26", 42) == "42=a");

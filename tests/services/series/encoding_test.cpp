@@ -84,7 +84,7 @@ TEST_CASE("an entry of log format 6 is applied by the rules of its time") {
   const std::vector<Request> requests{Declare{"s", {"I-{number}"}}, Take{"s", "a"},
                                       Void{"s", "I-1", "by number"}};
   CHECK(Applied<>().apply_entry(encode(Batch{1, 1, requests, 1})).back().verdict == Verdict::kDone);
-  CHECK(Applied<>().apply_all(requests).back().verdict == Verdict::kConflict);
+  CHECK(Applied<>().apply_all(requests).back().verdict == Verdict::kNumberAsReference);
   Batch mixed = every_change_of_version_2();
   mixed.version = 1;
   CHECK_FALSE(decode_batch(encode(mixed)).ok());

@@ -36,7 +36,7 @@ struct GroupMember : tree::Alone {
   }
   /// Carries out a call from another member.
   void receive(const Sent& call) {
-    REQUIRE(series.serve(call.bytes, timeout(), call.reply));
+    REQUIRE(series.serve(call.bytes, {timeout()}, call.reply));
     turn(series);
   }
   void change(const Request& request) {
@@ -185,7 +185,7 @@ TEST_CASE_FIXTURE(TwoMembers, "the size of a leader's own unanswered takes is li
 TEST_CASE_FIXTURE(TwoMembers, "a group is rejected unless it is complete and has only takes") {
   const auto is_served = [this](const std::vector<Request>& group, std::size_t cut = 0) {
     const std::string bytes = services::encode_requests(group, {encode, decode_request});
-    return leader.series.serve(bytes.substr(0, bytes.size() - cut), 1,
+    return leader.series.serve(bytes.substr(0, bytes.size() - cut), {1},
                                [](const services::LeaderReply& /*reply*/) {});
   };
   const Take take{"s", "a"};

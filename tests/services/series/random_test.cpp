@@ -331,7 +331,7 @@ TEST_CASE("requests have the outcomes of a model, in one entry as in several, an
       for (const Request& read : draw.reads()) ask_both(together, model, read);
     }
   }
-  CHECK(seen.size() == 10);
+  CHECK(seen.size() == 25);
   CHECK(done_kinds.size() == 15);
   CHECK(done_sources.size() == 3);
 }

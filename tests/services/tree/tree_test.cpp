@@ -28,7 +28,7 @@ TEST_CASE(
     Alone host;
     Tree tree({.random = [] { return 7; }, .wall_clock_ms = [time] { return time; }});
     tree.start(host);
-    REQUIRE(tree.serve(Outbox::kCall + pack({open()}), 0, [](const services::LeaderReply&) {}));
+    REQUIRE(tree.serve(Outbox::kCall + pack({open()}), {0}, [](const services::LeaderReply&) {}));
     host.turn(tree);
     return tree.zxid();
   };

@@ -38,7 +38,7 @@ series::Definition wanted_by(const series::Declare& request, const series::Defin
 
 series::Outcome OneSeriesModel::create(const series::Declare& request) {
   definition = wanted_by(request, {});
-  if (!shows_restart(definition)) return {series::Verdict::kUnfit};
+  if (!shows_restart(definition)) return {series::Verdict::kInvalidRequest};
   if (!request.may_take) return {series::Verdict::kForbidden};
   return {.series = {summary()}};
 }
@@ -56,7 +56,7 @@ std::optional<series::Outcome> OneSeriesModel::decided(const series::Declare& re
 series::Verdict OneSeriesModel::judge(const series::Declare& request) const {
   using enum series::Verdict;
   const series::Definition wanted = wanted_by(request, definition);
-  if (!shows_restart(wanted)) return kUnfit;
+  if (!shows_restart(wanted)) return kInvalidRequest;
   series::Definition raised = definition;
   raised.max = wanted.max;
   const bool only_raises_max =
@@ -65,11 +65,11 @@ series::Verdict OneSeriesModel::judge(const series::Declare& request) const {
   if (only_raises_max && (is_fixed || !request.may_take)) {
     return request.may_advance ? kDone : kForbidden;
   }
-  if (is_fixed || !request.is_explicit) return kConflict;
+  if (is_fixed || !request.is_explicit) return kOtherDefinition;
   if (highest_) {
-    if (wanted.start != definition.start || wanted.max < *highest_) return kConflict;
-    if (has_period(wanted) != has_period(definition)) return kConflict;
-    if (wanted.restart != definition.restart) return kConflict;
+    if (wanted.start != definition.start || wanted.max < *highest_) return kOtherDefinition;
+    if (has_period(wanted) != has_period(definition)) return kOtherDefinition;
+    if (wanted.restart != definition.restart) return kOtherDefinition;
   }
   return request.may_take ? kDone : kForbidden;
 }
@@ -118,9 +118,10 @@ series::Outcome OneSeriesModel::change(const series::Reformat& request,
                              shows_restart(wanted) &&
                              (request.restart ? request.restart == definition.restart
                                               : has_date(definition) || !prints_only_year(wanted));
-  if (closed_ || !keeps_periods || wanted.max < highest_.value_or(wanted.start) ||
+  if (closed_) return {why_closed()};
+  if (!keeps_periods || wanted.max < highest_.value_or(wanted.start) ||
       earlier.size() == series::kReformatsMax || would_print_again(wanted.format)) {
-    return {series::Verdict::kConflict};
+    return {series::Verdict::kUnfitFormat};
   }
   earlier.push_back(definition);
   return define(wanted, entry);

@@ -38,12 +38,13 @@ series::Outcome OneSeriesModel::change(const series::Continue& request, const se
   };
   const std::uint64_t first = request.last + 1;
   if (first == old.first) return confirm(kRepeated);
-  if (is_closed(label) || !old.lines.empty()) return {kConflict};
+  if (is_closed(label)) return {why_closed()};
+  if (!old.lines.empty()) return {kPeriodInUse};
   const bool has_short_year = definition.format.find("{yy}") != std::string::npos;
-  if (restarts() && has_short_year && (label < "2000" || label >= "2100")) return {kUnfit};
-  if (request.last > definition.max) return {kConflict};
-  if (instead_of && (!old.before || old.before->number != instead_of)) return {kConflict};
-  if (first < (instead_of ? definition.start : old.first)) return {kConflict};
+  if (restarts() && has_short_year && (label < "2000" || label >= "2100")) return {kInvalidPeriod};
+  if (request.last > definition.max) return {kWrongLastNumber};
+  if (instead_of && (!old.before || old.before->number != instead_of)) return {kWrongLastNumber};
+  if (first < (instead_of ? definition.start : old.first)) return {kWrongLastNumber};
 
   if (label.empty()) highest_.reset();
   if (first == definition.start) {
@@ -103,11 +104,12 @@ series::Outcome OneSeriesModel::change(const series::Insert& request, const seri
     const std::optional<NumberText> meant = meaning_of(line.text);
     if (!meant || meant->period != label || meant->number != line.number) return {kConflict};
     if (line.date.is_set() && !is_part_of(meant->date, line.date)) return {kConflict};
-    if (is_in_future(line.date, entry)) return {kUnfit};
+    if (is_in_future(line.date, entry)) return {kDateInFuture};
     if (line.state == series::State::kBefore) {
       const bool is_known = periods.contains(label) && periods.at(label).before &&
                             periods.at(label).first == meant->number + 1;
-      if (!is_known || is_closed(label)) return {kConflict};
+      if (is_closed(label)) return {why_closed()};
+      if (!is_known) return {kConflict};
       set_before(label, meant->number + 1, meant->format, line.recorded);
       return {};
     }
@@ -139,7 +141,8 @@ series::Outcome OneSeriesModel::add_lines(const std::vector<Document>& lines, se
     changed.set_before(label, first, old.before_format, old.before.value().recorded);
   }
   for (const Document& line : lines) {
-    if (!changed.add_line(line, source, entry)) return {series::Verdict::kConflict};
+    const series::Verdict verdict = changed.add_line(line, source, entry);
+    if (verdict != series::Verdict::kDone) return {verdict};
   }
   if (std::ranges::count(changed.periods.at(label).lines, series::State::kBefore,
                          &Document::state) > 0) {
@@ -149,32 +152,30 @@ series::Outcome OneSeriesModel::add_lines(const std::vector<Document>& lines, se
   return {};
 }
 
-/// Returns false if the line contradicts the register, or would leave a hole.
-bool OneSeriesModel::add_line(const Document& line, series::Source source,
-                              const series::Batch& entry) {
+series::Verdict OneSeriesModel::add_line(const Document& line, series::Source source,
+                                         const series::Batch& entry) {
+  using enum series::Verdict;
   const std::string& label = line.period;
   const std::uint64_t number = line.number.value();
   const bool is_document = !line.reference.empty();
   const Document* known = is_document ? document_of(line.reference) : nullptr;
-  if (number == next(label)) {
-    if (known != nullptr || number > definition.max || is_closed(label)) return false;
+  if (!periods.contains(label) || number < periods.at(label).first || number >= next(label)) {
+    if (is_closed(label)) return why_closed();
+    if (known != nullptr || number != next(label) || number > definition.max) return kConflict;
     append(line, entry, false);
-    return true;
-  }
-  if (!periods.contains(label) || number < periods.at(label).first || number > next(label)) {
-    return false;
+    return kDone;
   }
   Document& old = periods.at(label).at(number);
   const bool was_document = !old.reference.empty();
-  if (is_document && known != (was_document ? &old : nullptr)) return false;
-  if (source != series::Source::kRegister) {
-    if (old.state != series::State::kBefore && (was_document || !is_document)) return true;
-  } else if (was_document && contradicts(line, old)) {
-    return false;
-  }
-  if (old != line && is_closed(label)) return false;
-  old = line;
-  return true;
+  const bool is_restored = source == series::Source::kRegister;
+  const bool replaces = is_restored
+                            ? old != line
+                            : old.state == series::State::kBefore || (is_document && !was_document);
+  if (replaces && is_closed(label)) return why_closed();
+  if (is_document && known != (was_document ? &old : nullptr)) return kConflict;
+  if (is_restored && was_document && contradicts(line, old)) return kConflict;
+  if (replaces) old = line;
+  return kDone;
 }
 
 }  // namespace ticketd::sim

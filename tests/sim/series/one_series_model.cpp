@@ -148,7 +148,8 @@ std::optional<Document> OneSeriesModel::document_with(const std::string& text) c
 
 std::optional<series::Outcome> OneSeriesModel::decided(const series::Take& take) const {
   using enum series::Verdict;
-  if (restarts() ? !take.period.empty() : !fits_period(take.period)) return series::Outcome{kUnfit};
+  if (restarts() ? !take.period.empty() : !fits_period(take.period))
+    return series::Outcome{kInvalidPeriod};
   const Document* known = document_of(take.reference);
   if (known == nullptr) return std::nullopt;
   const bool is_dated = take.date.is_set();
@@ -166,17 +167,17 @@ std::optional<series::Outcome> OneSeriesModel::decided(const series::Take& take)
 series::Outcome OneSeriesModel::change(const series::Take& take, const series::Batch& entry) {
   using enum series::Verdict;
   const bool is_ordered = definition.has_ordered_dates;
-  if (!take.date.is_set() && (is_ordered || has_date(definition))) return {kUnfit};
-  if (prints(definition, "{yy}") && take.date.year() / 100 != 20) return {kUnfit};
-  if (is_in_future(take.date, entry)) return {kUnfit};
+  if (!take.date.is_set() && (is_ordered || has_date(definition))) return {kDateMissing};
+  if (prints(definition, "{yy}") && take.date.year() / 100 != 20) return {kInvalidRequest};
+  if (is_in_future(take.date, entry)) return {kDateInFuture};
   const std::string label = restarts() ? label_of(take.date, definition.restart) : take.period;
-  if (is_closed(label)) return {kConflict};
+  if (is_closed(label)) return {why_closed()};
   if (!issues_numbers()) return {kPaused};
   if (is_ordered && periods.contains(label) && take.date < shown(label).contents.latest_date) {
-    return {kConflict};
+    return {kDateOutOfOrder};
   }
   const std::uint64_t number = next(label);
-  if (number > definition.max) return {kConflict};
+  if (number > definition.max) return {kMaxReached};
   const Document line{.reference = take.reference,
                       .period = label,
                       .number = number,
@@ -224,9 +225,9 @@ series::Outcome OneSeriesModel::change(const series::Void& request, const series
   using enum series::Verdict;
   const series::Stamp stamp{entry.wall_clock_s, request.user};
   const Document* known = document_of(request.reference);
-  if (known != nullptr && is_closed(known->period)) return {kConflict};
+  if (known != nullptr && is_closed(known->period)) return {why_closed()};
   if (known == nullptr) {
-    if (entry.version >= 2 && is_text_of_number(request.reference)) return {kConflict};
+    if (entry.version >= 2 && is_text_of_number(request.reference)) return {kNumberAsReference};
     if (is_paused) return {kPaused};
     early_voids.push_back({.reference = request.reference, .recorded = stamp});
   }
@@ -257,7 +258,7 @@ series::Outcome OneSeriesModel::change(const series::VoidNumber& request,
   using enum series::Verdict;
   const std::optional<Document> known = document_with(request.text);
   if (!known) return {is_paused ? kPaused : kNoNumber};
-  if (known->reference.empty()) return {kConflict};
+  if (known->reference.empty()) return {kNoDocument};
   return change(series::Void{name, known->reference, request.reason, request.user}, entry);
 }
 
@@ -269,11 +270,10 @@ series::Outcome OneSeriesModel::change(const series::Close& request, const serie
   const bool is_repeated = is_closed(label);
   if (is_paused && !is_repeated && !request.is_restored) return {kPaused};
   const bool closes_all_periods = label.empty() && !fits_period(label);
-  if (closes_all_periods ? request.last.has_value() : !request.last || !fits_period(label)) {
-    return {kUnfit};
-  }
+  if (closes_all_periods ? request.last.has_value() : !fits_period(label)) return {kInvalidPeriod};
+  if (!closes_all_periods && !request.last) return {kInvalidRequest};
   if (request.last && (!periods.contains(label) || *request.last + 1 != next(label))) {
-    return {kConflict};
+    return {kWrongLastNumber};
   }
   if (!is_repeated) {
     (label.empty() ? closed_ : periods.at(label).closed) =
@@ -287,7 +287,7 @@ series::Outcome OneSeriesModel::change(const series::Close& request, const serie
 series::Outcome OneSeriesModel::change(const series::SetOperatorPause& request,
                                        const series::Batch& /*entry*/) {
   using enum series::Verdict;
-  if (is_paused && !request.is_paused) return {kConflict};
+  if (is_paused && !request.is_paused) return {kListRequired};
   const bool was_paused = std::exchange(is_paused_by_operator_, request.is_paused);
   return {.verdict = was_paused == request.is_paused ? kRepeated : kDone, .series = {summary()}};
 }
@@ -315,7 +315,7 @@ series::Outcome OneSeriesModel::read(const series::FindNumber& find) const {
 
 series::Outcome OneSeriesModel::read(const series::Numbers& request) const {
   series::Outcome outcome{.series = {summary()}};
-  if (!fits_period(request.period)) outcome.verdict = series::Verdict::kUnfit;
+  if (!fits_period(request.period)) outcome.verdict = series::Verdict::kInvalidPeriod;
   if (!periods.contains(request.period)) return outcome;
   const series::Period about = shown(request.period);
   if (about.contents != series::Contents{}) outcome.periods = {about};

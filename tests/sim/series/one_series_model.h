@@ -71,6 +71,9 @@ class OneSeriesModel {
   bool has_issued() const { return !summary().counts.is_empty(); }
   bool has_closed() const;
   bool is_closed(const std::string& period) const;
+  series::Verdict why_closed() const {
+    return closed_ ? series::Verdict::kSeriesClosed : series::Verdict::kPeriodClosed;
+  }
   bool issues_numbers() const { return !is_paused && !is_paused_by_operator_; }
   bool is_nearly_full() const;
   bool restarts() const { return definition.restart != series::Restart::kNever; }
@@ -112,7 +115,8 @@ class OneSeriesModel {
   void note_last(const std::string& label, const series::Batch& entry, bool is_take);
   series::Outcome add_lines(const std::vector<series::Document>& lines, series::Source source,
                             const series::Batch& entry);
-  bool add_line(const series::Document& line, series::Source source, const series::Batch& entry);
+  series::Verdict add_line(const series::Document& line, series::Source source,
+                           const series::Batch& entry);
   void set_before(const std::string& label, std::uint64_t first, const std::string& format,
                   const series::Stamp& stamp);
 

@@ -134,7 +134,7 @@ std::string text_of(const series::Request& request) {
 
 std::string text_of(const series::Outcome& outcome) {
   std::ostringstream out;
-  out << "verdict " << static_cast<int>(outcome.verdict);
+  out << name_of(outcome.verdict);
   for (const series::Summary& summary : outcome.series) {
     out << " (" << summary.counts.issued << " issued, " << summary.counts.voids << " void, last '"
         << summary.last_text << "', max " << summary.definition.max << ')';

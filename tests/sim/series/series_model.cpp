@@ -37,12 +37,12 @@ series::Outcome SeriesModel::change(const series::Request& request, const series
       if (!series_.contains(typed.series)) return {kNoSeries};
       OneSeriesModel& one = series_.at(typed.series);
       if constexpr (std::is_same_v<Typed, series::Reformat>) {
-        if (actual == kConflict && one.may_refuse(typed)) return {kConflict};
+        if (actual == kUnfitFormat && one.may_refuse(typed)) return {kUnfitFormat};
       }
       constexpr bool kMayLackPeriod =
           std::is_same_v<Typed, series::Take> || std::is_same_v<Typed, series::Close>;
       if constexpr (!kMayLackPeriod && requires { typed.period; }) {
-        if (!one.fits_period(typed.period)) return {kUnfit};
+        if (!one.fits_period(typed.period)) return {kInvalidPeriod};
       }
       return one.change(typed, entry);
     }
@@ -90,7 +90,7 @@ series::Outcome SeriesModel::create(const series::Declare& request) {
 series::Outcome SeriesModel::remove(const std::string& name) {
   if (!series_.contains(name)) return {series::Verdict::kNoSeries};
   const OneSeriesModel& one = series_.at(name);
-  if (one.has_issued() || one.has_closed()) return {series::Verdict::kConflict};
+  if (one.has_issued() || one.has_closed()) return {series::Verdict::kSeriesInUse};
   series_.erase(name);
   return {};
 }
@@ -115,6 +115,7 @@ series::Outcome SeriesModel::list(const series::List& request) const {
 
 series::Outcome comparable(series::Outcome outcome) {
   outcome.message.clear();
+  outcome.details.clear();
   outcome.now_s = 0;
   return outcome;
 }

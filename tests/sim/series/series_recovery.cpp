@@ -70,7 +70,7 @@ class RecoveredSeries {
     for (const series::Insert& list : lists) check_resumed(list, latest);
     for (const auto& [label, period] : latest.periods) {
       if (!latest.is_closed(label)) continue;
-      expect(new_take(latest, label), kConflict);
+      expect(new_take(latest, label), label.empty() ? kSeriesClosed : kPeriodClosed);
       check_register(latest, label);
     }
   }

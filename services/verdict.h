@@ -1,0 +1,88 @@
+// The stable names of refusals, for all services and protocols. docs/errors.md explains them.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string_view>
+
+#include "services/answer.h"
+
+namespace ticketd::services {
+
+/// How a request has ended. The numbers are part of the peer protocol, so add new ones at the end.
+enum class Verdict : std::uint8_t {
+  // The general verdicts of series. Release 1.0.0 knows only these.
+  kDone,
+  kRepeated,
+  kNoSeries,
+  kInvalidRequest,
+  kOtherDocument,
+  kVoid,
+  kPaused,
+  kConflict,
+  kForbidden,
+  kNoNumber,
+  // Any service.
+  kNoToken,
+  kWrongToken,
+  kCrossSite,
+  kNoRoute,
+  kWrongMethod,
+  kNoLeader,
+  kBusy,
+  kTooManyConnections,
+  kNoSpace,
+  kOldLogFormat,
+  kOutcomeUnknown,
+  // Sequences.
+  kNoSequence,
+  kSequenceUsedUp,
+  kSequenceAhead,
+  kKeyReused,
+  kKeysFull,
+  kDeleteDisabled,
+  // Locks.
+  kLockHeld,
+  kLockFree,
+  kNotLockHolder,
+  kFencingNumberMissing,
+  kLockQueueFull,
+  // Series.
+  kNoReference,
+  kInvalidPeriod,
+  kDateMissing,
+  kDateInFuture,
+  kDateOutOfOrder,
+  kPeriodClosed,
+  kSeriesClosed,
+  kMaxReached,
+  kOtherDefinition,
+  kUnfitFormat,
+  kSeriesInUse,
+  kPeriodInUse,
+  kWrongLastNumber,
+  kNumberAsReference,
+  kNoDocument,
+  kListRequired,
+};
+
+struct VerdictRow {
+  Verdict verdict;
+  /// Programs depend on it, so it never changes.
+  std::string_view name;
+  int http_status;
+  /// Empty if the Redis protocol has no such reply.
+  std::string_view redis_prefix;
+  /// True if the same request may succeed later.
+  bool may_retry;
+};
+
+const VerdictRow& row_of(Verdict verdict);
+inline std::string_view name_of(Verdict verdict) { return row_of(verdict).name; }
+/// Returns all rows but those of kDone and kRepeated.
+std::span<const VerdictRow> refusal_rows();
+/// Returns the first verdict with the same status. Older releases know a verdict of series by it.
+Verdict general(Verdict verdict);
+Verdict verdict_of(const Refusal& refusal);
+
+}  // namespace ticketd::services
