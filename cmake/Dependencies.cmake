@@ -3,7 +3,7 @@ include(FindPackageHandleStandardArgs)
 
 find_package(Threads REQUIRED)
 find_package(Asio REQUIRED)
-find_package(LMDB REQUIRED)
+find_package(LMDB 0.9 EXACT REQUIRED)  # store/lmdb/pages.cpp knows only this layout of pages
 find_package(jemalloc REQUIRED)
 find_package(llhttp REQUIRED)
 find_package(xxHash REQUIRED)

@@ -91,6 +91,14 @@ class Scripts(InDirectory):
                          r"download node-llhttp\ndpkg-deb --extract .* build/node-llhttp\n")
         self.assertIn("node-llhttp", self.installed_by("setup"))
 
+    def test_after_the_demo_only_the_long_tests_install_llhttp_for_other_clones(self) -> None:
+        self.add_apt(has_llhttp=False)
+        self.add_programs({"dpkg-deb": 'mkdir -p "$3/usr/share/llhttp" && '
+                                       ': >"$3/usr/share/llhttp/llhttp.c"'})
+        self.assertIn("download node-llhttp", self.run_script("demo"))
+        self.assertNotIn("llhttp", self.run_script("test"))
+        self.assertRegex(self.run_script("test", "--all"), r"apt-get .* install .*\bnode-llhttp\b")
+
     def test_the_tools_of_cpack_are_installed_for_a_package(self) -> None:
         self.add_apt(has_llhttp=True)
         for script in ("package", "setup"):
@@ -126,13 +134,13 @@ class Scripts(InDirectory):
 
 
 class Configuration(InDirectory):
-    def configure(self, *options: str, werror: str = "") -> str:
+    def configure(self, *options: str, werror: str = "", exit_code: int = 0) -> str:
         """Returns what CMake prints."""
         done = subprocess.run(
             ["cmake", "--preset", "release", "-B", self.directory / "build", *options], cwd=ROOT,
             env={**os.environ, "TICKETD_WERROR": werror}, check=False, text=True,
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-        self.assertEqual(0, done.returncode, done.stdout)
+        self.assertEqual(exit_code, done.returncode, done.stdout)
         return done.stdout
 
     def rules(self) -> str:
@@ -176,6 +184,14 @@ class Configuration(InDirectory):
         self.assertIn("building without scripts", said)
         self.assertIn("No tests", said)
         self.assertIsNone(re.search(r"dashboard\.py|liblua|test_redis", self.rules()))
+
+    def test_an_lmdb_other_than_0_9_is_refused(self) -> None:
+        for version in ("0.8.9", "0.10.0", "1.0.0", "1.9.0", "unknown"):
+            parts = zip(("MAJOR", "MINOR", "PATCH"), version.split("."))
+            (self.directory / "lmdb.h").write_text(
+                "".join(f"#define MDB_VERSION_{name}\t{value}\n" for name, value in parts), "ascii")
+            said = self.configure(f"-DLMDB_INCLUDE_DIR={self.directory}", exit_code=1)
+            self.assertRegex(" ".join(said.split()), f'LMDB: .* version "{version}", .* "0.9"')
 
     def test_lua_is_found_under_the_names_of_fedora_and_arch(self) -> None:
         debian = next(Path("/usr/lib").glob("*/liblua5.1.so"), None)
