@@ -10,6 +10,7 @@ package_test(install)
 package_test(version)
 # Builds with a sanitizer are not packaged.
 if(NOT TICKETD_SANITIZE)
+  package_test(ci tools)
   package_test(container tools long)
   package_test(deb tools long)
   package_test(release tools)
