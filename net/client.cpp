@@ -59,7 +59,7 @@ class Search {
       const Clock::time_point handshake_by = std::min(now + timeout_ / kHandshakePart, deadline_);
       const Clock::time_point answer_by =
           is_idempotent(call) ? std::max(now + (deadline_ - now) / kAnswerPart, handshake_by)
-                                : deadline_;
+                              : deadline_;
       Outcome outcome =
           ask(address, call, cluster_id_, handshake_by, answer_by, security_, deadline_);
       if (auto answer = answer_in(std::move(outcome))) return *std::move(answer);
@@ -67,8 +67,7 @@ class Search {
         advance(hinted);
       }
     }
-    const std::string time =
-        gives_up_ ? "" : " within " + std::to_string(timeout_.count()) + " ms";
+    const std::string time = gives_up_ ? "" : " within " + std::to_string(timeout_.count()) + " ms";
     const std::string message =
         "no leader answered" + time + (last_.empty() ? "" : "; last: " + last_);
     if (may_be_done_ && std::holds_alternative<ChangeCall>(call)) {
@@ -91,7 +90,8 @@ class Search {
                    ? unknown_outcome(outcome.reply.error().message)
                    : outcome.reply;
       }
-      last_ = outcome.reply.error().message;
+      // A refusal of the credentials says more than the silence of another attempt.
+      if (!barred_ || outcome.barred || outcome.may_be_done) last_ = outcome.reply.error().message;
       return std::nullopt;
     }
     const auto* error = std::get_if<ErrorReply>(&*outcome.reply);

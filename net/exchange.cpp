@@ -332,8 +332,8 @@ Status open(std::optional<Exchange>& exchange, const std::string& name,
   const Status status =
       open(exchange, name, endpoint, cluster_id, patience, security, security.dials_tls());
   const bool may_be_plain = !security.token.empty() &&
-                            security.context->authorities().file.empty() &&
-                            exchange->declined() && exchange->stays_here();
+                            security.context->authorities().file.empty() && exchange->declined() &&
+                            exchange->stays_here();
   return status || !may_be_plain
              ? status
              : open(exchange, name, endpoint, cluster_id, patience, security, false);
@@ -432,7 +432,8 @@ Status check_live(const std::string& address, Clock::time_point deadline) {
     return Error{"the host name in " + address + " does not resolve to an address"};
   const Security none;
   Exchange exchange(address, kProtocolVersion, none, false);
-  if (Status connected = exchange.connect(endpoints->front(), deadline); !connected) return connected;
+  if (Status connected = exchange.connect(endpoints->front(), deadline); !connected)
+    return connected;
   const Status left = exchange.leave(deadline);
   return left ? left
               : Error{"the node at " + address + " does not respond: " + left.error().message};
@@ -462,7 +463,7 @@ Outcome ask(const std::string& name, const Endpoints& endpoints, const Call& cal
     const auto kept = std::make_shared<std::optional<Exchange>>();
     std::optional<Exchange>& exchange = *kept;
     if (Status status = open(exchange, name, endpoints[i], cluster_id, share, security); !status) {
-      failure = status.error();
+      if (!barred) failure = status.error();
       connected = connected || exchange->connected();
       barred = barred || exchange->barred();
       if (exchange->welcome()) other_cluster = exchange->welcome()->cluster_id;

@@ -35,13 +35,18 @@ Result<net::Reply> PeerRpcClient::call(const std::string& address, const net::Ca
 
 Result<net::Reply> PeerRpcClient::call_leader(const std::vector<std::string>& addresses,
                                               const net::Call& call) {
-  if (is_over()) return over();
+  if (is_over()) return refusal_.value_or(over());
   net::Client asking = client(left());
   asking.do_not_wait_for_a_leader();
   Result<net::Reply> reply =
       asking.call_leader(addresses, call, conversation_ ? &*conversation_ : nullptr);
   barred_ = barred_ || asking.was_barred();
-  return reply;
+  if (reply || !std::holds_alternative<net::ServiceCall>(call)) {
+    refusal_.reset();
+  } else if (asking.was_barred()) {
+    refusal_ = reply.error();
+  }
+  return refusal_ ? *refusal_ : std::move(reply);
 }
 
 void PeerRpcClient::pause(std::chrono::milliseconds time) { std::this_thread::sleep_for(time); }

@@ -71,6 +71,9 @@ class PeerRpcClient : public RpcClient {
   std::optional<std::uint64_t> cluster_id_;
   std::optional<net::Conversation> conversation_;
   bool barred_ = false;
+  /// Why the credentials were refused, until a member replies. A ServiceCall is repeated up to the
+  /// deadline, so its last attempt may have too little time to hear the refusal again.
+  std::optional<Error> refusal_;
 };
 
 /// Returns the message of an error reply, with advice on what to do next.

@@ -1,9 +1,13 @@
 #!/usr/bin/python3
 """Commands that authenticate with a token instead of the cluster key."""
 
+import contextlib
 import json
 import re
+import select
 import signal
+import socket
+import threading
 import unittest
 
 from support import isolation
@@ -28,6 +32,14 @@ COMMANDS = {
     "remove 9": "admin", "transfer 9": "admin", "upgrade": "admin", "backup all.backup": "admin",
 }
 TESTED_ELSEWHERE = {"bench", "leave", "lock", "unlock"}
+
+
+def forward_one_connection(listener, address):
+    with listener.accept()[0] as client, socket.create_connection(host_and_port(address)) as node:
+        other = {client: node, node: client}
+        with contextlib.suppress(ConnectionError):
+            while data := (source := select.select(list(other), [], [])[0][0]).recv(1 << 16):
+                other[source].sendall(data)
 
 
 class Commands(ProcessTest):
@@ -93,6 +105,20 @@ class Commands(ProcessTest):
         self.assert_exit(1, ticketd("next", "--peer", peer, "--token-file",
                                     self.cluster.directory / "take"),
                          "add --tls-ca to this command")
+
+    def test_a_later_timeout_does_not_hide_that_the_token_was_refused(self):
+        """Only the first connection reaches a node. The others get no answer."""
+        environment = {"TICKETD_TOKEN": ticketd("token", "unknown").out.split()[0],
+                       "TICKETD_TLS_CA": str(self.certificate.file)}
+        for words, addresses in ((["series", "list"], 1), (["next"], 2)):
+            with self.subTest(words), socket.create_server(("127.0.0.1", 0)) as first, \
+                    socket.create_server(("127.0.0.1", 0)) as second:
+                threading.Thread(target=forward_one_connection, daemon=True,
+                                 args=(first, self.cluster[1].peer)).start()
+                peers = [f"127.0.0.1:{each.getsockname()[1]}" for each in (first, second)]
+                answer = ticketd(*words, "--peer", ",".join(peers[:addresses]),
+                                 "--request-timeout", "4s", env=environment)
+                self.assert_exit(1, answer, "unknown token")
 
     def test_the_token_may_be_in_an_environment_variable(self):
         environment = {"TICKETD_TOKEN": self.users.secrets["take"],
