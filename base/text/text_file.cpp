@@ -1,6 +1,9 @@
 #include "base/text/text_file.h"
 
+#include <fcntl.h>
+#include <poll.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
@@ -48,7 +51,17 @@ Result<std::string> from_utf16(std::string_view bytes, bool is_big_endian) {
 }  // namespace
 
 Result<TextFile> TextFile::open(const std::string& path, std::size_t bytes_max) {
-  std::FILE* const opened = std::fopen(path.c_str(), "re");
+  return adopt(std::fopen(path.c_str(), "re"), path, bytes_max);
+}
+
+Result<TextFile> TextFile::open_input(const std::string& path, std::size_t bytes_max) {
+  if (path != "-") return open(path, bytes_max);
+  // Opening /dev/stdin fails for a socket, and for another user's pipe or file.
+  return adopt(::fdopen(::fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0), "r"), path, bytes_max);
+}
+
+Result<TextFile> TextFile::adopt(std::FILE* opened, const std::string& path,
+                                 std::size_t bytes_max) {
   if (opened == nullptr) return Error{"cannot open '" + path + "': " + std::strerror(errno)};
   TextFile file;
   file.path_ = path;
@@ -56,6 +69,7 @@ Result<TextFile> TextFile::open(const std::string& path, std::size_t bytes_max) 
   file.bytes_max_ = bytes_max;
   if (struct stat status{}; ::fstat(::fileno(opened), &status) == 0 && S_ISREG(status.st_mode)) {
     file.size_ = static_cast<std::size_t>(status.st_size);
+    if (status.st_mtime >= 0) file.written_s_ = static_cast<std::uint64_t>(status.st_mtime);
   }
   if (Status fits = file.check_size(); !fits) return fits.error();
   return file;
@@ -70,20 +84,30 @@ Status TextFile::check_size() const {
 Result<std::string> TextFile::read(std::size_t bytes) {
   std::string text;
   std::array<char, 4096> part{};
-  while (const std::size_t count =
-             std::fread(part.data(), 1, std::min(part.size(), bytes - text.size()), file_.get())) {
+  while (text.size() < bytes && std::feof(file_.get()) == 0) {
+    const std::size_t count =
+        std::fread(part.data(), 1, std::min(part.size(), bytes - text.size()), file_.get());
+    if (std::ferror(file_.get()) != 0) {
+      if (errno != EAGAIN) return Error{"cannot read '" + path_ + "': " + std::strerror(errno)};
+      // An inherited descriptor may be nonblocking.
+      pollfd readable{::fileno(file_.get()), POLLIN, 0};
+      ::poll(&readable, 1, -1);
+      std::clearerr(file_.get());
+    }
     text.append(part.data(), count);
     bytes_read_ += count;
     if (Status fits = check_size(); !fits) return fits.error();
-  }
-  if (std::ferror(file_.get()) != 0) {
-    return Error{"cannot read '" + path_ + "': " + std::strerror(errno)};
   }
   return text;
 }
 
 Result<std::string> read_text_file(const std::string& path, std::size_t bytes_max) {
   Result<TextFile> file = TextFile::open(path, bytes_max);
+  return file ? file->read(std::string::npos) : file.error();
+}
+
+Result<std::string> read_input(const std::string& path, std::size_t bytes_max) {
+  Result<TextFile> file = TextFile::open_input(path, bytes_max);
   return file ? file->read(std::string::npos) : file.error();
 }
 

@@ -3,8 +3,10 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <cstdio>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -20,13 +22,18 @@ class TextFile {
  public:
   /// Here or in read(), fails if the file is larger than `bytes_max`.
   static Result<TextFile> open(const std::string& path, std::size_t bytes_max);
+  /// Like open(), but "-" means standard input.
+  static Result<TextFile> open_input(const std::string& path, std::size_t bytes_max);
   /// Returns fewer than `bytes` bytes only at the end.
   Result<std::string> read(std::size_t bytes);
   std::size_t bytes_read() const { return bytes_read_; }
   /// For a pipe, returns bytes_read().
   std::size_t size() const { return std::max(size_, bytes_read_); }
+  /// Returns the time of the last change, unless this is a pipe.
+  std::optional<std::uint64_t> written_s() const { return written_s_; }
 
  private:
+  static Result<TextFile> adopt(std::FILE* opened, const std::string& path, std::size_t bytes_max);
   Status check_size() const;
 
   std::string path_;
@@ -34,10 +41,13 @@ class TextFile {
   std::size_t bytes_max_ = 0;
   std::size_t size_ = 0;
   std::size_t bytes_read_ = 0;
+  std::optional<std::uint64_t> written_s_;
 };
 
 /// Reads the whole file, which may be a pipe. Fails if it is larger than `bytes_max`.
 Result<std::string> read_text_file(const std::string& path, std::size_t bytes_max = kTextBytesMax);
+/// Like read_text_file(), but "-" means standard input.
+Result<std::string> read_input(const std::string& path, std::size_t bytes_max);
 
 /// Normalizes text from any editor: converts UTF-16 to UTF-8, removes a byte order mark, and
 /// replaces CR LF and CR with "\n". Fails for invalid UTF-16.

@@ -360,7 +360,7 @@ Result<NumberList> parse_list(std::string_view saved, bool is_floors) {
 }
 
 Result<Numbers> read_file(const std::string& path, Result<NumberList> parse(std::string_view)) {
-  const Result<std::string> text = read_text_file(path == "-" ? "/dev/stdin" : path, kListBytesMax);
+  const Result<std::string> text = read_input(path, kListBytesMax);
   if (!text) return text.error();
   Result<NumberList> list = parse(*text);
   const std::string in_file = "'" + path + "': ";

@@ -136,11 +136,29 @@ struct ImportCommand {
   bool never_used = false;
 };
 
+enum class SeriesAction : std::uint8_t {
+  kCreate,
+  kTake,
+  kGet,
+  kVoid,
+  kList,
+  kCheck,
+  kReformat,
+  kClose,
+  kPause,
+  kResume,
+  kContinue,
+  kImport,
+  kDelete
+};
+
 struct SeriesCommand {
   Target target;
-  /// For `list NAME` and `check` this is a series::Numbers, which stands for all pages. For
-  /// `check --all` it is a series::List.
-  series::Request request{};
+  SeriesAction action = SeriesAction::kList;
+  /// Empty for all series, and for all periods.
+  std::string name{}, period{};
+  /// Unset for `list`, `check`, `resume` and `import`, which send many.
+  std::optional<series::Request> request{};
   /// The list for `check`, `resume` and `import`, or the CSV for `close`. "-" means standard input.
   std::string file{};
   std::chrono::seconds ignore_last{};

@@ -9,78 +9,74 @@
 namespace ticketd::cli {
 namespace {
 
-struct SeriesAction {
+struct ActionRow {
+  SeriesAction action;
   std::string_view word;
+  /// The number of arguments after the word. --all counts as a NAME, and --number as a REFERENCE.
+  std::size_t least, most;
+  std::vector<Option> options;
+  /// Only for messages.
   std::string_view usage;
-  /// The number of arguments after the word.
-  std::size_t least;
-  std::size_t most;
+  /// True if the second argument is a FILE.
+  bool takes_file = false;
+
+  bool takes(Option option) const { return std::ranges::count(options, option) > 0; }
 };
 
-/// An action accepts the options of `series` that its usage names.
-constexpr SeriesAction kSeriesActions[] = {
-    {"create",
-     "NAME [--format FORMAT] [--start N] [--max N] [--restart WHEN] [--dates ordered] [--output "
-     "json]",
-     1, 1},
-    {"take",
-     "NAME REFERENCE [--date YYYY-MM-DD] [--fingerprint TEXT] [--period LABEL] [--output json]", 2,
-     2},
-    {"get", "NAME [REFERENCE | --number TEXT] [--output json]", 1, 2},
-    {"void", "NAME (REFERENCE [--fingerprint TEXT] | --number TEXT) --reason TEXT [--output json]",
-     1, 2},
-    {"list",
-     "[NAME [--period LABEL] [--csv [--separator semicolon]] | --nearly-full] [--output json]", 0,
-     1},
-    {"check", "NAME FILE [--period LABEL] [--ignore-last TIME], or check --all FILE", 1, 2},
-    {"reformat", "NAME --format FORMAT [--max N] [--restart never] [--output json]", 1, 1},
-    {"close", "NAME [FILE] [--period LABEL] [--last N] [--yes] [--output json]", 1, 2},
-    {"pause", "NAME [--output json]", 1, 1},
-    {"resume", "NAME [FILE] [--dry-run] [--yes], or resume --all [FILE] [--dry-run] [--yes]", 0, 2},
-    {"continue", "NAME LAST [--period LABEL] [--instead-of N] [--output json]", 2, 2},
-    {"import", "NAME FILE [--dry-run] [--yes]", 2, 2},
-    {"delete", "NAME", 1, 1},
-};
-
-/// --all stands for a NAME, and --number for a REFERENCE.
-bool fits_options(std::string_view action, std::size_t arguments, const Given& given) {
-  if (action == "check") return given.flag("all") == (arguments == 1);
-  if (action == "resume") return arguments != (given.flag("all") ? 2 : 0);
-  if (action == "void") return given.has("number") == (arguments == 1);
-  return action != "get" || !given.has("number") || arguments == 1;
+const std::vector<ActionRow>& action_rows() {
+  using enum SeriesAction;
+  // clang-format off
+  static const std::vector<ActionRow> kRows{
+      {kCreate, "create", 1, 1, {"format", "start", "max", "restart", "dates", "output"},
+       "NAME [--format FORMAT] [--start N] [--max N] [--restart WHEN] [--dates ordered]"},
+      {kTake, "take", 2, 2, {"date", "fingerprint", "period", "output"},
+       "NAME REFERENCE [--date YYYY-MM-DD] [--fingerprint TEXT] [--period LABEL]"},
+      {kGet, "get", 1, 2, {"number", "output"}, "NAME [REFERENCE | --number TEXT]"},
+      {kVoid, "void", 2, 2, {"fingerprint", "number", "reason", "output"},
+       "NAME (REFERENCE [--fingerprint TEXT] | --number TEXT) --reason TEXT"},
+      {kList, "list", 0, 1, {"period", "csv", "separator", "nearly_full", "output"},
+       "[NAME [--period LABEL] [--csv [--separator semicolon]] | --nearly-full]"},
+      {kCheck, "check", 2, 2, {"all", "period", "ignore_last"},
+       "NAME FILE [--period LABEL] [--ignore-last TIME], or check --all FILE", true},
+      {kReformat, "reformat", 1, 1, {"format", "max", "restart", "output"},
+       "NAME --format FORMAT [--max N] [--restart never]"},
+      {kClose, "close", 1, 2, {"period", "last", "yes", "output"},
+       "NAME [FILE] [--period LABEL] [--last N] [--yes]", true},
+      {kPause, "pause", 1, 1, {"output"}, "NAME"},
+      {kResume, "resume", 1, 2, {"all", "dry_run", "yes"},
+       "NAME [FILE] [--dry-run] [--yes], or resume --all [FILE] [--dry-run] [--yes]", true},
+      {kContinue, "continue", 2, 2, {"period", "instead_of", "output"},
+       "NAME LAST [--period LABEL] [--instead-of N]"},
+      {kImport, "import", 2, 2, {"dry_run", "yes"},
+       "NAME FILE [--dry-run] [--yes]", true},
+      {kDelete, "delete", 1, 1, {}, "NAME"}};
+  // clang-format on
+  return kRows;
 }
 
-bool names_option(const std::string& usage, const std::string& option) {
-  return usage.find(option + " ") != std::string::npos ||
-         usage.find(option + "]") != std::string::npos;
-}
-
-/// Returns null, and records an error, if the action is unknown or its arguments do not fit.
-const SeriesAction* series_action(Values& values) {
-  const Given& given = values.given;
+/// Fails if the action is unknown, or if its arguments or options do not fit.
+Result<ActionRow> action_in(const Given& given) {
   const std::string word = given.argument.value_or("");
-  const auto* action = std::ranges::find(kSeriesActions, word, &SeriesAction::word);
-  if (action == std::end(kSeriesActions)) {
-    values.wrong((word.empty() ? "series needs an action"
+  const auto action = std::ranges::find(action_rows(), word, &ActionRow::word);
+  if (action == action_rows().end()) {
+    return Error{(word.empty() ? "series needs an action"
                                : "series: " + in_quotes(word) + " is not an action") +
-                 "; use one of: " + row_of(CommandName::kSeries).actions);
-    return nullptr;
+                 "; use one of: " + row_of(CommandName::kSeries).actions};
   }
-  const std::string usage = ": ticketd series " + word + " " + std::string(action->usage);
-  const std::size_t count = given.further.size();
-  if (count < action->least || count > action->most || !fits_options(word, count, given)) {
-    values.wrong("wrong number of arguments" + usage);
-    return nullptr;
-  }
+  const std::string usage = ": ticketd series " + word + " " + std::string(action->usage) +
+                            (action->takes("output") ? " [--output json]" : "");
+  std::size_t count = given.further.size();
+  if (action->takes("all") && given.flag("all")) ++count;
+  if (action->takes("number") && given.has("number") && count > 0) ++count;
+  if (count < action->least || count > action->most)
+    return Error{"wrong number of arguments" + usage};
   for (const OptionRow& row : kOptions) {
-    const bool is_of_some_actions =
-        (row.commands & only(CommandName::kNext, CommandName::kSeries)) ==
-        only(CommandName::kSeries);
-    if (is_of_some_actions && given.has(row) && !names_option(usage, spelled(row))) {
-      values.wrong(("series " + word).append(" does not take ").append(spelled(row)).append(usage));
+    const CommandSet commands = row.commands & only(CommandName::kNext, CommandName::kSeries);
+    if (commands == only(CommandName::kSeries) && given.has(row) && !action->takes(row)) {
+      return Error{("series " + word).append(" does not take ").append(spelled(row)).append(usage)};
     }
   }
-  return action;
+  return *action;
 }
 
 std::optional<std::uint64_t> number_if_given(Values& values, Option name) {
@@ -119,66 +115,71 @@ series::Request void_request(Values& values) {
   return series::VoidNumber{words[0], values.text("number"), reason};
 }
 
-/// For an action that sends many requests, returns the first one, or a pattern for them.
-series::Request first_request(Values& values, std::string_view action) {
-  const std::vector<std::string>& words = values.given.further;
-  if (words.empty() || values.given.flag("all")) {
-    return action == "resume" ? series::Request(series::EndAllRecoveryPauses{}) : series::List{};
-  }
-  const std::string& name = words.front();
-  const std::string period = values.text("period");
-  if (action == "create") return value_of(values, series::declaration(name, named_parts(values)));
-  if (action == "reformat") {
-    if (!values.given.has("format")) values.wrong("series reformat needs --format FORMAT");
-    return value_of(values, series::reformatting(name, named_parts(values)));
-  }
-  if (action == "take") {
-    series::Take take{.series = name, .reference = words[1], .period = period};
-    if (values.given.has("date"))
-      take.date = value_of(values, series::Date::parse(values.text("date")));
-    take.fingerprint = fingerprint_in(values);
-    return take;
-  }
-  if (action == "get" && words.size() == 2) return series::Find{name, {words[1]}};
-  if (action == "get" && values.given.has("number"))
-    return series::FindNumber{name, values.text("number")};
-  if (action == "get") return series::Show{name};
-  if (action == "void") return void_request(values);
-  if (action == "close") {
-    const auto last = number_if_given(values, "last");
-    if (!last && (!period.empty() || words.size() == 2))
-      values.wrong("series close needs --last N, the last number of the period");
-    return series::Close{name, period, last, "", words.size() == 2};
-  }
-  if (action == "import") return series::Insert{name, "", series::Source::kImport, {}};
-  if (action == "pause") return series::SetOperatorPause{name, true};
-  if (action == "resume" && words.size() == 1) return series::SetOperatorPause{name, false};
-  if (action == "continue") {
-    const auto last = parse_number(words[1], 0, series::kNumberMax);
-    if (!last) values.wrong("series continue: LAST " + last.error().message);
-    if (values.given.has("instead_of")) {
+std::optional<series::Request> request_for(const SeriesCommand& command, Values& values) {
+  const Given& given = values.given;
+  const std::vector<std::string>& words = given.further;
+  const std::string &name = command.name, &period = command.period;
+  switch (command.action) {
+    case SeriesAction::kCreate:
+      return value_of(values, series::declaration(name, named_parts(values)));
+    case SeriesAction::kReformat:
+      if (!given.has("format")) values.wrong("series reformat needs --format FORMAT");
+      return value_of(values, series::reformatting(name, named_parts(values)));
+    case SeriesAction::kTake: {
+      series::Take take{.series = name, .reference = words[1], .period = period};
+      if (given.has("date")) take.date = value_of(values, series::Date::parse(values.text("date")));
+      take.fingerprint = fingerprint_in(values);
+      return take;
+    }
+    case SeriesAction::kGet:
+      if (words.size() == 2) return series::Find{name, {words[1]}};
+      if (given.has("number")) return series::FindNumber{name, values.text("number")};
+      return series::Show{name};
+    case SeriesAction::kVoid:
+      return void_request(values);
+    case SeriesAction::kClose:
+      if (!given.has("last") && (!period.empty() || words.size() == 2))
+        values.wrong("series close needs --last N, the last number of the period");
+      return series::Close{name, period, number_if_given(values, "last"), "", words.size() == 2};
+    case SeriesAction::kPause:
+      return series::SetOperatorPause{name, true};
+    case SeriesAction::kContinue: {
+      const auto last = parse_number(words[1], 0, series::kNumberMax);
+      if (!last) values.wrong("series continue: LAST " + last.error().message);
+      if (!given.has("instead_of")) return series::Continue{name, period, last ? *last : 0};
       return series::Correct{name, period, last ? *last : 0, values.number("instead_of")};
     }
-    return series::Continue{name, period, last ? *last : 0};
+    case SeriesAction::kDelete:
+      return series::Delete{name};
+    case SeriesAction::kList:
+    case SeriesAction::kCheck:
+    case SeriesAction::kResume:
+    case SeriesAction::kImport:
+      break;
   }
-  if (action == "delete") return series::Delete{name};
-  if (action == "resume") return series::EndRecoveryPause{name};
-  return series::Numbers{name, period};
+  return std::nullopt;
 }
 
 }  // namespace
 
 SeriesCommand series_command(Values& values, Target target) {
   const Given& given = values.given;
-  SeriesCommand command{.target = std::move(target)};
-  const SeriesAction* action = series_action(values);
-  if (action == nullptr) return command;
-  command.request = first_request(values, action->word);
-  if (const Status valid = series::check(command.request); !valid) {
-    values.wrong(valid.error().message);
+  SeriesCommand command{.target = std::move(target), .period = values.text("period")};
+  const Result<ActionRow> row = action_in(given);
+  if (!row) {
+    values.wrong(row.error().message);
+    return command;
   }
-  const std::size_t before_file = given.flag("all") ? 0 : 1;
-  if (action->usage.find("FILE") != std::string_view::npos && given.further.size() > before_file) {
+  command.action = row->action;
+  const bool has_name = !given.flag("all") && !given.further.empty();
+  if (has_name) {
+    command.name = given.further.front();
+    command.request = request_for(command, values);
+    const Status valid =
+        series::check(command.request.value_or(series::Numbers{command.name, command.period}));
+    if (!valid) values.wrong(valid.error().message);
+  }
+  if (row->takes_file && given.further.size() > (has_name ? 1U : 0U)) {
     command.file = given.further.back();
     if (command.file.empty()) values.wrong("FILE is empty: give the name of a file");
   }

@@ -1,7 +1,4 @@
 // series check: compares registers with the application's list.
-#include <algorithm>
-#include <variant>
-
 #include "base/text/escaped.h"
 #include "base/text/times.h"
 #include "cli/console.h"
@@ -16,11 +13,32 @@ namespace {
 /// Collects the differences of one or more series.
 class SeriesCheck {
  public:
-  SeriesCheck(const SeriesCommand& command, const ListRules& rules, SeriesClient& client)
-      : rules_(rules),
-        client_(client),
-        ignored_s_(static_cast<std::uint64_t>(command.ignore_last.count())) {}
+  SeriesCheck(const SeriesCommand& command, SeriesClient& client)
+      : command_(command), client_(client) {}
 
+  /// Returns the text for standard output.
+  Result<std::string> run() {
+    const auto summaries = client_.summaries(command_.name);
+    if (!summaries) return summaries.error();
+    rules_.add(*summaries);
+    const Result<DocumentList> list = read_documents(command_.file, rules_);
+    if (!list) return list.error();
+    std::uint64_t done = 0;
+    for (Progress progress; const auto& [name, of_series] : list->series) {
+      const Status compared = compare(name, of_series);
+      if (!compared) return Error{"the check is incomplete: " + compared.error().message};
+      progress.show("compared", ++done, list->series.size(), "series");
+    }
+    if (!list->has_states && unlisted_voids_ > 0) {
+      print_note("void numbers that the list lacks: " + std::to_string(unlisted_voids_) +
+                 ". After a recovery, `resume` needs canceled documents too: export them with the "
+                 "columns state and reason");
+    }
+    return report();
+  }
+  bool has_differences() const { return found_ > 0; }
+
+ private:
   Status compare(const std::string& name, const SeriesList& list) {
     const Result<series::Outcome> shown = client_.show(name);
     if (!shown) return shown.error();
@@ -31,7 +49,8 @@ class SeriesCheck {
     RegisterComparison comparison(list.documents, numbering, [&](const Difference& found) {
       const bool is_ignored = is_too_recent(found);
       ++(is_ignored ? ignored_ : found_);
-      if (!is_ignored) lines_ += prefix + found.text(numbering) + "\n";
+      if (is_ignored) return;
+      lines_ += prefix + found.text(numbering) + "\n";
     });
     Status read = client_.for_register(*shown, rules_.period, [&](const auto& page) {
       now_s_ = page.now_s;
@@ -50,23 +69,17 @@ class SeriesCheck {
   }
 
   std::string report() const {
-    std::string text = lines_ + "numbers in the register: " + std::to_string(registered_) +
-                       "\nnumbers in the list: " + std::to_string(listed_) + "\n";
+    std::string text = lines_ + count_line("numbers in the register", registered_) +
+                       count_line("numbers in the list", listed_);
     if (from_before_ > 0) {
-      text +=
-          "not compared, because they are from before ticketd: " + std::to_string(from_before_) +
-          "\n";
+      text += count_line("not compared, because they are from before ticketd", from_before_);
     }
     if (ignored_ > 0) {
-      text += "ignored, because they are from the last " + span(ignored_s_) + ": " +
-              std::to_string(ignored_) + "\n";
+      text += count_line("ignored, because they are from the last " + span(ignored_s_), ignored_);
     }
-    return text + "differences: " + std::to_string(found_) + "\n";
+    return text + count_line("differences", found_);
   }
-  bool has_differences() const { return found_ > 0; }
-  std::uint64_t unlisted_voids() const { return unlisted_voids_; }
 
- private:
   /// Returns true if the application may not have caught up with the register when it wrote the
   /// list. A time far in the future comes from a wrong clock, and proves nothing.
   bool is_too_recent(const Difference& difference) const {
@@ -79,9 +92,10 @@ class SeriesCheck {
     return time_s + ignored_s_ >= began_s_ && time_s <= now_s_ + ignored_s_;
   }
 
-  const ListRules& rules_;
+  const SeriesCommand& command_;
   SeriesClient& client_;
-  const std::uint64_t ignored_s_;
+  ListRules rules_{.is_for_all = command_.name.empty(), .period = command_.period};
+  const std::uint64_t ignored_s_ = static_cast<std::uint64_t>(command_.ignore_last.count());
   /// The leader's clock at the first request, and at the last page.
   std::uint64_t began_s_ = 0;
   std::uint64_t now_s_ = 0;
@@ -93,29 +107,9 @@ class SeriesCheck {
 }  // namespace
 
 int check_series(const SeriesCommand& command, SeriesClient& client) {
-  const auto* one = std::get_if<series::Numbers>(&command.request);
-  const auto summaries = client.summaries(one != nullptr ? one->series : "");
-  if (!summaries) return fail(summaries.error());
-  ListRules rules{.is_for_all = one == nullptr, .period = one != nullptr ? one->period : ""};
-  rules.add(*summaries);
-  const Result<DocumentList> list = read_documents(command.file, rules);
-  if (!list) return fail(list.error());
-  SeriesCheck check(command, rules, client);
-  {
-    Progress progress;
-    std::uint64_t done = 0;
-    for (const auto& [name, of_series] : list->series) {
-      const Status compared = check.compare(name, of_series);
-      if (!compared) return fail("the check is incomplete: " + compared.error().message);
-      progress.show("compared", ++done, list->series.size(), "series");
-    }
-  }
-  if (!list->has_states && check.unlisted_voids() > 0) {
-    print_note("void numbers that the list lacks: " + std::to_string(check.unlisted_voids()) +
-               ". After a recovery, `resume` needs canceled documents too: export them with the "
-               "columns state and reason");
-  }
-  const int printed = print(check.report());
+  SeriesCheck check(command, client);
+  const Result<std::string> text = check.run();
+  const int printed = text ? print(*text) : fail(text.error());
   return check.has_differences() ? server::kExitError : printed;
 }
 

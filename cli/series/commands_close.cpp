@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <optional>
 #include <ranges>
-#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -11,7 +10,7 @@
 #include "base/text/text_file.h"
 #include "cli/console.h"
 #include "cli/series/commands_series.h"
-#include "cli/series/document_list.h"
+#include "cli/series/comparison.h"
 #include "cli/series/line_sender.h"
 #include "cli/series/register_file.h"
 #include "services/series/checks.h"
@@ -38,18 +37,14 @@ Result<std::string> digest_of(SeriesClient& client, const series::Summary& summa
   const series::RegisterCsv csv({&period, 1});
   Sha256 hash;
   hash.add(csv.header());
-  const Status read = client.for_register({.series = {summary}, .periods = {period}}, "",
-                                          [&](const series::Outcome& page) {
-                                            for (const series::Document& each : page.documents)
-                                              hash.add(csv.row(each));
-                                            return Status();
-                                          });
+  const Status read = client.for_lines({.series = {summary}, .periods = {period}},
+                                       [&](const auto& line) { hash.add(csv.row(line)); });
   if (!read) return read.error();
   return hexadecimal(hash.finish());
 }
 
 Status confirm_closing(const SeriesCommand& command, const series::Outcome& shown) {
-  const auto& close = std::get<series::Close>(command.request);
+  const auto& close = std::get<series::Close>(*command.request);
   const bool is_closed = shown.series.front().closed ||
                          (close.last && !shown.periods.empty() && shown.periods.front().closed);
   if (is_closed || command.yes) return {};
@@ -87,8 +82,7 @@ class Restoration {
 
   /// Reads the file, and compares it with the register. Changes nothing.
   Status prepare(const std::string& path) {
-    const Result<std::string> file =
-        read_text_file(path == "-" ? "/dev/stdin" : path, kDocumentListBytesMax);
+    const Result<std::string> file = read_input(path, kDocumentListBytesMax);
     if (!file) return file.error();
     Result<std::vector<series::Document>> read = parse_register(*file);
     if (!read) return Error{"'" + path + "': " + read.error().message};
@@ -130,8 +124,8 @@ class Restoration {
         return Error{series::in_single_quotes(line.text) + std::string(kNotInFormat) +
                      summary_.definition.format + advice_for_lost_format(close_.series)};
       }
-      const std::string misfit = misfit_of(line, numbering, shown_.now_s);
-      if (!misfit.empty()) return Error{line.text + misfit};
+      const Status fits = check_fit(line, numbering, shown_.now_s);
+      if (!fits) return Error{line.text + fits.error().message};
     }
     const series::Document& first = lines_.front();
     if (first.state == series::State::kBefore || first.number == summary_.definition.start)
@@ -142,7 +136,7 @@ class Restoration {
 
   /// Fails if the series has a reference of the file in another period, or without a number.
   Status check_references() const {
-    std::vector<std::string_view> references;
+    std::vector<std::string> references;
     for (const series::Document& line : lines_) {
       if (!line.reference.empty()) references.push_back(line.reference);
     }
@@ -212,7 +206,7 @@ int print_digests(const SeriesCommand& command, SeriesClient& client) {
     return fail("it is closed, but its register could not be read: " + error.message +
                 ". Run the same command again");
   };
-  const auto& close = std::get<series::Close>(command.request);
+  const auto& close = std::get<series::Close>(*command.request);
   const Result<series::Outcome> shown = show_closed(client, close);
   if (!shown) return unread(shown.error());
   const series::Summary& summary = shown->series.front();
@@ -233,7 +227,7 @@ int print_digests(const SeriesCommand& command, SeriesClient& client) {
 }  // namespace
 
 int close_series(const SeriesCommand& command, SeriesClient& client) {
-  const auto& close = std::get<series::Close>(command.request);
+  const auto& close = std::get<series::Close>(*command.request);
   const Result<series::Outcome> shown = show_closed(client, close);
   if (!shown) return fail_unchanged(shown.error());
   const bool has_periods = series::Numbering(shown->series.front().definition).has_periods();

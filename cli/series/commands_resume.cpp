@@ -6,14 +6,14 @@
 #include <deque>
 #include <set>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "base/text/escaped.h"
 #include "base/text/times.h"
 #include "cli/console.h"
+#include "cli/progress.h"
 #include "cli/series/commands_series.h"
-#include "cli/series/insertion_plan.h"
+#include "cli/series/plan.h"
 #include "services/series/text/views.h"
 #include "services/series/text/words.h"
 
@@ -28,248 +28,264 @@ constexpr const char* kRepeatBeforeResuming =
     "Before you resume a series, repeat its lost formats and imports, and close its periods again\n"
     "with their CSV files. Afterward, a period can no longer get its old SHA-256.\n";
 
-/// Nothing shows whether a whole series was lost, so --all also asks a person who is at a terminal.
-/// A script goes on, unless there is a reason for doubt.
-Status confirm(const SeriesCommand& command, bool is_in_doubt) {
-  const bool is_for_all = std::holds_alternative<series::EndAllRecoveryPauses>(command.request);
-  if (is_for_all && !command.yes && ::isatty(STDIN_FILENO) != 0) {
-    print_note(
-        "A series that was declared in the lost time, and is not declared again by now, will issue "
-        "its numbers a second time.");
-    is_in_doubt = true;
-  }
-  return ask_to_go_ahead(command.yes || !is_in_doubt);
-}
-
-/// Resumes one series or all of them with a list. All plans are complete before anything changes.
-class Resumption {
+/// One run of `import` or `resume`. All plans are complete before anything changes.
+class Insertion {
  public:
-  Resumption(const SeriesCommand& command, const DocumentList& list, SeriesClient& client)
-      : command_(command),
-        list_(list),
-        client_(client),
-        is_for_all_(std::holds_alternative<series::EndAllRecoveryPauses>(command.request)) {}
+  Insertion(const SeriesCommand& command, SeriesClient& client)
+      : command_(command), client_(client) {}
 
-  /// `summaries` must outlive this object.
-  Status plan(const std::vector<series::Summary>& summaries) {
-    Progress progress;
-    std::set<std::string> unlisted;
-    for (const series::Summary& summary : summaries) {
-      const SeriesList& list = list_.series.at(summary.name);
-      if (summary.is_paused && list.documents.empty()) unlisted.insert(summary.name);
-      InsertionPlan& plan =
-          plans_.emplace_back(summary, list, list_.has_states, series::Source::kList, client_);
-      const Status made = plan.make();
-      if (const auto& bad = plan.bad_details(); made && bad) {
-        print_note(prefix(plan) + "ignored the columns date and fingerprint: " + bad->message);
-      }
-      if (!made) return Error{prefix(plan) + made.error().message};
-      for (const std::string& doubt : plan.doubts()) doubts_.push_back(prefix(plan) + doubt);
-      const InsertionCounts counts = plan.counts();
-      counts_.added += counts.added;
-      counts_.lost += counts.lost;
-      counts_.voids += counts.voids;
-      counts_.other_differences += counts.other_differences;
-      progress.show("compared", plans_.size(), summaries.size(), "series");
-    }
-    const auto paused = std::ranges::find(summaries, true, &series::Summary::is_paused);
-    if (paused == summaries.end()) return {};
-    if (!unlisted.empty()) {
-      distrust(is_for_all_ ? "The list has no number of " + series::some_names(unlisted)
-                           : "The list is empty");
-    } else if (list_.is_register && counts_.added == 0) {
-      distrust("The list comes from a register instead of your applications, and adds nothing");
-    }
-    if (Status checked = check_other_series(); !checked) return checked;
-    return check_age(paused->name);
-  }
-
-  /// Prints what the user should know. Returns true if that needs a confirmation.
-  bool print_doubts() const {
-    if (counts_.other_differences > 0) {
-      const std::string file = " " + shell_quoted(command_.file), options = " --ignore-last 0";
-      print_note("numbers that are issued but unused, or void but used: " +
-                 std::to_string(counts_.other_differences) + ". To see them, run " +
-                 (is_for_all_ ? "`ticketd series check --all" + file + options + "`"
-                              : series::command_for("check", plans_[0].name(), file, options)));
-    }
-    const std::size_t shown =
-        command_.dry_run ? doubts_.size() : std::min(doubts_.size(), kNamedMax);
-    for (std::size_t i = 0; i < shown; ++i) print_note(doubts_[i]);
-    if (doubts_.size() > shown) {
-      print_note("... and " + std::to_string(doubts_.size() - shown) +
-                 " more warnings. To see all of them, add --dry-run.");
-    }
-    return !doubts_.empty();
-  }
-
-  std::string text() const {
-    std::string text = "numbers added from the list: " + std::to_string(counts_.added) +
-                       "\nnumbers recorded as lost: " + std::to_string(counts_.lost) + "\n";
-    if (counts_.voids > 0) {
-      text += "voids added from the list: " + std::to_string(counts_.voids) + "\n";
-    }
-    for (const InsertionPlan& plan : plans_) {
-      for (const std::string& last : plan.last_numbers(!is_for_all_)) {
-        text += prefix(plan) + "last number: " + last + "\n";
-      }
-    }
-    return text;
-  }
-
-  Status carry_out() {
-    const auto stopped = [](const std::string& what, const Error& error) {
-      return Error{what + ": " + error.message +
-                   ". When that is solved, the same command continues"};
-    };
-    const std::string paused = is_for_all_ ? "no series is resumed" : "the series is not resumed";
-    Progress progress;
-    std::uint64_t done = 0;
-    for (InsertionPlan& plan : plans_) {
-      const Status added = plan.carry_out(progress);
-      if (!added) return stopped(paused, added.error());
-      progress.show("completed", ++done, plans_.size(), "series");
-    }
-    if (const auto resumed = client_.ask(command_.request); !resumed) {
-      return stopped(paused, resumed.error());
-    }
-    for (InsertionPlan& plan : plans_) {
-      const Status voided = plan.void_unnumbered();
-      if (!voided) return stopped("the pause has ended, but voids are missing", voided.error());
-    }
-    return {};
+  /// Returns the text for standard output.
+  Result<std::string> run() {
+    const bool ends_operators_pause = !is_for_all_ && command_.file.empty();
+    const Status prepared = ends_operators_pause ? Status() : prepare();
+    if (!prepared) return Error{"nothing was changed: " + prepared.error().message};
+    print_doubts();
+    if (command_.dry_run) return "dry run, nothing was changed\n" + plans_text();
+    if (Status agreed = confirm(); !agreed) return agreed.error();
+    const Result<std::string> done =
+        ends_operators_pause ? end_operators_pause(command_.name) : execute();
+    return done ? plans_text() + *done : done;
   }
 
  private:
-  std::string prefix(const InsertionPlan& plan) const {
-    return is_for_all_ ? escaped(plan.name()) + ": " : "";
+  Status prepare() {
+    auto summaries = client_.summaries(command_.name);
+    if (!summaries) return summaries.error();
+    summaries_ = *std::move(summaries);
+    for (const series::Summary& each : summaries_) {
+      if (each.is_paused && !is_import_) paused_.push_back(&each);
+    }
+    if (command_.file.empty()) {
+      doubt_missing_list();
+      return {};
+    }
+    ListRules rules{.is_for_all = is_for_all_, .must_be_complete = true};
+    rules.add(summaries_);
+    if (!paused_.empty())
+      rules.format_advice = advice_for_lost_format(is_for_all_ ? "NAME" : command_.name);
+    Result<DocumentList> list = read_documents(command_.file, rules);
+    if (!list) return list.error();
+    list_ = *std::move(list);
+    const Status planned = plan_all();
+    return planned && !paused_.empty() ? doubt_list() : planned;
   }
 
-  void distrust(const std::string& reason) { doubts_.push_front(reason + kMayBeOutdated); }
+  Result<Survey> fetch(const std::string& name, const SeriesList& list) {
+    Result<series::Outcome> shown = client_.show(name);
+    if (!shown) return shown.error();
+    if (list.bad_details && (is_import_ || uses_details(*shown))) return *list.bad_details;
+    Survey survey{list, *std::move(shown)};
+    const auto scan = [&](const auto& on_line) { return client_.for_lines(survey.shown, on_line); };
+    const auto source = is_import_ ? series::Source::kImport : series::Source::kList;
+    if (Status read = compare(survey, source, scan); !read) return read.error();
+    const Status found = client_.find_all(name, survey.new_references(), [&](const auto& known) {
+      survey.known[known.reference] = {known.period, known.text, known.state};
+    });
+    if (!found) return found.error();
+    return survey;
+  }
+
+  Status plan_all() {
+    const std::size_t named_max = kNamedMax;
+    Progress progress;
+    Status verdict;
+    for (const auto& [name, list] : list_.series) {
+      Result<Survey> survey = fetch(name, list);
+      if (!survey) return Error{prefix(name) + survey.error().message};
+      Plan plan = is_import_ ? plan_import(*survey, named_max) : plan_resume(*survey, named_max);
+      if (plan.contradiction_count > 0) {
+        std::string text =
+            "the list has contradictions (" + std::to_string(plan.contradiction_count) + "):";
+        for (const auto& each : plan.contradictions | std::views::take(kNamedMax))
+          text += "\n  " + each.text;
+        if (verdict) verdict = Error{prefix(name) + text};
+        break;
+      }
+      if (const auto& bad = plan.bad_details) {
+        print_note(prefix(name) + "ignored the columns date and fingerprint: " + bad->message);
+      }
+      for (const Objection& each : doubts_about(*survey, plan, list_.has_states)) {
+        doubts_.push_back(prefix(name) + each.text);
+      }
+      added_ += plan.documents;
+      plans_.emplace_back(*std::move(survey), std::move(plan));
+      progress.show("compared", plans_.size(), summaries_.size(), "series");
+    }
+    return verdict;
+  }
+
+  /// Doubts about the whole list come before those about one series.
+  void doubt(const Objection& objection) { doubts_.push_front(objection.text); }
+
+  void doubt_missing_list() {
+    if (paused_.empty()) return;
+    std::string text =
+        "These series (" + std::to_string(paused_.size()) + ") were not resumed with a list:\n";
+    for (const auto* each : paused_ | std::views::take(kNamedMax)) text += "  " + line_for(*each);
+    doubt({"no-list", text + "If they have issued later numbers, they would issue them again."});
+  }
+
+  Status doubt_list() {
+    std::set<std::string> unlisted;
+    for (const series::Summary* each : paused_) {
+      if (list_.series.at(each->name).documents.empty()) unlisted.insert(each->name);
+    }
+    if (!unlisted.empty()) {
+      doubt(distrust("list-empty", is_for_all_
+                                       ? "The list has no number of " + series::some_names(unlisted)
+                                       : "The list is empty"));
+    } else if (list_.is_register && added_ == 0) {
+      doubt(distrust(
+          "list-is-register",
+          "The list comes from a register instead of your applications, and adds nothing"));
+    }
+    const Status checked = doubt_other_series();
+    return checked ? doubt_age() : checked;
+  }
 
   /// Lines of a series that does not exist may be this one's, with a mistyped name.
-  Status check_other_series() {
+  Status doubt_other_series() {
     if (list_.other_series.empty()) return {};
     const auto declared = client_.summaries("");
     if (!declared) return declared.error();
     std::set<std::string> unknown = list_.other_series;
     for (const series::Summary& each : *declared) unknown.erase(each.name);
     if (unknown.empty()) return {};
-    distrust("The list has series that are not declared (" + series::some_names(unknown) + ")");
+    doubt(distrust("undeclared-series", "The list has series that are not declared (" +
+                                            series::some_names(unknown) + ")"));
     return {};
   }
 
   /// Nobody knows when the numbers were lost, but it was before the recovery.
-  Status check_age(const std::string& paused_series) {
+  Status doubt_age() {
     if (!list_.written_s) return {};
-    const Result<series::Outcome> shown = client_.ask(series::ShowPause{paused_series});
+    const Result<series::Outcome> shown = client_.ask(series::ShowPause{paused_.front()->name});
     if (!shown) return shown.error();
     const bool is_known = shown->paused_s != 0;
     const std::uint64_t recovered_s = is_known ? shown->paused_s : shown->now_s;
-    const std::uint64_t margin_s = !is_known           ? kFreshListS
-                                   : counts_.added > 0 ? kRecoveryTakesS
-                                                       : 0;
+    const std::uint64_t margin_s = !is_known ? kFreshListS : added_ > 0 ? kRecoveryTakesS : 0;
     if (*list_.written_s + margin_s >= recovered_s) return {};
-    distrust("The list was written " + span(recovered_s - *list_.written_s) +
-             (is_known ? " before the recovery" : " ago"));
+    doubt(distrust("list-old", "The list was written " + span(recovered_s - *list_.written_s) +
+                                   (is_known ? " before the recovery" : " ago")));
     return {};
   }
 
-  const SeriesCommand& command_;
-  const DocumentList& list_;
-  SeriesClient& client_;
-  const bool is_for_all_;
-  std::deque<InsertionPlan> plans_;
-  std::deque<std::string> doubts_;
-  InsertionCounts counts_;
-};
+  void print_doubts() const {
+    std::uint64_t harmless = 0;
+    for (const auto& [survey, plan] : plans_)
+      harmless += survey.unused.count + survey.void_but_used;
+    if (harmless > 0 && !is_import_) {
+      const std::string file = " " + shell_quoted(command_.file), options = " --ignore-last 0";
+      print_note("numbers that are issued but unused, or void but used: " +
+                 std::to_string(harmless) + ". To see them, run " +
+                 (is_for_all_ ? "`ticketd series check --all" + file + options + "`"
+                              : series::command_for("check", command_.name, file, options)));
+    }
+    const auto shown = command_.dry_run ? doubts_.size() : std::min(doubts_.size(), kNamedMax);
+    for (std::size_t i = 0; i < shown; ++i) print_note(doubts_[i]);
+    if (doubts_.size() > shown) {
+      print_note("... and " + std::to_string(doubts_.size() - shown) +
+                 " more warnings. To see all of them, add --dry-run.");
+    }
+  }
 
-Status end_pauses_of_operators(const std::vector<series::Summary>& summaries,
-                               SeriesClient& client) {
-  for (const series::Summary& each : summaries) {
-    if (!each.is_paused_by_operator) continue;
-    const Result<series::Outcome> ended = client.ask(series::SetOperatorPause{each.name, false});
+  /// Nothing shows whether a whole series was lost, so --all always asks a person at a terminal.
+  Status confirm() const {
+    if (command_.yes) return {};
+    if (!is_for_all_ || ::isatty(STDIN_FILENO) == 0) return ask_to_go_ahead(doubts_.empty());
+    print_note(
+        "A series that was declared in the lost time, and is not declared again by now, will issue "
+        "its numbers a second time.");
+    return ask_to_go_ahead(false);
+  }
+
+  std::string plans_text() const {
+    if (command_.file.empty()) return "";
+    std::uint64_t voids = 0, skipped = 0;
+    std::string ends;
+    for (const auto& [survey, plan] : plans_) {
+      voids += plan.void_count();
+      skipped += plan.skipped;
+      auto last = last_numbers(survey, plan);
+      const series::Period& current = survey.period(survey.summary().last_period);
+      if (!is_for_all_ && !current.last_text.empty())
+        last.emplace(current.label, current.last_text);
+      for (const auto& [period, text] : last)
+        ends += prefix(survey.summary().name) + "last number: " + text + "\n";
+    }
+    if (is_import_) {
+      return count_line("documents imported", added_) + count_line("voids", voids) +
+             count_line("gaps", skipped) + ends;
+    }
+    return count_line("numbers added from the list", added_) +
+           count_line("numbers recorded as lost", skipped) +
+           (voids > 0 ? count_line("voids added from the list", voids) : "") + ends;
+  }
+
+  /// Returns the last line of the output.
+  Result<std::string> execute() {
+    const std::string paused = is_for_all_ ? "no series is resumed" : "the series is not resumed";
+    Progress progress;
+    std::uint64_t count = 0;
+    for (const auto& [survey, plan] : plans_) {
+      const Status added = carry_out(survey, plan, client_, progress);
+      if (!added) return stopped(paused, added.error());
+      progress.show("completed", ++count, plans_.size(), "series");
+    }
+    if (!is_import_) {
+      const auto resumed = is_for_all_ ? client_.ask(series::EndAllRecoveryPauses{})
+                                       : client_.ask(series::EndRecoveryPause{command_.name});
+      if (!resumed) return stopped(paused, resumed.error());
+    }
+    for (const auto& [survey, plan] : plans_) {
+      const Status voided = void_unnumbered(survey, plan, client_);
+      if (!voided) return stopped("the pause has ended, but voids are missing", voided.error());
+    }
+    if (is_import_) return std::string();
+    for (const series::Summary& each : summaries_) {
+      if (!each.is_paused_by_operator) continue;
+      if (auto ended = end_operators_pause(each.name); !ended) return ended;
+      print_note("ended an operator's pause of " + escaped(each.name));
+    }
+    return is_for_all_ ? "no series is paused\n"
+                       : escaped(command_.name) + " issues numbers again\n";
+  }
+
+  Result<std::string> end_operators_pause(const std::string& name) {
+    const Result<series::Outcome> ended = client_.ask(series::SetOperatorPause{name, false});
     if (!ended) return ended.error();
-    print_note("ended an operator's pause of " + escaped(each.name));
+    return line_for(ended->series.front());
   }
-  return {};
-}
 
-int resume_without_list(const SeriesCommand& command, const std::vector<series::Summary>& summaries,
-                        SeriesClient& client) {
-  std::size_t paused = 0;
-  std::string lines;
-  for (const series::Summary& each : summaries) {
-    if (each.is_paused && ++paused <= kNamedMax) lines += "  " + series::line_for(each);
+  Error stopped(const std::string& state, const Error& error) const {
+    if (command_.file.empty()) return error;
+    return Error{(is_import_ ? "the import is incomplete" : state) + ": " + error.message +
+                 ". When that is solved, the same command continues"};
   }
-  if (paused > 0) {
-    print_note("These series (" + std::to_string(paused) + ") were not resumed with a list:\n" +
-               lines + "If they have issued later numbers, they would issue them again.");
+
+  std::string prefix(const std::string& name) const {
+    return is_for_all_ ? escaped(name) + ": " : "";
   }
-  if (command.dry_run) return print("dry run, nothing was changed\n");
-  if (Status agreed = confirm(command, paused > 0); !agreed) return fail(agreed.error());
-  const Result<series::Outcome> resumed = client.ask(command.request);
-  const Status ended = resumed ? end_pauses_of_operators(summaries, client) : resumed.error();
-  return ended ? print("no series is paused\n") : fail(ended.error());
-}
+
+  const SeriesCommand& command_;
+  SeriesClient& client_;
+  const bool is_import_ = command_.action == SeriesAction::kImport;
+  const bool is_for_all_ = command_.name.empty();
+  std::vector<series::Summary> summaries_;
+  /// The series that a recovery has paused, and that this command resumes.
+  std::vector<const series::Summary*> paused_;
+  DocumentList list_;
+  std::deque<std::pair<Survey, Plan>> plans_;
+  std::uint64_t added_ = 0;
+  std::deque<std::string> doubts_;
+};
 
 }  // namespace
 
-int resume_series(const SeriesCommand& command, SeriesClient& client) {
-  const auto* one = std::get_if<series::EndRecoveryPause>(&command.request);
-  const auto summaries = client.summaries(one != nullptr ? one->series : "");
-  if (!summaries) return fail_unchanged(summaries.error());
-  if (command.file.empty()) return resume_without_list(command, *summaries, client);
-  ListRules rules{.is_for_all = one == nullptr, .must_be_complete = true};
-  rules.add(*summaries);
-  const Result<DocumentList> list = read_documents(command.file, rules);
-  if (!list) {
-    if (list.error().message.find(kNotInFormat) != std::string::npos &&
-        std::ranges::any_of(*summaries, &series::Summary::is_paused)) {
-      const std::string name = one != nullptr ? one->series : "NAME";
-      return fail_unchanged(Error{list.error().message + advice_for_lost_format(name)});
-    }
-    return fail_unchanged(list.error());
-  }
-  Resumption resumption(command, *list, client);
-  if (Status made = resumption.plan(*summaries); !made) return fail_unchanged(made.error());
-  const bool is_in_doubt = resumption.print_doubts();
-  if (command.dry_run) return print("dry run, nothing was changed\n" + resumption.text());
-  if (Status agreed = confirm(command, is_in_doubt); !agreed) return fail(agreed.error());
-  if (Status done = resumption.carry_out(); !done) return fail(done.error());
-  if (Status ended = end_pauses_of_operators(*summaries, client); !ended)
-    return fail(ended.error());
-  return print(resumption.text() + (one != nullptr
-                                        ? escaped(one->series) + " issues numbers again\n"
-                                        : "no series is paused\n"));
-}
-
-int import_series(const SeriesCommand& command, SeriesClient& client) {
-  const auto summaries = client.summaries(series_of(command.request));
-  if (!summaries) return fail_unchanged(summaries.error());
-  ListRules rules{.must_be_complete = true};
-  rules.add(*summaries);
-  const Result<DocumentList> list = read_documents(command.file, rules);
-  if (!list) return fail_unchanged(list.error());
-  InsertionPlan plan(summaries->front(), list->series.begin()->second, list->has_states,
-                     series::Source::kImport, client);
-  if (Status made = plan.make(); !made) return fail_unchanged(made.error());
-  const std::vector<std::string> doubts = plan.doubts();
-  for (const std::string& doubt : doubts) print_note(doubt);
-  const InsertionCounts counts = plan.counts();
-  std::string text = "documents imported: " + std::to_string(counts.added) +
-                     "\nvoids: " + std::to_string(counts.voids) +
-                     "\ngaps: " + std::to_string(counts.lost) + "\n";
-  for (const std::string& last : plan.last_numbers(true)) text += "last number: " + last + "\n";
-  if (command.dry_run) return print("dry run, nothing was changed\n" + text);
-  if (Status agreed = ask_to_go_ahead(command.yes || doubts.empty()); !agreed)
-    return fail(agreed.error());
-  Progress progress;
-  Status done = plan.carry_out(progress);
-  if (done) done = plan.void_unnumbered();
-  if (done) return print(text);
-  return fail("the import is incomplete: " + done.error().message +
-              ". When that is solved, the same command continues");
+int import_or_resume(const SeriesCommand& command, SeriesClient& client) {
+  Insertion insertion(command, client);
+  const Result<std::string> text = insertion.run();
+  return text ? print(*text) : fail(text.error());
 }
 
 std::string series_preview(const replica::RecoveryPlan& plan) {

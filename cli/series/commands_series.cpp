@@ -77,13 +77,12 @@ int list_nearly_full(const SeriesCommand& command, SeriesClient& client) {
 }
 
 int list_register(const SeriesCommand& command, SeriesClient& client) {
-  const auto& numbers = std::get<series::Numbers>(command.request);
-  const Result<series::Outcome> shown = client.show(numbers.series);
+  const Result<series::Outcome> shown = client.show(command.name);
   if (!shown) return fail(shown.error());
   JsonList json("numbers");
   std::vector<series::Period> periods = shown->periods;
-  std::erase_if(periods, [&numbers](const series::Period& each) {
-    return !numbers.period.empty() && each.label != numbers.period;
+  std::erase_if(periods, [&command](const series::Period& each) {
+    return !command.period.empty() && each.label != command.period;
   });
   const series::RegisterCsv csv(periods, command.csv_separator.value_or(','));
   std::string text = command.csv_separator ? csv.header() : "";
@@ -99,7 +98,7 @@ int list_register(const SeriesCommand& command, SeriesClient& client) {
     }
     return print_result(std::exchange(text, ""));
   };
-  const Status listed = client.for_register(*shown, numbers.period, print_page, true);
+  const Status listed = client.for_register(*shown, command.period, print_page, true);
   if (!listed) return fail("the register is incomplete: " + listed.error().message);
   return print(command.json ? json.end() : text);
 }
@@ -131,19 +130,12 @@ void note_if_number(const std::string& name, const std::string& reference, Serie
                         series::command_for("void", name, words, options + " --reason TEXT")));
 }
 
-/// Returns true if the request is a void that may have missed a document.
-bool has_voided_no_number(const series::Request& request, const Result<series::Outcome>& outcome) {
-  if (!std::holds_alternative<series::Void>(request)) return false;
-  return outcome ? !outcome->documents.front().number
-                 : outcome.error().message.find(series::kVoidNeedsReference) != std::string::npos;
-}
-
 /// With JSON, prints a void document too, but still fails.
 int get_document(const SeriesCommand& command, SeriesClient& client) {
-  const Result<series::Outcome> answer = client.ask(command.request);
+  const Result<series::Outcome> answer = client.ask(*command.request);
   if (!answer) return fail(answer.error());
   const series::Outcome found = as_lookup(*answer);
-  const auto* by_number = std::get_if<series::FindNumber>(&command.request);
+  const auto* by_number = std::get_if<series::FindNumber>(&*command.request);
   int printed = server::kExitOk;
   if (!found.documents.empty() && (command.json || !found.is_refused())) {
     const series::Document& document = found.documents.front();
@@ -154,57 +146,77 @@ int get_document(const SeriesCommand& command, SeriesClient& client) {
   if (found.is_refused()) return fail(found.message);
   if (!found.documents.empty()) return printed;
   if (by_number != nullptr) return fail(no_number_text(by_number->text, found.series.front()));
-  const std::string& reference = std::get<series::Find>(command.request).references.front();
+  const std::string& reference = std::get<series::Find>(*command.request).references.front();
   return fail(series::without_number(reference, found.series.front()));
 }
 
-/// Handles the other actions that are a single request.
-int ask_series(const SeriesCommand& command, SeriesClient& client) {
-  const series::Request& request = command.request;
-  const auto* show = std::get_if<series::Show>(&request);
-  const Result<series::Outcome> outcome = show ? client.show(show->series) : client.ask(request);
-  if (has_voided_no_number(request, outcome)) {
-    const auto& voided = std::get<series::Void>(request);
-    note_if_number(voided.series, voided.reference, client);
-  }
+int show_series(const SeriesCommand& command, SeriesClient& client) {
+  const Result<series::Outcome> shown = client.show(command.name);
+  if (!shown) return fail(shown.error());
+  return command.json ? print_json(series::shown_json(*shown)) : print(series::shown_text(*shown));
+}
+
+int take_or_void(const SeriesCommand& command, SeriesClient& client) {
+  const Result<series::Outcome> outcome = client.ask_for_verdict(*command.request);
   if (!outcome) return fail(outcome.error());
-  if (show != nullptr) {
-    return command.json ? print_json(series::shown_json(*outcome))
-                        : print(series::shown_text(*outcome));
-  }
-  if (const auto* removal = std::get_if<series::Delete>(&request)) {
-    return print("deleted " + escaped(removal->series) + "\n");
-  }
-  if (!outcome->documents.empty()) {
-    const series::Document& document = outcome->documents.front();
-    if (command.json) return print_json(series::json_for(document));
-    const bool is_void = document.state == series::State::kVoid;
-    return print((is_void ? void_text(document) : document.text) + "\n");
-  }
+  // A leader of 1.0.0 has only the general verdict.
+  const bool may_have_missed =
+      outcome->is_refused()
+          ? outcome->verdict == series::Verdict::kNumberAsReference ||
+                (outcome->verdict == series::Verdict::kConflict && outcome->documents.empty())
+          : !outcome->documents.front().number;
+  const auto* voided = std::get_if<series::Void>(&*command.request);
+  if (voided != nullptr && may_have_missed) note_if_number(command.name, voided->reference, client);
+  if (outcome->is_refused()) return fail(outcome->message);
+  const series::Document& document = outcome->documents.front();
+  if (command.json) return print_json(series::json_for(document));
+  const bool is_void = document.state == series::State::kVoid;
+  return print((is_void ? void_text(document) : document.text) + "\n");
+}
+
+int change_series(const SeriesCommand& command, SeriesClient& client,
+                  std::string (*text_for)(const series::Summary&)) {
+  const Result<series::Outcome> outcome = client.ask(*command.request);
+  if (!outcome) return fail(outcome.error());
   const series::Summary& summary = outcome->series.front();
-  if (command.json) return print_json(series::json_for(summary));
-  const bool declares = is_one_of<series::Declare, series::Reformat>(request);
-  return print(declares ? series::definition_line(summary) : series::line_for(summary));
+  return command.json ? print_json(series::json_for(summary)) : print(text_for(summary));
 }
 
 }  // namespace
 
 int run_series(const SeriesCommand& command, RpcClient& rpc) {
   Result<Addresses> contacts = contacts_of(command.target);
+  using enum SeriesAction;
   if (!contacts) return fail(contacts.error());
   SeriesClient client(rpc, *std::move(contacts), command.target.timeout);
-  const series::Request& request = command.request;
-  if (is_one_of<series::EndRecoveryPause, series::EndAllRecoveryPauses>(request))
-    return resume_series(command, client);
-  if (std::holds_alternative<series::Insert>(request)) return import_series(command, client);
-  if (std::holds_alternative<series::Close>(request)) return close_series(command, client);
-  if (!command.file.empty()) return check_series(command, client);
-  if (command.nearly_full) return list_nearly_full(command, client);
-  if (command.dry_run) return print("dry run, nothing was changed\n");
-  if (std::holds_alternative<series::List>(request)) return list_series(command, client);
-  if (is_one_of<series::Find, series::FindNumber>(request)) return get_document(command, client);
-  if (std::holds_alternative<series::Numbers>(request)) return list_register(command, client);
-  return ask_series(command, client);
+  switch (command.action) {
+    case kCreate:
+    case kReformat:
+      return change_series(command, client, series::definition_line);
+    case kPause:
+    case kContinue:
+      return change_series(command, client, series::line_for);
+    case kTake:
+    case kVoid:
+      return take_or_void(command, client);
+    case kGet:
+      return std::holds_alternative<series::Show>(*command.request) ? show_series(command, client)
+                                                                    : get_document(command, client);
+    case kList:
+      if (command.nearly_full) return list_nearly_full(command, client);
+      return command.name.empty() ? list_series(command, client) : list_register(command, client);
+    case kCheck:
+      return check_series(command, client);
+    case kClose:
+      return close_series(command, client);
+    case kImport:
+    case kResume:
+      return import_or_resume(command, client);
+    case kDelete:
+      break;
+  }
+  const Status deleted = client.change(*command.request);
+  return deleted ? print("deleted " + escaped(command.name) + "\n") : fail(deleted.error());
 }
 
 }  // namespace ticketd::cli

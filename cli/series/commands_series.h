@@ -13,6 +13,10 @@ namespace ticketd::cli {
 
 int run_series(const SeriesCommand& command, RpcClient& rpc);
 
+inline std::string count_line(const std::string& what, std::uint64_t count) {
+  return what + ": " + std::to_string(count) + "\n";
+}
+
 // Defined in commands_check.cpp.
 int check_series(const SeriesCommand& command, SeriesClient& client);
 
@@ -20,8 +24,7 @@ int check_series(const SeriesCommand& command, SeriesClient& client);
 int close_series(const SeriesCommand& command, SeriesClient& client);
 
 // Defined in commands_resume.cpp.
-int import_series(const SeriesCommand& command, SeriesClient& client);
-int resume_series(const SeriesCommand& command, SeriesClient& client);
+int import_or_resume(const SeriesCommand& command, SeriesClient& client);
 /// Returns the text about series that `recover` and `restore` print before they ask.
 std::string series_preview(const replica::RecoveryPlan& plan);
 /// Returns the commands that end the pause, for the last message of `recover` and `restore`.

@@ -61,6 +61,28 @@ std::string Difference::text(const series::Numbering& numbering) const {
                                                     : " was not imported");
 }
 
+Status check_fit(const series::Document& line, const series::Numbering& numbering,
+                 std::uint64_t now_s) {
+  const std::optional<series::PrintedNumber> printed = numbering.read(line.text);
+  if (line.number > numbering.definition().max) return Error{" is above the max: raise that first"};
+  if (!printed || printed->place != series::Place{line.period, *line.number}) {
+    return Error{" is not the text of number " + std::to_string(*line.number) +
+                 (line.period.empty() ? "" : " of period " + line.period)};
+  }
+  const series::Date shown = printed->imprint.date;
+  const series::Format& format = numbering.formats().at(printed->imprint.format);
+  if (!line.reference.empty() &&
+      format.text(line.period, *line.number, shown.completed_by(series::Date::of(2000, 1, 1))) !=
+          line.text) {
+    return Error{" has question marks in place of its date"};
+  }
+  if (!shown.agrees_with(line.date)) return Error{" cannot have the date " + line.date.text()};
+  // With {yy}, a number of 1999 would begin the period 2099.
+  const series::Date date = line.date.completed_by(shown);
+  const Status is_due = check_not_future(numbering.definition(), date, now_s);
+  return is_due ? Status() : Error{": " + is_due.error().message};
+}
+
 void RegisterComparison::advance() {
   previous_ = std::exchange(current_, std::exchange(next_, std::nullopt));
   if (unpacked_ < list_.size()) next_ = list_[unpacked_++];
@@ -69,8 +91,12 @@ void RegisterComparison::advance() {
 bool RegisterComparison::compare_next(const series::Document* document) {
   using enum Difference::Kind;
   using series::State;
+  const std::size_t position = unpacked_ - 1;
   advance();
   const Listed& listed = *current_;
+  const auto report = [&](Difference::Kind kind, const series::Document* registered) {
+    report_({kind, &listed, registered, kind == kListedTwice ? &*previous_ : nullptr, position});
+  };
   const Listed* previous = previous_ ? &*previous_ : nullptr;
   const bool is_in_period = document != nullptr && listed.place.period == document->period;
   if (listed.place.number < numbering_.definition().start ||
@@ -83,26 +109,26 @@ bool RegisterComparison::compare_next(const series::Document* document) {
   // A line without a reference sorts first. It may be the same document, or a second one.
   if (has_same_number && (is_repeated || previous->reference.empty()) && is_document(*previous) &&
       is_document(listed)) {
-    report_({kListedTwice, &listed, nullptr, previous});
+    report(kListedTwice, nullptr);
   }
   if (!is_in_period || listed.place.number != document->number) {
-    if (!is_repeated) report_({kUnknown, &listed});
+    if (!is_repeated) report(kUnknown, nullptr);
     return false;
   }
   if (listed.reference.empty()) return false;
   if (is_repeated) return true;
   if (document->reference.empty()) {
-    report_({kUnknown, &listed, document});
+    report(kUnknown, document);
   } else if (listed.reference != document->reference) {
-    report_({kOtherReference, &listed, document});
+    report(kOtherReference, document);
   } else {
     // Canceling a changed document settles that difference.
     const bool is_canceled = listed.state == State::kVoid && document->state == State::kVoid;
     if (!is_canceled && !change_of(listed, *document, numbering_).empty()) {
-      report_({kChanged, &listed, document});
+      report(kChanged, document);
     }
     if (listed.state != document->state) {
-      report_({listed.state == State::kVoid ? kVoidOnlyInList : kVoidButUsed, &listed, document});
+      report(listed.state == State::kVoid ? kVoidOnlyInList : kVoidButUsed, document);
     }
   }
   return true;

@@ -36,7 +36,14 @@ struct Difference {
   const series::Document* document = nullptr;
   /// The other line of kListedTwice.
   const Listed* twin = nullptr;
+  /// The position of `listed` in the list.
+  std::size_t position = 0;
 };
+
+/// Fails if the leader would refuse the line's text or date. The message is the rest of a sentence
+/// about the number.
+Status check_fit(const series::Document& line, const series::Numbering& numbering,
+                 std::uint64_t now_s);
 
 /// Call add() with each line of the register, in order, and then finish().
 class RegisterComparison {

@@ -1,7 +1,5 @@
 #include "cli/series/document_list.h"
 
-#include <sys/stat.h>
-
 #include <algorithm>
 #include <utility>
 
@@ -26,7 +24,8 @@ class DocumentReader {
   DocumentReader(ListText::Source source, const ListRules& rules)
       : text_(std::move(source)), rules_(rules) {
     for (const auto& [name, numbering] : rules.numberings) {
-      series_.emplace(name, OneSeries{list_.series[name], NumberReader(numbering)});
+      series_.emplace(name,
+                      OneSeries{list_.series[name], NumberReader(numbering, rules.format_advice)});
     }
   }
 
@@ -386,8 +385,7 @@ Result<DocumentList> parse_documents(std::string_view saved, const ListRules& ru
 }
 
 Result<DocumentList> read_documents(const std::string& path, const ListRules& rules) {
-  const std::string file = path == "-" ? "/dev/stdin" : path;
-  Result<TextFile> saved = TextFile::open(file, kDocumentListBytesMax);
+  Result<TextFile> saved = TextFile::open_input(path, kDocumentListBytesMax);
   if (!saved) return saved.error();
   std::optional<Progress> progress(std::in_place);
   bool is_readable = true;
@@ -402,10 +400,7 @@ Result<DocumentList> read_documents(const std::string& path, const ListRules& ru
   const std::string in_file = "'" + path + "': ";
   if (!list) return is_readable ? Error{in_file + list.error().message} : list.error();
   for (const std::string& warning : list->warnings) print_note(in_file + warning);
-  struct stat status {};
-  if (::stat(file.c_str(), &status) == 0 && S_ISREG(status.st_mode) && status.st_mtime >= 0) {
-    list->written_s = static_cast<std::uint64_t>(status.st_mtime);
-  }
+  list->written_s = saved->written_s();
   return list;
 }
 

@@ -67,6 +67,8 @@ struct ListRules {
   std::string period{};
   /// If true, a missing final newline is an error, not a warning.
   bool must_be_complete = false;
+  /// Ends the error for a number that no format prints.
+  std::string format_advice{};
 
   void add(const std::vector<series::Summary>& summaries);
 };

@@ -1,7 +1,6 @@
 #include "cli/series/line_sender.h"
 
 #include <algorithm>
-#include <optional>
 #include <utility>
 
 #include "net/wire/wire.h"
@@ -15,28 +14,6 @@ constexpr std::size_t kLinesBytesMax = net::kClientBytesMax - (4 << 10);
 constexpr std::size_t kLineFramingBytes = 64 + 2 * series::kUserBytesMax;
 
 }  // namespace
-
-std::string misfit_of(const series::Document& line, const series::Numbering& numbering,
-                      std::uint64_t now_s) {
-  const std::optional<series::PrintedNumber> printed = numbering.read(line.text);
-  if (line.number > numbering.definition().max) return " is above the max: raise that first";
-  if (!printed || printed->place != series::Place{line.period, *line.number}) {
-    return " is not the text of number " + std::to_string(*line.number) +
-           (line.period.empty() ? "" : " of period " + line.period);
-  }
-  const series::Date shown = printed->imprint.date;
-  const series::Format& format = numbering.formats().at(printed->imprint.format);
-  if (!line.reference.empty() &&
-      format.text(line.period, *line.number, shown.completed_by(series::Date::of(2000, 1, 1))) !=
-          line.text) {
-    return " has question marks in place of its date";
-  }
-  if (!shown.agrees_with(line.date)) return " cannot have the date " + line.date.text();
-  // With {yy}, a number of 1999 would begin the period 2099.
-  const series::Date date = line.date.completed_by(shown);
-  const Status is_due = check_not_future(numbering.definition(), date, now_s);
-  return is_due ? "" : ": " + is_due.error().message;
-}
 
 Status LineSender::add(series::Document line) {
   if (line.period != request_.period || bytes_ > kLinesBytesMax) {

@@ -7,14 +7,8 @@
 
 #include "cli/progress.h"
 #include "cli/series/series_client.h"
-#include "services/series/numbering/numbering.h"
 
 namespace ticketd::cli {
-
-/// Returns why the leader would refuse the line's text or date, as the rest of a sentence about the
-/// number. Returns an empty string if they fit.
-std::string misfit_of(const series::Document& line, const series::Numbering& numbering,
-                      std::uint64_t now_s);
 
 /// The lines of a period must come upward from its last number, or downward from its last number
 /// from before ticketd. Call flush() when the direction changes, and at the end.

@@ -177,7 +177,7 @@ Error NumberReader::not_a_number(std::string_view cell) const {
   if (numbering_.current_format() > 0) text += ", or in an earlier one";
   if (is_digits(cell) && numbering_.has_periods())
     text += ": write the whole text, with its period";
-  return Error{text};
+  return Error{text.append(format_advice_)};
 }
 
 }  // namespace ticketd::cli

@@ -31,7 +31,8 @@ std::string text_in(const Cell& cell, bool is_register);
 class NumberReader {
  public:
   /// `numbering` must outlive this object.
-  explicit NumberReader(const series::Numbering& numbering) : numbering_(numbering) {}
+  NumberReader(const series::Numbering& numbering, std::string_view format_advice)
+      : numbering_(numbering), format_advice_(format_advice) {}
 
   /// `period` is the period of bare digits. It may be empty.
   bool is_number(std::string_view cell, std::string_view period) const;
@@ -45,6 +46,7 @@ class NumberReader {
   Error not_a_number(std::string_view cell) const;
 
   const series::Numbering& numbering_;
+  std::string_view format_advice_;
   bool has_two_meanings_ = false;
   bool has_bare_digits_ = false;
 };

@@ -50,6 +50,12 @@ class PackedList {
     return std::views::iota(std::size_t{0}, size()) |
            std::views::transform([this](std::size_t index) { return (*this)[index]; });
   }
+  auto at(const std::vector<std::size_t>& indexes) const {
+    return indexes | std::views::transform([this](std::size_t index) { return (*this)[index]; });
+  }
+  series::Place place(std::size_t index) const {
+    return {periods_[entries_[index].period], entries_[index].number};
+  }
 
  private:
   struct Entry {

@@ -80,6 +80,11 @@ Result<series::Outcome> SeriesClient::show(const std::string& name) {
   return all;
 }
 
+Status SeriesClient::change(series::Request request) {
+  const Result<series::Outcome> outcome = ask(std::move(request));
+  return outcome ? Status() : outcome.error();
+}
+
 Status SeriesClient::for_all_series(const OnPage& on_page) {
   for (series::List list;;) {
     const Result<series::Outcome> page = ask(list);
@@ -134,9 +139,15 @@ Status SeriesClient::for_register(const series::Outcome& shown, const std::strin
   return {};
 }
 
-Status SeriesClient::find_all(const std::string& name,
-                              const std::vector<std::string_view>& references,
-                              const std::function<void(const series::Document&)>& on_document) {
+Status SeriesClient::for_lines(const series::Outcome& shown, const OnDocument& on_line) {
+  return for_register(shown, "", [&on_line](const series::Outcome& page) {
+    std::ranges::for_each(page.documents, on_line);
+    return Status();
+  });
+}
+
+Status SeriesClient::find_all(const std::string& name, const std::vector<std::string>& references,
+                              const OnDocument& on_document) {
   for (std::span rest(references); !rest.empty();) {
     const auto batch = rest.first(std::min(kReferencesMax, rest.size()));
     const auto found = ask(series::Find{name, {batch.begin(), batch.end()}});

@@ -4,7 +4,6 @@
 #include <chrono>
 #include <functional>
 #include <string>
-#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -18,6 +17,7 @@ namespace ticketd::cli {
 class SeriesClient {
  public:
   using OnPage = std::function<Status(const series::Outcome& page)>;
+  using OnDocument = std::function<void(const series::Document&)>;
 
   SeriesClient(RpcClient& rpc, std::vector<std::string> contacts, std::chrono::milliseconds timeout)
       : rpc_(rpc), contacts_(std::move(contacts)), timeout_(timeout) {
@@ -28,6 +28,8 @@ class SeriesClient {
   Result<series::Outcome> ask(series::Request request);
   /// Like ask(), but a refusal by the series is an outcome.
   Result<series::Outcome> ask_for_verdict(series::Request request);
+  /// Like ask(), without the outcome.
+  Status change(series::Request request);
   /// Returns the series with all its periods.
   Result<series::Outcome> show(const std::string& name);
   Status for_all_series(const OnPage& on_page);
@@ -36,9 +38,11 @@ class SeriesClient {
   /// Reads the register of `period`, or of all periods in `shown` if it is empty. Shows progress.
   Status for_register(const series::Outcome& shown, const std::string& period,
                       const OnPage& on_page, bool prints_pages = false);
+  /// Reads the register of all periods in `shown`, line by line.
+  Status for_lines(const series::Outcome& shown, const OnDocument& on_line);
   /// Calls `on_document` for each of the references that the series knows.
-  Status find_all(const std::string& name, const std::vector<std::string_view>& references,
-                  const std::function<void(const series::Document&)>& on_document);
+  Status find_all(const std::string& name, const std::vector<std::string>& references,
+                  const OnDocument& on_document);
 
  private:
   /// May rewrite the request for a leader of release 0.1.0+1517.

@@ -1,6 +1,9 @@
 // The arguments of `ticketd series`.
 #include <doctest/doctest.h>
 
+#include <sstream>
+
+#include "cli/options/command_table.h"
 #include "services/series/encoding.h"
 #include "tests/cli/parsed.h"
 
@@ -20,13 +23,6 @@ TEST_CASE("each action of series becomes its request") {
       {"get s a", Find{"s", {"a"}}},
       {"get s", Show{"s"}},
       {"void s a --reason no", Void{"s", "a", "no"}},
-      {"list", List{}},
-      {"list s --period 26 --csv", series::Numbers{"s", "26"}},
-      {"check s -", series::Numbers{"s"}},
-      {"resume s file", EndRecoveryPause{"s"}},
-      {"resume --all", EndAllRecoveryPauses{}},
-      {"resume --all file", EndAllRecoveryPauses{}},
-      {"check --all file", List{}},
       {"continue s 47 --instead-of 470", Correct{"s", "", 47, 470}},
       {"continue s 4710 --period 26", Continue{"s", "26", 4710}},
       {"create s --dates ordered", Declare{.series = "s",
@@ -43,14 +39,41 @@ TEST_CASE("each action of series becomes its request") {
       {"close s", Close{"s"}},
       {"close s file --period 26 --last 7", Close{"s", "26", 7, "", true}},
       {"pause s", SetOperatorPause{"s", true}},
-      {"resume s", SetOperatorPause{"s", false}},
-      {"import s file", Insert{"s", "", Source::kImport, {}}},
       {"delete s", Delete{"s"}}};
   for (const auto& each : cases) {
-    CHECK(encode(parsed<SeriesCommand>("series " + each.first).request) == encode(each.second));
+    CHECK(encode(*parsed<SeriesCommand>("series " + each.first).request) == encode(each.second));
   }
   CHECK(parsed<SeriesCommand>("series check s file").ignore_last == std::chrono::minutes(10));
   CHECK(parsed<SeriesCommand>("series list s --csv --separator semicolon").csv_separator == ';');
+}
+
+TEST_CASE("an action of series that sends many requests keeps its arguments") {
+  using enum SeriesAction;
+  using Parts = std::tuple<SeriesAction, std::string, std::string, std::string>;
+  const std::vector<std::pair<std::string, Parts>> cases{
+      {"list", {kList, "", "", ""}},
+      {"list s --period 26 --csv", {kList, "s", "26", ""}},
+      {"check s -", {kCheck, "s", "", "-"}},
+      {"check --all file", {kCheck, "", "", "file"}},
+      {"resume s", {kResume, "s", "", ""}},
+      {"resume s file", {kResume, "s", "", "file"}},
+      {"resume --all", {kResume, "", "", ""}},
+      {"resume --all file", {kResume, "", "", "file"}},
+      {"import s file", {kImport, "s", "", "file"}}};
+  for (const auto& each : cases) {
+    CAPTURE(each.first);
+    const auto command = parsed<SeriesCommand>("series " + each.first);
+    CHECK((Parts{command.action, command.name, command.period, command.file} == each.second));
+  }
+}
+
+TEST_CASE("each action that the shell completes is in the table of actions") {
+  std::istringstream words(row_of(CommandName::kSeries).actions);
+  for (std::string word; words >> word;) {
+    const std::string usage = fault("series " + word + " a b c");
+    CAPTURE(usage);
+    REQUIRE(usage.find("wrong number of arguments") != std::string::npos);
+  }
 }
 
 TEST_CASE("a wrong use of series says what is wrong, and no option is ignored") {
@@ -62,7 +85,8 @@ TEST_CASE("a wrong use of series says what is wrong, and no option is ignored") 
       {"take s a --format x", "take does not take --format"},
       {"get s a --period 26", "get does not take --period"},
       {"take s a --dry-run", "take does not take --dry-run"},
-      {"check s file -o json", "check does not take --output"},
+      {"delete s -o json", "delete does not take --output"},
+      {"get --number A1", "wrong number of arguments"},
       {"resume", "wrong number of arguments"},
       {"resume s file --all", "wrong number of arguments"},
       {"check --all", "wrong number of arguments"},

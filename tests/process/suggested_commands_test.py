@@ -322,7 +322,7 @@ class SuggestedCommands(ProcessTest):
         self.assert_works(self.refusal(self.node, "series", "list", "--csv"), "series list",
                           node=self.node, NAME="'two words'")
 
-    @follows(document_list="series create", insertion_plan="series continue",
+    @follows(document_list="series create", plan="series continue",
              series_client="series get", commands_export_import="backup")
     def test_a_list_that_does_not_fit_an_unknown_outcome_and_an_export(self):
         self.node.start()

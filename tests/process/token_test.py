@@ -35,7 +35,8 @@ TESTED_ELSEWHERE = {"bench", "leave", "lock", "unlock"}
 
 
 def forward_one_connection(listener, address):
-    with listener.accept()[0] as client, socket.create_connection(host_and_port(address)) as node:
+    host, _, port = address.rpartition(":")
+    with listener.accept()[0] as client, socket.create_connection((host, int(port))) as node:
         other = {client: node, node: client}
         with contextlib.suppress(ConnectionError):
             while data := (source := select.select(list(other), [], [])[0][0]).recv(1 << 16):

@@ -85,11 +85,11 @@ BUGS = (
         ), test=COMMANDS),
     Bug("import-overlooks-a-refused-void",
         "an import succeeds although one of its voids was refused", (
-            Edit("cli/series/insertion_steps.cpp", "return found ? voided : found", "return found"),
+            Edit("cli/series/execution.cpp", "return found ? voided : found", "return found"),
         ), test=COMMANDS),
     Bug("import-counts-gaps-of-one-period",
         "an import counts its gaps as if all numbers were of one period", (
-            Edit("cli/series/insertion_plan.cpp",
-                 "previous == nullptr || previous->place.period != period", "previous == nullptr"),
+            Edit("cli/series/plan.cpp",
+                 "place.period) != place.period", "place.period) == std::nullopt"),
         ), test=COMMANDS),
 )

@@ -1,0 +1,137 @@
+// The reasons to ask the user before a plan is carried out.
+#include <algorithm>
+
+#include "cli/series/plan.h"
+
+namespace ticketd::cli {
+namespace {
+
+using Doubts = std::vector<Objection>;
+
+/// Many skipped numbers suggest a typing error or a partial list, so the user must confirm them: if
+/// there are more than kSkippedUnaskedMax, or more than the added ones plus kSkippedMargin.
+constexpr std::uint64_t kSkippedUnaskedMax = 1'000;
+constexpr std::uint64_t kSkippedMargin = 20;
+/// A complete list may lack the numbers of a few interrupted drafts.
+constexpr std::uint64_t kUnlistedUnaskedMax = 2;
+
+/// Documents that were sent cannot get other dates, so the register accepts them out of order.
+void doubt_dates(const Survey& survey, const Plan& plan, Doubts& all) {
+  std::map<std::string, series::Date> latest;
+  bool lacks_dates = false;
+  std::optional<Listed> early;
+  for (const Listed& added : survey.list.documents.at(plan.additions)) {
+    if (added.reference.empty()) continue;
+    const auto& [label, number] = added.place;
+    const auto date = new_line(survey, plan, added, number).date.completed_by(added.imprint.date);
+    lacks_dates = lacks_dates || !date.is_complete();
+    if (!date.is_complete()) continue;
+    const series::Period& period = survey.period(label);
+    series::Date& earliest = latest[label];
+    if (number > period.last) earliest = std::max(earliest, period.contents.latest_date);
+    if (date < earliest && !early) early = added;
+    earliest = std::max(earliest, date);
+  }
+  if (early) {
+    all.push_back({"date-out-of-order",
+                   "The series has ordered dates, but a number before " + survey.on_line(*early) +
+                       " has a later date.",
+                   early->line});
+  }
+  if (lacks_dates) {
+    all.push_back({"dates-missing",
+                   "The series has ordered dates, but the list lacks dates, so a later number "
+                   "could get an earlier date. Add the column date."});
+  }
+}
+
+void doubt_import(const Survey& survey, const Plan& plan, Doubts& all) {
+  for (const Listed& added : survey.list.documents.at(plan.additions)) {
+    const series::Period& period = survey.period(added.place.period);
+    if (added.place.number > period.last && period.counts.documents() > period.contents.imported) {
+      all.push_back({"extends-series",
+                     survey.on_line(added) + " comes after numbers that ticketd has issued.",
+                     added.line});
+      break;
+    }
+  }
+  if (plan.voids.empty()) return;
+  all.push_back({"new-voids", "The list voids numbers of the register, which is final."});
+}
+
+void doubt_resume(const Survey& survey, const Plan& plan, bool has_states, Doubts& all) {
+  std::map<std::string, std::string> unused_last = survey.unused_last;
+  std::string previous;
+  bool extends = false;
+  for (const Listed& added : survey.list.documents.at(plan.additions)) {
+    const auto& [period, number] = added.place;
+    extends = extends || number >= first_free(survey, plan, period);
+    unused_last.erase(period);
+    if (std::exchange(previous, period) == period || survey.last.contains(period)) continue;
+    all.push_back(
+        {"begins-period",
+         survey.on_line(added) + " would begin the period " + period +
+             ", which cannot be undone. Leave out drafts, and the numbers of other series.",
+         added.line});
+  }
+  for (const auto& [period, last] : plan.continuations) {
+    all.push_back(
+        {"continues-period",
+         "The series would continue after " +
+             survey.numbering.text(period, last, {.format = survey.numbering.current_format()}) +
+             ", because the list says that the numbers up to it are from before ticketd."});
+  }
+  // An export without states often leaves out canceled documents, although they were sent.
+  const std::uint64_t unlisted = survey.unused.count + (has_states ? 0 : survey.unlisted_voids);
+  const std::uint64_t known = survey.summary().counts.documents();
+  const bool is_paused = survey.summary().is_paused;
+  if (!is_paused && extends) {
+    all.push_back({"extends-series",
+                   "The series is not paused, but the list has numbers that it has not issued."});
+  } else if (!is_paused && plan.void_count() > 0) {
+    all.push_back(
+        {"new-voids", "The series is not paused, but the list has new voids, which are final."});
+  } else if (is_paused && !unused_last.empty()) {
+    all.push_back(
+        distrust("list-ends-early", "The list does not even have " + unused_last.rbegin()->second));
+  } else if (is_paused && unlisted > std::min(kUnlistedUnaskedMax, known / 3)) {
+    all.push_back(distrust(
+        "list-lacks-numbers",
+        "The list lacks " + std::to_string(unlisted) + " of the " + std::to_string(known) +
+            " numbers that the register knows" +
+            (survey.unused.count == 0 ? ", which are void" : ", such as " + survey.unused.first)));
+  }
+}
+
+}  // namespace
+
+Doubts doubts_about(const Survey& survey, const Plan& plan, bool has_states) {
+  const bool is_import = plan.source == series::Source::kImport;
+  Doubts all;
+  if (plan.skipped > std::min(kSkippedUnaskedMax, plan.documents + kSkippedMargin)) {
+    all.push_back({"many-skipped", std::to_string(plan.skipped) + " numbers would be recorded as " +
+                                       (is_import ? "gaps" : "lost") +
+                                       ", which cannot be undone. Check that the list is complete, "
+                                       "and that its highest numbers are right."});
+  }
+  if (const auto& [count, first] = survey.changed; count > 0) {
+    all.push_back({"changed", "Documents differ from the register (" + std::to_string(count) +
+                                  "), which keeps what it has. The first one is " + first + "."});
+  }
+  if (const auto& [count, first] = survey.listed_twice; count > 0) {
+    all.push_back({"listed-twice", "Numbers are listed twice (" + std::to_string(count) +
+                                       "), such as " + first +
+                                       ". Two documents may have the same number."});
+  }
+  if (survey.summary().definition.has_ordered_dates) doubt_dates(survey, plan, all);
+  is_import ? doubt_import(survey, plan, all) : doubt_resume(survey, plan, has_states, all);
+  return all;
+}
+
+Objection distrust(std::string_view kind, const std::string& sign) {
+  return {kind, sign +
+                    ", so it may be outdated or incomplete. If later numbers were issued, they "
+                    "would be issued again."};
+}
+
+}  // namespace ticketd::cli

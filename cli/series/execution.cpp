@@ -1,0 +1,69 @@
+// The requests that carry out a Plan.
+#include <algorithm>
+#include <ranges>
+
+#include "cli/series/line_sender.h"
+#include "cli/series/plan.h"
+
+namespace ticketd::cli {
+namespace {
+
+Status send_additions(const Survey& survey, const Plan& plan, LineSender& sender) {
+  const auto additions = survey.list.documents.at(plan.additions);
+  NumberByPeriod next_down = plan.before, next_up;
+  for (const Listed& listed : additions | std::views::reverse) {
+    if (!plan.is_from_before(listed.place)) continue;
+    std::uint64_t& next = next_down.at(listed.place.period);
+    for (std::uint64_t left = next + 1 - listed.place.number; left > 0; --left) {
+      if (Status sent = sender.add(new_line(survey, plan, listed, next--)); !sent) return sent;
+    }
+  }
+  if (Status sent = sender.flush(); !sent) return sent;
+  for (const Listed& listed : additions) {
+    if (plan.is_from_before(listed.place)) continue;
+    const auto& [period, number] = listed.place;
+    auto& next = next_up.try_emplace(period, first_free(survey, plan, period)).first->second;
+    // A number below `next` replaces one that an earlier run has recorded as lost.
+    for (std::uint64_t each = std::min(next, number); each <= number; ++each) {
+      if (Status sent = sender.add(new_line(survey, plan, listed, each)); !sent) return sent;
+    }
+    next = std::max(next, number + 1);
+  }
+  return sender.flush();
+}
+
+series::Void void_for(const Survey& survey, const std::string& reference,
+                      const std::string& fingerprint) {
+  return {survey.summary().name, reference, survey.list.reasons.at(reference), "", fingerprint};
+}
+
+}  // namespace
+
+Status carry_out(const Survey& survey, const Plan& plan, SeriesClient& client, Progress& progress) {
+  const std::string& name = survey.summary().name;
+  // An older log format has no imports, but would allow the continuations.
+  if (plan.source == series::Source::kImport && !plan.continuations.empty()) {
+    const series::Insert nothing{name, plan.continuations.begin()->first, plan.source, {}};
+    if (Status allowed = client.change(nothing); !allowed) return allowed;
+  }
+  for (const auto& [period, last] : plan.continuations) {
+    if (Status done = client.change(series::Continue{name, period, last}); !done) return done;
+  }
+  LineSender sender(client, name, plan.source, progress, plan.documents + plan.skipped);
+  if (Status added = send_additions(survey, plan, sender); !added) return added;
+  // A void must repeat the register's fingerprint. An older log format has dropped the list's.
+  Status voided;
+  const Status found = client.find_all(name, plan.voids, [&](const series::Document& known) {
+    if (voided) voided = client.change(void_for(survey, known.reference, known.fingerprint));
+  });
+  return found ? voided : found;
+}
+
+Status void_unnumbered(const Survey& survey, const Plan& plan, SeriesClient& client) {
+  for (const std::string& reference : plan.unnumbered_voids) {
+    if (Status voided = client.change(void_for(survey, reference, "")); !voided) return voided;
+  }
+  return {};
+}
+
+}  // namespace ticketd::cli

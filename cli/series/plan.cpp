@@ -1,0 +1,294 @@
+#include "cli/series/plan.h"
+
+#include <algorithm>
+#include <unordered_map>
+#include <utility>
+
+#include "services/series/text/words.h"
+
+namespace ticketd::cli {
+namespace {
+
+/// Each skipped number takes a line of the register, so more are refused.
+constexpr std::uint64_t kSkippedMax = 1'000'000;
+
+/// The steps of plan_import() and plan_resume(). Every contradiction is found here.
+struct Planner {
+  const Survey& survey;
+  std::size_t named_max;
+  Plan plan;
+  const PackedList& lines = survey.list.documents;
+  /// The position in `lines` of each added reference.
+  std::unordered_map<std::string, std::size_t> added{};
+
+  void contradict(Objection objection) {
+    if (++plan.contradiction_count <= named_max)
+      plan.contradictions.push_back(std::move(objection));
+  }
+  void contradict(std::string_view kind, const Listed& listed, const std::string& predicate) {
+    contradict({kind, survey.on_line(listed) + predicate, listed.line});
+  }
+  void contradict_reference(std::string_view kind, const Listed& listed, const std::string& has) {
+    contradict({kind, series::in_single_quotes(listed.reference) + " has " + has, listed.line});
+  }
+
+  bool has_lines(const std::string& label) const {
+    const series::Period& period = survey.period(label);
+    return !period.counts.is_empty() || period.contents.gaps > 0;
+  }
+
+  void continue_after(const Listed& listed) {
+    const auto& [period, number] = listed.place;
+    if (number < first_free(survey, plan, period)) return;
+    if (has_lines(period)) {
+      contradict("not-from-before", listed,
+                 " cannot be from before ticketd, which has issued lower numbers");
+    }
+    plan.continuations[period] = number;
+  }
+
+  /// Calls `on_missing` for each line that the register lacks, with its position.
+  void settle_mismatches(const std::function<void(const Listed&, std::size_t)>& on_missing) {
+    for (const auto& [kind, position, registered] : survey.mismatches) {
+      const Listed listed = lines[position];
+      if (kind == Difference::Kind::kUnknown) {
+        on_missing(listed, position);
+      } else if (kind == Difference::Kind::kVoidOnlyInList) {
+        void_number(listed.reference, listed.place.period, registered);
+      } else if (kind == Difference::Kind::kOtherReference) {
+        const series::Document other{.reference = registered};
+        contradict({"two-references", Difference{kind, &listed, &other}.text(survey.numbering),
+                    listed.line});
+      } else {
+        const Listed twin = lines[position - 1];
+        const std::string twice = Difference{kind, &listed, nullptr, &twin}.text(survey.numbering);
+        contradict({"issued-and-void", twice + ", and only one of them is void", listed.line});
+      }
+    }
+  }
+
+  /// Returns how many numbers lie between the planned end of the period and this place.
+  std::uint64_t skipped_by(const series::Place& place) const {
+    std::uint64_t next = first_free(survey, plan, place.period);
+    if (!plan.additions.empty()) {
+      const series::Place previous = lines.place(plan.additions.back());
+      if (previous.period == place.period) next = std::max(next, previous.number + 1);
+    }
+    return place.number - std::min(place.number, next);
+  }
+
+  void add(const Listed& listed, std::size_t position) {
+    plan.skipped += skipped_by(listed.place);
+    if (plan.additions.empty() || lines.place(plan.additions.back()) != listed.place) {
+      plan.additions.push_back(position);
+    } else if (const Listed twin = lines[plan.additions.back()]; twin.reference.empty()) {
+      // A line without a reference sorts first, and has counted the number as skipped.
+      plan.additions.back() = position;
+      --plan.skipped;
+    } else {
+      return contradict("two-references", listed,
+                        " has another reference on line " + std::to_string(twin.line));
+    }
+    if (listed.reference.empty()) {
+      ++plan.skipped;
+    } else if (const auto [other, is_new] = added.emplace(listed.reference, position); !is_new) {
+      contradict_reference(
+          "two-numbers", listed,
+          "both " + survey.on_line(lines[other->second]) + " and " + survey.on_line(listed));
+    }
+  }
+
+  /// Each number from the lowest imported one up to the last one from before ticketd gets a line.
+  void count_gaps_from_before() {
+    std::optional<std::string> period;
+    for (const std::size_t position : plan.additions) {
+      const series::Place place = lines.place(position);
+      if (!plan.is_from_before(place)) continue;
+      const bool is_lowest = std::exchange(period, place.period) != place.period;
+      const std::uint64_t above = plan.before.at(place.period) - place.number;
+      plan.skipped =
+          is_lowest ? std::min(plan.skipped, series::kNumberMax) + above : plan.skipped - 1;
+    }
+  }
+
+  void check_addition(const Listed& listed) {
+    const series::Document line = new_line(survey, plan, listed, listed.place.number);
+    const series::Summary& summary = survey.summary();
+    if (summary.closed || survey.period(line.period).closed) {
+      contradict("period-closed", listed, " cannot be added, because its period is closed");
+    } else if (listed.is_bare &&
+               (!summary.earlier.empty() || line.text.find("??") != std::string::npos)) {
+      contradict("ambiguous-text", listed, " could have had several texts: write its whole text");
+    } else if (const Status fits = check_fit(line, survey.numbering, survey.shown.now_s); !fits) {
+      contradict("unfit", listed, fits.error().message);
+    }
+  }
+
+  void check_references() {
+    if (survey.known.empty()) return;
+    for (const Listed& listed : lines.at(plan.additions)) {
+      const auto known = survey.known.find(listed.reference);
+      if (known == survey.known.end()) continue;
+      const std::string& text = known->second.text;
+      const Listed first = lines[added.at(listed.reference)];
+      contradict_reference(text.empty() ? "issued-and-void" : "two-numbers", first,
+                           survey.on_line(first) + ", but in the register it " +
+                               (text.empty() ? "is void" : "has " + text));
+    }
+  }
+
+  void void_number(const std::string& reference, const std::string& period,
+                   const std::string& text) {
+    if (survey.period(period).closed) {
+      contradict({"period-closed", text + " is void only in the list, but its period is closed"});
+    }
+    plan.voids.push_back(reference);
+  }
+
+  /// The register may have a number for such a reference, which the application never saw.
+  void settle_unnumbered_voids() {
+    const std::set<std::string>& all = survey.list.unnumbered_voids;
+    std::set<std::string_view> left(all.begin(), all.end());
+    for (const Listed& listed : lines.all()) {
+      if (left.erase(listed.reference) == 0 || listed.state == series::State::kVoid) continue;
+      contradict_reference("issued-and-void", listed,
+                           survey.on_line(listed) + ", but another line says that it is void");
+    }
+    for (const std::string_view reference : left) {
+      if (const auto known = survey.known.find(std::string(reference));
+          known == survey.known.end()) {
+        plan.unnumbered_voids.emplace_back(reference);
+      } else if (known->second.state != series::State::kVoid) {
+        void_number(known->first, known->second.period, known->second.text);
+      }
+    }
+  }
+
+  Plan finish() {
+    for (const Listed& listed : lines.at(plan.additions)) check_addition(listed);
+    check_references();
+    settle_unnumbered_voids();
+    plan.documents = added.size();
+    return std::move(plan);
+  }
+};
+
+/// A column with a future date has another meaning, such as the day on which a payment is due.
+std::optional<Error> bad_details_in(const Survey& survey) {
+  if (survey.list.bad_details || uses_details(survey.shown)) return survey.list.bad_details;
+  for (const Listed& listed : survey.list.documents.all()) {
+    if (listed.date &&
+        !check_not_future(survey.summary().definition, *listed.date, survey.shown.now_s)) {
+      return Error{survey.on_line(listed) + " has a date in the future"};
+    }
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+Plan plan_import(const Survey& survey, std::size_t named_max) {
+  Planner planner{survey, named_max, {.source = series::Source::kImport}};
+  Plan& plan = planner.plan;
+  // A period without documents is first continued after its highest number. So no take can get one
+  // of the old numbers, even if the import is interrupted.
+  for (const Listed& listed : survey.list.documents.all()) {
+    if (!planner.has_lines(listed.place.period)) planner.continue_after(listed);
+  }
+  plan.before = plan.continuations;
+  plan.before.insert(survey.before.begin(), survey.before.end());
+  planner.settle_mismatches([&](const Listed& listed, std::size_t position) {
+    if (listed.state != series::State::kBefore) planner.add(listed, position);
+    if (listed.state == series::State::kVoid) ++plan.void_documents;
+  });
+  if (survey.not_compared > 0) {
+    const std::string start = std::to_string(survey.summary().definition.start);
+    planner.contradict({"below-start", std::to_string(survey.not_compared) +
+                                           " numbers are below the start of the series, " + start +
+                                           ": leave them out, or declare a lower start"});
+  }
+  planner.count_gaps_from_before();
+  if (plan.skipped > kSkippedMax) {
+    planner.contradict({"too-many-skipped", "more than " + std::to_string(kSkippedMax) +
+                                                " numbers would be recorded as gaps"});
+  }
+  return planner.finish();
+}
+
+Plan plan_resume(const Survey& survey, std::size_t named_max) {
+  Planner planner{survey, named_max, {.bad_details = bad_details_in(survey)}};
+  Plan& plan = planner.plan;
+  for (const Listed& listed : survey.list.documents.all()) {
+    if (listed.state == series::State::kBefore) planner.continue_after(listed);
+  }
+  planner.settle_mismatches([&](const Listed& listed, std::size_t position) {
+    const auto& [period, number] = listed.place;
+    if (plan.continuations.contains(period) && number <= plan.continuations.at(period)) return;
+    const std::uint64_t lost = planner.skipped_by(listed.place);
+    if (lost > 0 && plan.skipped + lost > kSkippedMax) {
+      const std::string& name = survey.summary().name;
+      return planner.contradict(
+          "too-many-skipped", listed,
+          " would leave more than " + std::to_string(kSkippedMax) +
+              " numbers lost. If another system issued them, first run " +
+              series::command_for("continue", name, " LAST", series::period_option(period)));
+    }
+    planner.add(listed, position);
+    if (listed.state == series::State::kVoid) plan.voids.push_back(listed.reference);
+  });
+  return planner.finish();
+}
+
+std::uint64_t first_free(const Survey& survey, const Plan& plan, const std::string& period) {
+  const NumberByPeriod& last =
+      plan.continuations.contains(period) ? plan.continuations : survey.last;
+  return last.contains(period) ? last.at(period) + 1 : survey.summary().definition.start;
+}
+
+series::Document new_line(const Survey& survey, const Plan& plan, const Listed& listed,
+                          std::uint64_t number) {
+  using series::State;
+  const series::Numbering& numbering = survey.numbering;
+  const bool is_import = plan.source == series::Source::kImport;
+  series::Document line{.state = is_import ? State::kGap : State::kLost,
+                        .period = listed.place.period,
+                        .number = number};
+  if (number != listed.place.number) {
+    line.text = numbering.text(line.period, number, {.format = listed.imprint.format});
+    if (listed.imprint.format == numbering.current_format()) return line;
+    // The neighbor's format may give a text that a newer format prints for another number.
+    const std::optional<series::PrintedNumber> printed = numbering.read(line.text);
+    if (!printed || printed->place != series::Place{line.period, number}) {
+      line.text = numbering.text(line.period, number, {.format = numbering.current_format()});
+    }
+    return line;
+  }
+  line.text = listed.text(numbering);
+  if (listed.state == State::kGap) line.state = State::kGap;
+  if (listed.reference.empty()) return line;
+  line.reference = listed.reference;
+  line.state = is_import && listed.state == State::kVoid ? State::kVoid : State::kIssued;
+  if (line.state == State::kVoid) line.reason = survey.list.reasons.at(listed.reference);
+  if (plan.bad_details) return line;
+  line.date = listed.date.value_or(line.date);
+  line.fingerprint = listed.fingerprint.value_or("");
+  return line;
+}
+
+std::map<std::string, std::string> last_numbers(const Survey& survey, const Plan& plan) {
+  const series::Numbering& numbering = survey.numbering;
+  std::map<std::string, std::string> last;
+  for (const auto& [period, number] : plan.continuations) {
+    last[period] = numbering.text(period, number, {.format = numbering.current_format()});
+  }
+  // An import continues a period after its highest number.
+  const std::uint64_t continued = plan.source == series::Source::kImport ? 1 : 0;
+  for (const Listed& added : survey.list.documents.at(plan.additions)) {
+    const auto& [period, number] = added.place;
+    if (number + continued >= first_free(survey, plan, period))
+      last[period] = added.text(numbering);
+  }
+  return last;
+}
+
+}  // namespace ticketd::cli

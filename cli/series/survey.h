@@ -1,0 +1,64 @@
+// What `series import` and `series resume` fetch of a register before they plan.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <string>
+
+#include "cli/series/comparison.h"
+
+namespace ticketd::cli {
+
+using NumberByPeriod = std::map<std::string, std::uint64_t>;
+
+/// A register, reduced to where it differs from a list. Its size depends only on the list.
+struct Survey {
+  /// A Difference that a plan must settle or refuse.
+  struct Mismatch {
+    Difference::Kind kind;
+    std::size_t position;
+    /// The register's reference for kOtherReference, and its text for kVoidOnlyInList.
+    std::string registered{};
+  };
+  /// Differences that are only counted, and a description of the first one.
+  struct Tally {
+    std::uint64_t count = 0;
+    std::string first{};
+  };
+  /// The register's document for a reference. The text is empty if it has no number.
+  struct Known {
+    std::string period, text;
+    series::State state;
+  };
+
+  /// Call this for each difference, in the order of the register.
+  void note(const Difference& difference);
+  /// Returns the references that must be looked up for `known`.
+  std::vector<std::string> new_references() const;
+
+  const series::Summary& summary() const { return shown.series.front(); }
+  /// Returns an empty period if the register lacks it.
+  const series::Period& period(const std::string& label) const;
+  std::string on_line(const Listed& listed) const;
+
+  const SeriesList& list;
+  series::Outcome shown;
+  series::Numbering numbering{summary().definition, summary().earlier};
+  /// The register's last numbers, and its last numbers from before ticketd.
+  NumberByPeriod last{}, before{};
+  std::deque<Mismatch> mismatches{};
+  std::map<std::string, Known> known{};
+  Tally changed{}, listed_twice{}, unused{};
+  std::uint64_t void_but_used = 0, unlisted_voids = 0, not_compared = 0;
+  /// For each period whose list ends before its register: the text of its last issued number.
+  std::map<std::string, std::string> unused_last{};
+};
+
+/// Calls its argument with each line of a register, in order.
+using RegisterScan = std::function<Status(const std::function<void(const series::Document&)>&)>;
+
+/// Fills in all but `known`, in one pass. `observe` sees each difference, unless it is null.
+Status compare(Survey& survey, series::Source source, const RegisterScan& scan,
+               const RegisterComparison::Report& observe = nullptr);
+
+}  // namespace ticketd::cli

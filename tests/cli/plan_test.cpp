@@ -1,0 +1,176 @@
+// The plans of `series import` and `series resume`, without a cluster.
+#include "cli/series/plan.h"
+
+#include <doctest/doctest.h>
+
+#include <algorithm>
+#include <sstream>
+
+namespace ticketd::cli {
+namespace {
+
+enum class Condition : std::uint8_t { kOpen, kPaused, kClosed, kOrdered, kStartsAtFive };
+
+struct PlanCase {
+  /// A character for each number: its reference, which is uppercase if void, or ? if it is lost. A
+  /// leading digit is the last number from before ticketd.
+  std::string registered;
+  /// Lines of reference, number, state and date. Empty cells at the end may be left out.
+  std::string listed;
+  /// The kinds of the contradictions after "!", or else the steps, and the doubts after "?".
+  std::string expected;
+  Condition condition = Condition::kOpen;
+};
+
+std::vector<series::Document> register_of(const PlanCase& given) {
+  std::vector<series::Document> lines;
+  std::uint64_t number = 0;
+  for (const char each : given.registered) {
+    series::Document& line = lines.emplace_back();
+    ++number;
+    if (each <= '9') {
+      line.state = series::State::kBefore;
+      number = static_cast<std::uint64_t>(each - '0');
+    } else if (each == '?') {
+      line.state = series::State::kLost;
+    } else {
+      line.state = each <= 'Z' ? series::State::kVoid : series::State::kIssued;
+      line.reference.push_back(static_cast<char>(std::tolower(each)));
+    }
+    line.number = number;
+    line.text = std::to_string(number);
+  }
+  return lines;
+}
+
+series::Outcome shown_of(const PlanCase& given) {
+  series::Summary summary{.name = "s", .is_paused = given.condition == Condition::kPaused};
+  summary.definition.has_ordered_dates = given.condition == Condition::kOrdered;
+  if (given.condition == Condition::kStartsAtFive) summary.definition.start = 5;
+  if (given.condition == Condition::kClosed) summary.closed.emplace();
+  series::Outcome shown{.now_s = 1'800'000'000};
+  for (const series::Document& line : register_of(given)) {
+    if (!line.reference.empty()) ++summary.counts.issued;
+    shown.periods = {{"", *line.number, line.text, summary.counts, {}, summary.closed}};
+  }
+  shown.series = {summary};
+  return shown;
+}
+
+DocumentList list_of(const PlanCase& given) {
+  std::string csv = "reference,number,state,date\n";
+  std::istringstream words(given.listed);
+  for (std::string line; words >> line;) {
+    while (std::ranges::count(line, ',') < 3) line += ',';
+    csv += line + "\n";
+  }
+  ListRules rules;
+  rules.add(shown_of(given).series);
+  return *parse_documents(csv, rules);
+}
+
+Survey survey_of(const PlanCase& given, const DocumentList& list, series::Source source) {
+  const std::vector<series::Document> lines = register_of(given);
+  Survey survey{list.series.at("s"), shown_of(given)};
+  const auto scan = [&lines](const auto& on_line) {
+    std::ranges::for_each(lines, on_line);
+    return Status();
+  };
+  REQUIRE(compare(survey, source, scan).ok());
+  for (const std::string& reference : survey.new_references()) {
+    const auto found = std::ranges::find(lines, reference, &series::Document::reference);
+    if (found != lines.end()) survey.known[reference] = {"", found->text, found->state};
+  }
+  return survey;
+}
+
+std::string outline_of(const Survey& survey, const Plan& plan) {
+  std::ostringstream out;
+  for (const Objection& each : plan.contradictions) out << " !" << each.kind;
+  if (plan.contradiction_count > 0) return out.str().substr(1);
+  for (const auto& each : plan.continuations) out << " continue:" << each.second;
+  for (const Listed& each : survey.list.documents.at(plan.additions)) {
+    out << ' ' << each.reference << '=' << each.place.number;
+  }
+  if (plan.skipped > 0) out << " skip:" << plan.skipped;
+  for (const std::string& each : plan.voids) out << " void:" << each;
+  for (const std::string& each : plan.unnumbered_voids) out << " bar:" << each;
+  if (plan.bad_details) out << " undated";
+  for (const Objection& each : doubts_about(survey, plan, true)) out << " ?" << each.kind;
+  return out.str().erase(0, 1);
+}
+
+void check_plans(series::Source source, const std::vector<PlanCase>& cases) {
+  const auto make_plan = source == series::Source::kImport ? plan_import : plan_resume;
+  for (const PlanCase& each : cases) {
+    CAPTURE(each.registered);
+    CAPTURE(each.listed);
+    const DocumentList list = list_of(each);
+    const Survey survey = survey_of(each, list, source);
+    CHECK(outline_of(survey, make_plan(survey, kNamedMax)) == each.expected);
+  }
+}
+
+TEST_CASE("import and resume refuse the same contradictions") {
+  const std::vector<PlanCase> cases{{"a", "b,1", "!two-references"},
+                                    {"a", "b,2 c,2", "!two-references"},
+                                    {"a", "a,2", "!two-numbers"},
+                                    {"a", "b,2 b,3", "!two-numbers"},
+                                    {"a", "a,1 a,1,void", "!issued-and-void"},
+                                    {"a", "a,1 a,,void", "!issued-and-void"},
+                                    {"a", "b,1000003", "!too-many-skipped"},
+                                    {"a", "b,2", "!period-closed", Condition::kClosed},
+                                    {"a", "a,1,void", "!period-closed", Condition::kClosed},
+                                    {"a", "a,,void", "!period-closed", Condition::kClosed},
+                                    {"a", "b,2,,2099-01-01", "!unfit", Condition::kOrdered},
+                                    {"ab", "b,1 a,3", "!two-references !two-numbers"}};
+  check_plans(series::Source::kImport, cases);
+  check_plans(series::Source::kList, cases);
+}
+
+TEST_CASE("an import continues an unused period, and fills in the numbers from before ticketd") {
+  const std::vector<PlanCase> cases{
+      {"", "a,3 b,6,void", "continue:6 a=3 b=6 skip:2"},
+      {"5c", "a,2 b,3", "a=2 b=3 skip:2"},
+      {"5", "a,4 b,7", "continue:7 a=4 b=7 skip:2"},
+      {"ab", "a,1 b,2", ""},
+      {"a", "b,3", "b=3 skip:1 ?extends-series"},
+      {"a", "a,1,void", "void:a ?new-voids"},
+      {"", "a,1 b,24", "continue:24 a=1 b=24 skip:22"},
+      {"", "a,1 b,25", "continue:25 a=1 b=25 skip:23 ?many-skipped"},
+      {"", "a,4 b,5", "!below-start", Condition::kStartsAtFive},
+      {"", "a,1", "continue:1 a=1 ?dates-missing", Condition::kOrdered},
+      {"", "a,1,,2020-02-02 b,2,,2020-02-01", "continue:2 a=1 b=2 ?date-out-of-order",
+       Condition::kOrdered}};
+  check_plans(series::Source::kImport, cases);
+}
+
+TEST_CASE("resume adds what the register has lost, and doubts a list that looks incomplete") {
+  const std::vector<PlanCase> cases{
+      {"a", "a,1 b,4,void", "b=4 skip:2 void:b", Condition::kPaused},
+      {"a", "a,1 ,2", "=2 skip:1", Condition::kPaused},
+      {"a", "a,1 ,2 b,2", "b=2 ?listed-twice", Condition::kPaused},
+      {"aB", "a,,void b,,void c,,void", "void:a bar:c", Condition::kPaused},
+      {"5c", "a,2 c,6", "", Condition::kPaused},
+      {"", "a,1,,2099-01-01", "a=1 undated", Condition::kPaused},
+      {"abc", "b,2 c,3", "", Condition::kPaused},
+      {"abc", "a,1 b,2", "?list-ends-early", Condition::kPaused},
+      {"abc", "c,3", "?list-lacks-numbers", Condition::kPaused},
+      {"a?c", "b,2", "b=2"},
+      {"a", "b,2", "b=2 ?extends-series"},
+      {"a", "b,,void", "bar:b ?new-voids"}};
+  check_plans(series::Source::kList, cases);
+}
+
+TEST_CASE("neither a long register nor many contradictions make a survey or a plan grow") {
+  const PlanCase given{"abcdefgh", "x,1 y,2 z,3", ""};
+  const DocumentList list = list_of(given);
+  const Survey survey = survey_of(given, list, series::Source::kList);
+  CHECK(survey.mismatches.size() == 3);
+  const Plan plan = plan_resume(survey, 2);
+  CHECK(plan.contradictions.size() == 2);
+  CHECK(plan.contradiction_count == 3);
+}
+
+}  // namespace
+}  // namespace ticketd::cli
