@@ -27,7 +27,7 @@ ticketd_library(cli COLD
           rpc/membership.cpp
           series/commands_check.cpp series/commands_close.cpp series/commands_resume.cpp
           series/commands_series.cpp series/comparison.cpp series/document_list.cpp
-          series/doubts.cpp series/execution.cpp series/plan.cpp series/survey.cpp
+          series/doubts.cpp series/execution.cpp series/plan.cpp series/survey.cpp series/json_report.cpp
           series/line_sender.cpp series/list_cells.cpp series/list_columns.cpp series/list_text.cpp
           series/packed_list.cpp series/register_file.cpp series/series_client.cpp
   LINKS cli_options copy load server status net tls store raft services ticket lock series base spdlog::spdlog)

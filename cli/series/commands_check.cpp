@@ -5,6 +5,7 @@
 #include "cli/progress.h"
 #include "cli/series/commands_series.h"
 #include "cli/series/comparison.h"
+#include "cli/series/json_report.h"
 #include "server/run.h"
 
 namespace ticketd::cli {
@@ -34,9 +35,16 @@ class SeriesCheck {
                  ". After a recovery, `resume` needs canceled documents too: export them with the "
                  "columns state and reason");
     }
+    json_.ending = JsonReport::Ending::kDone;
+    json_.counts = {{"register", registered_},
+                    {"list", listed_},
+                    {"not_compared", from_before_},
+                    {"ignored", ignored_},
+                    {"unlisted_voids", unlisted_voids_}};
     return report();
   }
   bool has_differences() const { return found_ > 0; }
+  const JsonReport& json() const { return json_; }
 
  private:
   Status compare(const std::string& name, const SeriesList& list) {
@@ -50,6 +58,7 @@ class SeriesCheck {
       const bool is_ignored = is_too_recent(found);
       ++(is_ignored ? ignored_ : found_);
       if (is_ignored) return;
+      if (command_.json) return json_.add_difference(name, found, numbering);
       lines_ += prefix + found.text(numbering) + "\n";
     });
     Status read = client_.for_register(*shown, rules_.period, [&](const auto& page) {
@@ -102,6 +111,7 @@ class SeriesCheck {
   std::uint64_t registered_ = 0, listed_ = 0, from_before_ = 0, unlisted_voids_ = 0;
   std::uint64_t found_ = 0, ignored_ = 0;
   std::string lines_;
+  JsonReport json_;
 };
 
 }  // namespace
@@ -109,7 +119,9 @@ class SeriesCheck {
 int check_series(const SeriesCommand& command, SeriesClient& client) {
   SeriesCheck check(command, client);
   const Result<std::string> text = check.run();
-  const int printed = text ? print(*text) : fail(text.error());
+  const int printed = command.json ? check.json().finish(text)
+                      : text       ? print(*text)
+                                   : fail(text.error());
   return check.has_differences() ? server::kExitError : printed;
 }
 

@@ -13,6 +13,7 @@
 #include "cli/console.h"
 #include "cli/progress.h"
 #include "cli/series/commands_series.h"
+#include "cli/series/json_report.h"
 #include "cli/series/plan.h"
 #include "services/series/text/views.h"
 #include "services/series/text/words.h"
@@ -40,12 +41,17 @@ class Insertion {
     const Status prepared = ends_operators_pause ? Status() : prepare();
     if (!prepared) return Error{"nothing was changed: " + prepared.error().message};
     print_doubts();
+    json_.ending =
+        command_.dry_run ? JsonReport::Ending::kDryRun : JsonReport::Ending::kUnconfirmed;
     if (command_.dry_run) return "dry run, nothing was changed\n" + plans_text();
     if (Status agreed = confirm(); !agreed) return agreed.error();
+    json_.ending = JsonReport::Ending::kIncomplete;
     const Result<std::string> done =
         ends_operators_pause ? end_operators_pause(command_.name) : execute();
+    if (done) json_.ending = JsonReport::Ending::kDone;
     return done ? plans_text() + *done : done;
   }
+  const JsonReport& json() const { return json_; }
 
  private:
   Status prepare() {
@@ -76,8 +82,11 @@ class Insertion {
     if (list.bad_details && (is_import_ || uses_details(*shown))) return *list.bad_details;
     Survey survey{list, *std::move(shown)};
     const auto scan = [&](const auto& on_line) { return client_.for_lines(survey.shown, on_line); };
+    const auto observe = [&](const Difference& found) {
+      if (command_.json) json_.add_difference(name, found, survey.numbering);
+    };
     const auto source = is_import_ ? series::Source::kImport : series::Source::kList;
-    if (Status read = compare(survey, source, scan); !read) return read.error();
+    if (Status read = compare(survey, source, scan, observe); !read) return read.error();
     const Status found = client_.find_all(name, survey.new_references(), [&](const auto& known) {
       survey.known[known.reference] = {known.period, known.text, known.state};
     });
@@ -86,19 +95,21 @@ class Insertion {
   }
 
   Status plan_all() {
-    const std::size_t named_max = kNamedMax;
+    const std::size_t named_max = command_.json ? SIZE_MAX : kNamedMax;
     Progress progress;
     Status verdict;
     for (const auto& [name, list] : list_.series) {
       Result<Survey> survey = fetch(name, list);
       if (!survey) return Error{prefix(name) + survey.error().message};
       Plan plan = is_import_ ? plan_import(*survey, named_max) : plan_resume(*survey, named_max);
+      if (command_.json) json_.add_plan(*survey, plan);
       if (plan.contradiction_count > 0) {
         std::string text =
             "the list has contradictions (" + std::to_string(plan.contradiction_count) + "):";
         for (const auto& each : plan.contradictions | std::views::take(kNamedMax))
           text += "\n  " + each.text;
         if (verdict) verdict = Error{prefix(name) + text};
+        if (command_.json) continue;
         break;
       }
       if (const auto& bad = plan.bad_details) {
@@ -106,16 +117,21 @@ class Insertion {
       }
       for (const Objection& each : doubts_about(*survey, plan, list_.has_states)) {
         doubts_.push_back(prefix(name) + each.text);
+        json_.add_doubt(name, each);
       }
       added_ += plan.documents;
       plans_.emplace_back(*std::move(survey), std::move(plan));
       progress.show("compared", plans_.size(), summaries_.size(), "series");
     }
+    if (!verdict) json_.ending = JsonReport::Ending::kContradicted;
     return verdict;
   }
 
   /// Doubts about the whole list come before those about one series.
-  void doubt(const Objection& objection) { doubts_.push_front(objection.text); }
+  void doubt(const Objection& objection) {
+    doubts_.push_front(objection.text);
+    json_.add_doubt("", objection);
+  }
 
   void doubt_missing_list() {
     if (paused_.empty()) return;
@@ -236,6 +252,7 @@ class Insertion {
       const auto resumed = is_for_all_ ? client_.ask(series::EndAllRecoveryPauses{})
                                        : client_.ask(series::EndRecoveryPause{command_.name});
       if (!resumed) return stopped(paused, resumed.error());
+      if (resumed->verdict == series::Verdict::kDone) json_.has_changes = true;
     }
     for (const auto& [survey, plan] : plans_) {
       const Status voided = void_unnumbered(survey, plan, client_);
@@ -254,6 +271,7 @@ class Insertion {
   Result<std::string> end_operators_pause(const std::string& name) {
     const Result<series::Outcome> ended = client_.ask(series::SetOperatorPause{name, false});
     if (!ended) return ended.error();
+    if (ended->verdict == series::Verdict::kDone) json_.has_changes = true;
     return line_for(ended->series.front());
   }
 
@@ -278,6 +296,7 @@ class Insertion {
   std::deque<std::pair<Survey, Plan>> plans_;
   std::uint64_t added_ = 0;
   std::deque<std::string> doubts_;
+  JsonReport json_;
 };
 
 }  // namespace
@@ -285,6 +304,7 @@ class Insertion {
 int import_or_resume(const SeriesCommand& command, SeriesClient& client) {
   Insertion insertion(command, client);
   const Result<std::string> text = insertion.run();
+  if (command.json) return insertion.json().finish(text);
   return text ? print(*text) : fail(text.error());
 }
 

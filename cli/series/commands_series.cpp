@@ -8,6 +8,7 @@
 #include "cli/commands/table_line.h"
 #include "cli/console.h"
 #include "cli/rpc/local_node.h"
+#include "cli/series/json_report.h"
 #include "server/run.h"
 #include "services/series/checks.h"
 #include "services/series/numbering/numbering.h"
@@ -187,6 +188,9 @@ int change_series(const SeriesCommand& command, SeriesClient& client,
 int run_series(const SeriesCommand& command, RpcClient& rpc) {
   Result<Addresses> contacts = contacts_of(command.target);
   using enum SeriesAction;
+  const bool has_report =
+      command.action == kCheck || command.action == kImport || command.action == kResume;
+  if (!contacts && command.json && has_report) return JsonReport().finish(contacts.error());
   if (!contacts) return fail(contacts.error());
   SeriesClient client(rpc, *std::move(contacts), command.target.timeout);
   switch (command.action) {

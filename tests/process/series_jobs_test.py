@@ -1,11 +1,13 @@
 #!/usr/bin/python3
 """What a job needs from the commands that read a list."""
 
+import json
 import os
 import socket
 import subprocess
 import unittest
 
+from support.faulty_proxy import Fault, ProxiedCommand
 from support.harness import main, wait_until
 from support.node import spawn
 from support.series_case import SeriesTest
@@ -60,6 +62,66 @@ class Jobs(SeriesTest):
                 with spawn(words, under=AS_NOBODY, stdin=stdin, cwd="/") as process:
                     out, err = process.communicate(text, timeout=60)
                 self.assertIn(b"differences: 0", out, err)
+
+    def report(self, expected, action, lines, *options):
+        """Returns the JSON. `expected` is the exit code, the outcome and the field `changed`."""
+        file = [] if lines is None else [self.write(self.node, HEADER + lines)]
+        answer = self.series(self.node, action, *file, "-o", "json", *options)
+        report = json.loads(answer.out)
+        self.assertEqual(expected, (answer.code, report["outcome"], report["changed"]), answer)
+        self.assertIn(report["error"] or "", answer.err)
+        return report
+
+    def test_check_names_each_difference_with_both_sides(self):
+        self.take_all(self.node, [*"abcde", "f?fingerprint=old"])
+        self.assert_exit(0, self.series(self.node, "void", "c", "--reason", "no"))
+        lines = "x,2,,\nc,3,,\nd,4,void,\ne,5,,\ne,5,,\nf,6,,new\ng,7,,\n"
+        found = self.report((1, "done", False), "check", lines, "--ignore-last", 0)["differences"]
+        self.assertEqual(
+            [("issued-but-unused", None, "a"), ("used-for-another-reference", 2, "b"),
+             ("void-but-used", 3, "c"), ("void-only-in-list", 4, "d"), ("listed-twice", 6, None),
+             ("changed", 7, "f"), ("used-but-unknown", 8, None)],
+            [(each["kind"], each["list"] and each["list"]["line"],
+              each["register"] and each["register"]["reference"]) for each in found])
+        self.assertEqual(5, found[4]["twin"]["line"])
+        self.assertEqual({"line": 7, "number": "6", "text": "6", "period": None, "reference": "f",
+                          "state": "issued", "fingerprint": "new"}, found[5]["list"])
+        self.assertEqual(5, self.report((0, "done", False), "check", "")["counts"]["ignored"])
+        self.report((1, "failed", False), "check", "a,one,,\n")
+
+    def test_an_import_reports_each_way_in_which_it_ends(self):
+        lines = "a,1,,\nb,50,void,\n"
+        self.report((1, "failed", False), "import", "a,one,,\n")
+        planned = self.report((0, "dry-run", False), "import", lines, "--dry-run")
+        self.assertEqual([{"series": self.name, "documents": 2, "voids": 1, "skipped": 48,
+                           "periods": [{"period": None, "last_text": "50"}],
+                           "ignores_details": False}], planned["plans"])
+        doubts = self.report((1, "unconfirmed", False), "import", lines)["doubts"]
+        self.assertEqual(["many-skipped"], [each["kind"] for each in doubts])
+        self.report((0, "done", True), "import", lines, "--yes")
+        self.report((0, "done", False), "import", lines)
+
+    def test_resume_says_whether_it_has_ended_a_pause(self):
+        for lines in (None, ""):
+            self.assert_exit(0, self.series(self.node, "pause"))
+            self.report((0, "dry-run", False), "resume", lines, "--dry-run")
+            self.report((0, "done", True), "resume", lines)
+            self.report((0, "done", False), "resume", lines)
+        words = ["series", "resume", self.name, "-o", "json"]
+        lost = ProxiedCommand(self.node, words, [Fault.REQUEST_LOST] * 20, timeout_ms=500).answer()
+        report = json.loads(lost.out)
+        self.assertEqual((1, "incomplete", None), (lost.code, report["outcome"], report["changed"]))
+
+    def test_all_contradictions_of_all_series_are_reported(self):
+        self.assert_exit(0, self.node.ticketd("series", "create", "other"))
+        names = ["other", self.name]
+        file = self.write(self.node, "series,reference,number\n" + "".join(
+            f"{name},a,{number}\n" for name in names for number in range(1, 32)))
+        answer = self.node.ticketd("series", "resume", "--all", file, "-o", "json")
+        report = json.loads(answer.out)
+        self.assertEqual((1, "contradicted", []), (answer.code, report["outcome"], report["plans"]))
+        self.assertEqual([(name, "two-numbers") for name in names for _ in range(30)],
+                         [(each["series"], each["kind"]) for each in report["contradictions"]])
 
 
 if __name__ == "__main__":
