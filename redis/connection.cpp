@@ -36,6 +36,10 @@ void Connection::write_ready(std::string& out) {
   pipeline_.take_ready(out, server_.requests(connection_.transport()), connection_.batch_time());
 }
 
+void Connection::count_reply(std::string_view bytes) {
+  count_if_refusal(bytes, server_.requests(connection_.transport()));
+}
+
 void Connection::reply_error(std::string_view text) {
   reply([&](ReplyWriter& writer) { writer.error(text); });
 }

@@ -71,6 +71,9 @@ class Connection final : public serve::Protocol {
   void find_leader(LeaderCall& call);
 
  private:
+  /// Counts a reply that does not go through the pipeline.
+  void count_reply(std::string_view bytes);
+
   // --- serve::Protocol ---------------------------------------------------------------------------
   void set_certificate_names(const std::vector<std::string>& names) override {
     dispatcher_.principal().set_certificate_names(names);
@@ -117,8 +120,11 @@ class Connection final : public serve::Protocol {
 template <class Write>
 void Connection::reply(Write write) {
   if (pipeline_.empty()) {
-    ReplyWriter writer(connection_.output(), dispatcher_.session().protocol);
-    return write(writer);
+    std::string& out = connection_.output();
+    const std::size_t begin = out.size();
+    ReplyWriter writer(out, dispatcher_.session().protocol);
+    write(writer);
+    return count_reply(std::string_view(out).substr(begin));
   }
   std::string bytes;
   ReplyWriter writer(bytes, dispatcher_.session().protocol);

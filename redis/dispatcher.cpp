@@ -232,9 +232,8 @@ void Dispatcher::refuse(std::string_view text) {
 /// A client that pipelines its transaction does not see in time that its WATCH was refused.
 void Dispatcher::refuse(const Command& command, std::string_view text) {
   const auto now = client_.batch_time();
-  metrics::Requests& requests = server_.requests(client_.transport());
-  requests.answered({operation_of(command), metrics::Outcome::kRefused, now}, now);
-  requests.refused(name_in(text));
+  server_.requests(client_.transport())
+      .answered({operation_of(command), metrics::Outcome::kRefused, now}, now);
   if (command.id == CommandId::kWatch && transaction_ == nullptr) {
     if (!watches_) watches_ = std::make_shared<Watches>();
     watches_->give_up();

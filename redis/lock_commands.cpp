@@ -88,8 +88,10 @@ Result<bool> put_locks(Arguments pairs, const SetOptions& options, lock::Draft& 
       return false;
     }
     if (owner != nullptr && *owner != pairs[i + 1]) {
-      return Error{"ERR the lock " + std::string(pairs[i]) +
-                   " is held with a different token: use SET with NX, or break the lock with DEL"};
+      return Error{error_text(
+          Verdict::kLockHeld,
+          "the lock " + std::string(pairs[i]) +
+              " is held with a different token: use SET with NX, or break the lock with DEL")};
     }
   }
   for (std::size_t i = 0; i < pairs.size(); i += 2) {

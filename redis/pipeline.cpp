@@ -102,10 +102,7 @@ void Pipeline::count(const Slot& slot, metrics::Requests& requests,
                       slot.times - done);
     requests.refused(name_of(Verdict::kSequenceUsedUp), slot.times - done);
   }
-  const metrics::Outcome outcome = slot.counted.outcome;
-  if (outcome >= metrics::Outcome::kRefused && outcome != metrics::Outcome::kRedirected) {
-    requests.refused(name_in(slot.text), slot.times);
-  }
+  if (slot.state == Slot::State::kWritten) count_if_refusal(slot.text, requests, slot.times);
 }
 
 void Pipeline::take_ready(std::string& out, metrics::Requests& requests,

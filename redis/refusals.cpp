@@ -1,6 +1,6 @@
 #include "redis/refusals.h"
 
-#include <algorithm>
+#include <cstddef>
 
 namespace ticketd::redis {
 
@@ -9,16 +9,36 @@ std::string error_text(Verdict verdict, std::string_view message) {
          std::string(name_of(verdict)) + "]";
 }
 
-std::string_view name_in(std::string_view error) {
-  using services::VerdictRow;
-  if (error.starts_with('-')) error.remove_prefix(1);
-  const std::string_view ending = error.substr(error.rfind('[') + 1);
-  const auto rows = services::refusal_rows();
-  const auto row = std::ranges::find(rows, ending.substr(0, ending.find(']')), &VerdictRow::name);
-  if (row != rows.end()) return row->name;
-  return name_of(error.starts_with("CLUSTERDOWN ") ? Verdict::kNoLeader
-                 : error.starts_with("CONFLICT ")  ? Verdict::kConflict
-                                                   : Verdict::kInvalidRequest);
+namespace {
+
+/// Follows the rule of docs/errors.md.
+Verdict verdict_in(std::string_view reply) {
+  if (const std::size_t bracket = reply.rfind(" ["); bracket != std::string_view::npos) {
+    const std::string_view ending = reply.substr(bracket + 2);
+    for (const services::VerdictRow& row : services::refusal_rows()) {
+      // Brackets in the middle of a message come from the client.
+      const std::string_view rest = row.verdict == Verdict::kDateOutOfOrder ? "] " : "]\r";
+      if (ending.starts_with(row.name) && ending.substr(row.name.size()).starts_with(rest)) {
+        return row.verdict;
+      }
+    }
+  }
+  if (reply.starts_with("-WRONGPASS ")) return Verdict::kWrongToken;
+  if (reply.starts_with("-ERR max number of clients")) return Verdict::kTooManyConnections;
+  for (const Verdict verdict :
+       {Verdict::kNoLeader, Verdict::kBusy, Verdict::kOutcomeUnknown, Verdict::kConflict}) {
+    if (reply.substr(1).starts_with(row_of(verdict).redis_prefix)) return verdict;
+  }
+  return Verdict::kInvalidRequest;
+}
+
+}  // namespace
+
+void count_if_refusal(std::string_view reply, metrics::Requests& requests, std::uint32_t times) {
+  if (!reply.starts_with('-')) return;
+  // These two are steps of a request that succeeds.
+  if (reply.starts_with("-MOVED ") || reply.starts_with("-NOSCRIPT ")) return;
+  requests.refused(name_of(verdict_in(reply)), times);
 }
 
 }  // namespace ticketd::redis

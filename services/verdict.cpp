@@ -39,7 +39,7 @@ constexpr auto kVerdictRows = [] {
       {kKeyReused, "key-reused", 422, "ERR", kFinal},
       {kKeysFull, "keys-full", 503, "TRYAGAIN", kRetry},
       {kDeleteDisabled, "delete-disabled", 403, "ERR", kFinal},
-      {kLockHeld, "lock-held", 409, "", kRetry},
+      {kLockHeld, "lock-held", 409, "ERR", kRetry},
       {kLockFree, "lock-free", 404, "", kFinal},
       {kNotLockHolder, "not-lock-holder", 409, "", kFinal},
       {kFencingNumberMissing, "fencing-number-missing", 409, "", kFinal},

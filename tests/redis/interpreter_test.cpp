@@ -15,7 +15,8 @@ using namespace std::chrono_literals;
 
 const std::string kNil = "$-1\r\n";
 const std::string kTooSlow = "ERR the script ran too long (limit: 5 ms)";
-const std::string kTryAgain = "TRYAGAIN slow scripts have recently used too much time on this node";
+const std::string kTryAgain =
+    "TRYAGAIN slow scripts have recently used too much time on this node [busy]";
 const std::string kTooLarge = "ERR the script used too much memory (limit: 1048576 bytes)";
 
 /// An interpreter whose redis.call() records its arguments, and returns `answer`. Unless it gets

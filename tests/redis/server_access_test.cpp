@@ -13,7 +13,7 @@ const std::string kWrongPassword =
     "-WRONGPASS invalid username-password pair or user is disabled.\r\n";
 
 std::string needs_token(const std::string& action) {
-  return "-NOAUTH a token is required to " + action + ": send it with AUTH\r\n";
+  return "-NOAUTH a token is required to " + action + ": send it with AUTH [no-token]\r\n";
 }
 
 /// A server with a single user, `web`. That user may use only the sequences that match `orders*`.
@@ -52,9 +52,10 @@ TEST_CASE_FIXTURE(GuardedServer, "clients authenticate with AUTH or HELLO") {
 
 TEST_CASE_FIXTURE(GuardedServer, "a request needs permission for each of its keys") {
   CHECK(exchange(auth + "TICKET\r\nTICKET.MGET orders x\r\nRAFT.SNAPSHOT\r\nRAFT.STATS\r\n") ==
-        "+OK\r\n-NOPERM user web may not take the unnamed sequence\r\n"
-        "-NOPERM user web may not read x\r\n-NOPERM user web may not administer the cluster\r\n"
-        "-NOPERM user web may not observe this node\r\n");
+        "+OK\r\n-NOPERM user web may not take the unnamed sequence [forbidden]\r\n"
+        "-NOPERM user web may not read x [forbidden]\r\n"
+        "-NOPERM user web may not administer the cluster [forbidden]\r\n"
+        "-NOPERM user web may not observe this node [forbidden]\r\n");
   CHECK(operations.snapshots == 0);
 }
 
@@ -78,7 +79,7 @@ TEST_CASE_FIXTURE(
     GuardedServer,
     "commands in a transaction are authorized when they are queued, and again by EXEC") {
   CHECK(exchange(auth + "MULTI\r\nTICKET x\r\nTICKET orders\r\nEXEC\r\n") ==
-        "+OK\r\n+OK\r\n-NOPERM user web may not take x\r\n+QUEUED\r\n"
+        "+OK\r\n+OK\r\n-NOPERM user web may not take x [forbidden]\r\n+QUEUED\r\n"
         "-EXECABORT Transaction discarded because of previous errors.\r\n");
   for (const std::string command : {"TICKET", "TICKET.GET"}) {
     install("take read");

@@ -250,9 +250,10 @@ TEST_CASE_FIXTURE(LockServer, "the error reply says whether a lock command may h
     CHECK(attempt());
     end_with(answer);
   }
-  REQUIRE(client->wait_for("holds the lock.\r\n"));
+  REQUIRE(client->wait_for("holds the lock. [outcome-unknown]\r\n"));
   CHECK(client->starts_with(
-      "-CLUSTERDOWN No Raft leader\r\n-TRYAGAIN x\r\n-NOSPACE y\r\n-UNKNOWN outcome unknown: z."));
+      "-CLUSTERDOWN No Raft leader\r\n-TRYAGAIN x [busy]\r\n-NOSPACE y [no-space]\r\n"
+      "-UNKNOWN outcome unknown: z."));
 }
 
 TEST_CASE_FIXTURE(LockServer,

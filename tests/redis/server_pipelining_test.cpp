@@ -58,7 +58,8 @@ TEST_CASE_FIXTURE(
   service.answer = ticket::Done{.first = 7, .count = 1, .times = 2};
   CHECK(
       exchange(repeated("TICKET a\r\n", 3)) ==
-      ":7\r\n:8\r\n-ERR the sequence would exceed 18446744073709551615; no numbers were taken\r\n");
+      ":7\r\n:8\r\n-ERR the sequence would exceed 18446744073709551615; no numbers were taken "
+        "[sequence-used-up]\r\n");
   service.answer = services::Unknown{"words"};
   const std::string unknown = exchange("TICKET a\r\n");
   CHECK(unknown.starts_with("-UNKNOWN outcome unknown: words."));
@@ -110,7 +111,7 @@ TEST_CASE_FIXTURE(ServerFixture,
   REQUIRE(service.waiting.size() == 1);
   std::exchange(service.waiting, {})[0](ticket::Done{2, 1});
   REQUIRE(client->wait_for("+PONG\r\n"));
-  CHECK(client->received == ":0\r\n:1\r\n:1\r\n-TRYAGAIN words\r\n:2\r\n+PONG\r\n");
+  CHECK(client->received == ":0\r\n:1\r\n:1\r\n-TRYAGAIN words [busy]\r\n:2\r\n+PONG\r\n");
 }
 
 TEST_CASE_FIXTURE(ServerFixture,

@@ -117,19 +117,20 @@ TEST_CASE_FIXTURE(ServerFixture, "the error code of a failed request says whethe
     std::string reply;
   };
   for (const Case& c : std::vector<Case>{{Reason::kNoLeader, "-CLUSTERDOWN No Raft leader"},
-                                         {Reason::kBusy, "-TRYAGAIN words"},
-                                         {Reason::kKeysFull, "-TRYAGAIN words"},
-                                         {Reason::kNoSpace, "-NOSPACE words"},
-                                         {Reason::kOverflow, "-ERR words"},
+                                         {Reason::kBusy, "-TRYAGAIN words [busy]"},
+                                         {Reason::kKeysFull, "-TRYAGAIN words [keys-full]"},
+                                         {Reason::kNoSpace, "-NOSPACE words [no-space]"},
+                                         {Reason::kOverflow, "-ERR words [sequence-used-up]"},
                                          {Reason::kBehind,
-                                          "-ERR SET must move a counter forward, but words"},
-                                         {Reason::kKeyReused, "-ERR words"},
-                                         {Reason::kForbidden, "-ERR words"}}) {
+                                          "-ERR SET must move a counter forward, but words "
+                                          "[sequence-ahead]"},
+                                         {Reason::kKeyReused, "-ERR words [key-reused]"},
+                                         {Reason::kForbidden, "-ERR words [delete-disabled]"}}) {
     service.answer = services::Refusal{c.why, "words"};
     CHECK(exchange("TICKET\r\nTICKET a COUNT 2\r\n") == c.reply + "\r\n" + c.reply + "\r\n");
   }
   service.query_answer = services::Refusal{Reason::kBusy, "words"};
-  CHECK(exchange("TICKET.GET a\r\n") == "-TRYAGAIN words\r\n");
+  CHECK(exchange("TICKET.GET a\r\n") == "-TRYAGAIN words [busy]\r\n");
 }
 
 TEST_CASE_FIXTURE(

@@ -134,9 +134,9 @@ TEST_CASE_FIXTURE(ServerFixture, "if a whole transaction fails, the reply to EXE
   const std::string request = "MULTI\r\nTICKET a\r\nTICKET b\r\nEXEC\r\n";
   const std::string begin = kOk + kQueued + kQueued;
   service.answer_group = services::Refusal{services::Reason::kBusy, "words"};
-  CHECK(exchange(request) == begin + "-TRYAGAIN words\r\n");
+  CHECK(exchange(request) == begin + "-TRYAGAIN words [busy]\r\n");
   service.answer_group = services::Refusal{services::Reason::kNoSpace, "words"};
-  CHECK(exchange(request) == begin + "-NOSPACE words\r\n");
+  CHECK(exchange(request) == begin + "-NOSPACE words [no-space]\r\n");
   service.answer_group = services::Unknown{"words"};
   CHECK(exchange(request).starts_with(begin + "-UNKNOWN outcome unknown: words."));
   // The node loses leadership while EXEC is pending.
@@ -159,7 +159,7 @@ TEST_CASE_FIXTURE(ServerFixture,
   CHECK(exchange("MULTI\r\n" + repeated("TICKET a\r\n", 3) +
                  "TICKET b IDEMPOTENT x\r\nTICKET b\r\nEXEC\r\n") ==
         kOk + repeated(kQueued, 5) + array(5) + ":7\r\n:8\r\n-ERR " + std::string(ticket::kUsedUp) +
-            "\r\n-ERR words\r\n:3\r\n");
+            " [sequence-used-up]\r\n-ERR words [key-reused]\r\n:3\r\n");
 }
 
 TEST_CASE_FIXTURE(ServerFixture, "a transaction that is too long is refused and has no effect") {
