@@ -172,14 +172,14 @@ void Connection::send_close_reason(serve::Reason why) { push(words_for(why), {})
 
 std::string Connection::written(const Response& response, Framing framing) {
   std::string bytes;
-  if (response.problem) {
+  if (response.problem && response.problem->is_counted) {
     owner_.counted_requests(connection_.transport()).refused(name_of(response.problem->verdict));
-    if (framing.wants_problem) {
-      owner_.writer().write(bytes, as_problem_json(response), framing);
-      return bytes;
-    }
   }
-  owner_.writer().write(bytes, response, framing);
+  if (response.problem && framing.wants_problem) {
+    owner_.writer().write(bytes, as_problem_json(response), framing);
+  } else {
+    owner_.writer().write(bytes, response, framing);
+  }
   return bytes;
 }
 

@@ -21,6 +21,8 @@ struct Problem {
   std::string message;
   bool may_retry = row_of(verdict).may_retry;
   std::vector<std::pair<std::string, Json>> details{};
+  /// False if the client caused the refusal by leaving, so that the metrics omit it.
+  bool is_counted = true;
 };
 
 }  // namespace ticketd::http

@@ -187,12 +187,13 @@ struct Responder {
         waits(counted == &lock::kWaitOperation) {}
 
   void operator()(const lock::Answer& answer) const {
-    const Response response = response_to(
+    Response response = response_to(
         answer, [this](const Outcome& outcome) { return format(outcome, as_json); },
         "Repeat it with the same owner.", true);
     // Do not count it as a failure of the cluster if the client has stopped waiting.
     const bool has_given_up =
         waits && !std::holds_alternative<Outcome>(answer) && reply.client_has_left();
+    if (has_given_up) response.problem->is_counted = false;
     reply.send(response, has_given_up ? metrics::Outcome::kRefused : counted_as(response.status));
   }
   lock::HasLeft has_left() const {

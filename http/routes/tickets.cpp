@@ -112,15 +112,21 @@ class Handler {
     const bool has_key = change != nullptr && !change->key.empty();
     const Answerer done{exchange.later(waits ? nullptr : route_.counted, bytes_at_most(asked)),
                         asked.shape, redirect_status(exchange.request().method, mode_), has_key};
-    if (change != nullptr && done.shape == Shape::kNumber && !redirects && !has_key) {
-      // Fast path for the most frequent request. A callback that captures only the Reply is small
-      // enough to avoid an allocation.
-      const auto answered = [reply = done.reply](const ticket::Answer& answer) {
-        Answerer{reply, Shape::kNumber, Status::kTemporaryRedirect}(answer);
-      };
-      return service_.ask(std::move(*change), if_follower, answered);
+    if (change != nullptr && done.shape == Shape::kNumber && !redirects) {
+      return has_key ? ask_for_number<true>(std::move(*change), done.reply)
+                     : ask_for_number<false>(std::move(*change), done.reply);
     }
     std::visit([&](auto& what) { service_.ask(std::move(what), if_follower, done); }, asked.what);
+  }
+
+  /// Fast path for the most frequent request. A callback that captures only the Reply is small
+  /// enough to avoid an allocation.
+  template <bool kHasKey>
+  void ask_for_number(ticket::Request&& change, Reply reply) const {
+    const auto answered = [reply](const ticket::Answer& answer) {
+      Answerer{reply, Shape::kNumber, Status::kTemporaryRedirect, kHasKey}(answer);
+    };
+    service_.ask(std::move(change), ticket::IfFollower::kForward, answered);
   }
 
   const TicketRoute& route_;

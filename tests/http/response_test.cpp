@@ -67,6 +67,7 @@ TEST_CASE_FIXTURE(Responses, "a header and a body of any length are written comp
 
 TEST_CASE_FIXTURE(Responses, "the response '503 Leader unavailable' has no body") {
   CHECK(write(leader_unavailable()) == "HTTP/1.1 503 Leader unavailable\r\n" + kCommon +
+                                           "Ticketd-Error: no-leader\r\n"
                                            "Retry-After: 1\r\nCache-Control: no-store\r\n"
                                            "Content-Length: 0\r\n\r\n");
 }

@@ -82,7 +82,7 @@ TEST_CASE("each kind of failure gets the right status, message and Retry-After h
 }
 
 TEST_CASE("the error for an unknown outcome gives the cause and says how to retry") {
-  const Response unknown = outcome_unknown({"the leader changed."});
+  const Response unknown = outcome_unknown({"the leader changed."}, false);
   CHECK(unknown.status == Status::kGatewayTimeout);
   CHECK_FALSE(unknown.retry);
   CHECK(unknown.body.find('\n') == unknown.body.size() - 1);
