@@ -194,7 +194,8 @@ class EveryRequest(ProcessTest):
             self.assertEqual(1, connection.ask("EVAL", take, 0, "job1"))
             for words in (("DEL", "job1", "other"), ("EVAL", take, 2, "job2", "other", "job2"),
                           ("EVAL", take, 1, "job2", "job2", "other")):
-                self.assertEqual("NOPERM user jobs may not lock other", str(connection.ask(*words)))
+                self.assertEqual("NOPERM user jobs may not lock other [forbidden]",
+                                 str(connection.ask(*words)))
             self.assertEqual([b"x", None], [connection.ask("GET", f"job{i}") for i in (1, 2)])
 
     def test_actions_that_close_or_fill_a_register_change_nothing_without_each_permission(self):

@@ -77,8 +77,8 @@ class SharedCluster(SeriesTest):
             ("TAKE a", "ERR .*needs a period.*"), ("TAKE a PERIOD", "ERR syntax error"),
             ("TAKE a period 26", "b'26/1'"), ("GET a", "b'26/1'"), ("GET b", "None"),
             ("TAKE a PERIOD 27", "CONFLICT .*26/1.*"), ("VOID a payment failed", "ERR syntax.*"),
-            ("VOID a failed", "b'26/1'"), ("GET a", "VOID .*failed"),
-            ("VOID b REASON early", "None"), ("TAKE b PERIOD 26", "VOID .*early"),
+            ("VOID a failed", "b'26/1'"), ("GET a", r"VOID .*failed \[void]"),
+            ("VOID b REASON early", "None"), ("TAKE b PERIOD 26", r"VOID .*early \[void]"),
             ("TAKE c PERIOD 26", "b'26/2'"), ("TAKE d PERIOD 26", "CONFLICT .*max.*"))
         with redis_client.Connection((node.host, node.redis_port)) as redis:
             for command, _ in commands:

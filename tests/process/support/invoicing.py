@@ -76,9 +76,10 @@ def catch_up(sql):
         try:
             invoices.issue(sql, *row)
         except HTTPError as error:
-            if error.code == 409:  # the message ends with the earliest possible date
+            refusal = error.headers["Ticketd-Error"]
+            if refusal == "date-out-of-order":  # the message ends with the earliest possible date
                 column, value = "date", datetime.date.fromisoformat(take.explain(error).split()[-1])
-            elif error.code == 422:  # the reference belongs to another invoice
+            elif refusal == "other-document":  # the reference belongs to another invoice
                 column, value = "reference", uuid.uuid4()
             else:
                 raise
