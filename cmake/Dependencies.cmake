@@ -6,6 +6,7 @@ find_package(Asio REQUIRED)
 find_package(LMDB 0.9 EXACT REQUIRED)  # store/lmdb/pages.cpp knows only this layout of pages
 find_package(jemalloc REQUIRED)
 find_package(llhttp REQUIRED)
+find_package(utf8proc REQUIRED)
 find_package(xxHash REQUIRED)
 find_package(OpenSSL 3.0 REQUIRED COMPONENTS Crypto SSL)
 

@@ -29,6 +29,8 @@ inline constexpr LogFormat kSeriesDatesSince = 7;
 inline constexpr LogFormat kSegmentsSince = 7;
 /// A release with this format decodes the exact verdicts of series, even before it is active.
 inline constexpr LogFormat kNamedRefusalsSince = 8;
+/// Series commands of version 3.
+inline constexpr LogFormat kMovingInSince = 8;
 inline constexpr LogFormat kNewestLogFormat = 8;
 
 }  // namespace ticketd::raft

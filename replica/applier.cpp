@@ -108,6 +108,12 @@ bool Applier::decode_next() {
 /// Starts to load the records that the first entry needs and that are not cached. Returns false if
 /// the entry can be applied now.
 bool Applier::cache_first() {
+  if (!ranges_.empty()) {
+    services::Range range = std::move(ranges_.back());
+    ranges_.pop_back();
+    owner_.cache(std::move(range), begin_caching());
+    return true;
+  }
   if (next_ == nullptr || rounds_ == kRoundsMax || bytes_ > kWaitingBytesMax) return false;
   std::vector<std::string> keys;
   if (disk_.is_behind()) {
@@ -116,12 +122,11 @@ bool Applier::cache_first() {
   }
   next_->missing(state_store_, keys);
   if (keys.empty()) {
-    // The range comes last, because it may depend on the other records.
-    std::optional<services::Range> range = next_->range(state_store_);
-    if (!range) return false;
+    // Ranges come last, because they may depend on the other records.
+    ranges_ = next_->ranges();
+    if (ranges_.empty()) return false;
     rounds_ = kRoundsMax;
-    owner_.cache(*std::move(range), begin_caching());
-    return true;
+    return cache_first();
   }
   for (std::size_t i = 1; i < entries_.size() && keys.size() < kCachedAhead && may_decode_ > 0;
        ++i) {

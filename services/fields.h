@@ -215,10 +215,10 @@ std::string encoded_entry(std::uint8_t service, std::uint8_t version, const T& c
   return writer.out.take();
 }
 
+/// `value` may have a version that decides which fields there are.
 template <class T>
-std::optional<T> decoded(std::string_view bytes) {
+std::optional<T> decoded(std::string_view bytes, T value = {}) {
   FieldReader reader{ByteReader(bytes)};
-  T value;
   reader.nested(value);
   return reader.in.at_end() ? std::optional(std::move(value)) : std::nullopt;
 }

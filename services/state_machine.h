@@ -30,8 +30,8 @@ class Command {
   /// Appends to `keys` the uncached records that apply() needs. Call this again after loading them,
   /// because they may refer to further records.
   virtual void missing(const StateStore& state, std::vector<std::string>& keys) const = 0;
-  /// Returns the records that apply() will list, if any. Requires that no record is missing.
-  virtual std::optional<Range> range(const StateStore& /*state*/) const { return std::nullopt; }
+  /// Returns the records that apply() will list. Requires that missing() has just found none.
+  virtual std::vector<Range> ranges() const { return {}; }
   /// Applies the command. Called only once. Subclasses keep the outcome, so that the service can
   /// read it afterward.
   virtual void apply(StateStore& state) = 0;

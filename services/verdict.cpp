@@ -60,6 +60,9 @@ constexpr auto kVerdictRows = [] {
       {kNumberAsReference, "number-as-reference", 409, "CONFLICT", kFinal},
       {kNoDocument, "no-document", 409, "CONFLICT", kFinal},
       {kListRequired, "list-required", 409, "CONFLICT", kFinal},
+      {kRegisterBehind, "register-behind", 409, "CONFLICT", kFinal},
+      {kPeriodBeforeMigration, "period-before-migration", 409, "CONFLICT", kFinal},
+      {kDateClosed, "date-closed", 409, "CONFLICT", kFinal},
   });
 }();
 static_assert(std::ranges::all_of(kVerdictRows, [](const VerdictRow& row) {

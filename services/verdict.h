@@ -64,6 +64,9 @@ enum class Verdict : std::uint8_t {
   kNumberAsReference,
   kNoDocument,
   kListRequired,
+  kRegisterBehind,
+  kPeriodBeforeMigration,
+  kDateClosed,
 };
 
 struct VerdictRow {

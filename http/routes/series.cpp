@@ -115,10 +115,10 @@ void reformat(const Exchange& exchange, series::Series& service) {
 }
 
 void take(const Exchange& exchange, series::Series& service) {
-  Call call(exchange, {"period", "date", "fingerprint"});
+  Call call(exchange, {"period", "date", "fingerprint", "highest"});
   call.ask(service,
            series::Take{call.name(), call.reference(), call.period(), call.user(), call.date(),
-                        call.fingerprint()},
+                        call.fingerprint(), call.text("highest").value_or("")},
            numbered);
 }
 
@@ -144,7 +144,13 @@ void set_pause(const Exchange& exchange, series::Series& service) {
 
 template <bool kHasPeriod>
 void close(const Exchange& exchange, series::Series& service) {
-  Call call(exchange, {"last"});
+  Call call(exchange, {"last", "until"});
+  if (const std::optional<std::string> until = call.text("until")) {
+    if (kHasPeriod || call.text("last"))
+      call.fail("until closes by date: leave out the period and last");
+    const series::Date date = call.value_of(series::Date::parse(*until));
+    return call.ask(service, series::CloseUntil{call.name(), date, call.user()}, summarized);
+  }
   series::Close request{.series = call.name(),
                         .last = call.number("last", 0, series::kNumberMax),
                         .user = call.user()};

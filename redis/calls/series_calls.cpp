@@ -196,9 +196,10 @@ ParsedCall series_reformat(Arguments arguments, access::Principal& /*principal*/
 }
 
 ParsedCall series_take(Arguments arguments, access::Principal& principal) {
-  const auto given = keywords_of(arguments.subspan(3), {"PERIOD", "DATE", "FINGERPRINT"});
+  const auto given =
+      keywords_of(arguments.subspan(3), {"PERIOD", "DATE", "FINGERPRINT", "HIGHEST"});
   if (!given) return given.error();
-  const auto& [period, date_text, fingerprint] = *given;
+  const auto& [period, date_text, fingerprint, highest] = *given;
   // Fill in the request in place, because moving its strings is not free.
   series::Request request(std::in_place_type<series::Take>);
   auto& take = std::get<series::Take>(request);
@@ -210,6 +211,7 @@ ParsedCall series_take(Arguments arguments, access::Principal& principal) {
     if (!date) return invalid(date.error());
     take.date = *date;
   }
+  if (highest) take.highest = *highest;
   take.series = arguments[1];
   take.reference = arguments[2];
   take.user = principal.user_name();
@@ -243,9 +245,16 @@ ParsedCall series_void_number(Arguments arguments, access::Principal& principal)
 }
 
 ParsedCall series_close(Arguments arguments, access::Principal& principal) {
-  const auto given = keywords_of(arguments.subspan(2), {"PERIOD", "LAST"});
+  const auto given = keywords_of(arguments.subspan(2), {"PERIOD", "LAST", "UNTIL"});
   if (!given) return given.error();
-  const auto& [period, last_text] = *given;
+  const auto& [period, last_text, until] = *given;
+  if (until) {
+    if (period || last_text) return invalid({"UNTIL closes by date: leave out PERIOD and LAST"});
+    const Result<series::Date> date = series::Date::parse(*until);
+    if (!date) return invalid(date.error());
+    return series_call(series::CloseUntil{std::string(arguments[1]), *date, principal.user_name()},
+                       reply_done);
+  }
   const auto last = number_after("LAST", last_text);
   if (!last) return last.error();
   series::Close close{std::string(arguments[1]), "", *last, principal.user_name()};

@@ -41,7 +41,7 @@ class PeriodPage {
                        {{"series", summary_.name},
                         {"period", period_.label},
                         {"show", has_only_exceptions ? "exceptions" : ""},
-                        {"from", from > summary_.definition.start ? std::to_string(from) : ""}});
+                        {"from", from > scan_.account()->first ? std::to_string(from) : ""}});
   }
 
   Html view(std::string_view label, bool has_only_exceptions) const {
@@ -116,7 +116,7 @@ class PeriodPage {
 
   /// Each number after those from before ticketd has a line, so all pages can be computed.
   Html all_numbers() const {
-    const std::uint64_t start = summary_.definition.start;
+    const std::uint64_t start = scan_.account()->first;
     const std::uint64_t first_line = start + scan_.account()->before;
     // The first page has room for one line less if it begins with the numbers from before ticketd.
     const auto page_before = [&](std::uint64_t end) {
@@ -133,10 +133,10 @@ class PeriodPage {
 
   /// Always says which numbers it covers, because the list may be printed.
   Html exceptions() const {
-    const bool has_earlier = query_.from > summary_.definition.start;
+    const bool has_earlier = query_.from > scan_.account()->first;
     Html out = table();
     if (has_earlier || scan_.has_more()) {
-      const std::uint64_t from = std::max(query_.from, summary_.definition.start);
+      const std::uint64_t from = std::max(query_.from, scan_.account()->first);
       out << notice(Html() << "This list is not complete. It covers only the numbers from "
                            << count(from) << " to "
                            << (scan_.has_more() ? count(scan_.next() - 1) : words("the last one"))

@@ -90,7 +90,7 @@ Html periods_table(const Visit& visit, const std::string& name, const series::Pe
                {"Gaps", "n"},
                {"Before ticketd", "n"},
                {"State"}});
-  for (const auto& [period, first_text, before] : scan.accounts()) {
+  for (const auto& [period, first, first_text, before] : scan.accounts()) {
     const Html label = period.label.empty() ? words("All numbers") : text(period.label);
     table.add({visit.link(label, "/period", {{"series", name}, {"period", period.label}}),
                text(first_text), text(period.last_text), count(period.counts.issued),

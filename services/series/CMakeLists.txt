@@ -1,7 +1,8 @@
 ticketd_library(series
   SOURCES checks.cpp description.cpp encoding.cpp open_series.cpp records.cpp series.cpp
           state_machine.cpp
-          changes/changes.cpp changes/edits.cpp changes/insertion.cpp changes/refusals.cpp
+          changes/changes.cpp changes/edits.cpp changes/insertion.cpp changes/migration.cpp
+          changes/refusals.cpp
           numbering/collisions.cpp numbering/date.cpp numbering/format.cpp numbering/numbering.cpp
           reads/accounts.cpp reads/reads.cpp reads/scan.cpp reads/searches.cpp
           text/register_csv.cpp text/views.cpp text/words.cpp

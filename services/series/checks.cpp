@@ -1,9 +1,11 @@
 #include "services/series/checks.h"
 
 #include <algorithm>
+#include <set>
 #include <string>
 #include <variant>
 
+#include "base/text/composed.h"
 #include "base/text/escaped.h"
 #include "base/text/text_file.h"
 #include "base/utf8.h"
@@ -76,7 +78,15 @@ Status check_own(const Reformat& reformat) {
   return Error{"max must be at most " + std::to_string(kNumberMax)};
 }
 
-Status check_own(const Take& take) { return check_date(take.date); }
+Status check_own(const Take& take) {
+  Status valid = check_date(take.date);
+  if (valid && !take.highest.empty()) valid = check_text("highest", take.highest, kTextBytesMax);
+  return valid;
+}
+
+Status check_own(const CloseUntil& close) {
+  return close.date.is_set() ? check_date(close.date) : Error{"the date is missing"};
+}
 
 Status check_own(const Close& close) {
   if (close.last > kNumberMax) return Error{"last must be at most " + std::to_string(kNumberMax)};
@@ -189,6 +199,17 @@ Status check_fingerprint(std::string_view fingerprint) {
 
 Status check(const Request& request) {
   return std::visit([](const auto& typed) { return check_typed(typed); }, request);
+}
+
+std::vector<std::string> uncomposed_periods(const std::vector<Request>& requests) {
+  std::set<std::string> labels;
+  const auto add = [&labels](const auto& typed) {
+    if constexpr (requires { typed.period; }) {
+      if (!is_composed(typed.period)) labels.insert(typed.period);
+    }
+  };
+  for (const Request& request : requests) std::visit(add, request);
+  return {labels.begin(), labels.end()};
 }
 
 Result<Declare> declaration(std::string name, const NamedParts& parts) {

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/result.h"
 #include "services/series/request.h"
@@ -17,6 +18,9 @@ Status check_period(std::string_view label);
 Status check_fingerprint(std::string_view fingerprint);
 /// Checks all that does not depend on the state.
 Status check(const Request& request);
+
+/// Returns the value of Batch::uncomposed_periods.
+std::vector<std::string> uncomposed_periods(const std::vector<Request>& requests);
 
 /// The parts of a definition that a client has named, as it wrote them.
 struct NamedParts {

@@ -14,7 +14,8 @@ struct Descriptions {
   using enum access::Permission;
   using enum IfFull;
   using enum Returns;
-  static constexpr raft::LogFormat kAlways = raft::kSeriesSince, kDates = raft::kSeriesDatesSince;
+  static constexpr raft::LogFormat kAlways = raft::kSeriesSince, kDates = raft::kSeriesDatesSince,
+                                   kMoving = raft::kMovingInSince;
   static constexpr services::Effect kRepeatable = services::Effect::kIdempotent,
                                     kOnce = services::Effect::kNotIdempotent,
                                     kLookup = services::Effect::kRead,
@@ -31,7 +32,8 @@ struct Descriptions {
   }
   static Description of(const Take& take) {
     const bool is_newer = take.date.is_set() || !take.fingerprint.empty();
-    return {kTake, is_newer ? kDates : kAlways, kRepeatable, kServedIfRepeated, kDocument};
+    const raft::LogFormat format = !take.highest.empty() ? kMoving : is_newer ? kDates : kAlways;
+    return {kTake, format, kRepeatable, kServedIfRepeated, kDocument};
   }
   static Description of(const Void& request) {
     const bool is_newer = !request.fingerprint.empty();
@@ -44,6 +46,9 @@ struct Descriptions {
   static Description of(const Delete&) { return {kDelete, kAlways, kOnce, kServed, kNothing}; }
   static Description of(const Continue&) { return {kAdvance, kAlways, kOnce, kRefused, kSeries}; }
   static Description of(const Correct&) { return {kAdvance, kDates, kOnce, kRefused, kSeries}; }
+  static Description of(const CloseUntil&) {
+    return {kAdvance, kMoving, kRepeatable, kRefused, kSeries};
+  }
   static Description of(const SetOperatorPause&) {
     return {kAdvance, kDates, kOnce, kServed, kSeries};
   }

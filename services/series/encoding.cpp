@@ -18,7 +18,7 @@ using services::Is;
 namespace {
 
 /// The newest Batch::version. The version is stored in the second byte of a log entry.
-constexpr std::uint8_t kVersion = 2;
+constexpr std::uint8_t kVersion = 3;
 /// Ample for a message with several escaped texts.
 constexpr std::size_t kMessageBytesMax = 8 << 10;
 constexpr std::size_t kDetailsMax = 16;
@@ -112,7 +112,7 @@ void fields(auto& io, Is<Take> auto& take) {
   io.name(take.reference);
   io.text(take.period);
   io.text(take.user);
-  io.added(take.date, take.fingerprint);
+  io.added(take.date, take.fingerprint, take.highest);
 }
 
 void fields(auto& io, Is<Void> auto& request) {
@@ -173,6 +173,12 @@ void fields(auto& io, Is<Close> auto& close) {
   io.flag(close.is_restored);
 }
 
+void fields(auto& io, Is<CloseUntil> auto& close) {
+  io.name(close.series);
+  io.nested(close.date);
+  io.text(close.user);
+}
+
 void fields(auto& io, Is<SetOperatorPause> auto& request) {
   io.name(request.series);
   io.flag(request.is_paused);
@@ -217,6 +223,7 @@ void fields(auto& io, Is<Batch> auto& batch) {
   io.number(batch.time_us);
   io.number(batch.wall_clock_s);
   io.list(batch.requests, services::RequestQueue<Request, Answer>::kMaxGroup);
+  if (batch.version > 2) io.list(batch.uncomposed_periods, batch.requests.size());
 }
 
 // --- Outcomes ------------------------------------------------------------------------------------
@@ -269,7 +276,7 @@ void fields(auto& io, Is<Summary> auto& summary) {
   io.text(summary.last_period);
   io.text(summary.last_text);
   io.flag(summary.is_paused);
-  io.added(summary.is_paused_by_operator, summary.earlier, summary.closed);
+  io.added(summary.is_paused_by_operator, summary.earlier, summary.closed, summary.closed_until);
 }
 
 void fields(auto& io, Is<Detail> auto& detail) {
@@ -338,6 +345,13 @@ void fields(auto& io, Is<Imprint> auto& imprint) {
 
 void fields(auto& io, Is<PackedFingerprint> auto& fingerprint) { io.bytes(fingerprint.bytes); }
 
+void fields(auto& io, Is<Past> auto& past) {
+  io.nested(past.closed_until);
+  io.text(past.newest_continued);
+  io.list(past.continued_empty, kContinuedEmptyMax);
+  io.flag(past.is_format_unused);
+}
+
 void fields(auto& io, Is<StoredSeries> auto& series) {
   io.number(series.id);
   io.nested(series.definition);
@@ -347,7 +361,7 @@ void fields(auto& io, Is<StoredSeries> auto& series) {
   io.number(series.last);
   io.number(series.resumed);
   io.added(series.earlier, series.last_imprint, series.is_paused_by_operator, series.closed,
-           series.has_closed, series.nearly_full);
+           series.has_closed, series.nearly_full, series.past);
 }
 
 void fields(auto& io, Is<StoredPeriod> auto& period) {
@@ -414,6 +428,7 @@ std::string encode_for_older_caller(const Outcome& outcome) {
   Outcome known = outcome;
   known.verdict = general(outcome.verdict);
   known.details.clear();
+  for (Summary& summary : known.series) summary.closed_until = {};
   return encode(known);
 }
 
@@ -422,7 +437,8 @@ Result<Batch> decode_batch(std::string_view entry) {
   if (version > kVersion) {
     return Error{"a series command that a newer ticketd has written: upgrade this node"};
   }
-  auto batch = version > 0 ? decoded<Batch>(entry.substr(2)) : std::nullopt;
+  auto batch = version > 0 ? decoded(entry.substr(2), Batch{.requests = {}, .version = version})
+                           : std::nullopt;
   const auto fits = [version](const Request& each) {
     const Description rules = describe(each);
     return !is_read(rules.effect) && version_in(rules.first_log_format) <= version &&
@@ -431,7 +447,6 @@ Result<Batch> decode_batch(std::string_view entry) {
   if (!batch || !std::ranges::all_of(batch->requests, fits)) {
     return Error{"a malformed series command"};
   }
-  batch->version = version;
   return *std::move(batch);
 }
 

@@ -27,12 +27,17 @@ struct Batch {
   std::vector<Request> requests;
   /// An entry is always applied by the rules of its version. Version 2 refuses a Void that names a
   /// number, and records the time of a recovery and the periods that are nearly full.
-  std::uint8_t version = 2;
+  /// Version 3 keeps periods before a migration shut, refuses voids during a recovery's pause,
+  /// lets imports and continuations come in any order, and can drop an unused format.
+  std::uint8_t version = 3;
+  /// The periods of the requests that are not in Unicode's form NFC, sorted. The leader decides
+  /// that, because members may know different versions of Unicode.
+  std::vector<std::string> uncomposed_periods{};
 };
 
 /// Returns the newest Batch::version that the log format allows.
 inline std::uint8_t version_in(raft::LogFormat format) {
-  return format < raft::kSeriesDatesSince ? 1 : 2;
+  return format < raft::kSeriesDatesSince ? 1 : format < raft::kMovingInSince ? 2 : 3;
 }
 /// Rewrites the request into the one that a release with this log format would have sent. Returns
 /// false if there is none.

@@ -45,7 +45,8 @@ Summary OpenSeries::summary(const Totals& totals) const {
           .is_paused = stored.is_paused(totals),
           .is_paused_by_operator = stored.is_paused_by_operator,
           .earlier = stored.earlier,
-          .closed = stored.closed};
+          .closed = stored.closed,
+          .closed_until = stored.past.closed_until};
 }
 
 Period OpenSeries::period(std::string label, const StoredPeriod& record) const {
@@ -84,7 +85,7 @@ std::optional<Document> OpenSeries::find(const services::StateStore& state,
 std::optional<Document> OpenSeries::find_number(const services::StateStore& state,
                                                 const std::optional<StoredPeriod>& period,
                                                 const Place& place, std::string_view text) const {
-  if (!period || place.number < stored.definition.start) return std::nullopt;
+  if (!period || place.number < first_number(*period)) return std::nullopt;
   std::optional<Line> line =
       period->before >= place.number
           ? period->line_before()

@@ -1,6 +1,7 @@
 // Turns the records of one series into what its clients see.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -40,6 +41,9 @@ struct OpenSeries {
   /// Returns the number that a user may mean by this reference. Returns nullopt for mere digits,
   /// because ordinary ids look like that too.
   std::optional<Place> number_like(std::string_view reference) const;
+  std::uint64_t first_number(const StoredPeriod& period) const {
+    return std::min(stored.definition.start, period.first_line());
+  }
   /// Returns the period in which the take would get its number.
   std::string period_of(const Take& take) const;
 
@@ -51,6 +55,10 @@ struct OpenSeries {
   /// Both return a refusal unless the series can have this period.
   std::optional<Outcome> refuse_period(std::string_view period) const;
   std::optional<Outcome> refuse_period(const Take& take) const;
+
+  void note_use_of(Imprint imprint) {
+    if (imprint.format == numbering.current_format()) stored.past.is_format_unused = false;
+  }
 
   /// Points into the request or the record that has named the series.
   std::string_view name;

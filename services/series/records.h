@@ -29,6 +29,11 @@ inline constexpr char kSeriesTag = 'D', kPeriodTag = 'P', kLinkTag = 'R', kLineT
 /// Maximum size of StoredSeries::nearly_full. A further period replaces the least recent one.
 inline constexpr std::size_t kNearlyFullPeriodsMax = 32;
 
+/// Maximum size of Past::continued_empty. A further period replaces the oldest one.
+inline constexpr std::size_t kContinuedEmptyMax = 32;
+/// Sorts before the label of every date.
+inline constexpr std::string_view kNoneContinued = "0";
+
 /// The value of Totals::bytes at some time.
 struct Sample {
   std::uint64_t time_s = 0;
@@ -63,6 +68,20 @@ struct Totals {
   Sample oldest{};
 };
 
+/// What a series must remember to leave its past alone. Needs log format 8.
+struct Past {
+  Date closed_until{};
+  /// In a series that restarts, the newest period that was continued or imported, or
+  /// kNoneContinued. While it is empty, only the periods themselves tell.
+  std::string newest_continued{};
+  /// The periods in which another system issued no number, sorted. They need not have a record.
+  std::vector<std::string> continued_empty{};
+  /// True if no number has got the current format since its Reformat.
+  bool is_format_unused = false;
+
+  bool operator==(const Past&) const = default;
+};
+
 struct StoredSeries {
   std::uint64_t id = 0;
   Definition definition{};
@@ -86,6 +105,7 @@ struct StoredSeries {
   /// The last numbers of the open periods that have used nine tenths of their range. A restart of
   /// the counter removes the earlier periods.
   std::vector<Place> nearly_full{};
+  Past past{};
 
   bool is_paused(const Totals& totals) const {
     return totals.is_paused && resumed != totals.pauses;
@@ -140,6 +160,9 @@ struct StoredPeriod {
   Contents contents{};
   std::optional<Stamp> closed{};
 
+  std::uint64_t first_line() const { return first_line_of(last, counts, contents); }
+  bool has_own_numbers() const { return counts.documents() + counts.lost > contents.imported; }
+  bool has_foreign_numbers() const { return before || contents.imported + contents.gaps > 0; }
   /// Returns the line that stands for the numbers up to `before`. It has no record of its own.
   Line line_before() const {
     return {.state = State::kBefore, .recorded = continued, .imprint = {.format = before_format}};

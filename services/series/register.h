@@ -22,6 +22,8 @@ inline constexpr std::size_t kUserBytesMax = 64;
 inline constexpr std::size_t kFingerprintBytesMax = 128;
 /// How often a series can get a new format.
 inline constexpr std::size_t kReformatsMax = 20;
+/// Maximum number of periods that one change reads. More than there are days since 1900.
+inline constexpr std::size_t kPeriodsReadMax = 100'000;
 
 /// When the counter begins again, by the dates of the documents.
 enum class Restart : std::uint8_t { kNever, kYearly, kMonthly, kDaily };
@@ -104,6 +106,13 @@ struct Contents {
   bool operator==(const Contents&) const = default;
 };
 
+/// Returns the lowest number with a line of its own, or the next number if there is none. It is
+/// below Definition::start if an import has added such numbers.
+inline std::uint64_t first_line_of(std::uint64_t last, const Counts& counts,
+                                   const Contents& contents) {
+  return last + 1 - counts.documents() - counts.lost - contents.gaps;
+}
+
 /// A period that has at least one number.
 struct Period {
   std::string label;
@@ -114,6 +123,7 @@ struct Period {
   /// Also set if the whole series is closed.
   std::optional<Stamp> closed{};
 
+  std::uint64_t first_line() const { return first_line_of(last, counts, contents); }
   bool operator==(const Period&) const = default;
 };
 
@@ -130,6 +140,8 @@ struct Summary {
   /// The definitions before each Reformat, the oldest first.
   std::vector<Definition> earlier{};
   std::optional<Stamp> closed{};
+  /// See CloseUntil.
+  Date closed_until{};
 
   bool operator==(const Summary&) const = default;
 };

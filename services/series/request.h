@@ -85,6 +85,8 @@ struct Take {
   std::string user{};
   Date date{};
   std::string fingerprint{};
+  /// The text of the newest number that the caller has stored. The series must have reached it.
+  std::string highest{};
 };
 
 /// Voids the number of the reference. If it has none, makes sure that it never gets one.
@@ -105,7 +107,8 @@ struct VoidNumber {
   std::string user{};
 };
 
-/// Records that another system has issued the numbers of a period up to `last`.
+/// Records that another system has issued the numbers of a period up to `last`, or none if it is
+/// 0. Those after imported documents become gaps.
 struct Continue {
   std::string series;
   std::string period;
@@ -143,7 +146,8 @@ enum class Source : std::uint8_t {
   /// The application's list, after a recovery. The lines are marked as recovered.
   kList,
   /// Another system's documents. They may also end at the period's last number from before ticketd,
-  /// which then moves down.
+  /// which then moves down, even below the start. Imported lines get a date or a fingerprint that
+  /// they lack.
   kImport,
   /// The CSV of a period whose closing a recovery has lost. Like kImport, but the lines keep their
   /// times and users, and replace known lines. Allowed only during the pause after the recovery.
@@ -171,6 +175,14 @@ struct Close {
   std::string user{};
   /// True if the period was restored from its CSV, so that it can be closed during the pause.
   bool is_restored = false;
+};
+
+/// Refuses all later takes, voids and imports of documents with a date up to this one, and closes
+/// the periods that end by then. Changes nothing if the series is closed until a later date.
+struct CloseUntil {
+  std::string series;
+  Date date{};
+  std::string user{};
 };
 
 /// Begins or ends an operator's pause of one series. It is independent of a recovery's pause.
@@ -233,10 +245,10 @@ struct ShowPause {
 };
 
 /// The position of a type in this list is its code in the log, so add new types at the end.
-using Request =
-    std::variant<Declare, Delete, Take, Void, Continue, LegacyInsert, EndRecoveryPause,
-                 EndAllRecoveryPauses, BeginRecoveryPause, Find, Numbers, Show, List, Correct,
-                 ShowPause, Reformat, VoidNumber, Insert, Close, SetOperatorPause, FindNumber>;
+using Request = std::variant<Declare, Delete, Take, Void, Continue, LegacyInsert, EndRecoveryPause,
+                             EndAllRecoveryPauses, BeginRecoveryPause, Find, Numbers, Show, List,
+                             Correct, ShowPause, Reformat, VoidNumber, Insert, Close,
+                             SetOperatorPause, FindNumber, CloseUntil>;
 
 template <class... Kinds>
 bool is_one_of(const Request& request) {

@@ -8,6 +8,7 @@
 
 #include "base/metrics/page.h"
 #include "services/series/changes/refusals.h"
+#include "services/series/checks.h"
 #include "services/series/reads/reads.h"
 #include "services/series/text/words.h"
 
@@ -20,8 +21,8 @@ namespace ticketd::series {
 
 namespace {
 
-/// The code of a Take, its date, and the lengths of its five texts.
-constexpr std::size_t kTakeFramingBytesMax = 15;
+/// The code of a Take, its date, and the lengths of its six texts.
+constexpr std::size_t kTakeFramingBytesMax = 17;
 constexpr std::size_t kScansMax = 128;
 
 }  // namespace
@@ -81,7 +82,7 @@ std::optional<std::size_t> Series::size_in_group(const Request& request) const {
   const auto* take = std::get_if<Take>(&request);
   if (take == nullptr) return std::nullopt;
   return kTakeFramingBytesMax + take->series.size() + take->reference.size() + take->period.size() +
-         take->user.size() + take->fingerprint.size();
+         take->user.size() + take->fingerprint.size() + take->highest.size();
 }
 
 bool Series::adapt_to_log_format(Request& request) const {
@@ -133,6 +134,7 @@ Answer Series::read(const Request& request) {
 Series::Entry Series::make_entry(Group& group, std::uint64_t time_us) {
   Batch batch{time_us, options_.wall_clock_ms() / 1'000, std::move(group.requests),
               version_in(host().log_format())};
+  batch.uncomposed_periods = uncomposed_periods(batch.requests);
   return {encode(batch), std::make_unique<BatchCommand>(std::move(batch))};
 }
 

@@ -1,7 +1,5 @@
 #include "services/series/state_machine.h"
 
-#include <algorithm>
-
 #include "services/series/numbering/numbering.h"
 #include "services/series/reads/reads.h"
 
@@ -9,12 +7,7 @@ namespace ticketd::series {
 
 void BatchCommand::missing(const services::StateStore& state,
                            std::vector<std::string>& keys) const {
-  add_missing(state, batch_.requests, keys);
-}
-
-std::optional<services::Range> BatchCommand::range(const services::StateStore& state) const {
-  const auto reformat = std::ranges::find_if(batch_.requests, is_one_of<Reformat>);
-  return reformat == batch_.requests.end() ? std::nullopt : range_of(state, *reformat);
+  ranges_ = add_missing(state, batch_.requests, keys, batch_.version);
 }
 
 Result<std::unique_ptr<services::Command>> StateMachine::decode(std::string_view entry) const {

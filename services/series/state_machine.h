@@ -4,7 +4,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -23,7 +22,7 @@ class BatchCommand final : public services::Command {
 
   std::uint64_t time_us() const override { return batch_.time_us; }
   void missing(const services::StateStore& state, std::vector<std::string>& keys) const override;
-  std::optional<services::Range> range(const services::StateStore& state) const override;
+  std::vector<services::Range> ranges() const override { return ranges_; }
   void apply(services::StateStore& state) override { effects_ = apply_batch(state, batch_); }
   /// Empty until the command is applied.
   const Effects& effects() const { return effects_; }
@@ -32,6 +31,7 @@ class BatchCommand final : public services::Command {
 
  private:
   const Batch batch_;
+  mutable std::vector<services::Range> ranges_;
   Effects effects_;
 };
 

@@ -1,6 +1,7 @@
 #include "services/series/changes/changes.h"
 
 #include <optional>
+#include <span>
 #include <string>
 #include <type_traits>
 #include <utility>
@@ -8,12 +9,16 @@
 
 #include "base/check.h"
 #include "services/series/changes/insertion.h"
+#include "services/series/changes/migration.h"
 #include "services/series/changes/refusals.h"
 #include "services/series/text/words.h"
 
 namespace ticketd::series {
 
 namespace {
+
+/// No time zone is further ahead of UTC.
+constexpr std::uint64_t kZoneAheadMaxS = 14UL * 3'600;
 
 /// Applies the requests of one batch.
 class Execution {
@@ -83,15 +88,25 @@ class Execution {
     if (wanted == stored.definition && request.restart.value_or(wanted.restart) == wanted.restart) {
       return with_summary(Verdict::kRepeated, series);
     }
-    if (auto refusal = refuse_reformat(edits_, series, wanted, request.restart)) {
+    if (auto refusal = refuse_reformat(series, wanted, request.restart)) {
       return *std::move(refusal);
     }
-    stored.earlier.push_back(stored.definition);
+    if (auto collision = refuse_collision(edits_, series, series.numbering, wanted)) {
+      if (!stored.past.is_format_unused) return *std::move(collision);
+      // The new format takes the place of the current one, which has printed nothing.
+      const Numbering used(stored.earlier.back(),
+                           std::span(stored.earlier).first(stored.earlier.size() - 1));
+      if (auto refusal = refuse_collision(edits_, series, used, wanted)) return *std::move(refusal);
+    } else {
+      stored.earlier.push_back(stored.definition);
+    }
+    stored.past.is_format_unused = batch_.version > 2;
     return define(series, wanted);
   }
 
   Outcome define(OpenSeries& series, const Definition& definition) {
     StoredSeries& stored = series.stored;
+    if (definition.restart != stored.definition.restart) stored.past = {};
     stored.definition = definition;
     series.numbering = Numbering(definition, stored.earlier);
     edits_.end_warnings(series, [&definition](const Place& full) {
@@ -129,10 +144,19 @@ class Execution {
     if (state_.find(link)) return series.repeat(state_, take).value();
     if (auto refusal = refuse_date(series, take.date, batch_.wall_clock_s))
       return *std::move(refusal);
+    if (auto refusal = refuse_closed_date(series, take.date)) return *std::move(refusal);
     Place place{series.period_of(take)};
     if (edits_.is_closed(series, place.period)) return closed(series, place.period);
     if (!issues_numbers(series.stored)) return paused(series);
+    if (!take.highest.empty()) {
+      if (auto refusal = refuse_if_behind(edits_, series, take.highest)) return *std::move(refusal);
+    }
     const std::optional<StoredPeriod>& period = edits_.period_of(series, place.period);
+    if (!period) {
+      auto refusal = refuse_new_label(edits_, series, place.period);
+      if (!refusal) refusal = refuse_if_before_migration(edits_, series, place.period);
+      if (refusal) return *std::move(refusal);
+    }
     if (series.stored.definition.has_ordered_dates && period &&
         take.date < period->contents.latest_date) {
       return date_out_of_order(series, period->contents.latest_date);
@@ -146,6 +170,8 @@ class Execution {
                      .recorded = edits_.stamp(take.user),
                      .imprint = imprint,
                      .fingerprint = PackedFingerprint::of(take.fingerprint)});
+    if (series.stored.past.newest_continued.empty())
+      update_newest_continued(edits_, series, place.period);
     ++taken_;
     return NewNumber{place.number, imprint.format};
   }
@@ -194,6 +220,9 @@ class Execution {
     const auto issued =
         find_record<Line>(state_, line_key(series.stored.id, place.period, place.number));
     Line line = issued.value();
+    if (auto refusal = refuse_closed_date(series, line.date())) return *std::move(refusal);
+    // The recovery may have lost a closing, and a void would keep the period from being restored.
+    if (batch_.version > 2 && series.stored.is_paused(totals_)) return paused(series);
     line.state = State::kVoid;
     line.reason = reason;
     line.voided = edits_.stamp(user);
@@ -204,43 +233,13 @@ class Execution {
   // --- Periods -----------------------------------------------------------------------------------
 
   Outcome apply(OpenSeries& series, const Continue& request) {
-    return continue_after(series, request, std::nullopt);
+    return apply_continuation(edits_, series, request, std::nullopt);
   }
 
   Outcome apply(OpenSeries& series, const Correct& request) {
-    return continue_after(series, {request.series, request.period, request.last, request.user},
-                          request.instead_of);
-  }
-
-  Outcome continue_after(OpenSeries& series, const Continue& request,
-                         std::optional<std::uint64_t> instead_of) {
-    std::optional<StoredPeriod>& period = edits_.period_of(series, request.period);
-    StoredSeries& stored = series.stored;
-    const bool is_at_start = request.last + 1 == stored.definition.start;
-    const bool is_known = period && period->before ? period->before == request.last : is_at_start;
-    if (!is_known) {
-      if (edits_.is_closed(series, request.period)) return closed(series, request.period);
-      auto refusal = refuse_continuation(series, period, request, instead_of);
-      if (refusal) return *std::move(refusal);
-      if (!series.numbering.has_periods()) stored.highest.reset();
-      if (is_at_start) {  // the period has no number anymore
-        period.reset();
-        if (stored.last_period == request.period) stored.last_period.clear();
-        forget_nearly_full(series, request.period);
-      } else {
-        const Imprint imprint{.format = series.numbering.current_format()};
-        StoredPeriod& continued =
-            edits_.set_last(series, {request.period, request.last}, imprint, false);
-        continued.before = request.last;
-        continued.continued = edits_.stamp(request.user);
-        continued.before_format = imprint.format;
-      }
-    }
-    Outcome outcome = with_summary(is_known ? Verdict::kRepeated : Verdict::kDone, series);
-    Summary& summary = outcome.series.front();
-    summary.last_period = request.period;
-    summary.last_text = period ? series.period(request.period, *period).last_text : "";
-    return outcome;
+    return apply_continuation(edits_, series,
+                              {request.series, request.period, request.last, request.user},
+                              request.instead_of);
   }
 
   Outcome apply(OpenSeries& series, const LegacyInsert& add) {
@@ -266,6 +265,29 @@ class Execution {
     Outcome outcome = with_summary(is_repeated ? Verdict::kRepeated : Verdict::kDone, series);
     if (close.last) outcome.periods.push_back(series.period(close.period, *period));
     return outcome;
+  }
+
+  Outcome apply(OpenSeries& series, const CloseUntil& close) {
+    StoredSeries& stored = series.stored;
+    if (close.date <= stored.past.closed_until) return with_summary(Verdict::kRepeated, series);
+    if (stored.closed) return closed(series, "");
+    if (stored.is_paused(totals_)) return paused(series);
+    if (close.date > Date::at(batch_.wall_clock_s + kZoneAheadMaxS)) {
+      return {Verdict::kDateInFuture,
+              "the day " + close.date.text() +
+                  " has not begun, so it cannot be closed: the leader's date is " +
+                  Date::at(batch_.wall_clock_s).text()};
+    }
+    stored.past.closed_until = close.date;
+    stored.has_closed = true;
+    if (series.numbering.restarts()) {
+      for (const auto& [label, period] : edits_.periods_of(series)) {
+        if (period.closed || !series.numbering.ends_by(label, close.date)) continue;
+        edits_.close(series, label, period, close.user);
+        forget_nearly_full(series, label);
+      }
+    }
+    return with_summary(Verdict::kDone, series);
   }
 
   /// An empty label stands for all periods.

@@ -55,17 +55,28 @@ std::uint64_t Edits::next_number(const OpenSeries& series, std::string_view labe
 
 bool Edits::is_closed(const OpenSeries& series, std::string_view label) {
   const std::optional<StoredPeriod>& period = period_of(series, label);
-  return series.stored.closed || (period && period->closed);
+  return series.stored.closed ||
+         (period ? period->closed.has_value()
+                 : series.numbering.ends_by(label, series.stored.past.closed_until));
 }
 
-std::optional<std::vector<Place>> Edits::last_numbers(const OpenSeries& series) {
+std::vector<std::pair<std::string, StoredPeriod>> Edits::periods_of(const OpenSeries& series) {
   write_periods();
-  const services::Range range = periods_for_reformat(series.stored.id);
-  std::vector<Place> lasts;
+  const services::Range range = all_periods(series.stored.id);
+  std::vector<std::pair<std::string, StoredPeriod>> all;
   for (const auto& [key, value] : state_.list(range)) {
-    lasts.push_back({key.substr(range.prefix.size()), decode_record<StoredPeriod>(value)->last});
+    all.emplace_back(key.substr(range.prefix.size()), decode_record<StoredPeriod>(value).value());
   }
-  return lasts.size() < range.limit ? std::optional(std::move(lasts)) : std::nullopt;
+  return all;
+}
+
+/// Does not look the record up, because a list leaves it uncached.
+void Edits::close(const OpenSeries& series, std::string_view label, StoredPeriod record,
+                  const std::string& user) {
+  const std::string key = period_key(series.stored.id, label), before = encode(record);
+  record.closed = stamp(user);
+  state_.change(key, before, encode(record));
+  if (periods_.contains(key)) periods_.at(key) = std::move(record);
 }
 
 StoredPeriod& Edits::set_last(OpenSeries& series, const Place& place, Imprint imprint,
@@ -78,6 +89,7 @@ StoredPeriod& Edits::set_last(OpenSeries& series, const Place& place, Imprint im
   if (!period) period.emplace();
   period->last = last;
   period->last_imprint = imprint;
+  series.note_use_of(imprint);
   StoredSeries& stored = series.stored;
   if (is_current || !stored.highest || label >= stored.last_period) {
     stored.last_period = label;
@@ -116,6 +128,7 @@ void Edits::put_line(OpenSeries& series, const Place& place, const Line& line,
     link.append(line.packed_reference);
     insert_link(link, {place.number, place.period});
   }
+  series.note_use_of(line.imprint);
   if (known) count(series, period, *known, false);
   count(series, period, line, true);
   period.contents.latest_date = std::max(period.contents.latest_date, line.date());

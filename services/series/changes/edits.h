@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "services/series/open_series.h"
@@ -36,8 +37,8 @@ class Edits {
   std::optional<StoredPeriod>& period_of(const OpenSeries& series, std::string_view label);
   std::uint64_t next_number(const OpenSeries& series, std::string_view label);
   bool is_closed(const OpenSeries& series, std::string_view label);
-  /// Returns the last number of each period, or nullopt if there are more than kPageMax.
-  std::optional<std::vector<Place>> last_numbers(const OpenSeries& series);
+  /// Returns the labels and records of all periods, or of one more than kPeriodsReadMax.
+  std::vector<std::pair<std::string, StoredPeriod>> periods_of(const OpenSeries& series);
 
   /// `is_current` is false for numbers that were issued earlier, perhaps in a past period.
   StoredPeriod& set_last(OpenSeries& series, const Place& place, Imprint imprint, bool is_current);
@@ -45,6 +46,9 @@ class Edits {
   void watch_range(OpenSeries& series, const Place& last);
   /// Ends the warning about the nearly full periods that `is_ended` selects.
   void end_warnings(OpenSeries& series, const std::function<bool(const Place&)>& is_ended);
+  /// Makes the period final. `record` is the one from periods_of().
+  void close(const OpenSeries& series, std::string_view label, StoredPeriod record,
+             const std::string& user);
   /// Writes a line in an existing period, and the link for a new reference. `known` is the line
   /// that it replaces.
   void put_line(OpenSeries& series, const Place& place, const Line& line,

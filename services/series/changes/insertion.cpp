@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "services/series/changes/migration.h"
 #include "services/series/changes/refusals.h"
 #include "services/series/text/words.h"
 
@@ -31,23 +32,21 @@ class Insertion {
         period_(edits.period_of(series, label)) {}
 
   Outcome run(const std::vector<NewLine>& lines) {
-    const bool lowers_before = source_ != Source::kList && period_ && !lines.empty() &&
-                               period_->before >= lines.front().number;
-    if (auto refusal = refuse(lines, lowers_before)) return *std::move(refusal);
+    if (lines.empty()) return {};
+    const std::uint64_t first = lines.front().number;
+    const bool goes_down = source_ != Source::kList && first < first_line() &&
+                           (has_third_version() || first >= start());
+    if (auto refusal = refuse(lines, goes_down)) return *std::move(refusal);
     for (const auto& [number, line] : lines) {
       const std::optional<Line> known = line_at(number);
-      if (!changes(number, known, line)) continue;
+      const std::optional<Line> changed = merged(number, known, line);
+      if (!changed) continue;
       const Place place{label_, number};
-      if (number == edits_.next_number(series_, label_)) {
-        edits_.set_last(series_, place, line.imprint, false);
-      }
-      edits_.put_line(series_, place, line, known);
+      if (!period_ || number > period_->last) edits_.set_last(series_, place, line.imprint, false);
+      edits_.put_line(series_, place, *changed, known);
     }
-    if (lowers_before) {
-      const std::uint64_t first = lines.front().number;
-      period_->before =
-          first > series_.stored.definition.start ? std::optional(first - 1) : std::nullopt;
-    }
+    if (goes_down) period_->before = first > start() ? std::optional(first - 1) : std::nullopt;
+    update_newest_continued(edits_, series_, label_);
     return {};
   }
 
@@ -57,6 +56,7 @@ class Insertion {
     if (!period_ || period_->before != before.number) {
       return conflict(name_of(series_, label_) + " does not continue after " + text_of(before));
     }
+    series_.note_use_of(before.line.imprint);
     period_->continued = before.line.recorded;
     period_->before_format = before.line.imprint.format;
     if (period_->last != before.number) return {};
@@ -66,6 +66,9 @@ class Insertion {
   }
 
  private:
+  bool has_third_version() const { return edits_.batch().version > 2; }
+  std::uint64_t start() const { return series_.stored.definition.start; }
+  std::uint64_t first_line() const { return period_ ? period_->first_line() : start(); }
   std::optional<Line> line_at(std::uint64_t number) const {
     return find_record<Line>(edits_.state(), line_key(series_.stored.id, label_, number));
   }
@@ -73,61 +76,76 @@ class Insertion {
     return series_.numbering.text(label_, added.number, added.line.imprint);
   }
 
-  bool changes(std::uint64_t number, const std::optional<Line>& known, const Line& line) const {
-    if (!known) return true;
-    if (source_ != Source::kRegister)
-      return known->state > State::kVoid && line.state <= State::kVoid;
+  /// Returns what the register must store, or nullopt if `line` adds nothing to the known one.
+  std::optional<Line> merged(std::uint64_t number, const std::optional<Line>& known,
+                             const Line& line) const {
+    if (!known || (known->state > State::kVoid && line.state <= State::kVoid)) return line;
+    Line result = source_ == Source::kRegister ? line : *known;
+    if (source_ == Source::kImport && has_third_version() && known->is_imported &&
+        line.is_imported) {
+      if (line.date().is_set() && known->imprint.date.agrees_with(line.date()))
+        result.imprint.date = line.date();
+      if (known->fingerprint.bytes.empty()) result.fingerprint = line.fingerprint;
+    }
     // The records may differ although the lines do not, because two formats can print one text.
-    return series_.document(label_, number, *known) != series_.document(label_, number, line);
+    const Document before = series_.document(label_, number, *known),
+                   after = series_.document(label_, number, result);
+    if (before == after || (source_ == Source::kImport && before.text != after.text))
+      return std::nullopt;
+    return result;
   }
 
-  /// If `lowers_before` is true, the first lines must lead up to the last number from before
-  /// ticketd.
-  std::optional<Outcome> refuse(const std::vector<NewLine>& lines, bool lowers_before) {
+  /// If `goes_down` is true, the first lines must lead up to the register's first one.
+  std::optional<Outcome> refuse(const std::vector<NewLine>& lines, bool goes_down) {
     const Definition& definition = series_.stored.definition;
+    const bool is_import = source_ == Source::kImport;
+    if (auto refusal = refuse_new_label(edits_, series_, label_); refusal && is_import)
+      return refusal;
     const std::uint64_t after_last = edits_.next_number(series_, label_);
-    std::uint64_t next =
-        lowers_before ? std::max(lines.front().number, definition.start) : after_last;
+    std::uint64_t next = goes_down ? lines.front().number : after_last;
     for (const NewLine& added : lines) {
       const std::optional<Line> known = line_at(added.number);
-      if (changes(added.number, known, added.line) && edits_.is_closed(series_, label_)) {
-        return closed(series_, label_);
+      if (const std::optional<Line> changed = merged(added.number, known, added.line)) {
+        if (edits_.is_closed(series_, label_)) return closed(series_, label_);
+        if (auto refusal = refuse_closed_date(series_, changed->date()); refusal && is_import)
+          return refusal;
       }
       if (!known && (added.number != next++ || added.number > definition.max)) {
         return conflict(text_of(added) + " is not the next number of " + name_of(series_, label_));
       }
-      if (lowers_before && added.number == period_->before) next = after_last;
-      if (std::string why = contradiction(added, known); !why.empty())
-        return conflict(std::move(why));
+      if (goes_down && added.number + 1 == first_line()) next = after_last;
+      if (const Status fits = check_place(added, known); !fits)
+        return conflict(fits.error().message);
     }
     if (next >= after_last) return std::nullopt;
     return conflict(text_of(lines.back()) + " would leave a hole in " + name_of(series_, label_));
   }
 
-  /// Returns why the line cannot be at its place, or an empty string.
-  std::string contradiction(const NewLine& added, const std::optional<Line>& known) const {
+  /// Fails if the line contradicts the register.
+  Status check_place(const NewLine& added, const std::optional<Line>& known) const {
     const std::string reference = unpacked(added.line.packed_reference);
     const bool replaces = source_ == Source::kRegister;
     if (reference.empty() && !replaces) return {};
     if (known && !known->packed_reference.empty()) {
       if (known->packed_reference != added.line.packed_reference) {
-        return text_of(added) + " belongs to " +
-               in_single_quotes(unpacked(known->packed_reference)) + ", not to " +
-               in_single_quotes(reference);
+        return Error{text_of(added) + " belongs to " +
+                     in_single_quotes(unpacked(known->packed_reference)) + ", not to " +
+                     in_single_quotes(reference)};
       }
       if (!replaces) return {};
-      if (known->state > added.line.state) return text_of(added) + " is void";
+      if (known->state > added.line.state) return Error{text_of(added) + " is void"};
       const std::string text = text_of({added.number, *known});
       const bool is_same =
           text == text_of(added) &&
           (!known->date().is_set() || known->date() == added.line.date()) &&
           (known->fingerprint.bytes.empty() || known->fingerprint == added.line.fingerprint);
-      return is_same ? "" : text + " has another text, date or fingerprint in the register";
+      return is_same ? Status()
+                     : Error{text + " has another text, date or fingerprint in the register"};
     }
     const auto other = reference.empty() ? std::nullopt : series_.find(edits_.state(), reference);
     if (!other) return {};
-    return in_single_quotes(reference) + " cannot have " + text_of(added) + ", because it " +
-           (other->number ? "has " + other->text : "is void");
+    return Error{in_single_quotes(reference) + " cannot have " + text_of(added) + ", because it " +
+                 (other->number ? "has " + other->text : "is void")};
   }
 
   Edits& edits_;

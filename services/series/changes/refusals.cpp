@@ -29,28 +29,9 @@ Status check_same_periods(const Numbering& numbering, const Format& format,
   return {};
 }
 
-/// Returns the text of a number of the series that the format could print again, or an empty
-/// string.
-std::string colliding_text(Edits& edits, const OpenSeries& series, const Format& format) {
-  if (!series.stored.highest) return {};
-  const Numbering& numbering = series.numbering;
-  const Place highest{"", *series.stored.highest};
-  std::optional<PrintedNumber> found = find_collision(numbering, {&highest, 1}, format);
-  // A label can be any text, but the real ones may rule a collision out.
-  if (found && format.has_period()) {
-    if (const auto lasts = edits.last_numbers(series))
-      found = find_collision(numbering, *lasts, format);
-  }
-  if (!found) return {};
-  const std::string& period = found->place.period;
-  return numbering.text(period.empty() ? series.stored.last_period : period,
-                        std::max(found->place.number, series.stored.definition.start),
-                        found->imprint);
-}
-
-std::vector<Detail> last_of(const std::optional<StoredPeriod>& period) {
-  if (!period) return {};
-  return {{"last", std::to_string(period->last)}};
+Outcome unfit_format(const OpenSeries& series, const Definition& wanted, const std::string& why) {
+  return {Verdict::kUnfitFormat,
+          name_of(series) + " cannot get the format " + wanted.format + ": " + why};
 }
 
 }  // namespace
@@ -95,25 +76,30 @@ std::optional<Outcome> refuse_declaration(const std::optional<OpenSeries>& serie
   const bool has_issued = !stored.counts.is_empty();
   const bool is_fixed = has_issued || stored.has_closed || !stored.earlier.empty();
   if (raises_max && (is_fixed || !declare.may_take)) return needs(declare.may_advance, "advance");
-  if (has_issued) return differs("It has issued numbers, so only its max can be raised");
-  if (is_fixed) return differs("After a new format or a closing, only its max can be raised");
+  if (is_fixed) {
+    const std::string reformat =
+        ". For a new format, run " +
+        command_for("reformat", series->name, "", " --format=" + shell_quoted(wanted.format));
+    return differs(
+        std::string(has_issued ? "It has issued numbers, so" : "After a new format or a closing,") +
+        " only its max can be raised" + (wanted.format == has.format ? "" : reformat));
+  }
   if (!declare.is_explicit) return differs("To change it, name the new format, start or max");
   if (stored.highest &&
       (wanted.start != has.start || wanted.max < stored.highest || wanted.restart != has.restart ||
        numbering.has_periods() != series->numbering.has_periods())) {
-    return differs("That does not fit the numbers from before ticketd: delete the series first");
+    return differs(
+        "That does not fit the numbers from before ticketd: declare the series as it is. Deleting "
+        "it would forget these numbers, so you would have to continue each period again");
   }
   return needs(declare.may_take, "take");
 }
 
-std::optional<Outcome> refuse_reformat(Edits& edits, const OpenSeries& series,
-                                       const Definition& wanted, std::optional<Restart> restart) {
+std::optional<Outcome> refuse_reformat(const OpenSeries& series, const Definition& wanted,
+                                       std::optional<Restart> restart) {
   const StoredSeries& stored = series.stored;
   if (stored.closed) return closed(series, "");
-  const auto refusal = [&](const std::string& why) {
-    return Outcome{Verdict::kUnfitFormat,
-                   name_of(series) + " cannot get the format " + wanted.format + ": " + why};
-  };
+  const auto refusal = [&](const std::string& why) { return unfit_format(series, wanted, why); };
   const Format format = Format::parse(wanted.format).value();
   if (const Status same = check_same_periods(series.numbering, format, restart); !same) {
     return refusal("its periods cannot change, and " + same.error().message);
@@ -126,9 +112,38 @@ std::optional<Outcome> refuse_reformat(Edits& edits, const OpenSeries& series,
     return refusal("it has had " + std::to_string(kReformatsMax) +
                    " new formats, which is the limit. Use a new series");
   }
-  const std::string text = colliding_text(edits, series, format);
-  if (text.empty()) return std::nullopt;
-  return refusal("it could print numbers such as " + text + " again. Begin it with other letters");
+  return std::nullopt;
+}
+
+std::optional<Outcome> refuse_collision(Edits& edits, const OpenSeries& series,
+                                        const Numbering& issued, const Definition& wanted) {
+  const StoredSeries& stored = series.stored;
+  if (!stored.highest) return std::nullopt;
+  const Format format = Format::parse(wanted.format).value();
+  std::vector<Place> lasts{{"", *stored.highest}};
+  std::optional<PrintedNumber> found = find_collision(issued, lasts, format);
+  // A label can be any text, but the real ones may rule a collision out.
+  if (found && format.has_period()) {
+    lasts.clear();
+    for (const auto& [label, period] : edits.periods_of(series))
+      lasts.push_back({label, period.last});
+    const std::size_t limit = edits.batch().version > 2 ? kPeriodsReadMax : kPageMax;
+    if (lasts.size() > limit) {
+      return unfit_format(
+          series, wanted,
+          "with more than " + grouped(limit) +
+              " periods, ticketd cannot rule out that it prints a number again. Use a new series");
+    }
+    found = find_collision(issued, lasts, format);
+  }
+  if (!found) return std::nullopt;
+  const std::string& period = found->place.period;
+  const std::string text =
+      issued.text(period.empty() ? stored.last_period : period,
+                  std::max(found->place.number, stored.definition.start), found->imprint);
+  return unfit_format(
+      series, wanted,
+      "it could print numbers such as " + text + " again. Begin it with other letters");
 }
 
 std::optional<Outcome> refuse_date(const OpenSeries& series, Date date, std::uint64_t now_s) {
@@ -173,46 +188,20 @@ std::optional<Outcome> refuse_closing(const OpenSeries& series,
                  last_of(period)};
 }
 
-std::optional<Outcome> refuse_continuation(const OpenSeries& series,
-                                           const std::optional<StoredPeriod>& period,
-                                           const Continue& request,
-                                           std::optional<std::uint64_t> instead_of) {
-  const Definition& definition = series.stored.definition;
-  const std::string name = name_of(series, request.period);
-  if (period && (!period->counts.is_empty() || period->contents.gaps > 0)) {
-    return Outcome{Verdict::kPeriodInUse,
-                   name + " has issued numbers, up to " + std::to_string(period->last) +
-                       ", so it cannot continue another system's numbers",
-                   last_of(period)};
-  }
-  const Numbering& numbering = series.numbering;
-  if (numbering.restarts() && numbering.format().has(Format::Part::kShortYear) &&
-      !request.period.starts_with("20")) {
-    return Outcome{
-        Verdict::kInvalidPeriod,
-        name_of(series) + " prints {yy}, so the period must be in the years 2000 to 2099"};
-  }
-  if (request.last > definition.max) {
-    return Outcome{Verdict::kWrongLastNumber,
-                   name + " ends at its max of " + std::to_string(definition.max), last_of(period)};
-  }
-  const std::string continues =
-      name + " continues at " + std::to_string(period ? period->last + 1 : definition.start);
-  if (request.last + 1 < definition.start) {
-    return Outcome{Verdict::kWrongLastNumber, continues + ", and never goes back before its start",
-                   last_of(period)};
-  }
-  if (instead_of && (!period || period->last != *instead_of)) {
-    return Outcome{Verdict::kWrongLastNumber,
-                   continues + ", not after " + std::to_string(*instead_of), last_of(period)};
-  }
-  if (instead_of || !period || request.last > period->last) return std::nullopt;
-  const std::string wrong = std::to_string(period->last);
-  return Outcome{Verdict::kWrongLastNumber,
-                 continues + ", and never goes back unless " + wrong + " was a mistake: then run " +
-                     command_for("continue", series.name, " " + std::to_string(request.last),
-                                 period_option(request.period) + " --instead-of " + wrong),
-                 last_of(period)};
+std::optional<Outcome> refuse_closed_date(const OpenSeries& series, Date date) {
+  const Date until = series.stored.past.closed_until;
+  if (!date.is_up_to(until) || series.stored.closed) return std::nullopt;
+  const std::string earliest = until.next_day().text();
+  return Outcome{Verdict::kDateClosed,
+                 name_of(series) + " is closed until " + until.text() +
+                     ", so no document with the date " + date.text() +
+                     " can be added or voided. The earliest open date is " + earliest,
+                 {{"earliest_date", earliest}}};
+}
+
+std::vector<Detail> last_of(const std::optional<StoredPeriod>& period) {
+  if (!period) return {};
+  return {{"last", std::to_string(period->last)}};
 }
 
 Outcome reached_max(const OpenSeries& series, std::string_view period) {

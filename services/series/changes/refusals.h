@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "services/series/changes/edits.h"
 
@@ -18,20 +19,22 @@ std::string name_of(const OpenSeries& series, std::string_view period = {});
 std::optional<Outcome> refuse_declaration(const std::optional<OpenSeries>& series,
                                           const Declare& declare);
 /// Returns a refusal unless a Reformat may give the series this definition.
-std::optional<Outcome> refuse_reformat(Edits& edits, const OpenSeries& series,
-                                       const Definition& wanted, std::optional<Restart> restart);
+std::optional<Outcome> refuse_reformat(const OpenSeries& series, const Definition& wanted,
+                                       std::optional<Restart> restart);
+/// Returns a refusal if the new format could print a text that the formats of `issued` have
+/// printed.
+std::optional<Outcome> refuse_collision(Edits& edits, const OpenSeries& series,
+                                        const Numbering& issued, const Definition& wanted);
 /// Returns a refusal unless a new number may have this date, which may be unset.
 std::optional<Outcome> refuse_date(const OpenSeries& series, Date date, std::uint64_t now_s);
 /// Returns a refusal unless the request names the last number of its period.
 std::optional<Outcome> refuse_closing(const OpenSeries& series,
                                       const std::optional<StoredPeriod>& period,
                                       const Close& close);
-/// Returns a refusal unless the period may continue after the request's number. `instead_of` is set
-/// for a Correct.
-std::optional<Outcome> refuse_continuation(const OpenSeries& series,
-                                           const std::optional<StoredPeriod>& period,
-                                           const Continue& request,
-                                           std::optional<std::uint64_t> instead_of);
+/// Returns a refusal if a CloseUntil covers the date. Leaves a closed series to closed().
+std::optional<Outcome> refuse_closed_date(const OpenSeries& series, Date date);
+/// Returns the detail `last`, if the period has a number.
+std::vector<Detail> last_of(const std::optional<StoredPeriod>& period);
 /// Refuses a take in a period that has no number left.
 Outcome reached_max(const OpenSeries& series, std::string_view period);
 Outcome paused(const Summary& series);

@@ -52,6 +52,11 @@ bool Date::exists() const {
   return whole.year() >= kYearMin && whole.year() <= kYearMax && civil.ok();
 }
 
+Date Date::next_day() const {
+  if (day() < 31 && of(year(), month(), day() + 1).exists()) return of(year(), month(), day() + 1);
+  return month() < 12 ? of(year(), month() + 1, 1) : of(year() + 1, 1, 1);
+}
+
 Date Date::completed_by(Date other) const {
   return of(year() != 0 ? year() : other.year(), month() != 0 ? month() : other.month(),
             day() != 0 ? day() : other.day());

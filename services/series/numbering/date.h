@@ -33,6 +33,10 @@ struct Date {
   bool is_complete() const { return year() != 0 && month() != 0 && day() != 0; }
   /// Returns true if the calendar has a day with the known parts.
   bool exists() const;
+  /// Returns false if either date is not set.
+  bool is_up_to(Date last) const { return is_set() && packed <= last.packed; }
+  /// Requires a complete date.
+  Date next_day() const;
   /// Takes the unknown parts from `other`.
   Date completed_by(Date other) const;
   /// Returns true if the parts that both know are equal.

@@ -115,10 +115,10 @@ std::optional<Format::Values> Format::read(std::string_view text) const {
     const std::size_t period_bytes = text.size() - fixed_bytes_ - digits;
     if ((period_bytes > 0) != has_period() || period_bytes > kPeriodBytesMax) continue;
     std::optional<Values> values = values_in(text, digits, period_bytes);
-    if (values && this->text(values->period, values->number, values->date) == text &&
-        values->number <= highest_max()) {
+    if (!values || values->number > highest_max()) continue;
+    const bool has_two_years = has(Part::kYear) && has(Part::kShortYear);
+    if (!has_two_years || this->text(values->period, values->number, values->date) == text)
       return values;
-    }
   }
   return std::nullopt;
 }
@@ -133,9 +133,14 @@ std::optional<Format::Values> Format::values_in(std::string_view text, std::size
                        : part == Part::kPeriod ? period_bytes
                                                : fixed.size() + digits_of(part));
     text.remove_prefix(cut.size());
+    if (part == Part::kText && cut != fixed) return std::nullopt;
     if (part == Part::kPeriod) values.period = cut;
+    if (part == Part::kText || part == Part::kPeriod) continue;
     const std::optional<std::uint64_t> number = whole_number(cut);
-    if (!number) continue;
+    if (!number && part != Part::kNumber && (cut == "??" || cut == "????")) continue;
+    const bool has_wrong_zero = part == Part::kNumber ? digits > width_ && cut.front() == '0'
+                                                      : number == 0U && part != Part::kShortYear;
+    if (!number || has_wrong_zero) return std::nullopt;
     if (part == Part::kNumber) values.number = *number;
     if (part == Part::kYear) year = static_cast<unsigned>(*number);
     if (part == Part::kShortYear) year = kCentury + static_cast<unsigned>(*number);

@@ -56,7 +56,7 @@ class Format {
   std::optional<Values> read(std::string_view text) const;
 
  private:
-  /// Reads a text whose number and period have these lengths, but ignores all fixed text.
+  /// Reads a text whose number and period have these lengths.
   std::optional<Values> values_in(std::string_view text, std::size_t digits,
                                   std::size_t period_bytes) const;
 

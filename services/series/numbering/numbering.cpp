@@ -40,6 +40,11 @@ bool Numbering::is_period(std::string_view label) const {
          period_of(date_of(label), definition_.restart) == label;
 }
 
+bool Numbering::ends_by(std::string_view period, Date day) const {
+  return day.is_set() && restarts() && !period.empty() &&
+         period < period_of(day.next_day(), definition_.restart);
+}
+
 std::string Numbering::text(std::string_view period, std::uint64_t number, Imprint imprint) const {
   const bool needs_period = restarts() && !imprint.date.is_complete();
   return formats_.at(imprint.format)
@@ -52,7 +57,7 @@ std::optional<PrintedNumber> Numbering::read(std::string_view text) const {
     std::optional<Format::Values> values = formats_[index].read(text);
     if (!values) continue;
     if (restarts()) values->period = period_of(values->date, definition_.restart);
-    if (!is_period(values->period)) continue;
+    if (restarts() && values->period.find('?') != std::string::npos) continue;
     return PrintedNumber{{std::move(values->period), values->number}, {values->date, index}};
   }
   return std::nullopt;
@@ -93,6 +98,15 @@ Status check_not_future(const Definition& definition, Date date, std::uint64_t n
   return Error{"the date " + date.text() + " is more than " + (is_ordered ? "two days" : "a year") +
                " after the leader's date, " + Date::at(now_s).text() +
                ": correct the date, or the leader's clock"};
+}
+
+Status check_not_future(const Definition& definition, const std::string& period,
+                        std::uint64_t now_s) {
+  const Restart restart = definition.restart;
+  const Date latest = Date::at(now_s + 86'400 * kDaysAheadMax);
+  if (restart == Restart::kNever || period <= period_of(latest, restart)) return {};
+  return Error{"the period " + period + " begins more than a year after the leader's date, " +
+               Date::at(now_s).text() + ": correct the period, or the leader's clock"};
 }
 
 Definition applied_to(const Definition& current, const Declare& declare) {

@@ -56,6 +56,8 @@ class Numbering {
   bool needs_date() const { return format().has_date() || definition_.has_ordered_dates; }
   /// Returns true if the series can have this period. An empty label stands for no period.
   bool is_period(std::string_view label) const;
+  /// Returns true if the period comes from dates, and has no day after `day`, which may be unset.
+  bool ends_by(std::string_view period, Date day) const;
 
   std::string text(std::string_view period, std::uint64_t number, Imprint imprint) const;
   /// Reverses text(). The newest format that fits is right, because a Reformat is refused if it
@@ -76,6 +78,9 @@ Restart default_restart(const Format& format);
 Status check_restart(const Format& format, Restart restart);
 /// Fails if the date is so far ahead of the leader's clock that it must be a typing error.
 Status check_not_future(const Definition& definition, Date date, std::uint64_t now_s);
+/// The same for a period that comes from dates, and begins more than a year ahead.
+Status check_not_future(const Definition& definition, const std::string& period,
+                        std::uint64_t now_s);
 /// Returns the definition that the request wants for a series that has `current`.
 Definition applied_to(const Definition& current, const Declare& declare);
 /// Returns true if a period whose last number is `last` has used nine tenths of its range.

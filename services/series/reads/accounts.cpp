@@ -8,16 +8,17 @@ namespace ticketd::series {
 
 namespace {
 
-std::string first_line_key(const OpenSeries& series, std::string_view label) {
-  return std::string(line_key(series.stored.id, label, series.stored.definition.start));
+std::string first_line_key(const OpenSeries& series, std::string_view label,
+                           const StoredPeriod& period) {
+  return std::string(line_key(series.stored.id, label, series.first_number(period)));
 }
 
 Account account_of(const services::StateStore& state, const OpenSeries& series,
                    const std::string& label, const StoredPeriod& period) {
-  const std::uint64_t start = series.stored.definition.start;
-  const Line first =
-      find_record<Line>(state, first_line_key(series, label)).value_or(period.line_before());
-  return {series.period(label, period), series.numbering.text(label, start, first.imprint),
+  const std::uint64_t start = series.first_number(period);
+  const Line first = find_record<Line>(state, first_line_key(series, label, period))
+                         .value_or(period.line_before());
+  return {series.period(label, period), start, series.numbering.text(label, start, first.imprint),
           period.before >= start ? *period.before - start + 1 : 0};
 }
 
@@ -38,7 +39,8 @@ void PeriodScan::visit(std::string_view label, std::string_view record) {
 std::vector<std::string> PeriodScan::wanted(const services::StateStore& /*state*/) const {
   std::vector<std::string> keys;
   keys.reserve(visited_.size());
-  for (const auto& [label, period] : visited_) keys.push_back(first_line_key(series(), label));
+  for (const auto& [label, period] : visited_)
+    keys.push_back(first_line_key(series(), label, period));
   return keys;
 }
 
@@ -120,12 +122,15 @@ void LineScan::read_number() {
 }
 
 bool LineScan::has_number() const {
-  return is_number_ && account_ && query_.from >= series().stored.definition.start &&
+  return is_number_ && account_ && query_.from >= account_->first &&
          query_.from <= account_->period.last;
 }
 
-std::vector<std::string> LineScan::wanted(const services::StateStore& /*state*/) const {
-  return {period_key(series().stored.id, query_.period), first_line_key(series(), query_.period)};
+std::vector<std::string> LineScan::wanted(const services::StateStore& state) const {
+  const std::string key = period_key(series().stored.id, query_.period);
+  const auto period = state.is_cached(key) ? find_record<StoredPeriod>(state, key) : std::nullopt;
+  if (!period) return {key};
+  return {first_line_key(series(), query_.period, *period)};
 }
 
 /// Reads the period in every step, so that its counts are never older than the lines.

@@ -16,7 +16,8 @@ namespace ticketd::series {
 /// A period, with all that is needed to account for its numbers.
 struct Account {
   Period period;
-  /// The text of Definition::start.
+  /// Definition::start, or a lower number that was imported.
+  std::uint64_t first = 0;
   std::string first_text;
   /// How many of its numbers are from before ticketd.
   std::uint64_t before = 0;

@@ -1,5 +1,6 @@
 #include "services/series/reads/reads.h"
 
+#include <set>
 #include <type_traits>
 #include <utility>
 #include <variant>
@@ -17,8 +18,9 @@ constexpr std::size_t kBeginningCounter = 3;
 /// Follows requests to their records, as far as these are cached.
 class MissingRecords {
  public:
-  MissingRecords(const services::StateStore& state, std::vector<std::string>& keys)
-      : state_(state), keys_(keys) {
+  MissingRecords(const services::StateStore& state, std::vector<std::string>& keys,
+                 std::uint8_t version)
+      : state_(state), keys_(keys), version_(version) {
     is_cached(kTotalsKey);
   }
 
@@ -29,12 +31,16 @@ class MissingRecords {
     }
     if constexpr (std::is_same_v<Typed, Take>) {
       add_period(restart_ == Restart::kNever ? request.period : period_of(request.date, restart_));
+      add_highest(request.highest);
     } else if constexpr (requires { request.period; }) {
       add_period(request.period);
+      if (restart_ != Restart::kNever && request.period == stored_->past.newest_continued)
+        listed_.insert(*id_);
     }
+    if (std::is_same_v<Typed, Reformat> || std::is_same_v<Typed, CloseUntil>) listed_.insert(*id_);
     if constexpr (requires { request.reference; }) add_reference(request.reference);
     if constexpr (std::is_same_v<Typed, Declare> || std::is_same_v<Typed, Reformat>) {
-      add_period(opened().stored.last_period);
+      add_period(stored_->last_period);
     }
     if constexpr (std::is_same_v<Typed, Void>) {
       if (const auto place = opened().number_like(request.reference)) add_period(place->period);
@@ -69,6 +75,13 @@ class MissingRecords {
     }
   }
 
+  std::vector<services::Range> ranges() const {
+    std::vector<services::Range> all;
+    all.reserve(listed_.size());
+    for (const std::uint64_t id : listed_) all.push_back(all_periods(id));
+    return all;
+  }
+
  private:
   bool is_cached(std::string_view key) {
     if (state_.is_cached(key)) return true;
@@ -82,14 +95,24 @@ class MissingRecords {
 
   bool open(std::string_view name) {
     if (std::exchange(name_, name) != name) {
-      const auto series = cached<StoredSeries>(series_key(name));
-      id_ = series ? std::optional(series->id) : std::nullopt;
-      restart_ = series ? series->definition.restart : Restart::kNever;
+      stored_ = cached<StoredSeries>(series_key(name));
+      id_ = stored_ ? std::optional(stored_->id) : std::nullopt;
+      restart_ = stored_ ? stored_->definition.restart : Restart::kNever;
+      if (version_ > 2 && restart_ != Restart::kNever && stored_->past.newest_continued.empty())
+        listed_.insert(*id_);
+      opened_.reset();
       period_.reset();
+      highest_ = {};
     }
     return id_.has_value();
   }
-  OpenSeries opened() { return {name_, cached<StoredSeries>(series_key(name_)).value()}; }
+  const OpenSeries& opened() { return opened_ ? *opened_ : opened_.emplace(name_, *stored_); }
+
+  /// Requires that the take's own period was added last. If that is empty, there is no other.
+  void add_highest(std::string_view text) {
+    if (text.empty() || period_->empty() || std::exchange(highest_, text) == text) return;
+    if (const auto printed = opened().numbering.read(text)) add_period(printed->place.period);
+  }
 
   void add_period(const std::string& label) {
     if (period_ == label) return;
@@ -109,10 +132,16 @@ class MissingRecords {
 
   const services::StateStore& state_;
   std::vector<std::string>& keys_;
+  const std::uint8_t version_;
+  /// The ids of the series whose periods are all needed.
+  std::set<std::uint64_t> listed_;
   /// Each with the id of its series.
   std::vector<std::pair<std::uint64_t, std::string_view>> references_;
-  /// The series and the period of the previous request.
+  /// What the previous request has named.
   std::string_view name_;
+  std::optional<StoredSeries> stored_;
+  std::optional<OpenSeries> opened_;
+  std::string_view highest_;
   std::optional<std::uint64_t> id_;
   Restart restart_ = Restart::kNever;
   std::optional<std::string> period_;
@@ -216,22 +245,22 @@ std::optional<services::Range> range_in_series(const services::StateStore& state
 
 }  // namespace
 
-void add_missing(const services::StateStore& state, std::span<const Request> requests,
-                 std::vector<std::string>& keys) {
-  MissingRecords missing(state, keys);
+std::vector<services::Range> add_missing(const services::StateStore& state,
+                                         std::span<const Request> requests,
+                                         std::vector<std::string>& keys, std::uint8_t version) {
+  MissingRecords missing(state, keys, version);
   for (const Request& request : requests) {
     std::visit([&missing](const auto& typed) { missing.add(typed); }, request);
   }
   missing.follow_references();
+  return missing.ranges();
 }
 
-services::Range periods_for_reformat(std::uint64_t id) { return page_of(Show{}, id); }
+services::Range all_periods(std::uint64_t id) {
+  return {period_key(id, ""), "", kPeriodsReadMax + 1};
+}
 
 std::optional<services::Range> range_of(const services::StateStore& state, const Request& read) {
-  if (const auto* reformat = std::get_if<Reformat>(&read)) {
-    const auto series = find_record<StoredSeries>(state, series_key(reformat->series));
-    return series ? std::optional(periods_for_reformat(series->id)) : std::nullopt;
-  }
   if (const auto* list = std::get_if<List>(&read)) return page_of(*list);
   if (const auto* show = std::get_if<Show>(&read)) return range_in_series(state, *show);
   if (const auto* numbers = std::get_if<Numbers>(&read)) return range_in_series(state, *numbers);

@@ -14,13 +14,15 @@
 namespace ticketd::series {
 
 /// Adds to `keys` the records that the requests need, and that are not cached. Call it again after
-/// loading them: a series leads to a link, and the link to a line.
-void add_missing(const services::StateStore& state, std::span<const Request> requests,
-                 std::vector<std::string>& keys);
-/// Returns the records that a read or a Reformat goes through in order. Requires that no record is
-/// missing.
+/// loading them: a series leads to a link, and the link to a line. Returns the periods that
+/// the requests go through in an entry of this version.
+std::vector<services::Range> add_missing(const services::StateStore& state,
+                                         std::span<const Request> requests,
+                                         std::vector<std::string>& keys,
+                                         std::uint8_t version = Batch{}.version);
+/// Returns the records that a read goes through in order. Requires that no record is missing.
 std::optional<services::Range> range_of(const services::StateStore& state, const Request& read);
-services::Range periods_for_reformat(std::uint64_t id);
+services::Range all_periods(std::uint64_t id);
 Outcome answer_read(const services::StateStore& state, const Request& read);
 /// Returns the outcome of a Declare, a Take or a void if an earlier request has decided it.
 std::optional<Outcome> answer_repetition(const services::StateStore& state, const Request& change);

@@ -32,7 +32,10 @@ Json with_closing(Json json, const std::optional<Stamp>& closed) {
 
 std::string state_text(const Summary& summary) {
   return std::string(summary.is_paused || summary.is_paused_by_operator ? ", paused" : "") +
-         (summary.closed ? ", closed\n" : "\n");
+         (summary.closed                  ? ", closed"
+          : summary.closed_until.is_set() ? ", closed until " + summary.closed_until.text()
+                                          : "") +
+         "\n";
 }
 
 /// Returns text such as ", 12 imported, 1 missing", or an empty string.
@@ -90,6 +93,7 @@ Json json_for(const Summary& summary) {
     for (const Definition& earlier : summary.earlier) formats.push_back(earlier.format);
     json.add("earlier_formats", formats);
   }
+  if (summary.closed_until.is_set()) json.add("closed_until", summary.closed_until.text());
   return with_closing(std::move(json), summary.closed);
 }
 

@@ -43,8 +43,8 @@ BUGS = (
         Edit("services/series/series.cpp", "  return outcome.documents.empty();\n",
              "  return false;\n"),), SERIES_CLIENTS),
     Bug("repeated-void-needs-space", "a repeated void is refused while space is low", (
-        Edit("services/series/series.cpp", "<Declare, Take, Void, VoidNumber>(change)",
-             "<Declare, Take, VoidNumber>(change)"),), LOW_SPACE),
+        Edit("services/series/series.cpp", "== IfFull::kServedIfRepeated",
+             "== IfFull::kServedIfRepeated && !is_one_of<Void>(change)"),), LOW_SPACE),
     Bug("closed-period-accepts-void", "a number of a closed period can be voided", (
         Edit(CHANGES, "    if (edits_.is_closed(series, place.period)) "
              "return closed(series, place.period);\n    const auto issued",

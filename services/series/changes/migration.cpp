@@ -1,0 +1,263 @@
+#include "services/series/changes/migration.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "services/series/changes/refusals.h"
+#include "services/series/text/words.h"
+
+namespace ticketd::series {
+namespace {
+
+bool shuts_older_periods(const Edits& edits, const OpenSeries& series) {
+  return edits.batch().version > 2 && series.numbering.restarts();
+}
+
+bool is_continued_empty(const OpenSeries& series, const std::string& label) {
+  return std::ranges::binary_search(series.stored.past.continued_empty, label);
+}
+
+std::string find_newest_continued(Edits& edits, const OpenSeries& series) {
+  const std::vector<std::string>& empty = series.stored.past.continued_empty;
+  std::string newest(empty.empty() ? kNoneContinued : std::string_view(empty.back()));
+  for (const auto& [label, period] : edits.periods_of(series)) {
+    if (period.has_foreign_numbers()) newest = std::max(newest, label);
+  }
+  return newest;
+}
+
+/// Applies a Continue or a Correct.
+class Continuation {
+ public:
+  Continuation(Edits& edits, OpenSeries& series, const Continue& request,
+               std::optional<std::uint64_t> instead_of)
+      : edits_(edits),
+        series_(series),
+        request_(request),
+        instead_of_(instead_of),
+        label_(request.period),
+        period_(edits.period_of(series, label_)),
+        has_third_version_(edits.batch().version > 2) {}
+
+  Outcome run() {
+    const bool is_repeated = is_known();
+    if (!is_repeated) {
+      if (auto refusal = refuse()) return *std::move(refusal);
+      has_lines() ? add_gaps() : names_no_number() ? set_empty() : set_before();
+      update_newest_continued(edits_, series_, label_);
+    }
+    Summary summary = series_.summary(edits_.totals());
+    summary.last_period = label_;
+    summary.last_text = period_ ? series_.period(label_, *period_).last_text : "";
+    return {.verdict = is_repeated ? Verdict::kRepeated : Verdict::kDone, .series = {summary}};
+  }
+
+ private:
+  const Definition& definition() const { return series_.stored.definition; }
+  bool has_lines() const { return period_ && period_->first_line() <= period_->last; }
+  bool names_no_number() const {
+    const std::uint64_t start = definition().start;
+    return request_.last + 1 == start || (has_third_version_ && request_.last == 0 && start > 0);
+  }
+  /// The result is then the same as if the import had come second.
+  bool follows_import() const {
+    return has_third_version_ && !instead_of_ && has_lines() && !period_->has_own_numbers();
+  }
+
+  bool is_known() const {
+    if (follows_import()) return request_.last <= period_->last;
+    if (period_ && period_->before) return period_->before == request_.last;
+    if (!names_no_number()) return false;
+    return period_ || !shuts_older_periods(edits_, series_) ||
+           is_continued_empty(series_, label_) != instead_of_.has_value();
+  }
+
+  std::optional<Outcome> refuse() const {
+    if (edits_.is_closed(series_, label_)) return closed(series_, label_);
+    if (has_lines() && !follows_import()) {
+      const bool is_import = has_third_version_ && !period_->has_own_numbers();
+      return refusal(Verdict::kPeriodInUse,
+                     is_import ? " has imported documents, so its last number cannot be replaced. "
+                                 "To raise it, leave out the wrong one"
+                               : " has issued numbers, up to " + std::to_string(period_->last) +
+                                     ", so it cannot continue another system's numbers");
+    }
+    const Numbering& numbering = series_.numbering;
+    if (numbering.restarts() && numbering.format().has(Format::Part::kShortYear) &&
+        !label_.starts_with("20")) {
+      return Outcome{
+          Verdict::kInvalidPeriod,
+          name_of(series_) + " prints {yy}, so the period must be in the years 2000 to 2099"};
+    }
+    if (auto mistake = refuse_new_label(edits_, series_, label_)) return mistake;
+    const Status fits = check_last();
+    if (fits) return std::nullopt;
+    return refusal(Verdict::kWrongLastNumber, fits.error().message);
+  }
+
+  /// The message continues a sentence about the period.
+  Status check_last() const {
+    const std::string last = std::to_string(request_.last);
+    if (const auto counter = counter_if_printed(last)) {
+      return Error{" prints its number " + *counter + " as " + last + ": give only the counter, " +
+                   *counter};
+    }
+    if (request_.last > definition().max)
+      return Error{" ends at its max of " + std::to_string(definition().max)};
+    const std::uint64_t next = edits_.next_number(series_, label_);
+    const std::string continues = " continues at " + std::to_string(next);
+    if (has_lines() && request_.last - period_->last > kPageMax) {
+      return Error{continues + " after its import, and one request adds at most " +
+                   grouped(kPageMax) + " gaps. If " + last + " is right, continue in steps"};
+    }
+    if (request_.last < definition().start && !names_no_number())
+      return Error{continues + ", and never goes back before its start"};
+    if (instead_of_) {
+      if (period_ ? period_->last == instead_of_
+                  : is_continued_empty(series_, label_) && instead_of_ == 0U)
+        return {};
+      return Error{continues + ", not after " + std::to_string(*instead_of_)};
+    }
+    if (!period_ || request_.last >= next) return {};
+    const std::string wrong = std::to_string(period_->last);
+    return Error{continues + ", and never goes back unless " + wrong + " was a mistake: then run " +
+                 command_for("continue", series_.name, " " + last,
+                             period_option(label_) + " --instead-of " + wrong)};
+  }
+
+  /// With {yy}{number:4}, 260812 is far more likely a whole number of 2026 than its counter.
+  std::optional<std::string> counter_if_printed(const std::string& digits) const {
+    const Numbering& numbering = series_.numbering;
+    if (!has_third_version_ || !numbering.has_periods() || numbering.format().width() < 3 ||
+        series_.stored.is_paused(edits_.totals()))
+      return std::nullopt;
+    const std::optional<PrintedNumber> printed = numbering.read(digits);
+    if (!printed || printed->place.period != label_) return std::nullopt;
+    return std::to_string(printed->place.number);
+  }
+
+  Outcome refusal(Verdict verdict, const std::string& predicate) const {
+    return {verdict, name_of(series_, label_) + predicate, last_of(period_)};
+  }
+
+  void add_gaps() {
+    const Line gap{.state = State::kGap,
+                   .recorded = edits_.stamp(request_.user),
+                   .imprint = {.format = series_.numbering.current_format()}};
+    while (period_->last < request_.last) {
+      const Place place{label_, period_->last + 1};
+      edits_.set_last(series_, place, gap.imprint, false);
+      edits_.put_line(series_, place, gap);
+    }
+  }
+
+  /// A Correct removes the period, which may have been mistyped. A Continue opens it for takes.
+  void set_empty() {
+    StoredSeries& stored = series_.stored;
+    std::vector<std::string>& empty = stored.past.continued_empty;
+    if (!instead_of_) {
+      if (empty.size() == kContinuedEmptyMax) empty.erase(empty.begin());
+      empty.insert(std::ranges::lower_bound(empty, label_), label_);
+      return;
+    }
+    std::erase(empty, label_);
+    period_.reset();
+    if (!series_.numbering.has_periods()) stored.highest.reset();
+    if (stored.last_period == label_) stored.last_period.clear();
+    edits_.end_warnings(series_, [this](const Place& full) { return full.period == label_; });
+  }
+
+  void set_before() {
+    if (!series_.numbering.has_periods()) series_.stored.highest.reset();
+    const Imprint imprint{.format = series_.numbering.current_format()};
+    StoredPeriod& continued = edits_.set_last(series_, {label_, request_.last}, imprint, false);
+    continued.before = request_.last;
+    continued.continued = edits_.stamp(request_.user);
+    continued.before_format = imprint.format;
+  }
+
+  Edits& edits_;
+  OpenSeries& series_;
+  const Continue& request_;
+  const std::optional<std::uint64_t> instead_of_;
+  const std::string& label_;
+  std::optional<StoredPeriod>& period_;
+  const bool has_third_version_;
+};
+
+}  // namespace
+
+Outcome apply_continuation(Edits& edits, OpenSeries& series, const Continue& request,
+                           std::optional<std::uint64_t> instead_of) {
+  return Continuation(edits, series, request, instead_of).run();
+}
+
+std::optional<Outcome> refuse_if_behind(Edits& edits, const OpenSeries& series,
+                                        const std::string& highest) {
+  const std::optional<PrintedNumber> printed = series.numbering.read(highest);
+  if (printed && printed->place.number < edits.next_number(series, printed->place.period))
+    return std::nullopt;
+  Outcome refusal{Verdict::kRegisterBehind,
+                  "the register of " + name_of(series) + " is behind the application, which has " +
+                      in_single_quotes(highest) + ": ",
+                  {{"highest", highest}}};
+  if (!printed) {
+    refusal.message += "the format " + series.stored.definition.format + " does not print that";
+  } else if (const auto& period = edits.period_of(series, printed->place.period)) {
+    refusal.details.push_back(
+        {"last_text", series.period(printed->place.period, *period).last_text});
+    refusal.message += "the register ends at " + refusal.details.back().value;
+  } else {
+    refusal.message += series.numbering.has_periods() ? "the register has no number in that period"
+                                                      : "the register has no number";
+  }
+  refusal.message +=
+      ". New numbers could repeat old ones: see \"The register is behind\" in docs/register.md";
+  return refusal;
+}
+
+std::optional<Outcome> refuse_new_label(Edits& edits, const OpenSeries& series,
+                                        const std::string& label) {
+  const Batch& batch = edits.batch();
+  if (batch.version < 3 || edits.period_of(series, label) ||
+      series.stored.is_paused(edits.totals()))
+    return std::nullopt;
+  if (std::ranges::binary_search(batch.uncomposed_periods, label)) {
+    return Outcome{Verdict::kInvalidPeriod, "the period " + in_single_quotes(label) +
+                                                " could print like another one, because it is not "
+                                                "in Unicode's composed form: normalize it to NFC"};
+  }
+  const Status is_due = check_not_future(series.stored.definition, label, batch.wall_clock_s);
+  if (is_due) return std::nullopt;
+  return Outcome{Verdict::kDateInFuture, is_due.error().message};
+}
+
+std::optional<Outcome> refuse_if_before_migration(Edits& edits, const OpenSeries& series,
+                                                  const std::string& label) {
+  if (!shuts_older_periods(edits, series) || edits.period_of(series, label) ||
+      is_continued_empty(series, label))
+    return std::nullopt;
+  const std::string& known = series.stored.past.newest_continued;
+  const std::string newest = known.empty() ? find_newest_continued(edits, series) : known;
+  if (label >= newest) return std::nullopt;
+  return Outcome{Verdict::kPeriodBeforeMigration,
+                 name_of(series, label) + " is older than period " + newest +
+                     ", which comes from another system, so that system may have used it too. "
+                     "Continue it first, with 0 if it had no numbers: " +
+                     command_for("continue", series.name, " N", period_option(label)),
+                 {{"period", label}}};
+}
+
+void update_newest_continued(Edits& edits, OpenSeries& series, const std::string& label) {
+  if (!shuts_older_periods(edits, series)) return;
+  std::string& newest = series.stored.past.newest_continued;
+  const std::optional<StoredPeriod>& period = edits.period_of(series, label);
+  const bool is_continued =
+      (period && period->has_foreign_numbers()) || is_continued_empty(series, label);
+  if (newest.empty() || (label == newest && !is_continued))
+    newest = find_newest_continued(edits, series);
+  if (is_continued) newest = std::max(newest, label);
+}
+
+}  // namespace ticketd::series
