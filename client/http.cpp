@@ -1,7 +1,5 @@
 #include "client/http.h"
 
-#include <strings.h>
-
 #include <algorithm>
 #include <cstddef>
 
@@ -11,11 +9,6 @@ namespace {
 
 constexpr std::string_view kLineEnd = "\r\n", kVersion = "HTTP/1.1 ";
 constexpr unsigned kNoContent = 204, kNotModified = 304;
-
-bool equals_ignoring_case(std::string_view text, std::string_view other) {
-  return text.size() == other.size() &&
-         (text == other || ::strncasecmp(text.data(), other.data(), text.size()) == 0);
-}
 
 /// Returns HOST:PORT of a URL, or an empty string if the URL has no host.
 std::string_view host_of(std::string_view url) {
@@ -37,7 +30,7 @@ bool read_header(std::string_view line, HttpAnswer& answer, Length& body_bytes) 
   value.remove_prefix(std::min(value.size(), value.find_first_not_of(' ')));
   if (equals_ignoring_case(name, "Content-Length")) {
     if (body_bytes) return false;
-    body_bytes = parse_number<std::uint64_t>(value);
+    body_bytes = whole_number<std::uint64_t>(value);
     return body_bytes && *body_bytes <= kTextBytesMax;
   }
   if (equals_ignoring_case(name, "Transfer-Encoding")) {
@@ -58,7 +51,7 @@ bool read_header(std::string_view line, HttpAnswer& answer, Length& body_bytes) 
 bool read_head(std::string_view text, HttpAnswer& answer, Length& body_bytes) {
   std::size_t end = text.find(kLineEnd);
   answer.status_line = text.substr(kVersion.size(), end - kVersion.size());
-  answer.status = parse_number<unsigned>(answer.status_line.substr(0, 3)).value_or(0);
+  answer.status = whole_number<unsigned>(answer.status_line.substr(0, 3)).value_or(0);
   for (text.remove_prefix(end + kLineEnd.size()); !text.empty();
        text.remove_prefix(end + kLineEnd.size())) {
     end = text.find(kLineEnd);
@@ -77,7 +70,7 @@ Parsed measure_chunks(std::string_view input, std::uint64_t& bytes) {
     const std::size_t end = rest.find(kLineEnd);
     if (end == std::string_view::npos) return Parsed::kNeedMore;
     const std::string_view digits = rest.substr(0, std::min(end, rest.find(';')));
-    const auto size = parse_number<std::uint64_t>(digits, 16);
+    const auto size = whole_number<std::uint64_t>(digits, 16);
     if (!size || *size > kTextBytesMax) return Parsed::kMalformed;
     const std::size_t step = end + kLineEnd.size() + static_cast<std::size_t>(*size);
     if (rest.size() < step + kLineEnd.size()) return Parsed::kNeedMore;
@@ -142,8 +135,8 @@ Parsed take_http_answer(std::string_view& input, HttpAnswer& answer) {
 std::optional<Tickets> parse_tickets(std::string_view body) {
   const std::size_t dash = body.find('-');
   const bool is_range = dash != std::string_view::npos;
-  const auto first = parse_number<std::uint64_t>(body.substr(0, dash));
-  const auto last = is_range ? parse_number<std::uint64_t>(body.substr(dash + 1)) : first;
+  const auto first = whole_number<std::uint64_t>(body.substr(0, dash));
+  const auto last = is_range ? whole_number<std::uint64_t>(body.substr(dash + 1)) : first;
   if (!first || !last || *last < *first) return std::nullopt;
   return Tickets{*first, *last, is_range};
 }

@@ -41,7 +41,7 @@ Parsed take_reply(std::string_view& input, RedisReply& reply, int depth) {
   if (parsed != Parsed::kWhole) return parsed;
   reply.text.remove_prefix(1);
   if (reply.type != '$' && reply.type != '*') return parsed;
-  const auto length = parse_number<std::int64_t>(reply.text);
+  const auto length = whole_number<std::int64_t>(reply.text);
   if (!length) return Parsed::kMalformed;
   if (reply.type == '$') return take_bulk(input, *length, reply.text);
   reply.elements = *length;

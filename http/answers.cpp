@@ -139,17 +139,9 @@ Response outcome_unknown(const services::Unknown& unknown, std::string_view advi
 }
 
 metrics::Outcome counted_as(Status status) {
-  switch (status) {
-    case Status::kConflict:
-      return metrics::Outcome::kRefused;
-    case Status::kServiceUnavailable:
-    case Status::kInsufficientStorage:
-      return metrics::Outcome::kNotDone;
-    case Status::kGatewayTimeout:
-      return metrics::Outcome::kUnknown;
-    default:
-      return metrics::Outcome::kDone;
-  }
+  if (status == Status::kGatewayTimeout) return metrics::Outcome::kUnknown;
+  if (status >= Status::kServiceUnavailable) return metrics::Outcome::kNotDone;
+  return status == Status::kConflict ? metrics::Outcome::kRefused : metrics::Outcome::kDone;
 }
 
 Response leader_without_address() {

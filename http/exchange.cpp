@@ -3,7 +3,6 @@
 #include <string>
 #include <utility>
 
-#include "base/text/percent.h"
 #include "http/answers.h"
 #include "http/connection.h"
 

@@ -1,7 +1,6 @@
 #include "http/target.h"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 namespace ticketd::http {
@@ -33,15 +32,6 @@ bool has_parameter(std::string_view query, std::string_view name) {
   return false;
 }
 
-std::optional<std::uint64_t> number(std::string_view text) {
-  std::uint64_t result = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), result);
-  if (text.empty() || error != std::errc() || end != text.data() + text.size()) {
-    return std::nullopt;
-  }
-  return result;
-}
-
 [[gnu::noinline]] Result<std::optional<std::string>> single(std::string_view query,
                                                             std::string_view name) {
   std::optional<std::string> value;
@@ -65,7 +55,7 @@ Result<std::optional<std::uint64_t>> single_number(std::string_view query, std::
                                                    std::uint64_t least, std::uint64_t most) {
   const auto value = single(query, name);
   if (!value) return value.error();
-  const std::optional<std::uint64_t> given = *value ? number(**value) : std::nullopt;
+  const std::optional<std::uint64_t> given = *value ? whole_number(**value) : std::nullopt;
   if (!*value || (given && *given >= least && *given <= most)) return given;
   return Error{std::string(name) + " must be a whole number from " + std::to_string(least) +
                " to " + std::to_string(most)};

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/text/ascii.h"
 #include "base/text/percent.h"
 
 namespace ticketd::http {
@@ -25,9 +26,6 @@ std::optional<Parameter> take_parameter(std::string_view& text);
 
 /// Returns true if the query has the parameter, with or without a value.
 bool has_parameter(std::string_view query, std::string_view name);
-
-/// Parses an unsigned 64-bit number. Accepts only decimal digits.
-std::optional<std::uint64_t> number(std::string_view text);
 
 /// Returns the decoded value of a parameter, or nullopt if it is missing. Fails if it occurs more
 /// than once.

@@ -1,11 +1,11 @@
 #include "net/security.h"
 
 #include <algorithm>
-#include <cctype>
 #include <optional>
 
 #include "base/address.h"
 #include "base/check.h"
+#include "base/text/ascii.h"
 #include "net/wire/frame_decoder.h"
 #include "net/wire/wire.h"
 
@@ -18,16 +18,11 @@ constexpr const char* kByToken = "secret";
 /// Maximum length of a peer's unauthenticated text that an error message quotes.
 constexpr std::size_t kWordsMax = 200;
 
-bool same_name(std::string_view one, std::string_view other) {
-  const auto lower = [](char letter) { return std::tolower(static_cast<unsigned char>(letter)); };
-  return std::equal(one.begin(), one.end(), other.begin(), other.end(),
-                    [&](char a, char b) { return lower(a) == lower(b); });
-}
-
 bool fits(std::string_view pattern, std::string_view host) {
-  if (!pattern.starts_with("*.")) return same_name(pattern, host);
+  if (!pattern.starts_with("*.")) return equals_ignoring_case(pattern, host);
   const std::size_t dot = host.find('.');
-  return dot != std::string_view::npos && dot > 0 && same_name(pattern.substr(1), host.substr(dot));
+  return dot != std::string_view::npos && dot > 0 &&
+         equals_ignoring_case(pattern.substr(1), host.substr(dot));
 }
 
 bool fits_any(const std::vector<std::string>& patterns, const std::string& host) {

@@ -11,7 +11,7 @@ namespace ticketd::raft {
 /// Tracks how much of the term, the vote and the log is durable. Only one Save is outstanding at a
 /// time, and later changes go into the next one. The log in memory may be ahead of the disk:
 ///
-///   durable_index() <= handed_index() <= log.last_index()
+///   durable_index() <= handed_index_ <= log.last_index()
 ///
 /// Saves are made one at a time, in log order. So once the outstanding save is confirmed,
 /// everything handed to the disk is durable.
@@ -22,8 +22,6 @@ class SaveGate {
 
   /// Last index that is durable.
   Index durable_index() const { return durable_index_; }
-  /// Last index that was handed to the disk.
-  Index handed_index() const { return handed_index_; }
   Term durable_term() const { return durable_.current_term; }
   /// Returns true if this term and vote are durable.
   bool is_durable(const HardState& hard) const { return same_promise(durable_, hard); }

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <limits>
 
 #include "redis/calls/calls.h"
@@ -110,8 +109,6 @@ const auto kCommands = std::to_array<Command>({
      Keys::kNone, make_snapshot},
 });
 
-char capital(char c) { return c >= 'a' && c <= 'z' ? static_cast<char>(c - ('a' - 'A')) : c; }
-
 bool has_subcommand(Arguments arguments, std::string_view word) {
   return arguments.size() > 1 && equals_ignoring_case(arguments[1], word);
 }
@@ -184,24 +181,11 @@ bool accepts_count(const Command& command, Arguments arguments) {
          (command.keys != Keys::kPairs || arguments.size() % 2 == 1);
 }
 
-std::optional<std::int64_t> parse_integer(std::string_view text) {
-  std::int64_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return value;
-}
-
 const Command* find_command(std::string_view name) {
   const auto found = std::find_if(kCommands.begin(), kCommands.end(), [&](const Command& command) {
     return equals_ignoring_case(name, command.name);
   });
   return found == kCommands.end() ? nullptr : &*found;
-}
-
-bool equals_ignoring_case(std::string_view text, std::string_view capitals) {
-  return text.size() == capitals.size() &&
-         std::equal(text.begin(), text.end(), capitals.begin(),
-                    [](char a, char b) { return capital(a) == b; });
 }
 
 }  // namespace ticketd::redis

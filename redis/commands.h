@@ -8,6 +8,7 @@
 #include <span>
 #include <string_view>
 
+#include "base/text/ascii.h"
 #include "net/access/permission.h"
 #include "redis/call.h"
 #include "redis/requests.h"
@@ -139,12 +140,9 @@ KeyList keys_of(const Command& command, Arguments arguments);
 bool accepts_count(const Command& command, Arguments arguments);
 
 /// Returns nullopt unless the text is a decimal integer.
-std::optional<std::int64_t> parse_integer(std::string_view text);
+inline auto parse_integer(std::string_view text) { return whole_number<std::int64_t>(text); }
 
 /// Finds a command by its name, ignoring case. Returns nullptr if there is no such command.
 const Command* find_command(std::string_view name);
-
-/// Compares ASCII letters without regard to case. `capitals` must be in upper case.
-bool equals_ignoring_case(std::string_view text, std::string_view capitals);
 
 }  // namespace ticketd::redis

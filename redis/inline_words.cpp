@@ -1,18 +1,12 @@
 #include "redis/inline_words.h"
 
+#include "base/text/ascii.h"
+
 namespace ticketd::redis {
 
 namespace {
 
 bool is_space(char c) { return c == ' ' || (c >= '\t' && c <= '\r'); }
-
-/// Returns the value of a hexadecimal digit, or -1.
-int hexadecimal(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
-}
 
 char escaped(char c) {
   switch (c) {
@@ -34,11 +28,9 @@ char escaped(char c) {
 /// Removes an escape sequence from the front of `line`, and returns its character.
 char take_escaped(std::string_view& line) {
   if (line.size() >= 4 && line[1] == 'x') {
-    const int high = hexadecimal(line[2]);
-    const int low = hexadecimal(line[3]);
-    if (high >= 0 && low >= 0) {
+    if (const std::optional<char> byte = hexadecimal_byte(line.substr(2))) {
       line.remove_prefix(4);
-      return static_cast<char>(16 * high + low);
+      return *byte;
     }
   }
   const char c = escaped(line[1]);

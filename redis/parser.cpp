@@ -1,12 +1,12 @@
 #include "redis/parser.h"
 
 #include <algorithm>
-#include <charconv>
 #include <optional>
 #include <utility>
 
 #include "base/check.h"
 #include "base/memory.h"
+#include "base/text/ascii.h"
 
 namespace ticketd::redis {
 
@@ -19,15 +19,6 @@ constexpr std::size_t kNumberLineBytes = 32;
 constexpr std::size_t kPieceBytes = 256;
 /// Buffers that have grown beyond this size are freed after use.
 constexpr std::size_t kBytesKept = 4096;
-
-std::optional<std::int64_t> signed_number(std::string_view text) {
-  std::int64_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (text.empty() || error != std::errc() || end != text.data() + text.size()) {
-    return std::nullopt;
-  }
-  return value;
-}
 
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
 bool is_visible(char c) { return c > ' ' && c <= '~'; }
@@ -146,7 +137,9 @@ inline Parser::Step Parser::take_number(std::string_view text, std::string_view 
   if (end == std::string_view::npos) {
     return window.size() < kNumberLineBytes ? Step::kMore : wrong(std::string(fault));
   }
-  if (end > 1 && window[end - 1] == '\r') number = signed_number(window.substr(1, end - 2));
+  if (end > 1 && window[end - 1] == '\r') {
+    number = whole_number<std::int64_t>(window.substr(1, end - 2));
+  }
   at_ += end + 1;
   return Step::kWhole;
 }

@@ -1,12 +1,12 @@
 #include "redis/requests.h"
 
 #include <algorithm>
-#include <charconv>
 #include <optional>
 #include <string_view>
 #include <utility>
 
 #include "base/address.h"
+#include "base/text/ascii.h"
 #include "redis/commands.h"
 
 namespace ticketd::redis {
@@ -15,15 +15,6 @@ namespace {
 
 Error refusal(std::string why) { return Error{"ERR " + std::move(why)}; }
 Error syntax_error() { return refusal("syntax error"); }
-
-std::optional<std::uint64_t> number(std::string_view text) {
-  std::uint64_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (text.empty() || error != std::errc() || end != text.data() + text.size()) {
-    return std::nullopt;
-  }
-  return value;
-}
 
 Result<std::string> sequence_of(std::string_view argument) {
   if (auto checked = ticket::check_name(argument); !checked) {
@@ -58,7 +49,7 @@ Status read_ticket(Arguments arguments, ParsedCommand& asked) {
       request.key.append(options[1]);
       continue;
     }
-    const auto count = number(options[1]);
+    const auto count = whole_number(options[1]);
     if (!count || *count < 1 || *count > ticket::kMaxCount) {
       return refusal("COUNT must be a whole number from 1 to " + std::to_string(ticket::kMaxCount));
     }
@@ -97,7 +88,7 @@ Result<ParsedCommand> read_each(Arguments arguments) {
 
 Result<MemberChange> parse_member_change(Arguments arguments) {
   MemberChange change;
-  const auto node = number(arguments[1]);
+  const auto node = whole_number(arguments[1]);
   if (!node) return refusal("the id must be a whole number from 0 to 18446744073709551615");
   change.node = *node;
   if (arguments.size() > 2) {
@@ -106,7 +97,7 @@ Result<MemberChange> parse_member_change(Arguments arguments) {
     change.address = to_string(*address);
   }
   if (arguments.size() > 3) {
-    const auto index = number(arguments[3]);
+    const auto index = whole_number(arguments[3]);
     if (!index) return refusal("prevIndex must be a whole number (0 accepts any index)");
     change.previous_index = *index;
   }

@@ -149,7 +149,7 @@ void Transaction::reply(std::span<const ticket::Answer> answers,
       reply_run(part.shape, *done, part.times, writer);
     } else {
       for (std::uint32_t i = 0; i < part.times; ++i) {
-        reply_not_done(std::get<services::Refusal>(answers.front()), writer);
+        writer.error(error_text(std::get<services::Refusal>(answers.front())));
       }
     }
     answers = answers.subspan(part.requests);

@@ -1,8 +1,6 @@
 // The member of the cluster that runs in this process: a replica with its services.
 #pragma once
 
-#include <functional>
-
 #include "replica/backups.h"
 #include "replica/replica.h"
 #include "replica/services.h"

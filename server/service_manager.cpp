@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <charconv>
 #include <condition_variable>
 #include <cstddef>
 #include <cstdint>
@@ -16,6 +15,7 @@
 #include <string_view>
 
 #include "base/log/logger.h"
+#include "base/text/ascii.h"
 
 namespace ticketd::server {
 namespace {
@@ -23,13 +23,6 @@ namespace {
 std::string_view environment(const char* name) {
   const char* value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): nobody changes it
   return value == nullptr ? std::string_view() : value;
-}
-
-std::optional<std::int64_t> number(std::string_view text) {
-  std::int64_t value = 0;
-  const auto [end, fault] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (text.empty() || fault != std::errc() || end != text.data() + text.size()) return {};
-  return value;
 }
 
 /// Returns a socket connected to `name`, which is a path, or '@' and an abstract name. On failure,
@@ -65,8 +58,8 @@ ServiceManager::ServiceManager() {
                  std::strerror(errno));
     return;
   }
-  const auto watched = number(environment("WATCHDOG_PID"));
-  const auto interval = number(environment("WATCHDOG_USEC"));
+  const auto watched = whole_number<std::int64_t>(environment("WATCHDOG_PID"));
+  const auto interval = whole_number<std::int64_t>(environment("WATCHDOG_USEC"));
   if (interval && *interval > 0 && (!watched || *watched == ::getpid())) {
     watchdog_ = std::chrono::microseconds(*interval);
   }

@@ -70,15 +70,6 @@ Status make_directory(const std::string& path) {
   return sync_name(path);
 }
 
-/// Returns true if `path` still refers to the locked file. The previous holder may have removed the
-/// file after we opened it but before we locked it.
-bool still_named(int descriptor, const std::string& path) {
-  struct stat locked {};
-  struct stat named {};
-  return ::fstat(descriptor, &locked) == 0 && ::stat(path.c_str(), &named) == 0 &&
-         locked.st_ino == named.st_ino && locked.st_dev == named.st_dev;
-}
-
 Status write_holder(int descriptor, const std::string& path, const std::string& peer_address) {
   const std::string text = std::to_string(::getpid()) + "\n" + peer_address + "\n";
   // Overwrite first and truncate afterwards, so that readers never see an empty file.
@@ -359,6 +350,13 @@ Status remove_damaged(const std::string& path) {
 
 Status finish_destroy(const DirectoryLock& lock) {
   return exists(in_directory(lock.path(), kDestroyedFile)) ? remove_rest(lock.path()) : Status();
+}
+
+bool still_named(int descriptor, const std::string& path) {
+  struct stat locked {};
+  struct stat named {};
+  return ::fstat(descriptor, &locked) == 0 && ::stat(path.c_str(), &named) == 0 &&
+         locked.st_ino == named.st_ino && locked.st_dev == named.st_dev;
 }
 
 }  // namespace ticketd::store

@@ -79,4 +79,8 @@ Status remove_damaged(const std::string& path);
 /// Completes an interrupted destroy(). Otherwise does nothing.
 Status finish_destroy(const DirectoryLock& lock);
 
+/// Returns true if `path` still refers to the locked file. The previous holder may have removed the
+/// file after we opened it but before we locked it.
+bool still_named(int descriptor, const std::string& path);
+
 }  // namespace ticketd::store

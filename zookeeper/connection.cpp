@@ -6,6 +6,7 @@
 
 #include "base/address.h"
 #include "base/check.h"
+#include "base/client_network.h"
 #include "zookeeper/four_letter_words.h"
 #include "zookeeper/options.h"
 
@@ -20,13 +21,6 @@ constexpr std::size_t kRequestBytes = 128;
 constexpr std::string_view kHasSeenMore = "it has seen newer changes than this node";
 constexpr std::string_view kNoConnectRequest =
     "its first message is not a ZooKeeper connect request";
-
-asio::ip::address plain(const asio::ip::address& address) {
-  if (address.is_v6() && address.to_v6().is_v4_mapped()) {
-    return asio::ip::make_address_v4(asio::ip::v4_mapped, address.to_v6());
-  }
-  return address;
-}
 
 /// Returns the operation to count in the metrics, or null for a request about the session.
 const metrics::Operation* operation_of(Op op) {
@@ -86,7 +80,7 @@ Connection::Connection(serve::Connection& connection, Owner& owner)
     : tree::Client(owner.next_number()),
       connection_(connection),
       owner_(owner),
-      identities_{{"ip", plain(connection.client().address()).to_string()}},
+      identities_{{"ip", unmapped(connection.client().address()).to_string()}},
       principal_(owner.guard(), identities_.front().id) {}
 
 Connection::~Connection() { leave_tree(); }
@@ -100,7 +94,7 @@ void Connection::leave_tree() {
 
 std::string Connection::address() const {
   const asio::ip::tcp::endpoint from = connection_.client();
-  return to_string(Address{plain(from.address()).to_string(), from.port()});
+  return to_string(Address{unmapped(from.address()).to_string(), from.port()});
 }
 
 // --- Bytes ---------------------------------------------------------------------------------------

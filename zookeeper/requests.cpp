@@ -26,25 +26,11 @@ struct Mode {
 };
 
 std::optional<Mode> mode_of(std::int32_t flags) {
-  using Kind = tree::Node::Kind;
-  switch (flags) {
-    case 0:
-      return Mode{Kind::kPersistent, false};
-    case 1:
-      return Mode{Kind::kEphemeral, false};
-    case 2:
-      return Mode{Kind::kPersistent, true};
-    case 3:
-      return Mode{Kind::kEphemeral, true};
-    case 4:
-      return Mode{Kind::kContainer, false};
-    case 5:
-      return Mode{Kind::kTtl, false};
-    case 6:
-      return Mode{Kind::kTtl, true};
-    default:
-      return std::nullopt;
-  }
+  using enum tree::Node::Kind;
+  constexpr Mode kByFlags[] = {{kPersistent, false}, {kEphemeral, false}, {kPersistent, true},
+                               {kEphemeral, true},   {kContainer, false}, {kTtl, false},
+                               {kTtl, true}};
+  return flags >= 0 && flags < std::ssize(kByFlags) ? std::optional(kByFlags[flags]) : std::nullopt;
 }
 
 tree::Acl read_acl(jute::Reader& in) {

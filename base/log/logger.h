@@ -5,8 +5,6 @@
 
 #include <spdlog/common.h>
 
-#include <utility>
-
 namespace ticketd::logger {
 
 /// Not a template, so that fmt's formatter is compiled only once.

@@ -1,9 +1,11 @@
 #include "base/text/escaped.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cstddef>
 #include <cstdint>
+
+#include "base/digest.h"
+#include "base/text/ascii.h"
 
 namespace ticketd {
 namespace {
@@ -42,14 +44,6 @@ bool is_control(std::string_view character) {
   return lead < 0x20 || lead == 0x7f || (lead == 0xc2 && byte_at(character, 1) < 0xa0);
 }
 
-void append_hex(std::string& out, char byte) {
-  constexpr char kDigits[] = "0123456789abcdef";
-  const auto value = static_cast<unsigned char>(byte);
-  out += "\\x";
-  out += kDigits[value >> 4];
-  out += kDigits[value & 15];
-}
-
 }  // namespace
 
 std::string escaped(std::string_view bytes) {
@@ -57,7 +51,7 @@ std::string escaped(std::string_view bytes) {
   while (!bytes.empty()) {
     const std::size_t length = utf8_length(bytes);
     if (length == 0 || bytes.front() == '\\' || is_control(bytes.substr(0, length))) {
-      append_hex(out, bytes.front());
+      out += "\\x" + hexadecimal(bytes.substr(0, 1));
       bytes.remove_prefix(1);
       continue;
     }
@@ -85,12 +79,9 @@ Result<std::string> unescaped(std::string_view text) {
       text.remove_prefix(plain.size());
       continue;
     }
-    unsigned value = 0;
-    const char* const end = text.data() + std::min<std::size_t>(text.size(), 4);
-    const bool hex = text.size() >= 4 && text[1] == 'x' &&
-                     std::from_chars(text.data() + 2, end, value, 16).ptr == end;
-    if (!hex) return Error{"a backslash is only allowed in \\xHH, which stands for one byte"};
-    bytes += static_cast<char>(value);
+    const auto byte = text.starts_with("\\x") ? hexadecimal_byte(text.substr(2)) : std::nullopt;
+    if (!byte) return Error{"a backslash is only allowed in \\xHH, which stands for one byte"};
+    bytes += *byte;
     text.remove_prefix(4);
   }
   return bytes;

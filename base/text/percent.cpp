@@ -2,19 +2,12 @@
 
 #include <algorithm>
 
+#include "base/text/ascii.h"
 #include "base/utf8.h"
 
 namespace ticketd {
 
 namespace {
-
-/// Returns the value of a hexadecimal digit, or -1.
-int hexadecimal(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
-}
 
 bool is_plain(char c) {
   return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
@@ -47,12 +40,9 @@ Result<std::string> percent_decoded(std::string_view text, Plus plus) {
     } else if (text[at] != '%') {
       decoded.push_back(text[at]);
     } else {
-      const int high = at + 2 < text.size() ? hexadecimal(text[at + 1]) : -1;
-      const int low = at + 2 < text.size() ? hexadecimal(text[at + 2]) : -1;
-      if (high < 0 || low < 0) {
-        return Error{"contains a % that is not followed by two hexadecimal digits"};
-      }
-      decoded.push_back(static_cast<char>(16 * high + low));
+      const std::optional<char> byte = hexadecimal_byte(text.substr(at + 1));
+      if (!byte) return Error{"contains a % that is not followed by two hexadecimal digits"};
+      decoded.push_back(*byte);
       at += 2;
     }
   }

@@ -6,12 +6,12 @@
 #include <set>
 #include <utility>
 
+#include "base/text/ascii.h"
 #include "base/text/escaped.h"
 #include "base/text/text_file.h"
 #include "cli/commands/table_line.h"
 #include "cli/console.h"
 #include "cli/options/values.h"
-#include "net/access/file.h"
 #include "services/ticket/change.h"
 
 namespace ticketd::cli {
@@ -25,14 +25,14 @@ constexpr std::string_view kMayBeTruncated =
     "the last line does not end with a newline, so the list may be truncated";
 
 bool mentions(std::string_view text, std::initializer_list<std::string_view> words) {
-  const std::string small = access::to_lower_case(text);
+  const std::string small = in_lower_case(text);
   return std::any_of(words.begin(), words.end(),
                      [&](std::string_view word) { return small.find(word) != std::string::npos; });
 }
 
 /// Returns true if the text is in `words`, which has a space around each word. Ignores case.
 bool is_one_of(std::string_view text, std::string_view words) {
-  return words.find(' ' + access::to_lower_case(text) + ' ') != std::string_view::npos;
+  return words.find(' ' + in_lower_case(text) + ' ') != std::string_view::npos;
 }
 
 /// Returns true if the cells name the columns. Otherwise they may be a key with a broken number,

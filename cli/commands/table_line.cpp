@@ -4,8 +4,8 @@
 #include <cstddef>
 #include <optional>
 
+#include "base/text/ascii.h"
 #include "base/text/text_file.h"
-#include "net/access/file.h"
 
 namespace ticketd::cli {
 namespace {
@@ -137,7 +137,7 @@ bool is_comment(std::string_view line) {
 bool is_missing(std::string_view cell) {
   constexpr std::string_view kWords =
       " - ? null \\n nil (nil) (null) none nan na n/a #n/a #value! ";
-  return kWords.find(' ' + access::to_lower_case(cell) + ' ') != std::string_view::npos;
+  return kWords.find(' ' + in_lower_case(cell) + ' ') != std::string_view::npos;
 }
 
 std::string_view without_zero_places(std::string_view cell) {

@@ -12,19 +12,13 @@
 #include <string_view>
 #include <utility>
 
+#include "store/directory.h"
+
 namespace ticketd::cli {
 namespace {
 
 Error failed(const std::string& path, const std::string& what, int code) {
   return Error{"pid file '" + path + "': cannot " + what + ": " + std::strerror(code)};
-}
-
-/// Returns true if the path still names the locked file. Anybody may have removed or replaced it.
-bool still_named(int descriptor, const std::string& path) {
-  struct stat held {};
-  struct stat named {};
-  return ::fstat(descriptor, &held) == 0 && ::stat(path.c_str(), &named) == 0 &&
-         held.st_ino == named.st_ino && held.st_dev == named.st_dev;
 }
 
 /// Succeeds if the pid file does not exist, or was left behind by a process that has ended.
@@ -69,7 +63,7 @@ int lock_unpublished(const std::string& path, const std::string& unpublished,
       ::close(descriptor);
       return -1;
     }
-    if (still_named(descriptor, unpublished)) return descriptor;
+    if (store::still_named(descriptor, unpublished)) return descriptor;
     ::close(descriptor);  // the file was renamed or removed before we locked it
   }
 }
@@ -95,7 +89,7 @@ PidFile::PidFile(PidFile&& other) noexcept
 PidFile::~PidFile() {
   if (descriptor_ < 0) return;
   const std::string named = published_ ? path_ : unpublished();
-  if (still_named(descriptor_, named)) {
+  if (store::still_named(descriptor_, named)) {
     ::unlink(named.c_str());
   }
   ::close(descriptor_);

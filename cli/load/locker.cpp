@@ -244,7 +244,7 @@ class ZookeeperLocker final : public Locker {
 }  // namespace
 
 Locker::Step Locker::held_with(std::string_view digits) {
-  const auto number = client::parse_number<std::uint64_t>(digits);
+  const auto number = whole_number<std::uint64_t>(digits);
   number_ = number.value_or(0);
   return number ? Step::kHeld : Step::kFailed;
 }

@@ -22,7 +22,7 @@ bool take_tickets(const Work& work, std::uint64_t first, std::uint64_t last, Rep
 
 /// The format of a series may put any text around the number.
 bool take_series_number(const Work& work, std::string_view text, Reply& reply) {
-  const auto number = client::parse_number<std::uint64_t>(text);
+  const auto number = whole_number<std::uint64_t>(text);
   return number ? take_tickets(work, *number, *number, reply)
                 : text.find_first_of("0123456789") != std::string_view::npos;
 }
@@ -83,7 +83,7 @@ Outcome outcome_of_error(std::string_view text, Reply& reply) {
 bool read_tickets(const Work& work, const client::RedisReply& said, Reply& reply) {
   if (!work.series.empty()) return said.type == '$' && take_series_number(work, said.text, reply);
   if (work.count == 0) {
-    const auto ticket = client::parse_number<std::uint64_t>(said.text);
+    const auto ticket = whole_number<std::uint64_t>(said.text);
     return ticket && take_tickets(work, *ticket, *ticket, reply);
   }
   std::string_view elements = said.text;
@@ -92,8 +92,8 @@ bool read_tickets(const Work& work, const client::RedisReply& said, Reply& reply
       take_redis_reply(elements, high) != Parsed::kWhole) {
     return false;
   }
-  const auto first = client::parse_number<std::uint64_t>(low.text);
-  const auto last = client::parse_number<std::uint64_t>(high.text);
+  const auto first = whole_number<std::uint64_t>(low.text);
+  const auto last = whole_number<std::uint64_t>(high.text);
   return first && last && take_tickets(work, *first, *last, reply);
 }
 

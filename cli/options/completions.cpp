@@ -1,5 +1,4 @@
 // Generates the completion scripts for shells.
-#include <algorithm>
 #include <string>
 #include <string_view>
 

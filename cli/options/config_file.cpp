@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text/ascii.h"
 #include "base/text/text_file.h"
 #include "cli/options/given.h"
 #include "cli/options/values.h"
@@ -10,12 +11,6 @@ namespace ticketd::cli {
 namespace {
 
 constexpr std::string_view kBlanks = " \t";
-
-std::string_view trimmed(std::string_view text) {
-  const std::size_t begin = text.find_first_not_of(kBlanks);
-  if (begin == std::string_view::npos) return {};
-  return text.substr(begin, text.find_last_not_of(kBlanks) - begin + 1);
-}
 
 /// Removes the comment. A '#' begins a comment only at the start of the line or after a space, so
 /// that values may contain it.

@@ -4,10 +4,10 @@
 #include <cstddef>
 #include <utility>
 
+#include "base/text/ascii.h"
 #include "base/text/escaped.h"
 #include "cli/options/option_values.h"
 #include "cli/options/values.h"
-#include "net/access/file.h"
 
 namespace ticketd::cli {
 namespace {
@@ -294,7 +294,7 @@ Result<Given> read_arguments(const std::vector<std::string>& arguments) {
 
 std::vector<std::string> nearest(std::string_view typed, const std::vector<std::string>& words) {
   constexpr std::size_t kAbbreviationMin = 4;
-  const std::string lower = access::to_lower_case(typed);
+  const std::string lower = in_lower_case(typed);
   std::vector<std::string> abbreviated;
   std::vector<std::string> best;
   std::size_t fewest = SIZE_MAX;

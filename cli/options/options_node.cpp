@@ -1,6 +1,5 @@
 // Derives defaults of node options from other options, and checks combinations.
 #include <algorithm>
-#include <string_view>
 #include <utility>
 
 #include "cli/options/option_values.h"

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cstdio>
 #include <numeric>
 #include <optional>
@@ -10,9 +9,9 @@
 #include <utility>
 
 #include "base/address.h"
+#include "base/text/ascii.h"
 #include "base/text/text_file.h"
 #include "base/unix_address.h"
-#include "net/access/file.h"
 
 namespace ticketd::cli {
 
@@ -23,14 +22,12 @@ std::string in_quotes(std::string_view text) {
 }
 
 Result<std::uint64_t> parse_number(std::string_view text, std::uint64_t least, std::uint64_t most) {
-  std::uint64_t number = 0;
-  const char* end = text.data() + text.size();
-  const auto [stopped, fault] = std::from_chars(text.data(), end, number);
-  if (text.empty() || fault != std::errc() || stopped != end || number < least || number > most) {
+  const std::optional<std::uint64_t> number = whole_number(text);
+  if (!number || *number < least || *number > most) {
     return Error{"must be a whole number from " + std::to_string(least) + " to " +
                  std::to_string(most) + ", not '" + std::string(text) + "'"};
   }
-  return number;
+  return *number;
 }
 
 bool is_any_address(std::string_view host) {
@@ -65,13 +62,11 @@ Result<std::string> parse_server(std::string_view text) {
 }
 
 Result<std::uint16_t> parse_mode(std::string_view text) {
-  std::uint16_t mode = 0;
-  const char* end = text.data() + text.size();
-  const auto [stopped, fault] = std::from_chars(text.data(), end, mode, 8);
-  if (text.size() < 3 || fault != std::errc() || stopped != end || mode > 0777) {
+  const auto mode = whole_number<std::uint16_t>(text, 8);
+  if (text.size() < 3 || !mode || *mode > 0777) {
     return Error{"must be three octal digits, such as 660, not " + in_quotes(text)};
   }
-  return mode;
+  return *mode;
 }
 
 Result<Address> parse_advertised(std::string_view text) {
@@ -82,7 +77,7 @@ Result<Address> parse_advertised(std::string_view text) {
 }
 
 Result<std::string> parse_site(std::string_view text) {
-  std::string site = access::to_lower_case(text);
+  std::string site = in_lower_case(text);
   if (site.ends_with('/')) site.pop_back();
   const std::size_t scheme = site.find("://");
   const bool is_web = site.starts_with("http://") || site.starts_with("https://");
@@ -224,7 +219,7 @@ Result<std::uint64_t> parse_milliseconds(std::string_view text, std::uint64_t le
 Result<std::uint64_t> parse_megabytes(std::string_view text, std::uint64_t least,
                                       std::uint64_t most) {
   return in_range(
-      whole_steps(access::to_lower_case(text), kSizeUnits, kMegabyte), least, most,
+      whole_steps(in_lower_case(text), kSizeUnits, kMegabyte), least, most,
       whole_range(least, most) + " megabytes (or the same size with M, G or T, where 1G is 1024M)",
       text);
 }

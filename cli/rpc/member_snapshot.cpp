@@ -1,7 +1,6 @@
 #include "cli/rpc/member_snapshot.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "base/check.h"
 #include "net/wire/wire.h"

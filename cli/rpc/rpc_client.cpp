@@ -1,6 +1,5 @@
 #include "cli/rpc/rpc_client.h"
 
-#include <algorithm>
 #include <thread>
 
 #include "services/call_encoding.h"

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text/ascii.h"
 #include "base/text/escaped.h"
 #include "base/text/text_file.h"
 #include "cli/console.h"
@@ -10,7 +11,6 @@
 #include "cli/progress.h"
 #include "cli/series/list_cells.h"
 #include "cli/series/list_text.h"
-#include "net/access/file.h"
 #include "services/series/text/words.h"
 
 namespace ticketd::cli {
@@ -123,7 +123,7 @@ class DocumentReader {
   Status skip_other_header(const ListRow& titles, std::string_view line) {
     header_ = line;
     const auto has = [](const Cell& title, std::string_view word) {
-      return access::to_lower_case(title.text).find(word) != std::string::npos;
+      return in_lower_case(title.text).find(word) != std::string::npos;
     };
     may_be_swapped_ = (has(titles.reference, "number") && !has(titles.number, "number")) ||
                       (has(titles.number, "reference") && !has(titles.reference, "reference"));

@@ -2,11 +2,11 @@
 
 #include <utility>
 
+#include "base/text/ascii.h"
 #include "base/text/escaped.h"
 #include "base/text/text_file.h"
 #include "base/utf8.h"
 #include "cli/options/values.h"
-#include "net/access/file.h"
 #include "services/series/checks.h"
 
 namespace ticketd::cli {
@@ -78,7 +78,7 @@ Result<std::string> reason_in(const ListRow& row, bool is_register) {
 Result<std::optional<series::State>> state_in(const ListRow& row) {
   using series::State;
   const std::string_view written = content_of(row.state);
-  const std::string word = access::to_lower_case(written);
+  const std::string word = in_lower_case(written);
   if (word.empty() || word == "issued" || is_null(row.state, written)) {
     return std::optional(State::kIssued);
   }

@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "net/access/file.h"
+#include "base/text/ascii.h"
 
 namespace ticketd::cli {
 namespace {
@@ -12,8 +12,7 @@ namespace {
 std::vector<std::string> names_in(const std::vector<Cell>& header) {
   std::vector<std::string> names;
   names.reserve(header.size());
-  for (const Cell& cell : header)
-    names.push_back(access::to_lower_case(without_padding(cell.text)));
+  for (const Cell& cell : header) names.push_back(in_lower_case(without_padding(cell.text)));
   return names;
 }
 

@@ -1,37 +1,8 @@
 #include "http/parser/text.h"
 
 #include <algorithm>
-#include <array>
 
 namespace ticketd::http {
-
-namespace {
-
-constexpr std::array<char, 256> lower_case_table() {
-  std::array<char, 256> table{};
-  for (std::size_t c = 0; c < table.size(); ++c) {
-    table[c] = static_cast<char>(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
-  }
-  return table;
-}
-constexpr std::array<char, 256> kLowerCase = lower_case_table();
-
-char lower(char c) { return kLowerCase[static_cast<unsigned char>(c)]; }
-bool is_space_or_tab(char c) { return c == ' ' || c == '\t'; }
-
-}  // namespace
-
-std::string_view trimmed(std::string_view text) {
-  while (!text.empty() && is_space_or_tab(text.front())) text.remove_prefix(1);
-  while (!text.empty() && is_space_or_tab(text.back())) text.remove_suffix(1);
-  return text;
-}
-
-bool equals_ignoring_case(std::string_view text, std::string_view lower_case) {
-  return text.size() == lower_case.size() &&
-         std::equal(text.begin(), text.end(), lower_case.begin(),
-                    [](char a, char b) { return lower(a) == b; });
-}
 
 std::optional<std::string> unquoted(std::string_view text) {
   if (text.size() < 2 || text.front() != '"' || text.back() != '"') {

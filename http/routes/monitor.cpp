@@ -1,7 +1,6 @@
 #include "http/routes/monitor.h"
 
 #include <algorithm>
-#include <optional>
 #include <utility>
 #include <variant>
 

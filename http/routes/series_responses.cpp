@@ -1,8 +1,6 @@
 #include "http/routes/series_responses.h"
 
-#include <string_view>
 #include <utility>
-#include <variant>
 
 #include "base/text/json.h"
 #include "http/answers.h"

@@ -98,7 +98,7 @@ Result<std::uint64_t> number_in(std::string_view body) {
   if (body.empty()) {
     return Error{"the body is empty: send the last number that was used"};
   }
-  if (const auto given = number(body)) {
+  if (const auto given = whole_number(body)) {
     return *given;
   }
   const bool digits = body.find_first_not_of("0123456789") == std::string_view::npos;
@@ -120,7 +120,7 @@ std::optional<std::uint64_t> count_in(std::string_view body) {
       return std::nullopt;
     }
     body.remove_prefix(blank_line + 4);
-    return number(body.substr(0, body.find('\r')));
+    return whole_number(body.substr(0, body.find('\r')));
   }
   // Shells on Windows add and remove quotes, so ignore all of them.
   std::string bare(body);
@@ -128,7 +128,7 @@ std::optional<std::uint64_t> count_in(std::string_view body) {
     return std::string_view("{}\"' \t\r\n").find(c) != std::string_view::npos;
   });
   if (!bare.starts_with("count=") && !bare.starts_with("count:")) return std::nullopt;
-  return number(std::string_view(bare).substr(std::string_view("count=").size()));
+  return whole_number(std::string_view(bare).substr(std::string_view("count=").size()));
 }
 
 [[gnu::noinline]] std::string how_to_set_count(const Request& request, std::uint64_t count) {
@@ -196,7 +196,7 @@ std::variant<ParsedRequest, Response> read_sequence(const Request& request, std:
   if (!stale) return bad_request(stale.error());
   const auto at_least = single(request.query(), "at_least");
   if (!at_least) return bad_request(at_least.error());
-  const std::optional<std::uint64_t> wanted = *at_least ? number(**at_least) : std::nullopt;
+  const std::optional<std::uint64_t> wanted = *at_least ? whole_number(**at_least) : std::nullopt;
   if (*at_least && !wanted) {
     return bad_request(Error{"at_least must be a whole number from 0 to 18446744073709551615"});
   }

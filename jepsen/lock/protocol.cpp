@@ -13,7 +13,7 @@ namespace {
 /// invalid, or if a renewal returned a different number.
 bool read_number(std::string_view body, Step& step) {
   if (step.function == StepFunction::kRelease) return true;
-  const std::int64_t number = client::parse_number<std::int64_t>(body).value_or(0);
+  const std::int64_t number = whole_number<std::int64_t>(body).value_or(0);
   if (number <= 0 || number == std::numeric_limits<std::int64_t>::max()) return false;
   if (step.function == StepFunction::kTake) step.number = number;
   return number == step.number;

@@ -55,7 +55,7 @@ Reply read(const client::HttpAnswer& answer) {
   Reply reply;
   reply.type = EventType::kOk;
   if (answer.body == "-1") return reply;
-  const auto last = client::parse_number<std::uint64_t>(answer.body);
+  const auto last = whole_number<std::uint64_t>(answer.body);
   if (!last || *last > kNumberMax) return malformed(answer);
   reply.end = *last + 1;
   return reply;

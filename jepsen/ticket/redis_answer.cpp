@@ -20,7 +20,7 @@ constexpr std::uint64_t kSignedMax = std::numeric_limits<std::int64_t>::max();
 /// Parses a number. Returns nullopt if the text is not a number or has leading zeros.
 std::optional<std::uint64_t> number(std::string_view text) {
   if (text.size() > 1 && text.front() == '0') return std::nullopt;
-  return client::parse_number<std::uint64_t>(text);
+  return whole_number<std::uint64_t>(text);
 }
 
 /// Parses a ticket. The unnamed sequence returns simple strings. Named sequences return integers,

@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "base/digest.h"
+#include "base/text/ascii.h"
 #include "base/text/percent.h"
 #include "base/text/text_file.h"
 #include "net/access/token.h"
@@ -179,7 +180,7 @@ class File {
                        std::string(kCertificate) + "ops.example");
     }
     const auto [known, added] =
-        rules_.certificates.emplace(to_lower_case(name.text), rules_.users.size() - 1);
+        rules_.certificates.emplace(in_lower_case(name.text), rules_.users.size() - 1);
     if (added) return {};
     return wrong(name, "this certificate already belongs to " + rules_.users[known->second].name +
                            ": give each user a different one");
@@ -254,14 +255,6 @@ std::string line_for(const std::string& name, std::string_view token) {
   const std::optional<std::string> digest = digest_of(token);
   ENSURE(digest.has_value());
   return name + "  " + std::string(kDigest) + hexadecimal(*digest) + "  take read";
-}
-
-std::string to_lower_case(std::string_view name) {
-  std::string small(name);
-  for (char& c : small) {
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  }
-  return small;
 }
 
 std::string user_name_error(std::string_view name) {

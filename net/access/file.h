@@ -15,8 +15,6 @@ Result<Rules> parse_rules(std::string_view content, const std::string& file);
 
 /// Returns an access file line for a new user with the permissions "take" and "read".
 std::string line_for(const std::string& name, std::string_view token);
-/// Converts a name to lower case. Used for names in certificates, which are not case-sensitive.
-std::string to_lower_case(std::string_view name);
 /// Returns the reason why a user name is invalid, or an empty string if it is valid.
 std::string user_name_error(std::string_view name);
 

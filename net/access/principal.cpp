@@ -1,5 +1,6 @@
 #include "net/access/principal.h"
 
+#include "base/text/ascii.h"
 #include "base/text/percent.h"
 #include "net/access/file.h"
 #include "net/access/token.h"
@@ -53,7 +54,7 @@ void Principal::set_token(std::string_view name, std::string_view token) {
 
 void Principal::set_certificate_names(std::vector<std::string> names) {
   certificate_names_ = std::move(names);
-  for (std::string& name : certificate_names_) name = to_lower_case(name);
+  for (std::string& name : certificate_names_) name = in_lower_case(name);
   generation_ = guard_.generation() - 1;
 }
 

@@ -2,6 +2,7 @@
 
 #include <vector>
 
+#include "base/client_network.h"
 #include "base/log/log_event.h"
 #include "base/log/logger.h"
 #include "base/text/escaped.h"
@@ -24,14 +25,6 @@ Stages stages_of(metrics::Clock::time_point came, const metrics::EntryTimes& ent
           {"applied", milliseconds(entry.applied - entry.committed)}};
 }
 
-/// Formats an IP address for the log. If a port listens on "::", its IPv4 clients have IPv4-mapped
-/// IPv6 addresses, which are converted to IPv4.
-std::string plain(const asio::ip::address& address) {
-  const bool mapped = address.is_v6() && address.to_v6().is_v4_mapped();
-  return mapped ? asio::ip::make_address_v4(asio::ip::v4_mapped, address.to_v6()).to_string()
-                : address.to_string();
-}
-
 }  // namespace
 
 void SlowRequests::log(const Request& request) {
@@ -45,7 +38,7 @@ void SlowRequests::log(const Request& request) {
   const metrics::EntryTimes* entry = this->entry();
   const auto [operation, outcome, came] = request.counted;
   const std::uint64_t took = milliseconds(answered_at(entry) - came);
-  const std::string client = plain(request.client);
+  const std::string client = unmapped(request.client).to_string();
   std::vector<LogEvent::Field> fields{{"operation", std::string(operation->name)},
                                       {"protocol", std::string(request.protocol)},
                                       {"client", client},

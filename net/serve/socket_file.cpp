@@ -8,10 +8,10 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <charconv>
 #include <cstring>
 #include <optional>
 
+#include "base/text/ascii.h"
 #include "base/text/escaped.h"
 #include "base/unix_address.h"
 
@@ -21,13 +21,6 @@ namespace {
 
 const sockaddr* generic(const sockaddr_un& address) {
   return static_cast<const sockaddr*>(static_cast<const void*>(&address));
-}
-
-std::optional<id_t> parse_id(const std::string& text) {
-  id_t id = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), id);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return id;
 }
 
 /// Connects and disconnects. Returns 0, or the errno value of the failure.
@@ -87,14 +80,14 @@ Result<FileOwner> find_owner(const std::string& owner) {
   FileOwner found;
   if (const std::string name = owner.substr(0, colon); !name.empty()) {
     const passwd* const user = ::getpwnam(name.c_str());
-    const std::optional<id_t> id = user != nullptr ? user->pw_uid : parse_id(name);
+    const std::optional<id_t> id = user != nullptr ? user->pw_uid : whole_number<id_t>(name);
     if (!id) return Error{"there is no user '" + escaped(name) + "'"};
     found.user = *id;
   }
   if (colon < owner.size()) {
     const std::string name = owner.substr(colon + 1);
     const ::group* const group = ::getgrnam(name.c_str());
-    const std::optional<id_t> id = group != nullptr ? group->gr_gid : parse_id(name);
+    const std::optional<id_t> id = group != nullptr ? group->gr_gid : whole_number<id_t>(name);
     if (!id) return Error{"there is no group '" + escaped(name) + "'"};
     found.group = *id;
   }

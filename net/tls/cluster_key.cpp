@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/digest.h"
+#include "base/text/ascii.h"
 #include "base/text/text_file.h"
 
 namespace ticketd::tls {
@@ -20,43 +21,16 @@ constexpr std::string_view kHow =
 
 /// The inverse of base64url(). Returns nullopt if `text` is not the encoding of 32 bytes.
 std::optional<std::string> decode(std::string_view text) {
-  std::string bytes;
-  unsigned bits = 0;
-  int count = 0;
-  for (const char letter : text) {
-    unsigned value = 0;
-    if (letter >= 'A' && letter <= 'Z')
-      value = static_cast<unsigned>(letter - 'A');
-    else if (letter >= 'a' && letter <= 'z')
-      value = static_cast<unsigned>(letter - 'a') + 26;
-    else if (letter >= '0' && letter <= '9')
-      value = static_cast<unsigned>(letter - '0') + 52;
-    else if (letter == '-')
-      value = 62;
-    else if (letter == '_')
-      value = 63;
-    else
-      return std::nullopt;
-    bits = (bits << 6 | value) & 0xffff;
-    count += 6;
-    if (count >= 8) {
-      count -= 8;
-      bytes += static_cast<char>(bits >> count & 0xff);
-    }
-  }
-  if (bytes.size() != kTokenBytes || base64url(bytes) != text) return std::nullopt;
+  std::string padded = std::string(text) + "=";
+  std::ranges::replace(padded, '-', '+');
+  std::ranges::replace(padded, '_', '/');
+  std::optional<std::string> bytes = from_base64(padded);
+  if (!bytes || bytes->size() != kTokenBytes || base64url(*bytes) != text) return std::nullopt;
   return bytes;
 }
 
 std::string identity_of(std::string_view token) {
   return "ticketd-" + hexadecimal(sha256(token).substr(0, 4));
-}
-
-std::string_view trimmed(std::string_view line) {
-  constexpr std::string_view kBlank = " \t";
-  const std::size_t first = line.find_first_not_of(kBlank);
-  if (first == std::string_view::npos) return {};
-  return line.substr(first, line.find_last_not_of(kBlank) - first + 1);
 }
 
 }  // namespace

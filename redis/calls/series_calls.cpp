@@ -108,7 +108,7 @@ using ReplyOutcome = void(const series::Outcome&, ReplyWriter&);
 void reply_series(const series::Answer& answer, services::Effect effect, ReplyOutcome* write,
                   ReplyWriter& reply) {
   if (const auto* refused = std::get_if<services::Refusal>(&answer)) {
-    return reply_not_done(*refused, reply);
+    return reply.error(error_text(*refused));
   }
   if (const auto* unknown = std::get_if<services::Unknown>(&answer)) {
     return reply.error(error_text(Verdict::kOutcomeUnknown,

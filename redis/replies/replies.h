@@ -96,7 +96,6 @@ void reply_done(Shape shape, const ticket::Done& done, ReplyWriter& reply);
 /// succeeded, and the rest get an error.
 void reply_run(Shape shape, ticket::Done done, std::uint32_t times, ReplyWriter& reply);
 std::string error_text(const services::Refusal& refusal);
-void reply_not_done(const services::Refusal& answer, ReplyWriter& reply);
 /// The advice in the reply depends on whether the request was for counters.
 std::string error_text(const services::Unknown& unknown, bool for_counters);
 /// Writes the error for an answer that is not ticket::Done. A redirect names the slot of `key`.

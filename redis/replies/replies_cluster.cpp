@@ -1,12 +1,12 @@
 #include <algorithm>
 #include <array>
-#include <cstdio>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "base/address.h"
 #include "base/check.h"
+#include "base/text/hex.h"
 #include "redis/replies/replies.h"
 
 namespace ticketd::redis {
@@ -145,12 +145,7 @@ const Member* NodeView::find(MemberId id) const {
 }
 
 std::string node_name(std::uint64_t cluster_id, MemberId member) {
-  std::array<char, 41> text{};
-  std::snprintf(text.data(), text.size(), "%016llx%016llx%08llx",
-                static_cast<unsigned long long>(member.node),
-                static_cast<unsigned long long>(member.incarnation),
-                static_cast<unsigned long long>(cluster_id >> 32));
-  return text.data();
+  return hex(member.node) + hex(member.incarnation) + hex(cluster_id).substr(0, 8);
 }
 
 std::string redirect_address(const Address& address) {

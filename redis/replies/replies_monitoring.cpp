@@ -1,5 +1,4 @@
 // Replies to commands that monitoring programs send to any Redis server.
-#include <algorithm>
 #include <string>
 
 #include "base/address.h"

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/address.h"
+#include "base/text/ascii.h"
 #include "redis/replies/replies.h"
 
 namespace ticketd::redis {
@@ -16,14 +17,6 @@ namespace {
 
 /// The Redis version whose behavior clients can expect.
 constexpr std::string_view kRedisVersion = "7.0.0";
-
-std::string lower(std::string_view text) {
-  std::string result(text);
-  std::transform(result.begin(), result.end(), result.begin(), [](char c) {
-    return c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c;
-  });
-  return result;
-}
 
 std::string line(std::string_view name, std::string_view value) {
   return std::string(name) + ":" + std::string(value) + "\r\n";
@@ -106,8 +99,8 @@ constexpr Section kSections[] = {
 bool is_asked(const Section& section, Arguments arguments) {
   return arguments.size() == 1 ||
          std::any_of(arguments.begin() + 1, arguments.end(), [&](std::string_view argument) {
-           const std::string asked = lower(argument);
-           return asked == lower(section.name) || asked == "all" || asked == "default" ||
+           const std::string asked = in_lower_case(argument);
+           return asked == in_lower_case(section.name) || asked == "all" || asked == "default" ||
                   asked == "everything";
          });
 }
@@ -133,7 +126,7 @@ void reply_command_info(const Command& command, ReplyWriter& reply) {
   const bool to_the_end = in_pairs || command.keys == Command::Keys::kAll;
   const std::int64_t first_key = to_the_end || command.keys == Command::Keys::kFirst ? 1 : 0;
   reply.array(10);
-  reply.bulk(lower(command.name));
+  reply.bulk(in_lower_case(command.name));
   reply.integer(command.least == command.most ? least : -least);
   const auto flags = words(command.flags);
   reply.set(flags.size());
@@ -167,7 +160,7 @@ void reply_all_commands(ReplyWriter& reply) {
 void reply_command_names(ReplyWriter& reply) {
   reply.array(commands().size());
   for (const Command& command : commands()) {
-    reply.bulk(lower(command.name));
+    reply.bulk(in_lower_case(command.name));
   }
 }
 
@@ -229,7 +222,7 @@ void reply_config(Arguments arguments, const Surroundings& around, ReplyWriter& 
   std::vector<Setting> asked;
   for (const Setting& setting : settings(around.options)) {
     if (std::any_of(arguments.begin() + 2, arguments.end(), [&](std::string_view pattern) {
-          return pattern == "*" || lower(pattern) == setting.name;
+          return pattern == "*" || in_lower_case(pattern) == setting.name;
         })) {
       asked.push_back(setting);
     }

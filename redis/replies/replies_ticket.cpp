@@ -29,7 +29,7 @@ void reply_run(Shape shape, ticket::Done done, std::uint32_t times, ReplyWriter&
     done.first += done.count;
   }
   for (std::uint32_t i = done.times; i < times; ++i) {
-    reply_not_done({services::Reason::kOverflow, std::string(ticket::kUsedUp)}, reply);
+    reply.error(error_text({services::Reason::kOverflow, std::string(ticket::kUsedUp)}));
   }
 }
 
@@ -39,10 +39,6 @@ std::string error_text(const services::Refusal& refusal) {
   const bool is_set = verdict == Verdict::kSequenceAhead;
   return error_text(verdict,
                     (is_set ? "SET must move a counter forward, but " : "") + refusal.message);
-}
-
-void reply_not_done(const services::Refusal& answer, ReplyWriter& reply) {
-  reply.error(error_text(answer));
 }
 
 std::string error_text(const services::Unknown& unknown, bool for_counters) {
@@ -62,7 +58,7 @@ void reply_failure(const ticket::Answer& failure, Shape shape, std::string_view 
     return reply.error(error_text(*unknown, is_for_counters(shape)));
   }
   const auto& refusal = std::get<services::Refusal>(failure);
-  if (!refusal.leader) return reply_not_done(refusal, reply);
+  if (!refusal.leader) return reply.error(error_text(refusal));
   reply_elsewhere(services::LeaderThere{*refusal.leader}, key_slot(key), reply);
 }
 

@@ -1,6 +1,5 @@
 #include "replica/members/membership.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "base/address.h"

@@ -1,7 +1,6 @@
 #include "replica/tickets/reply_conversion.h"
 
 #include <optional>
-#include <utility>
 
 namespace ticketd::replica {
 

@@ -2,7 +2,6 @@
 // long polls from the member's own table of locks.
 #include "services/lock/locks.h"
 
-#include <algorithm>
 #include <string_view>
 #include <utility>
 #include <variant>

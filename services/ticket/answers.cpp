@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "services/verdict.h"
 
 namespace ticketd::ticket {
 
@@ -54,8 +55,7 @@ Answer answer_at(const GroupAnswer& group, std::size_t index) {
 
 metrics::Outcome outcome_of(const Refusal& answer) {
   if (answer.leader) return metrics::Outcome::kRedirected;
-  const bool is_temporary = answer.why == Reason::kNoLeader || answer.why == Reason::kBusy ||
-                            answer.why == Reason::kNoSpace || answer.why == Reason::kKeysFull;
+  const bool is_temporary = row_of(verdict_of(answer)).may_retry;
   return is_temporary ? metrics::Outcome::kNotDone : metrics::Outcome::kRefused;
 }
 

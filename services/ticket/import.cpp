@@ -1,6 +1,5 @@
 #include "services/ticket/import.h"
 
-#include <utility>
 #include <variant>
 
 #include "base/bytes.h"

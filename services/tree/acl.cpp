@@ -4,7 +4,8 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
+
+#include "base/text/ascii.h"
 
 namespace ticketd::tree {
 
@@ -32,13 +33,9 @@ std::optional<Network> parse_network(const std::string& text) {
   }
   network.bits = 8 * network.bytes.size();
   if (slash == std::string::npos) return network;
-  const std::string_view count = std::string_view(text).substr(slash + 1);
-  std::size_t bits = 0;
-  const auto [end, error] = std::from_chars(count.data(), count.data() + count.size(), bits);
-  if (error != std::errc() || end != count.data() + count.size() || bits > network.bits) {
-    return std::nullopt;
-  }
-  network.bits = bits;
+  const auto bits = whole_number(std::string_view(text).substr(slash + 1));
+  if (!bits || *bits > network.bits) return std::nullopt;
+  network.bits = *bits;
   return network;
 }
 

@@ -1,7 +1,6 @@
 #include "services/tree/command.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "base/bytes.h"
 #include "services/limits.h"

@@ -1,7 +1,6 @@
 #include "services/tree/execution.h"
 
 #include <algorithm>
-#include <limits>
 #include <utility>
 
 #include "base/check.h"

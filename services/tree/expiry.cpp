@@ -1,7 +1,6 @@
 #include "services/tree/expiry.h"
 
 #include <algorithm>
-#include <utility>
 
 namespace ticketd::tree {
 

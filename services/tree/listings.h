@@ -7,7 +7,6 @@
 #include <list>
 #include <set>
 #include <string>
-#include <string_view>
 #include <unordered_map>
 #include <vector>
 

@@ -1,7 +1,5 @@
 #include "services/tree/watches.h"
 
-#include <utility>
-
 #include "base/check.h"
 #include "services/tree/path.h"
 

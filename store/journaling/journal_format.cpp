@@ -30,24 +30,6 @@ std::uint64_t receipt_hash(std::string_view sequence, std::uint64_t epoch, std::
   return hash64(sequence, id + epoch);
 }
 
-void encode_hard_state(ByteWriter& out, const raft::HardState& state) {
-  out.u64(state.current_term.value);
-  out.u8(state.has_voted ? 1 : 0);
-  out.u64(state.voted_for.node.value);
-  out.u64(state.voted_for.incarnation.value);
-  out.u64(state.commit_index.value);
-}
-
-raft::HardState decode_hard_state(ByteReader& in) {
-  raft::HardState state;
-  state.current_term = raft::Term(in.u64());
-  state.has_voted = in.u8() != 0;
-  state.voted_for.node = raft::NodeId(in.u64());
-  state.voted_for.incarnation = raft::Incarnation(in.u64());
-  state.commit_index = raft::Index(in.u64());
-  return state;
-}
-
 raft::Entries read_entries(ByteReader& in) {
   raft::Entries entries;
   raft::Index index(in.u64());
@@ -234,6 +216,24 @@ std::optional<raft::Save> decode_save(std::string_view payload) {
     return std::nullopt;
   }
   return save;
+}
+
+void encode_hard_state(ByteWriter& out, const raft::HardState& state) {
+  out.u64(state.current_term.value);
+  out.u8(state.has_voted ? 1 : 0);
+  out.u64(state.voted_for.node.value);
+  out.u64(state.voted_for.incarnation.value);
+  out.u64(state.commit_index.value);
+}
+
+raft::HardState decode_hard_state(ByteReader& in) {
+  raft::HardState state;
+  state.current_term = raft::Term(in.u64());
+  state.has_voted = in.u8() != 0;
+  state.voted_for.node = raft::NodeId(in.u64());
+  state.voted_for.incarnation = raft::Incarnation(in.u64());
+  state.commit_index = raft::Index(in.u64());
+  return state;
 }
 
 }  // namespace ticketd::store

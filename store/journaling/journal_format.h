@@ -14,6 +14,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/bytes.h"
 #include "base/result.h"
 #include "raft/storage.h"
 
@@ -92,5 +93,9 @@ std::optional<RecordHeader> claimed_header(std::string_view bytes);
 std::optional<Record> find_record(std::string_view bytes, std::uint64_t journal_id);
 /// Returns nullopt if the payload is not a valid save.
 std::optional<raft::Save> decode_save(std::string_view payload);
+
+/// The database stores the same bytes.
+void encode_hard_state(ByteWriter& out, const raft::HardState& state);
+raft::HardState decode_hard_state(ByteReader& in);
 
 }  // namespace ticketd::store

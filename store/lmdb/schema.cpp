@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "store/files/durable.h"
+#include "store/journaling/journal_format.h"
 
 namespace ticketd::store {
 namespace {
@@ -17,22 +18,6 @@ constexpr std::uint8_t kReplace = 1, kLearner = 2;
 
 std::uint64_t value_hash(std::string_view key, std::string_view value) {
   return hash64(value, hash64(key));
-}
-
-void write_hard_state(ByteWriter& out, const raft::HardState& state) {
-  out.u64(state.current_term.value);
-  out.u8(state.has_voted ? 1 : 0);
-  out.u64(state.voted_for.node.value);
-  out.u64(state.voted_for.incarnation.value);
-  out.u64(state.commit_index.value);
-}
-
-void read_hard_state(ByteReader& in, raft::HardState& state) {
-  state.current_term = raft::Term(in.u64());
-  state.has_voted = in.u8() != 0;
-  state.voted_for.node = raft::NodeId(in.u64());
-  state.voted_for.incarnation = raft::Incarnation(in.u64());
-  state.commit_index = raft::Index(in.u64());
 }
 
 template <class T>
@@ -172,7 +157,7 @@ Result<Identity> decode_identity(std::string_view value) {
 std::string encode_record(const MetaRecord& record) {
   ByteWriter out;
   out.u64(record.generation);
-  write_hard_state(out, record.hard_state);
+  encode_hard_state(out, record.hard_state);
   write_position(out, record.position);
   out.u64(record.compacted.index.value);
   out.u64(record.compacted.term.value);
@@ -192,7 +177,7 @@ Result<MetaRecord> decode_meta_record(std::string_view value) {
   ByteReader in(value);
   MetaRecord record;
   record.generation = in.u64();
-  read_hard_state(in, record.hard_state);
+  record.hard_state = decode_hard_state(in);
   read_position(in, record.position);
   record.compacted.index = raft::Index(in.u64());
   record.compacted.term = raft::Term(in.u64());

@@ -1,6 +1,5 @@
 #include "store/offline/restoration.h"
 
-#include <algorithm>
 #include <iterator>
 #include <string>
 #include <utility>

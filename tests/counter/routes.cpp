@@ -29,7 +29,7 @@ void ask(Counter& counter, Request request, const http::Exchange& exchange) {
 std::vector<http::Route> routes(Counter& counter) {
   const auto read = [&counter](const http::Exchange& exchange) { ask(counter, {}, exchange); };
   const auto add = [&counter](const http::Exchange& exchange) {
-    const auto amount = http::number(exchange.request().body);
+    const auto amount = whole_number(exchange.request().body);
     if (amount) return ask(counter, {*amount}, exchange);
     exchange.answer(http::bad_request(Error{"the body must be a whole number"}), &kAddOperation);
   };

@@ -130,13 +130,13 @@ TEST_CASE("the name of a parameter is decoded before it is compared") {
 }
 
 TEST_CASE("number() accepts only digits, and only values that fit into 64 bits") {
-  CHECK(number("0") == 0);
-  CHECK(number("007") == 7);
-  CHECK(number("18446744073709551615") == 18446744073709551615u);
+  CHECK(whole_number("0") == 0);
+  CHECK(whole_number("007") == 7);
+  CHECK(whole_number("18446744073709551615") == 18446744073709551615u);
   for (const char* text : {"", "18446744073709551616", "99999999999999999999999", "+1", "-1", " 1",
                            "1 ", "1.0", "1e3", "0x1", "a", "1a"}) {
     CAPTURE(text);
-    CHECK_FALSE(number(text));
+    CHECK_FALSE(whole_number(text));
   }
 }
 

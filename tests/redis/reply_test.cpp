@@ -34,7 +34,7 @@ TEST_CASE("a write gets a CLUSTERDOWN error if there is no leader") {
       expected);
   check_both(
       [](ReplyWriter& reply) {
-        reply_not_done({services::Reason::kNoLeader, ""}, reply);
+        reply.error(error_text({services::Reason::kNoLeader, ""}));
       },
       expected);
 }

@@ -1,6 +1,5 @@
 #include "services/series/changes/insertion.h"
 
-#include <algorithm>
 #include <optional>
 #include <string>
 #include <utility>

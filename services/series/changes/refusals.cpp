@@ -1,7 +1,6 @@
 #include "services/series/changes/refusals.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "base/text/escaped.h"
 #include "services/series/numbering/collisions.h"
@@ -258,8 +257,8 @@ Outcome closed(const OpenSeries& series, std::string_view period) {
 Outcome number_is_no_reference(const OpenSeries& series, std::string_view text,
                                const std::string& period) {
   return Outcome{Verdict::kNumberAsReference,
-                 std::string(text) + " is a number of " + name_of(series) + ", but " +
-                     std::string(kVoidNeedsReference) + ": see " +
+                 std::string(text) + " is a number of " + name_of(series) +
+                     ", but a void needs the reference of the document: see " +
                      command_for("list", series.name, "", period_option(period))};
 }
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 
+#include "base/text/ascii.h"
 #include "base/text/escaped.h"
 #include "services/series/register.h"
 
@@ -18,13 +18,6 @@ constexpr std::array<std::string_view, 7> kPlaceholders{"",   "number", "period"
                                                         "yy", "month",  "day"};
 /// Where Date::text() has each part of a date. Indexed by Part.
 constexpr std::array<std::size_t, 7> kPositionsInDate{0, 0, 0, 0, 2, 5, 8};
-
-std::optional<std::uint64_t> whole_number(std::string_view digits) {
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), number);
-  if (error != std::errc() || end != digits.data() + digits.size()) return std::nullopt;
-  return number;
-}
 
 /// Returns the width of "number:5", or nullopt for any other placeholder.
 std::optional<std::uint64_t> width_of(std::string_view placeholder) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text/ascii.h"
 #include "services/series/reads/searches.h"
 
 namespace ticketd::series {
@@ -106,7 +107,7 @@ services::Range LineScan::begin() {
 /// Digits may be a counter, or the whole text of a number. In doubt they stay in this period.
 void LineScan::read_number() {
   for (const std::string& text : spellings_of(query_.number)) {
-    const std::optional<std::uint64_t> counter = counter_in(text);
+    const std::optional<std::uint64_t> counter = whole_number(text);
     const std::optional<PrintedNumber> printed = series().numbering.read(text);
     if (printed && (!counter || printed->place.period == query_.period)) {
       query_.period = printed->place.period;

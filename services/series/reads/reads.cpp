@@ -5,7 +5,6 @@
 #include <utility>
 #include <variant>
 
-#include "base/check.h"
 #include "services/series/text/words.h"
 
 namespace ticketd::series {

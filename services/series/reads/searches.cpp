@@ -1,8 +1,8 @@
 #include "services/series/reads/searches.h"
 
 #include <algorithm>
-#include <charconv>
 
+#include "base/text/ascii.h"
 #include "services/series/checks.h"
 
 namespace ticketd::series {
@@ -12,17 +12,13 @@ namespace {
 /// Fewer than kRecordsPerStep, because each series takes several lookups.
 constexpr std::size_t kSearchedSeriesPerStep = 128;
 
-/// Replaces the ASCII letters of the case that begins with `from`.
-std::string with_case(std::string_view text, char from, char to) {
+std::string in_upper_case(std::string_view text) {
   std::string changed(text);
   for (char& letter : changed) {
-    if (letter >= from && letter < from + 26) letter = static_cast<char>(letter - from + to);
+    if (letter >= 'a' && letter <= 'z') letter = static_cast<char>(letter - 'a' + 'A');
   }
   return changed;
 }
-
-std::string in_lower_case(std::string_view text) { return with_case(text, 'A', 'a'); }
-std::string in_upper_case(std::string_view text) { return with_case(text, 'a', 'A'); }
 
 }  // namespace
 
@@ -38,13 +34,6 @@ std::vector<std::string> spellings_of(std::string_view typed) {
     }
   }
   return spellings;
-}
-
-std::optional<std::uint64_t> counter_in(std::string_view text) {
-  std::uint64_t counter = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), counter);
-  const bool is_number = error == std::errc() && end == text.data() + text.size();
-  return is_number ? std::optional(counter) : std::nullopt;
 }
 
 // --- All series ----------------------------------------------------------------------------------
@@ -82,7 +71,7 @@ DocumentSearch::DocumentSearch(Selection selection, std::string_view text, std::
     : Search(std::move(selection), kSearchedSeriesPerStep),
       limit_(limit),
       spellings_(spellings_of(text)),
-      counter_(spellings_.empty() ? std::nullopt : counter_in(spellings_.back())) {}
+      counter_(spellings_.empty() ? std::nullopt : whole_number(spellings_.back())) {}
 
 bool DocumentSearch::search(std::string_view name, std::string_view record) {
   const StoredSeries stored = decode_record<StoredSeries>(record).value();

@@ -17,8 +17,6 @@ namespace ticketd::series {
 /// Returns what a user may mean by a reference or a number: the text as it is, without the spaces
 /// around it, and that in lower and in upper case. Leaves out what no reference can be.
 std::vector<std::string> spellings_of(std::string_view typed);
-/// Returns nullopt unless the text is mere digits.
-std::optional<std::uint64_t> counter_in(std::string_view text);
 
 /// Selects series by their names.
 struct Selection {

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/text/ascii.h"
 #include "base/text/escaped.h"
 #include "base/text/times.h"
 #include "services/series/text/words.h"
@@ -41,10 +42,7 @@ bool is_listed(std::string_view word, std::string_view list) {
 std::string simplified(std::string_view text) {
   constexpr std::array<std::pair<std::string_view, std::string_view>, 6> kReplacements{
       {{"ä", "a"}, {"Ä", "a"}, {"€", "$"}, {"£", "$"}, {"\u00a0", " "}, {"\u202f", " "}}};
-  std::string simple(text);
-  for (char& letter : simple) {
-    if (letter >= 'A' && letter <= 'Z') letter = static_cast<char>(letter - 'A' + 'a');
-  }
+  std::string simple = in_lower_case(text);
   if (std::ranges::all_of(text, [](unsigned char byte) { return byte < 0x80; })) return simple;
   for (const auto& [from, to] : kReplacements) {
     for (std::size_t at = simple.find(from); at != std::string::npos; at = simple.find(from, at)) {

@@ -12,10 +12,6 @@
 
 namespace ticketd::series {
 
-/// Part of the refusal of a void that names a number.
-inline constexpr std::string_view kVoidNeedsReference =
-    "a void needs the reference of the document";
-
 inline constexpr std::string_view kNumberRunsIntoPeriod =
     "two numbers could print alike in this format: put a character such as - between {period} and "
     "{number}, or pad the number and set a max that fits, such as {number:5} with 99999";

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "base/check.h"
+#include "base/text/ascii.h"
 #include "net/access/file.h"
 #include "net/access/principal.h"
 #include "net/access/token.h"
@@ -25,7 +26,7 @@ void check(std::string_view content) {
     ENSURE(rules->find(digest) == &rules->users[place]);
   }
   for (const auto& [name, place] : rules->certificates) {
-    ENSURE(to_lower_case(name) == name && rules->find_by_certificate(name) == &rules->users[place]);
+    ENSURE(in_lower_case(name) == name && rules->find_by_certificate(name) == &rules->users[place]);
   }
   Guard guard(*std::move(rules));
   Principal anonymous(guard, "127.0.0.1");
