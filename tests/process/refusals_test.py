@@ -31,7 +31,7 @@ PROBLEM = "application/problem+json"
 RELEASE_1_0_0, RELEASE_WITHOUT_DATES = "e35b860", "a9af12c"
 
 
-class Case:
+class Case:  # pylint: disable=too-few-public-methods
     """`http` is a method and a target, and then a header or a body. `values` are expected in the
     problem details. Both messages must contain `says`."""
 
@@ -167,7 +167,7 @@ def counts(connection):
                     re.findall(r'ticketd_refusals_total\{name="(.*)"} (\d+)', page)})
 
 
-class Refusals(ProcessTest):
+class RefusalTest(ProcessTest):
     def setUp(self):
         self.cluster = self.new_cluster()
         self.connections = contextlib.ExitStack()
@@ -244,6 +244,8 @@ class Refusals(ProcessTest):
                   }.get(case.name, f"[{case.name}]")
         self.assertRegex(reply, f"^{MANUAL[case.name].prefix} .*{case.says}.* {re.escape(ending)}$")
 
+
+class Refusals(RefusalTest):
     def test_each_name_has_a_case_and_is_documented(self):
         node = self.add().start()
         names = list(counts(self.http(node)))
@@ -313,11 +315,12 @@ class Refusals(ProcessTest):
 
     def test_a_client_that_stops_waiting_is_not_counted(self):
         node = self.prepared(self.add().start())
+        before = counts(self.http(node))
         with self.http(node, encoded("POST /lock/held?owner=bob&wait_ms=600000")):
             wait_until(lambda: "waiting" in ask(node, "GET /lock/held").text, "a waiter")
-        wait_until(lambda: re.search('outcome="refused"} 1', ask(node, "GET /metrics").text),
+        wait_until(lambda: re.search('wait.*outcome="refused"} 1', ask(node, "GET /metrics").text),
                    "the end of the request")
-        self.assertEqual({}, +counts(self.http(node)))
+        self.assertEqual(before, counts(self.http(node)))
 
     def test_refusals_without_space(self):
         node = self.prepared(self.add("--db-size", 10).start())
