@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
+#include <cstring>
 #include <iterator>
 
 namespace ticketd {
@@ -45,7 +47,11 @@ std::size_t character_bytes(std::string_view text) {
 }  // namespace
 
 bool is_utf8(std::string_view text) {
-  // Most texts are ASCII.
+  // Most texts are ASCII, so skip eight such bytes at a time.
+  for (std::uint64_t word = 0; text.size() >= sizeof word; text.remove_prefix(sizeof word)) {
+    std::memcpy(&word, text.data(), sizeof word);
+    if ((word & 0x8080'8080'8080'8080) != 0) break;
+  }
   while (!text.empty() && is_between(text[0], 0x00, 0x7f)) text.remove_prefix(1);
   while (!text.empty()) {
     const std::size_t bytes = character_bytes(text);

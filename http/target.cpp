@@ -55,8 +55,14 @@ Result<std::optional<std::uint64_t>> single_number(std::string_view query, std::
                                                    std::uint64_t least, std::uint64_t most) {
   const auto value = single(query, name);
   if (!value) return value.error();
-  const std::optional<std::uint64_t> given = *value ? whole_number(**value) : std::nullopt;
-  if (!*value || (given && *given >= least && *given <= most)) return given;
+  return number_in(*value, name, least, most);
+}
+
+Result<std::optional<std::uint64_t>> number_in(const std::optional<std::string>& value,
+                                               std::string_view name, std::uint64_t least,
+                                               std::uint64_t most) {
+  const std::optional<std::uint64_t> given = value ? whole_number(*value) : std::nullopt;
+  if (!value || (given && *given >= least && *given <= most)) return given;
   return Error{std::string(name) + " must be a whole number from " + std::to_string(least) +
                " to " + std::to_string(most)};
 }

@@ -33,5 +33,9 @@ Result<std::optional<std::string>> single(std::string_view query, std::string_vi
 /// Like single(), for a whole number from `least` to `most`.
 Result<std::optional<std::uint64_t>> single_number(std::string_view query, std::string_view name,
                                                    std::uint64_t least, std::uint64_t most);
+/// Like single_number(), for the result of single().
+Result<std::optional<std::uint64_t>> number_in(const std::optional<std::string>& value,
+                                               std::string_view name, std::uint64_t least,
+                                               std::uint64_t most);
 
 }  // namespace ticketd::http

@@ -20,6 +20,7 @@ constexpr std::size_t kShownNameBytes = 60;
 
 StrictParameters::StrictParameters(const Request& request,
                                    std::initializer_list<std::string_view> known) {
+  decoded_.reserve(known.size());
   add_form(request.query(), known);
   const std::size_t first = request.body.find_first_not_of(" \t\r\n");
   if (first == std::string_view::npos) return;
@@ -48,13 +49,13 @@ StrictParameters::StrictParameters(const Request& request)
 
 void StrictParameters::add_form(std::string_view form, Names known) {
   while (const auto parameter = take_parameter(form)) {
-    const Result<std::string> name = percent_decoded(parameter->name, Plus::kSpace);
+    Result<std::string> name = percent_decoded(parameter->name, Plus::kSpace);
     if (!name) return fail("the name of a parameter " + name.error().message);
     check_known(*name, known);
     if (refusal_) return;
-    const Result<std::string> value = percent_decoded(parameter->value, Plus::kSpace);
+    Result<std::string> value = percent_decoded(parameter->value, Plus::kSpace);
     if (!value) return fail(*name + " " + value.error().message);
-    add(*name, *value);
+    add(*std::move(name), *std::move(value));
   }
 }
 
@@ -68,7 +69,7 @@ void StrictParameters::add_json(std::string_view body, Names known) {
     return !refusal_;
   };
   const auto on_value = [&](std::optional<std::string_view> value) {
-    value ? add(name, *value) : fail(name + " must be a string or a whole number");
+    value ? add(name, std::string(*value)) : fail(name + " must be a string or a whole number");
     return value.has_value();
   };
   if (!read_json_fields(body, on_name, on_value)) fail("the body is not valid JSON");
@@ -82,12 +83,16 @@ void StrictParameters::check_known(const std::string& name, Names known) {
        (list.empty() ? "none" : list));
 }
 
-void StrictParameters::add(const std::string& name, std::string_view value) {
-  if (has_parameter(form_, name)) return fail(name + " is given more than once");
-  form_ += name + "=" + query_encoded(value) + "&";
+void StrictParameters::add(std::string name, std::string value) {
+  if (std::ranges::count(decoded_, name, &Decoded::name) > 0)
+    return fail(name + " is given more than once");
+  decoded_.push_back({std::move(name), std::move(value)});
 }
 
 std::optional<std::string> StrictParameters::text(std::string_view name) {
+  const auto found = std::ranges::find(decoded_, name, &Decoded::name);
+  if (found != decoded_.end()) return found->value;
+  if (form_.empty()) return std::nullopt;
   auto value = single(form_, name);
   if (!value) fail(value.error().message);
   return value ? *std::move(value) : std::nullopt;
@@ -95,7 +100,7 @@ std::optional<std::string> StrictParameters::text(std::string_view name) {
 
 std::optional<std::uint64_t> StrictParameters::number(std::string_view name, std::uint64_t least,
                                                       std::uint64_t most) {
-  const auto value = single_number(form_, name, least, most);
+  const auto value = number_in(text(name), name, least, most);
   if (!value) fail(value.error().message);
   return value ? *value : std::nullopt;
 }

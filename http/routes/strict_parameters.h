@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/result.h"
 #include "http/request.h"
@@ -36,13 +37,18 @@ class StrictParameters {
 
  private:
   using Names = std::initializer_list<std::string_view>;
+  struct Decoded {
+    std::string name;
+    std::string value;
+  };
 
   void add_form(std::string_view form, Names known);
   void add_json(std::string_view body, Names known);
-  void add(const std::string& name, std::string_view value);
+  void add(std::string name, std::string value);
   void check_known(const std::string& name, Names known);
 
-  /// All parameters, encoded as a form.
+  std::vector<Decoded> decoded_;
+  /// The parameters of a request to the locks, as they were sent.
   std::string form_;
   const ContentType refusal_type_ = ContentType::kUtf8;
   std::optional<Response> refusal_;

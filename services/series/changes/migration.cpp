@@ -195,18 +195,17 @@ Outcome apply_continuation(Edits& edits, OpenSeries& series, const Continue& req
 
 std::optional<Outcome> refuse_if_behind(Edits& edits, const OpenSeries& series,
                                         const std::string& highest) {
-  const std::optional<PrintedNumber> printed = series.numbering.read(highest);
-  if (printed && printed->place.number < edits.next_number(series, printed->place.period))
+  const Place* place = series.numbering.place_of(highest);
+  if (place != nullptr && place->number < edits.next_number(series, place->period))
     return std::nullopt;
   Outcome refusal{Verdict::kRegisterBehind,
                   "the register of " + name_of(series) + " is behind the application, which has " +
                       in_single_quotes(highest) + ": ",
                   {{"highest", highest}}};
-  if (!printed) {
+  if (place == nullptr) {
     refusal.message += "the format " + series.stored.definition.format + " does not print that";
-  } else if (const auto& period = edits.period_of(series, printed->place.period)) {
-    refusal.details.push_back(
-        {"last_text", series.period(printed->place.period, *period).last_text});
+  } else if (const auto& period = edits.period_of(series, place->period)) {
+    refusal.details.push_back({"last_text", series.period(place->period, *period).last_text});
     refusal.message += "the register ends at " + refusal.details.back().value;
   } else {
     refusal.message += series.numbering.has_periods() ? "the register has no number in that period"

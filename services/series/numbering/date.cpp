@@ -63,16 +63,19 @@ Date Date::completed_by(Date other) const {
 }
 
 std::string Date::text() const {
-  std::string text = "0000-00-00";
-  const auto print = [&text](std::size_t begin, std::size_t end, unsigned part) {
-    for (unsigned rest = part; end-- > begin; rest /= 10) {
-      text[end] = part == 0 ? '?' : static_cast<char>('0' + rest % 10);
-    }
+  const auto digit = [](unsigned part, unsigned unit) {
+    return part == 0 ? '?' : static_cast<char>('0' + part / unit % 10);
   };
-  print(0, 4, year());
-  print(5, 7, month());
-  print(8, 10, day());
-  return text;
+  return {digit(year(), 1'000),
+          digit(year(), 100),
+          digit(year(), 10),
+          digit(year(), 1),
+          '-',
+          digit(month(), 10),
+          digit(month(), 1),
+          '-',
+          digit(day(), 10),
+          digit(day(), 1)};
 }
 
 }  // namespace ticketd::series

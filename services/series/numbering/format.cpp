@@ -27,18 +27,24 @@ std::optional<std::uint64_t> width_of(std::string_view placeholder) {
   return width >= 1U && width <= Format::kWidthMax ? width : std::nullopt;
 }
 
+/// Much faster than find_first_of(). Every log entry parses the formats of its series.
+std::size_t find_brace(std::string_view text, std::size_t from) {
+  return std::min(text.find('{', from), text.find('}', from));
+}
+
 }  // namespace
 
 Result<Format> Format::parse(std::string_view format) {
   Format parsed;
+  parsed.pieces_.reserve(kPlaceholders.size());
   while (true) {
-    const std::size_t open = format.find_first_of("{}");
+    const std::size_t open = find_brace(format, 0);
     if (const std::string_view text = format.substr(0, open); !text.empty()) {
       parsed.pieces_.push_back({Part::kText, std::string(text)});
       parsed.fixed_bytes_ += text.size();
     }
     if (open == std::string_view::npos) break;
-    const std::size_t close = format.find_first_of("{}", open + 1);
+    const std::size_t close = find_brace(format, open + 1);
     if (format[open] != '{' || close == std::string_view::npos || format[close] != '}') {
       return Error{"the format has a brace that is not part of {number} or {period}"};
     }

@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "base/text/ascii.h"
 #include "services/series/text/words.h"
 
 namespace ticketd::series {
@@ -61,6 +62,26 @@ std::optional<PrintedNumber> Numbering::read(std::string_view text) const {
     return PrintedNumber{{std::move(values->period), values->number}, {values->date, index}};
   }
   return std::nullopt;
+}
+
+const Place* Numbering::place_of(std::string_view text) const {
+  auto& [beginning, further_digits, lowest, place] = recent_;
+  if (text.size() == beginning.size() + further_digits && text.starts_with(beginning)) {
+    const auto rest = whole_number(text.substr(beginning.size()));
+    place.number = lowest + rest.value_or(0);
+    if (rest && place.number <= kNumberMax) return &place;
+  }
+  std::optional<PrintedNumber> printed = read(text);
+  if (!printed) return nullptr;
+  place = std::move(printed->place);
+  // A newer format could give the next text another meaning.
+  const bool ends_with_number = printed->imprint.format == current_format() &&
+                                format().pieces().back().part == Format::Part::kNumber;
+  further_digits =
+      ends_with_number ? std::max(format().width(), std::to_string(place.number).size()) - 1 : 0;
+  beginning = text.substr(0, text.size() - further_digits);
+  lowest = place.number - whole_number(text.substr(beginning.size())).value_or(0);
+  return &place;
 }
 
 bool has_valid_formats(const Definition& definition, std::span<const Definition> earlier) {

@@ -63,10 +63,21 @@ class Numbering {
   /// Reverses text(). The newest format that fits is right, because a Reformat is refused if it
   /// would give an issued text another meaning.
   std::optional<PrintedNumber> read(std::string_view text) const;
+  /// Returns the place of read(), or null. It is valid until the next call. Quick if only the last
+  /// digits differ from those of the previous text, as in the takes of one log entry.
+  const Place* place_of(std::string_view text) const;
 
  private:
   Definition definition_;
   std::vector<Format> formats_;
+  /// The last text of place_of(), up to the first digit of its number.
+  mutable struct {
+    std::string beginning;
+    std::size_t further_digits = 0;
+    /// The number if these digits are zeros.
+    std::uint64_t lowest = 0;
+    Place place;
+  } recent_;
 };
 
 bool has_valid_formats(const Definition& definition, std::span<const Definition> earlier);

@@ -101,7 +101,6 @@ class MissingRecords {
         listed_.insert(*id_);
       opened_.reset();
       period_.reset();
-      highest_ = {};
     }
     return id_.has_value();
   }
@@ -109,8 +108,8 @@ class MissingRecords {
 
   /// Requires that the take's own period was added last. If that is empty, there is no other.
   void add_highest(std::string_view text) {
-    if (text.empty() || period_->empty() || std::exchange(highest_, text) == text) return;
-    if (const auto printed = opened().numbering.read(text)) add_period(printed->place.period);
+    if (text.empty() || period_->empty()) return;
+    if (const Place* place = opened().numbering.place_of(text)) add_period(place->period);
   }
 
   void add_period(const std::string& label) {
@@ -140,7 +139,6 @@ class MissingRecords {
   std::string_view name_;
   std::optional<StoredSeries> stored_;
   std::optional<OpenSeries> opened_;
-  std::string_view highest_;
   std::optional<std::uint64_t> id_;
   Restart restart_ = Restart::kNever;
   std::optional<std::string> period_;

@@ -35,6 +35,22 @@ std::string random_format(Random& random, std::vector<std::string> parts) {
   return format;
 }
 
+TEST_CASE("the place of a text does not depend on the text that was read before") {
+  const std::vector<Definition> earlier{{"1{number:2}"}};
+  for (const char* format : {"{number}", "11{number}", "{number:3}", "{number}1", "{yy}{number}"}) {
+    const Numbering numbering({format}, earlier);
+    std::string text = "1100";
+    Random random(1);
+    for (int step = 0; step < 2'000; ++step) {
+      text[random.below(text.size())] = "01119-"[random.below(6)];
+      const std::optional<PrintedNumber> printed = numbering.read(text);
+      const Place* place = numbering.place_of(text);
+      CAPTURE(text);
+      REQUIRE((printed ? place != nullptr && *place == printed->place : place == nullptr));
+    }
+  }
+}
+
 TEST_CASE("a date is accepted exactly if the calendar has it") {
   for (const unsigned year : {1899U, 1900U, 2000U, 2023U, 2024U, 2100U, 9999U}) {
     for (unsigned digits = 0; digits < 10'000; ++digits) {
