@@ -30,6 +30,10 @@ void Services::describe(net::StatusReply& status) const {
     status.services.push_back(
         {service->machine().number(), std::move(bytes), service->added_status()});
   }
+  if (const auto behind = series.names_behind(); !behind.empty()) {
+    status.services.push_back(
+        {series::BehindWatch::kStatusNumber, series::BehindWatch::encode_names(behind)});
+  }
 }
 
 void Services::describe(net::MemberStatus& status) const {

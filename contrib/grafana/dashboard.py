@@ -66,6 +66,7 @@ ROWS: dict[str, list[Panel]] = {
               {"{{state}}": f"max by (state) ({gauge('ticketd_series_numbers')})"}),
         Panel("Series that need attention", "none",
               {"paused": f"max({gauge('ticketd_series_paused')})",
+               "behind": f"max({gauge('ticketd_series_behind')})",
                "nearly full": f"max({gauge('ticketd_series_nearly_full')})"}),
     ],
     "Cluster": [

@@ -38,6 +38,10 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations: {summary: "Series are paused by an operator or since a recovery: `ticketd status` says how to resume them"}
+      - alert: TicketdRegisterBehind
+        expr: max by (job) (ticketd_series_behind) > 0
+        labels: {severity: critical}
+        annotations: {summary: "An application has a number that its series has not reached, so numbers could repeat: `ticketd status` names the series"}
       - alert: TicketdSeriesNearlyFull
         expr: max by (job) (ticketd_series_nearly_full) > 0
         for: 5m

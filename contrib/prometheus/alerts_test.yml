@@ -145,6 +145,17 @@ tests:
         alertname: TicketdSeriesPaused
         exp_alerts: [{exp_labels: {job: t, severity: critical}, exp_annotations: {summary: "Series are paused by an operator or since a recovery: `ticketd status` says how to resume them"}}]
       - {eval_time: 25m, alertname: TicketdSeriesPaused, exp_alerts: []}
+  # A series was behind its application. One node is enough, because a restart may forget that.
+  - interval: 1m
+    input_series:
+      - {series: 'ticketd_series_behind{job="t",instance="a"}', values: '0x4 1x59 0x10'}
+      - {series: 'ticketd_series_behind{job="t",instance="b"}', values: '0x4 0x70'}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: TicketdRegisterBehind, exp_alerts: []}
+      - eval_time: 5m
+        alertname: TicketdRegisterBehind
+        exp_alerts: [{exp_labels: {job: t, severity: critical}, exp_annotations: {summary: "An application has a number that its series has not reached, so numbers could repeat: `ticketd status` names the series"}}]
+      - {eval_time: 70m, alertname: TicketdRegisterBehind, exp_alerts: []}
   # A series is nearly full, until its max is raised. Both nodes report it, but only one alert fires.
   - interval: 1m
     input_series:

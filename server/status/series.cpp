@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "base/text/json.h"
 #include "base/text/times.h"
 #include "server/status/units.h"
+#include "services/series/behind_watch.h"
 #include "services/series/encoding.h"
 #include "services/series/text/words.h"
 
@@ -26,6 +28,10 @@ constexpr double kUsedPerEstimatedMax = 2;
 series::Totals series_totals(const net::StatusReply& node) {
   return series::decode_record<series::Totals>(node.status_of(series::kServiceNumber))
       .value_or(series::Totals{});
+}
+
+std::vector<std::string> series_behind(const net::StatusReply& node) {
+  return series::BehindWatch::decode_names(node.status_of(series::BehindWatch::kStatusNumber));
 }
 
 /// Returns how many bytes of Totals::bytes still fit into a member's database. That estimate is the
@@ -75,21 +81,24 @@ std::optional<Forecast> forecast(const net::StatusReply& node, std::uint64_t now
 Json series_json(const net::StatusReply& node) {
   const series::Totals totals = series_totals(node);
   const std::optional<Forecast> first = forecast(node, now_s());
+  auto behind = Json::array();
+  for (const std::string& name : series_behind(node)) behind.push_back(name);
   return {{"declared", totals.series},
           {"paused", totals.paused_series},
           {"issued", totals.counts.issued},
           {"void", totals.counts.voids},
           {"lost", totals.counts.lost},
           {"full_at", first ? Json(utc(first->full_s)) : Json()},
-          {"nearly_full", totals.nearly_full_series}};
+          {"nearly_full", totals.nearly_full_series},
+          {"behind", std::move(behind)}};
 }
 
 std::string series_summary(const net::StatusReply& node) {
   const series::Totals totals = series_totals(node);
   if (totals.series == 0) return "";
   std::string text = number(totals.series) + " declared, " + text_of(totals.counts);
-  for (const std::string& note :
-       {pause_note(node), open_pause_note(node), range_note(node), growth_note(node, now_s())}) {
+  for (const std::string& note : {behind_note(node), pause_note(node), open_pause_note(node),
+                                  range_note(node), growth_note(node, now_s())}) {
     if (!note.empty()) text += "; " + note;
   }
   return text;
@@ -113,6 +122,14 @@ std::string pause_note(const net::StatusReply& node) {
               ? " paused by an operator: to end that, run `ticketd series resume NAME`"
               : " paused since a recovery or a restore: run `ticketd series resume NAME FILE`, "
                 "or `ticketd series resume --all FILE`");
+}
+
+std::string behind_note(const net::StatusReply& node) {
+  const std::vector<std::string> names = series_behind(node);
+  if (names.empty()) return "";
+  return "in the last hour, an application had a number that series " +
+         series::some_names({names.begin(), names.end()}) +
+         " had not reached: see \"The register is behind\" in docs/register.md";
 }
 
 std::string range_note(const net::StatusReply& node) {

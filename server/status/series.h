@@ -8,7 +8,7 @@
 
 namespace ticketd::status {
 
-/// Shows the totals of all series. Names and numbers need the permission `read`.
+/// Shows the totals of all series. It names only those that are behind their application.
 ServicePart series_part();
 
 /// Returns false if there is no series.
@@ -17,6 +17,8 @@ bool are_all_paused(const net::StatusReply& node);
 std::string pause_note(const net::StatusReply& node);
 /// Returns a sentence if only series that are declared later would be paused, or an empty string.
 std::string open_pause_note(const net::StatusReply& node);
+/// Returns a sentence that names the series that are behind their application, or an empty string.
+std::string behind_note(const net::StatusReply& node);
 /// Returns a sentence about series that will soon reach their max, or an empty string.
 std::string range_note(const net::StatusReply& node);
 /// Returns a sentence with the date if the series will soon have filled a member's database.

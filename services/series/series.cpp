@@ -143,9 +143,24 @@ void Series::on_applied(services::LogPosition place, const services::Command& co
   const Effects& effects = batch.effects();
   totals_ = effects.totals;
   numbers_applied_ += effects.taken;
+  if (effects.taken < effects.decisions.size()) watch_refusals(batch);
   answer_entry(place, effects.decisions, [&](std::span<const Decision> own) {
     return batch.outcome(static_cast<std::size_t>(own.data() - effects.decisions.data()));
   });
+}
+
+void Series::watch_refusals(const BatchCommand& applied) {
+  const Batch& batch = applied.batch();
+  for (std::size_t i = 0; i < batch.requests.size(); ++i) {
+    const auto* outcome = std::get_if<Outcome>(&applied.effects().decisions[i]);
+    if (outcome == nullptr || outcome->verdict != Verdict::kRegisterBehind) continue;
+    behind_.add(series_of(batch.requests[i]), outcome->message, batch.wall_clock_s,
+                options_.wall_clock_ms() / 1'000);
+  }
+}
+
+std::vector<std::string> Series::names_behind() const {
+  return behind_.names(options_.wall_clock_ms() / 1'000);
 }
 
 void Series::write_metrics(metrics::Page& page) const {
@@ -156,6 +171,10 @@ void Series::write_metrics(metrics::Page& page) const {
   page.only("ticketd_series_nearly_full", Kind::kGauge,
             "Series with a period that has used nine tenths of its range.",
             totals_.nearly_full_series);
+  page.only("ticketd_series_behind", Kind::kGauge,
+            "Series that were behind their application in the last hour.", names_behind().size());
+  page.only("ticketd_series_behind_refusals_total", Kind::kCounter,
+            "Takes of the whole cluster that were refused as register-behind.", behind_.refusals());
   page.family("ticketd_series_numbers", Kind::kGauge, "Numbers in the registers of all series.");
   page.value({{"state", "issued"}}, totals_.counts.issued);
   page.value({{"state", "void"}}, totals_.counts.voids);

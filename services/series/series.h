@@ -8,8 +8,10 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "services/leader_service.h"
+#include "services/series/behind_watch.h"
 #include "services/series/reads/scan.h"
 #include "services/series/request.h"
 #include "services/series/state_machine.h"
@@ -39,6 +41,8 @@ class Series final : public services::LeaderService<Request, Outcome> {
   explicit Series(Options options);
   /// Number of new numbers in the entries that this member has applied since it started.
   std::uint64_t numbers_applied() const { return numbers_applied_; }
+  /// Returns the series that were behind their application in the last hour.
+  std::vector<std::string> names_behind() const;
 
   /// Runs the scan on this member's state, which may be old, and asks it to end after `time_max`.
   /// All scans take turns, so other work never waits for more than one step. `done` gets an empty
@@ -72,6 +76,7 @@ class Series final : public services::LeaderService<Request, Outcome> {
   Answer read(const Request& request) override;
   Entry make_entry(Group& group, std::uint64_t time_us) override;
   void on_applied(services::LogPosition place, const services::Command& command) override;
+  void watch_refusals(const BatchCommand& applied);
   void load_totals();
   void step_first_scan();
 
@@ -80,6 +85,7 @@ class Series final : public services::LeaderService<Request, Outcome> {
   /// A copy for the status and the metrics, which must not wait for the disk.
   Totals totals_;
   std::uint64_t numbers_applied_ = 0;
+  BehindWatch behind_;
   /// The first one is taking a step.
   std::deque<RunningScan> scans_;
 };

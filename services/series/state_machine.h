@@ -24,6 +24,7 @@ class BatchCommand final : public services::Command {
   void missing(const services::StateStore& state, std::vector<std::string>& keys) const override;
   std::vector<services::Range> ranges() const override { return ranges_; }
   void apply(services::StateStore& state) override { effects_ = apply_batch(state, batch_); }
+  const Batch& batch() const { return batch_; }
   /// Empty until the command is applied.
   const Effects& effects() const { return effects_; }
   /// Returns the outcome of the request at `index`. Requires that the command was applied.

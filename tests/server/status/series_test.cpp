@@ -3,6 +3,7 @@
 
 #include <doctest/doctest.h>
 
+#include "services/series/behind_watch.h"
 #include "services/series/encoding.h"
 
 namespace ticketd::status {
@@ -87,6 +88,30 @@ TEST_CASE("the notes say who has paused a series, and how many series are nearly
             .ends_with("`ticketd series resume NAME FILE`, or `ticketd series resume --all FILE`"));
   CHECK(range_note(node_with({.nearly_full_series = 2})).starts_with("2 series have used nine"));
   CHECK(range_note(node_with({.series = 2})).empty());
+}
+
+TEST_CASE("the status names a series for an hour after it was behind its application") {
+  using series::BehindWatch;
+  BehindWatch watch;
+  const auto note_at = [&watch](std::uint64_t time_s) {
+    net::StatusReply node;
+    node.services.push_back(
+        {BehindWatch::kStatusNumber, BehindWatch::encode_names(watch.names(time_s))});
+    return behind_note(node);
+  };
+  watch.add("replayed", "", kTodayS - 3'600, kTodayS);
+  CHECK(note_at(kTodayS).empty());
+  watch.add("invoices", "", kTodayS + 86'400, kTodayS);  // the leader's clock is ahead
+  CHECK(note_at(kTodayS + 3'599).find("series 'invoices' had") != std::string::npos);
+  CHECK(note_at(kTodayS + 3'600).empty());
+
+  for (int i = 0; i < 20; ++i) watch.add(std::to_string(i), "", kTodayS, kTodayS);
+  CHECK(watch.names(kTodayS).size() == BehindWatch::kSeriesMax);
+  CHECK(watch.refusals() == 22);
+  watch.add("invoices", "", kTodayS + 1, kTodayS + 1);
+  watch.add("later", "", kTodayS + 3'600, kTodayS + 3'600);
+  CHECK(watch.names(kTodayS + 3'600) == std::vector<std::string>{"invoices", "later"});
+  CHECK(BehindWatch::decode_names("\x02\x01x").empty());
 }
 
 }  // namespace
