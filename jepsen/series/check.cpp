@@ -25,6 +25,8 @@ using StepIndex = std::uint32_t;
 
 struct Disaster {
   std::int64_t begin_ns = 0, down_ns = kNever, resumed_ns = kNever;
+  /// For each series, when the last request that found it paused was sent.
+  std::map<std::string, std::int64_t> paused_until_ns{};
 };
 
 std::vector<Disaster> disasters_of(const StepHistory& history) {
@@ -83,6 +85,7 @@ class SeriesChecker {
     for (const auto& [label, period] : periods_) check_end(label, period);
     if (owners_.empty()) report("no number was issued, so the run proves nothing", "", {});
     verdict_.numbers = owners_.size();
+    verdict_.closed_days = closed_until_.size();
     verdict_.disasters = disasters_.size();
   }
 
@@ -97,8 +100,12 @@ class SeriesChecker {
       periods_[step.data].last_read = at;
     }
     if (step.function == kClose && step.type == EventType::kOk && !may_be_forgotten(step)) {
-      periods_[step.data].closed = periods_[step.data].closed.value_or(at);
+      collect_closing(at);
     }
+    if (step.expected != kMissing && step.type == EventType::kOk) {
+      if (verdict_.with_highest++ == 0) highest_known_ns_ = step.time_ns;
+    }
+    if (step.error == kPaused) collect_pause(step);
     if (step.function == kReformat && step.type != EventType::kFail) {
       reformat_sent_ns_ = std::min(reformat_sent_ns_, step.invoked_ns);
       if (step.type == EventType::kOk && !reformatted_) reformatted_ = at;
@@ -116,6 +123,24 @@ class SeriesChecker {
         std::optional<StepIndex>& voided = references_[document.reference].voided;
         if (!voided) voided = at;
       }
+    }
+  }
+
+  void collect_closing(StepIndex at) {
+    const Step& step = steps_[at];
+    if (step.day == kMissing) {
+      periods_[step.data].closed = periods_[step.data].closed.value_or(at);
+    } else if (const std::string date = date_of(step.data, step.day);
+               closed_until_.lower_bound(date) == closed_until_.end()) {
+      closed_until_[date] = at;
+    }
+  }
+
+  void collect_pause(const Step& step) {
+    for (Disaster& disaster : disasters_) {
+      if (step.invoked_ns < disaster.down_ns || step.time_ns > disaster.resumed_ns) continue;
+      std::int64_t& until_ns = disaster.paused_until_ns[series_of(step.data)];
+      until_ns = std::max(until_ns, step.invoked_ns);
     }
   }
 
@@ -162,11 +187,24 @@ class SeriesChecker {
     if (step.error == kPaused && !may_be_paused(step)) {
       report("the series is paused without a recovery or a restore", "", {at});
     }
+    if (step.error == kBehind) check_behind(at);
     for (const Document& document : documents_[at]) check_document(at, document);
     if (step.type != EventType::kOk) return;
     if (step.function == kRegister) check_register(at);
     if (step.function == kLookUp && documents_[at].empty()) check_absence(at);
-    if (step.function == kClose && !may_be_forgotten(step)) check_closing(at);
+    if (step.function == kClose && step.day == kMissing && !may_be_forgotten(step))
+      check_closing(at);
+  }
+
+  /// No disaster excuses this, because the list for `resume` has every number that a client got.
+  void check_behind(StepIndex at) {
+    const Step& step = steps_[at];
+    const Place highest{step.data, step.expected};
+    ++verdict_.behind;
+    if (const auto earlier = reached_before(highest, step)) {
+      report("the register is behind a number that it has issued", text_of(highest),
+             {*earlier, at});
+    }
   }
 
   void check_document(StepIndex at, const Document& document) {
@@ -178,7 +216,7 @@ class SeriesChecker {
     if (document.state == State::kIssued) {
       if (precedes(reference.voided, step)) {
         report("a void is not final", name, {*reference.voided, at});
-      } else if (reference.voided && precedes(periods_[document.place->period].closed, step)) {
+      } else if (reference.voided && is_closed_for(step, reference, *document.place)) {
         report("a number is voided after its period was closed", name, {at, *reference.voided});
       }
       if (step.function == kTake && step.type == EventType::kOk &&
@@ -303,8 +341,28 @@ class SeriesChecker {
            reference.line->fingerprint != std::to_string(step.fingerprint);
   }
 
+  /// Returns true if the document's period or date was closed before `step` was sent.
+  bool is_closed_for(const Step& step, const Reference& reference, const Place& place) {
+    if (precedes(periods_[place.period].closed, step)) return true;
+    if (!is_dated(place.period) || reference.line == nullptr) return false;
+    const auto closing = closed_until_.lower_bound(reference.line->date);
+    return closing != closed_until_.end() && precedes(closing->second, step);
+  }
+
+  /// Returns true if the request succeeded while a disaster had certainly paused its series.
+  /// Ignores clusters without `highest`, because they allow voids during the pause.
+  bool is_within_pause(const Step& step) const {
+    if (step.type != EventType::kOk) return false;
+    return std::ranges::any_of(disasters_, [&](const Disaster& disaster) {
+      const auto until = disaster.paused_until_ns.find(series_of(step.data));
+      return highest_known_ns_ < disaster.begin_ns && step.invoked_ns > disaster.down_ns &&
+             until != disaster.paused_until_ns.end() && step.time_ns < until->second;
+    });
+  }
+
   /// Returns the earliest request of this kind that can have taken effect before `answer` arrived.
-  /// To change a number, it needs the right fingerprint and an open period.
+  /// To change a number, it needs the right fingerprint and an open period and date. A take's
+  /// `highest` must be below the number, and a void must not fall into a recovery's pause.
   std::optional<StepIndex> first_attempt(const Reference& reference, StepFunction function,
                                          const std::optional<Place>& place, const Step& answer) {
     std::optional<StepIndex> first;
@@ -312,7 +370,8 @@ class SeriesChecker {
       const Step& step = steps_[at];
       if (step.function != function || (function == kTake && step.data != place->period)) continue;
       if (place && has_other_fingerprint(step, reference)) continue;
-      if (place && precedes(periods_[place->period].closed, step)) continue;
+      if (place && is_closed_for(step, reference, *place)) continue;
+      if (function == kTake ? step.expected >= place->number : is_within_pause(step)) continue;
       if (step.invoked_ns <= (first ? steps_[*first].invoked_ns : answer.time_ns)) first = at;
     }
     return first;
@@ -341,7 +400,7 @@ class SeriesChecker {
   const std::vector<Step>& steps_;
   /// The documents in the answer of each step.
   const std::vector<std::vector<Document>> documents_;
-  const std::vector<Disaster> disasters_;
+  std::vector<Disaster> disasters_;
   Verdict& verdict_;
 
   std::map<std::string, Reference> references_;
@@ -353,6 +412,10 @@ class SeriesChecker {
   /// The first answer that confirms the new format, and when clients first may have caused it.
   std::optional<StepIndex> reformatted_;
   std::int64_t reformat_sent_ns_ = kNever;
+  /// The closings by date that moved the date forward, and that no disaster can have undone.
+  std::map<std::string, StepIndex> closed_until_;
+  /// When the first take with `highest` succeeded.
+  std::int64_t highest_known_ns_ = kNever;
   /// After this time, clients have only read the register.
   std::int64_t quiet_ns_ = 0;
   std::set<std::string> reported_;
@@ -390,7 +453,10 @@ std::string describe(const StepHistory& history, const Verdict& verdict) {
          " voids; " + std::to_string(verdict.dated) + " dated, " +
          std::to_string(verdict.reformatted) + " in the new format, " +
          std::to_string(verdict.closed) + " periods closed; " + std::to_string(verdict.lost) +
-         " numbers lost in " + std::to_string(verdict.disasters) + " disasters\n" +
+         " numbers lost in " + std::to_string(verdict.disasters) + " disasters; " +
+         std::to_string(verdict.with_highest) + " takes with highest, " +
+         std::to_string(verdict.behind) + " stopped by it, " + std::to_string(verdict.closed_days) +
+         " closings by date\n" +
          (verdict.findings.empty() ? "the series: valid\n" : "the series: VIOLATED\n") +
          describe(history, verdict.findings);
 }

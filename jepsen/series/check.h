@@ -20,6 +20,8 @@ struct Verdict {
   std::uint64_t numbers = 0, voids = 0, lost = 0;
   /// Numbers with a date, numbers in the new format, and closed periods.
   std::uint64_t dated = 0, reformatted = 0, closed = 0;
+  /// Successful takes with `highest`, takes that it has stopped, and days that closings ended with.
+  std::uint64_t with_highest = 0, behind = 0, closed_days = 0;
   /// Number of recoveries and restores.
   std::uint64_t disasters = 0;
   /// False if the cluster's ticketd version has no series. In that case there are no findings.

@@ -37,6 +37,8 @@ constexpr const char* series_of(std::int64_t period) {
 std::string date_of(std::int64_t month, std::int64_t day);
 
 inline constexpr StepFunction kDeclare = StepFunction::kCreate;
+/// A take with `highest` has that number of its own period in Step::expected, and Step::version as
+/// for kVoid.
 inline constexpr StepFunction kTake = StepFunction::kTake;
 /// A void by number has Step::number, and a Step::version of 1 if its text has the new format.
 inline constexpr StepFunction kVoid = StepFunction::kDelete;
@@ -45,13 +47,15 @@ inline constexpr StepFunction kLookUp = StepFunction::kGet;
 /// Reads the whole register of a period.
 inline constexpr StepFunction kRegister = StepFunction::kChildren;
 inline constexpr StepFunction kReformat = StepFunction::kSet;
-/// Closes a period whose last number is Step::number.
+/// Closes a period whose last number is Step::number. With Step::day, closes the series until that
+/// day of the period instead.
 inline constexpr StepFunction kClose = StepFunction::kClose;
 
 /// Step::error of a take that was refused because of its document, which is void or belongs to
 /// another period.
 inline constexpr std::string_view kHasDocument = "has a document";
 inline constexpr std::string_view kPaused = "paused";
+inline constexpr std::string_view kBehind = "register behind";
 /// Step::error if the series is not declared, or if the node's ticketd version has no series.
 inline constexpr std::string_view kNoSeries = "no series";
 

@@ -22,18 +22,26 @@ bool mentions(std::string_view text, std::string_view part) {
 
 using Parameters = std::vector<std::pair<std::string, std::string>>;
 
+bool closes_by_date(const Step& step) { return step.function == kClose && step.day != kMissing; }
+bool closes_period(const Step& step) { return step.function == kClose && step.day == kMissing; }
+
 /// Both protocols have the same parameters, and Redis keywords may be in lowercase.
 Parameters parameters_of(const Step& step) {
   const std::string fingerprint = std::to_string(step.fingerprint);
   if (step.function == kReformat) return {{"format", kNewDatedFormat}};
-  if (step.function == kClose) return {{"last", std::to_string(step.number)}};
+  if (closes_by_date(step)) return {{"until", date_of(step.data, step.day)}};
+  if (closes_period(step)) return {{"last", std::to_string(step.number)}};
   if (step.function == kDeclare) {
     if (!is_dated(step.data)) return {{"format", kNumberFormat}};
     return {{"format", kDatedFormat}, {"restart", "monthly"}, {"dates", "ordered"}};
   }
   if (step.function == kTake) {
-    if (!is_dated(step.data)) return {{"period", std::to_string(step.data)}};
-    return {{"date", date_of(step.data, step.day)}, {"fingerprint", fingerprint}};
+    Parameters all{{"period", std::to_string(step.data)}};
+    if (is_dated(step.data))
+      all = {{"date", date_of(step.data, step.day)}, {"fingerprint", fingerprint}};
+    if (step.expected != kMissing)
+      all.emplace_back("highest", text_of(Place{step.data, step.expected}, step.version == 1));
+    return all;
   }
   if (step.function != kVoid) return {};
   if (step.fingerprint == kMissing) return {{"reason", kVoidReason}};
@@ -79,6 +87,9 @@ bool read_voided(std::string_view text, Step& step) {
 }
 
 bool read_conflict(std::string_view text, Step& step) {
+  if (mentions(text, "is behind the application")) {
+    return step.expected != kMissing && conclude(step, EventType::kFail, kBehind);
+  }
   if (is_dated(step.data)) {
     const bool is_expected =
         step.function == kClose
@@ -95,9 +106,12 @@ bool read_conflict(std::string_view text, Step& step) {
   return conclude(step, EventType::kFail, kHasDocument);
 }
 
-/// Earlier releases refuse the declaration of the dated series, so it gets no other request.
+/// Earlier releases refuse the declaration of the dated series, so it gets no other request. They
+/// also refuse `highest`.
 bool read_bad_request(std::string_view text, Step& step) {
-  return step.function == kDeclare && is_dated(step.data) && conclude(step, EventType::kFail, text);
+  const bool is_newer =
+      step.expected != kMissing || (step.function == kDeclare && is_dated(step.data));
+  return is_newer && conclude(step, EventType::kFail, text);
 }
 
 bool read_register(std::string_view body, Step& step) {
@@ -168,7 +182,8 @@ bool read_redis(const client::RedisReply& reply, Step& step) {
   const auto begins = [text](std::string_view begin) { return text.starts_with(begin); };
   if (begins("VOID ")) return read_voided(text, step);
   if (begins("CONFLICT ")) return read_conflict(text, step);
-  if (begins("ERR syntax error")) return read_bad_request(text, step);
+  if (begins("ERR syntax error") || begins("ERR wrong number of arguments"))
+    return read_bad_request(text, step);
   if (begins("PAUSED ")) return conclude(step, EventType::kFail, kPaused);
   if (begins("UNKNOWN ")) return conclude(step, EventType::kInfo, text);
   if (begins("NOSERIES ") || begins("ERR unknown command ")) {
@@ -192,7 +207,8 @@ HttpCall http_request(const Step& step) {
   }
   if (step.function == kVoid) target += "/void";
   if (step.function == kReformat) target += "/format";
-  if (step.function == kClose) target += "/periods/" + label_of(step.data) + "/close";
+  if (closes_period(step)) target += "/periods/" + label_of(step.data);
+  if (step.function == kClose) target += "/close";
   if (step.function == kRegister) {
     target += "/numbers";
     parameters = {{"period", label_of(step.data)}, {"limit", kPageLimit}};
@@ -216,7 +232,7 @@ std::string redis_request(const Step& step) {
   if (step.function == kClose) command = "SERIES.CLOSE";
   std::vector<std::string> words{command, series_of(step.data)};
   if (!step.path.empty()) words.push_back(subject_of(step));
-  if (step.function == kClose) words.insert(words.end(), {"period", label_of(step.data)});
+  if (closes_period(step)) words.insert(words.end(), {"period", label_of(step.data)});
   for (const auto& [name, value] : parameters_of(step)) words.insert(words.end(), {name, value});
   return client::redis_command(words);
 }

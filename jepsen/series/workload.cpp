@@ -86,6 +86,7 @@ class Workload::Client {
       const std::uint64_t fresh = all_.references_++;
       Step take = take_of(fresh);
       if (random_.chance(1, 3)) take.path = "once-" + std::to_string(fresh);
+      add_highest(take);
       if (ask(take)) all_.last_taken_ = fresh;
     } else {
       ask_about(shared_reference());
@@ -114,17 +115,31 @@ class Workload::Client {
     return take;
   }
 
+  /// Sometimes claims the next number, which the series has reached only if another take is faster.
+  /// Until the cluster supports `highest`, only a few takes try it.
+  void add_highest(Step& take) {
+    const std::optional<Document> last = all_.last_stored(take.data);
+    if (!last || (!all_.knows_highest_ && !random_.chance(1, 8))) return;
+    take.expected = last->place.value().number + (random_.chance(1, 16) ? 1 : 0);
+    take.version = last->has_new_format ? 1 : 0;
+  }
+
   void ask_about(std::uint64_t reference) {
     Step step = take_of(reference);
     const std::int64_t period = step.data;
     if (random_.chance(1, 2)) {
       if (!is_dated(period) && random_.chance(1, 8)) ++step.data;
+      add_highest(step);
     } else if (random_.chance(1, 4)) {
       step.function = kVoid;
     } else if (!uses_redis() && random_.chance(1, 6)) {
       step = request(kRegister, period);
     } else if (!is_dated(period)) {
       step.function = kLookUp;
+    } else if (all_.knows_highest_ && random_.chance(1, 6)) {
+      const std::int64_t day = step.day;
+      step = request(kClose, period);
+      step.day = day;
     } else if (const std::optional<Document> last = all_.last_stored(period)) {
       step = request_about(*last, reference % kReferencesPerPeriod >= kReferencesPerPeriod / 2);
     }
@@ -223,7 +238,8 @@ void Workload::cut(double share) {
 }
 
 void Workload::store(const Step& step) {
-  count(step.error == kHasDocument ? EventType::kOk : step.type);
+  if (step.expected != kMissing && step.type == EventType::kOk) knows_highest_ = true;
+  count(step.error == kHasDocument || step.error == kBehind ? EventType::kOk : step.type);
   if (step.error == kPaused) ++paused_answers_;
   const std::lock_guard guard(mutex_);
   for (const std::string& text : step.names) {

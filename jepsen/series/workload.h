@@ -66,6 +66,8 @@ class Workload : public StepClients {
 
   std::atomic<bool> is_ending_ = false;
   std::atomic<bool> is_declared_ = false, is_dated_declared_ = false, has_new_format_ = false;
+  /// True once a take with `highest` has succeeded. The cluster can then also close by date.
+  std::atomic<bool> knows_highest_ = false;
   /// Number of references that the clients have made up.
   std::atomic<std::uint64_t> references_ = 0;
   /// The index of the new reference that got a number last.

@@ -156,6 +156,29 @@ TEST_CASE("the series checker finds a take that returns a number of another peri
   CHECK_EQ(history.findings_with({kFirstA}), "a take returns a number of another period: a");
 }
 
+TEST_CASE("a register is never behind a number that a client has, even after a disaster") {
+  SeriesHistory history;
+  SUBCASE("without a disaster") {}
+  SUBCASE("with one") { history.event("begin-restore"); }
+  history.take("a", 1);
+  history.event("restore");
+  history.event("end-restore");
+  history.refused(kTake, "b", kBehind).expected = 2;
+  CHECK_EQ(history.findings_with({kFirstA}), "");
+  history.refused(kTake, "b", kBehind).expected = 1;
+  CHECK_EQ(history.findings_with({kFirstA}),
+           "the register is behind a number that it has issued: INV-0-1");
+}
+
+TEST_CASE("the series checker finds a take that ignores its highest number") {
+  SeriesHistory history = with_first_number();
+  history.take("a", 1).expected = 7;  // a known reference is judged first
+  history.take("b", 2).expected = 1;
+  history.take("c", 3).expected = 3;
+  CHECK_EQ(history.findings_with({kFirstA, kSecondB, "issued INV-0-3 c"}),
+           "a reference has a number, although no take can have succeeded: c");
+}
+
 // --- Reads ---------------------------------------------------------------------------------------
 
 TEST_CASE("the series checker finds a stale lookup") {
@@ -311,6 +334,33 @@ TEST_CASE_FIXTURE(DatedHistory,
   CHECK_EQ(findings_with({kVoidLineA, "issued CN-190001-2 b 1900-01-02 0"}), expected);
 }
 
+TEST_CASE_FIXTURE(DatedHistory,
+                  "nothing changes a closed day, unless a disaster loses the closing") {
+  std::string expected =
+      "a reference is void, although no void can have succeeded: a; "
+      "a reference has a number, although no take can have succeeded: b";
+  SUBCASE("that day") { add(kClose, "", {}).day = 2; }
+  SUBCASE("a later month") {
+    Step& closing = add(kClose, "", {});
+    closing.data = kFirstMonth + 1;
+    closing.day = 1;
+  }
+  SUBCASE("the day before") {
+    add(kClose, "", {}).day = 1;
+    expected = "";
+  }
+  SUBCASE("a disaster") {
+    event("begin-restore");
+    add(kClose, "", {}).day = 2;
+    expected = "";
+  }
+  event("restore");
+  event("end-restore");
+  unknown(kVoid, "a");
+  unknown(kTake, "b");
+  CHECK_EQ(findings_with({kVoidLineA, "issued CN-190001-2 b 1900-01-02 0"}), expected);
+}
+
 // --- Disasters -----------------------------------------------------------------------------------
 
 TEST_CASE("a disaster may forget only the voids of the time that it loses") {
@@ -336,6 +386,27 @@ TEST_CASE("a disaster may forget only the voids of the time that it loses") {
   history.event("end-recover");
   history.take("b", 2);
   CHECK_EQ(history.findings_with({kFirstA, kSecondB}), expected);
+}
+
+TEST_CASE("a void waits for the end of a recovery's pause") {
+  SeriesHistory history = with_first_number();
+  std::string expected;
+  SUBCASE("an earlier release") {}
+  SUBCASE("a repetition") {
+    history.take("a", 1).expected = 1;
+    history.unknown(kVoid, "a");
+  }
+  SUBCASE("a new void") {
+    history.take("a", 1).expected = 1;
+    expected = "a reference is void, although no void can have succeeded: a";
+  }
+  history.event("begin-recover");
+  history.event("recover");
+  history.add(kVoid, "a", {kVoidA});
+  history.refused(kVoid, "b", kPaused);
+  history.add(kVoid, "b", {kVoidB});  // the series may be resumed by now
+  history.event("end-recover");
+  CHECK_EQ(history.findings_with({kVoidA}), expected);
 }
 
 TEST_CASE("the register may end early only until the series is resumed, and no lookup may miss") {
