@@ -1,5 +1,6 @@
-// Takes a number of a series: java Take.java SERIES REFERENCE [YYYY-MM-DD]
-// The reference is a random UUID that you have stored with the document.
+// Takes a number of a series: java Take.java SERIES REFERENCE [YYYY-MM-DD [HIGHEST]]
+// The reference is a random UUID that you have stored with the document. HIGHEST is the newest
+// number that you have stored, so that a series that has fallen behind does not repeat it.
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
@@ -14,6 +15,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.CertificateFactory;
+import java.util.StringJoiner;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 import java.util.regex.Matcher;
@@ -31,10 +33,12 @@ public class Take {
   static final HttpClient CLIENT = newClient();
 
   /** Asks one node after the other until one decides. After an error, it is safe to call again. */
-  static String take(String series, String reference, String date)
+  static String take(String series, String reference, String date, String highest)
       throws IOException, InterruptedException {
-    String path = "/series/" + encode(series) + "/refs/" + encode(reference)
-        + (date.isEmpty() ? "" : "?date=" + encode(date));
+    var query = new StringJoiner("&", "?", "").setEmptyValue("");
+    if (!date.isEmpty()) query.add("date=" + encode(date));
+    if (!highest.isEmpty()) query.add("highest=" + encode(highest));
+    String path = "/series/" + encode(series) + "/refs/" + encode(reference) + query;
     long deadline = System.nanoTime() + SECONDS.toNanos(RETRY_SECONDS);
     for (int attempt = 0; ; attempt++) {
       String node = NODES[attempt % NODES.length];
@@ -58,6 +62,12 @@ public class Take {
       if (System.nanoTime() - deadline > 0) throw new IOException(failure);
       Thread.sleep(100);
     }
+  }
+
+  /** For a caller that has stored no number yet. */
+  static String take(String series, String reference, String date)
+      throws IOException, InterruptedException {
+    return take(series, reference, date, "");
   }
 
   /** Returns a client that uses no redirect or proxy, so that the token goes only to NODES. */
@@ -97,6 +107,7 @@ public class Take {
   }
 
   public static void main(String[] args) throws IOException, InterruptedException {
-    System.out.println(take(args[0], args[1], args.length > 2 ? args[2] : ""));
+    String date = args.length > 2 ? args[2] : "";
+    System.out.println(take(args[0], args[1], date, args.length > 3 ? args[3] : ""));
   }
 }

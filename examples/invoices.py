@@ -91,11 +91,19 @@ def finish(sql: sqlite3.Connection, order: int) -> None:
                WHERE id = ? AND state IN ('final', 'abandoned')"""
     while row := sql.execute(query, (order,)).fetchone():
         reference, state, date, customer, restores = row
-        document = tell_ticketd(reference, state, date, customer)
+        document = tell_ticketd(reference, state, date, customer, newest_number(sql, date))
         # If cancel() or restored() changed the row meanwhile, drop the answer and ask again.
         sql.execute("""UPDATE invoices SET state = ?, number = ?
                        WHERE id = ? AND state = ? AND restores = ?""",
                     (document["state"], document["text"], order, state, restores))
+
+
+def newest_number(sql: sqlite3.Connection, date: str) -> str:
+    """Returns the newest number up to the end of the date's year, or an empty string. ticketd
+    refuses the take if it has not reached that number. Numbers of five digits sort as text."""
+    row = sql.execute("""SELECT number FROM invoices WHERE number IS NOT NULL AND date <= ?
+                         ORDER BY number DESC LIMIT 1""", (f"{date[:4]}-12-31",)).fetchone()
+    return str(row[0]) if row else ""
 
 
 def fingerprint(reference: str, date: str, customer: str) -> str:
@@ -103,7 +111,7 @@ def fingerprint(reference: str, date: str, customer: str) -> str:
     return hashlib.sha256(f"{reference} {date} {customer}".encode()).hexdigest()
 
 
-def tell_ticketd(reference: str, state: str, date: str, customer: str) -> Any:
+def tell_ticketd(reference: str, state: str, date: str, customer: str, highest: str = "") -> Any:
     """Returns ticketd's record of the reference, which is either issued or void."""
     path = ["series", SERIES, "refs", reference]
     void = {"reference": reference, "state": "void"}
@@ -113,7 +121,8 @@ def tell_ticketd(reference: str, state: str, date: str, customer: str) -> Any:
         return put([*path, "void"], void, reason=REASON, fingerprint=digest)
     try:
         # The date comes from the invoice, not from the clock, so a retry after midnight agrees.
-        return put(path, {"reference": reference, "state": "issued"}, date=date, fingerprint=digest)
+        return put(path, {"reference": reference, "state": "issued"}, date=date, fingerprint=digest,
+                   highest=highest)
     except HTTPError as error:
         if error.code != 410:
             raise

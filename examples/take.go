@@ -1,5 +1,6 @@
-// Takes a number of a series: go run take.go SERIES REFERENCE [YYYY-MM-DD]
-// The reference is a random UUID that you have stored with the document.
+// Takes a number of a series: go run take.go SERIES REFERENCE [YYYY-MM-DD [HIGHEST]]
+// The reference is a random UUID that you have stored with the document. HIGHEST is the newest
+// number that you have stored, so that a series that has fallen behind does not repeat it.
 package main
 
 import (
@@ -27,10 +28,19 @@ var client = http.Client{
 }
 
 // take asks one node after the other until one decides. After an error, it is safe to call again.
-func take(nodes []string, retry time.Duration, series, reference, date string) (string, error) {
+// It accepts at most one highest number.
+func take(nodes []string, retry time.Duration, series, reference, date string,
+	highest ...string) (string, error) {
 	path := "/series/" + url.PathEscape(series) + "/refs/" + url.PathEscape(reference)
+	query := url.Values{}
 	if date != "" {
-		path += "?date=" + url.QueryEscape(date)
+		query.Set("date", date)
+	}
+	if len(highest) > 0 && highest[0] != "" {
+		query["highest"] = highest
+	}
+	if len(query) > 0 {
+		path += "?" + query.Encode()
 	}
 	deadline := time.Now().Add(retry)
 	for attempt := 0; ; attempt++ {
@@ -96,12 +106,12 @@ func setting(name, fallback string) string {
 
 func main() {
 	if len(os.Args) < 3 {
-		log.Fatal("usage: take SERIES REFERENCE [YYYY-MM-DD]")
+		log.Fatal("usage: take SERIES REFERENCE [YYYY-MM-DD [HIGHEST]]")
 	}
 	nodes := strings.Split(setting("NODES", "http://127.0.0.1:8000"), ",")
 	seconds, _ := strconv.Atoi(setting("RETRY_SECONDS", "15"))
-	args := append(os.Args, "")
-	text, err := take(nodes, time.Duration(seconds)*time.Second, args[1], args[2], args[3])
+	args := append(os.Args, "", "")
+	text, err := take(nodes, time.Duration(seconds)*time.Second, args[1], args[2], args[3], args[4])
 	if err != nil {
 		log.Fatal(err)
 	}

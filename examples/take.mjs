@@ -1,5 +1,6 @@
-// Takes a number of a series: node take.mjs SERIES REFERENCE [YYYY-MM-DD]
-// The reference is a random UUID that you have stored with the document.
+// Takes a number of a series: node take.mjs SERIES REFERENCE [YYYY-MM-DD [HIGHEST]]
+// The reference is a random UUID that you have stored with the document. HIGHEST is the newest
+// number that you have stored, so that a series that has fallen behind does not repeat it.
 import { readFileSync } from "node:fs";
 import http from "node:http";
 import https from "node:https";
@@ -19,10 +20,11 @@ function put(url) {
 }
 
 // Asks one node after the other until one decides. After an error, it is safe to call this again.
-async function take(series, reference, date) {
+async function take(series, reference, date, highest) {
   if (!reference) throw new Error("the reference is missing"); // or "undefined" would get a number
   const path = `/series/${encodeURIComponent(series)}/refs/${encodeURIComponent(reference)}`;
-  const query = date ? `?date=${encodeURIComponent(date)}` : "";
+  const parameters = Object.entries({ date, highest }).filter(([, value]) => value);
+  const query = parameters.length ? `?${new URLSearchParams(parameters)}` : "";
   const deadline = performance.now() + retrySeconds * 1000;
   for (let attempt = 0; ; attempt++) {
     const node = nodes[attempt % nodes.length];

@@ -1,16 +1,18 @@
 <?php
-// Takes a number of a series: php take.php SERIES REFERENCE [YYYY-MM-DD]
-// The reference is a random UUID that you have stored with the document.
+// Takes a number of a series: php take.php SERIES REFERENCE [YYYY-MM-DD [HIGHEST]]
+// The reference is a random UUID that you have stored with the document. HIGHEST is the newest
+// number that you have stored, so that a series that has fallen behind does not repeat it.
 define('NODES', explode(',', getenv()['NODES'] ?? 'http://127.0.0.1:8000'));
 define('RETRY_SECONDS', (int) (getenv()['RETRY_SECONDS'] ?? 15));
 define('TOKEN', trim(getenv()['TICKETD_TOKEN'] ?? ''));
 define('TLS_CA', getenv()['TICKETD_TLS_CA'] ?? '');
 
 // Asks one node after the other until one decides. After an error, it is safe to call this again.
-function take(string $series, string $reference, string $date = ''): string
+function take(string $series, string $reference, string $date = '', string $highest = ''): string
 {
+    $query = http_build_query(array_filter(compact('date', 'highest'), 'strlen'), '', '&');
     $path = '/series/' . rawurlencode($series) . '/refs/' . rawurlencode($reference)
-        . ($date === '' ? '' : '?date=' . rawurlencode($date));
+        . ($query === '' ? '' : "?$query");
     $headers = ['Accept: application/json', ...(TOKEN ? ['Authorization: Bearer ' . TOKEN] : [])];
     $deadline = microtime(true) + RETRY_SECONDS;
     for ($attempt = 0; ; $attempt++) {

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
-"""Takes a number of a series: python3 take.py SERIES REFERENCE [YYYY-MM-DD]
-The reference is a random UUID that you have stored with the document."""
+"""Takes a number of a series: python3 take.py SERIES REFERENCE [YYYY-MM-DD [HIGHEST]]
+The reference is a random UUID that you have stored with the document. HIGHEST is the newest
+number that you have stored, so that a series that has fallen behind does not repeat it."""
 
 import http.client
 import itertools
@@ -62,8 +63,8 @@ def explain(error: Exception) -> str:
     return str(error)
 
 
-def take(series: str, reference: str, date: str = "") -> str:
-    parameters = {"date": date} if date else {}
+def take(series: str, reference: str, date: str = "", highest: str = "") -> str:
+    parameters = {name: value for name, value in (("date", date), ("highest", highest)) if value}
     document = put(["series", series, "refs", reference], {"reference": reference}, **parameters)
     return str(document["text"])
 

@@ -40,6 +40,12 @@ class Invoice(models.Model):
         content = f"{self.reference} {self.date} {self.cents} {self.customer}"
         return hashlib.sha256(content.encode()).hexdigest()
 
+    def newest_number(self) -> str:
+        """Returns the newest number up to the end of this invoice's year. ticketd refuses the take
+        if it has not reached that number. Numbers of five digits sort as text."""
+        invoices = Invoice.objects.filter(date__year__lte=self.date.year)
+        return str(invoices.aggregate(newest=models.Max("number"))["newest"] or "")
+
     def issue(self) -> None:
         """Saves a new invoice. It has no number until the caller's transaction has committed."""
         self.save()
@@ -66,7 +72,8 @@ class Invoice(models.Model):
         path = ["series", SERIES, "refs", reference]
         if self.state == "pending":
             document = put(path, {"reference": reference, "state": "issued"}, seconds,
-                           date=str(self.date), fingerprint=self.fingerprint())
+                           date=str(self.date), fingerprint=self.fingerprint(),
+                           highest=self.newest_number())
         elif self.state == "canceled":
             document = put([*path, "void"], {"reference": reference, "state": "void"}, seconds,
                            reason=REASON, fingerprint=self.fingerprint())

@@ -185,7 +185,7 @@ class Django(ProcessTest):
         answer = self.assert_exit(0, self.shell(f"django-admin shell -c {shlex.quote(program)}"))
         self.assertEqual("2024-12-31 SHOP-2024-00001\n2025-01-01 SHOP-2025-00001\n", answer.out)
 
-    def test_a_changed_invoice_and_a_reused_reference_are_refused(self):
+    def test_a_changed_invoice_a_reused_reference_and_a_number_ahead_are_refused(self):
         self.serve()
         for _ in range(4):
             self.order()
@@ -198,6 +198,9 @@ class Django(ProcessTest):
         self.post("invoices/3/cancel")
         self.assert_exit(1, self.shell(JOB), "invoice 2: 422 .*\ninvoice 3: 422 .*\n$")
         self.assert_invoices(("issued", 1), ("pending", None), ("canceled", None), ("issued", 4))
+        self.sql("UPDATE billing_invoice SET number = replace(number, '00004', '00009')")
+        self.order()
+        self.assert_exit(1, self.shell(JOB), "invoice 5: 409 .*is behind.*-00009")
 
 
 if __name__ == "__main__":

@@ -84,7 +84,7 @@ class Python(ProcessTest):
 
     def test_any_text_reaches_the_node_unchanged_and_dots_take_no_number(self):
         node = self.new_cluster(1)[1]
-        series, prefix, date = "a/b #1", '&a=+#/"\\', "2026-03-31"
+        series, prefix, date = "a/b #1", '&a= +#/"\\', "2026-03-31"
         reference = 'x/../void?y=%2F#+ Büro 東京\t\x01\\u0041$1 "text":"7"'
         self.assert_exit(0, node.ticketd("series", "create", series, "--format",
                                          prefix + "{year}:{number}"))
@@ -93,6 +93,10 @@ class Python(ProcessTest):
         answer = self.assert_exit(0, self.take([node.http], series, reference, date))
         self.assertEqual(f"{prefix}2026:1\n", answer.out)
         self.assertEqual([(reference, f"{prefix}2026:1")], self.register(node, series, "2026"))
+        self.assert_exit(1, self.take([node.http], series, "next", date, f"{prefix}2026:2"),
+                         r"\b409 .*is behind")
+        answer = self.take([node.http], series, "next", date, f"{prefix}2026:1")
+        self.assertEqual(f"{prefix}2026:2\n", answer.out, answer)
 
     def test_a_node_with_tls_and_permissions_needs_the_token_and_the_authority(self):
         cluster = self.new_cluster()

@@ -142,6 +142,18 @@ class Races(InvoicesTest):
         invoices.issue(self.sql, 1)
         self.assert_outcome((1, "issued", 1))
 
+    def test_an_invoice_waits_while_the_register_is_behind_in_its_year(self):
+        invoices.issue(self.sql, 1)
+        for order in (2, 3):
+            invoices.draft(self.sql, order, DATE.replace(year=2025), "Ada")
+        self.sql.execute("UPDATE invoices SET state = 'issued', number = 'INV-2025-00007' "
+                         "WHERE id = 2")
+        self.sql.execute("UPDATE invoices SET state = 'final' WHERE id = 3")
+        self.assertRegex("".join(invoices.job(self.sql)), "^order 3: 409 .*'INV-2025-00007'")
+        curl("-X", "PUT", self.cluster[1].url + "series/invoices/periods/2025?last=7")
+        self.assertEqual([], invoices.job(self.sql))
+        self.assertEqual(1, self.count("number = 'INV-2025-00008'"))
+
     def test_check_finds_an_invoice_that_was_changed_after_it_got_its_number(self):
         for order in (1, 2, 3):
             invoices.issue(self.sql, order)
