@@ -214,6 +214,7 @@ TEST_CASE("the parameters of series in the OpenAPI document have the program's l
   CHECK(length_max("path", "reference") == series::kTextBytesMax);
   CHECK(length_max("query", "period") == series::kPeriodBytesMax);
   CHECK(length_max("query", "fingerprint") == series::kFingerprintBytesMax);
+  CHECK(length_max("query", "highest") == series::kTextBytesMax);
   CHECK(body_fields("/series/{name}/format")["format"]["maxLength"] == series::kFormatBytesMax);
   const Json& definition = body_fields("/series/{name}");
   CHECK(definition["format"]["maxLength"] == series::kFormatBytesMax);

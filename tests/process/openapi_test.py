@@ -19,14 +19,15 @@ VALUES = {"key": ["a", "b%20c", "%C3%A4%2F", "n" * 255], "prefix": ["-", "", "b"
           "period": ["2026", "-", "p" * 64], "reason": ["paid twice", "r" * 255],
           "format": ["{period}-{number}", "-", "f" * 92 + "{number}"],
           "series": ["-", "a"], "document": ["-", "r"], "date": ["-", "2024-02-29"],
-          "fingerprint": ["-", "f" * 128], "number": ["2026-0", "2026-1", "n" * 255]}
+          "fingerprint": ["-", "f" * 128], "number": ["2026-0", "2026-1", "n" * 255],
+          "highest": ["-", "", "h" * 255], "until": ["-", "2024-02-29"]}
 REFUSED = {"key": ["%FF", "%2", "n" * 256], "prefix": ["p" * 256], "after": ["%80"],
            "Idempotency-Key": ["k" * 65, "a b"], "verbose": [], "owner": ["-", "", "o" * 256],
            "text": ["t" * 256, "%FF"], "name": ["%FF", "n" * 256], "reference": ["%2", "r" * 256],
            "period": ["a%20b", "p" * 65], "reason": ["-", "", "r" * 256],
            "format": ["", "f" * 93 + "{number}"], "series": [], "document": [],
            "date": ["", "2025-02-29", "2025-1-1"], "fingerprint": ["", "f" * 129],
-           "number": ["%FF", "n" * 256]}
+           "number": ["%FF", "n" * 256], "highest": ["%FF", "h" * 256], "until": ["", "2025-02-29"]}
 # These paths would spoil the series "a" for other tests, so they get the series "spare" instead.
 SPOILING_PATHS = ("/numbers/{number}/void", "/format", "/pause", "/close")
 INTEGER_BITS = {"int32": 32, "int64": 64}
@@ -285,6 +286,10 @@ class OpenApi(ProcessTest):
             (200, "put", series + "/pause", {}),
             (503, "put", document, {"reference": "s", "date": "2025-03-31"}),
             (200, "delete", series + "/pause", {}),
+            (409, "put", document, {"reference": "s", "date": "2025-03-31", "highest": "A2025-5"}),
+            (400, "put", series + "/close", {"until": "2025-03-31", "last": "4"}),
+            (200, "put", series + "/close", {"until": "2025-03-31"}),
+            (409, "put", document, {"reference": "s", "date": "2025-03-31"}),
             (409, "put", closing, {"period": "2025", "last": "3"}),
             (200, "put", closing, {"period": "2025", "last": "4"}),
             (200, "put", series + "/close", {}),

@@ -106,6 +106,14 @@ CASES = {
              "SERIES.VOID a A2025-1 why"),
         Case("no-document", "PUT /series/a/numbers/A2023-9/void?reason=why",
              "SERIES.VOIDNUMBER a A2023-9 why")],
+    "after_a_migration": [
+        Case("register-behind", "PUT /series/a/refs/x?date=2025-04-01&highest=A2025-2",
+             "SERIES.TAKE a x DATE 2025-04-01 HIGHEST A2025-2", highest="A2025-2",
+             last_text="A2025-1"),
+        Case("period-before-migration", "PUT /series/a/refs/x?date=2022-07-01",
+             "SERIES.TAKE a x DATE 2022-07-01", period="2022"),
+        Case("date-closed", "PUT /series/a/refs/x?date=2022-06-30",
+             "SERIES.TAKE a x DATE 2022-06-30", earliest_date="2022-07-01")],
     "with_an_access_file": [
         Case("no-token", "POST /seq/a", "TICKET a"),
         Case("wrong-token", "POST /seq/a Authorization: Bearer wrong", "AUTH wrong")],
@@ -138,6 +146,7 @@ CASES = {
         unknown("PUT /series/a/numbers/1/void?reason=why", "SERIES.VOIDNUMBER a 1 why", True),
         unknown("PUT /series/a/close", "SERIES.CLOSE a", True),
         unknown("PUT /series/a/periods/p/close?last=1", "SERIES.CLOSE a PERIOD p LAST 1", True),
+        unknown("PUT /series/a/close?until=2025-01-01", "SERIES.CLOSE a UNTIL 2025-01-01", True),
         unknown("PUT /series/b", "SERIES.CREATE b", False),
         unknown("PUT /series/a/format?format={number}", "SERIES.REFORMAT a FORMAT {number}", False),
         unknown("PUT /series/a/pause", "SERIES.PAUSE a", False),
@@ -259,6 +268,11 @@ class Refusals(RefusalTest):
     def test_refusals_prepared(self):
         leader = self.prepared(self.add().start())
         self.check_cases(leader)
+        self.check_cases(self.add().join(leader, "--learner"))
+
+    def test_refusals_after_a_migration(self):
+        leader = self.prepared(self.add().start())
+        self.assertEqual(200, ask(leader, "PUT /series/a/close?until=2022-06-30").status)
         self.check_cases(self.add().join(leader, "--learner"))
 
     def start_with_a_user(self):
