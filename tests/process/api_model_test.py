@@ -192,6 +192,7 @@ class RepliesMatchModels(ProcessTest):  # pylint: disable=too-many-instance-attr
                 for name in sorted(self.locks.holders)[:20]]},  # it lists only the first 20
             "series": {"declared": totals["series"], "paused": totals["series_paused"],
                        "nearly_full": self.series.nearly_full_count(),
+                       "behind": self.series.names_behind(),
                        "full_at": ANYTHING,  # an estimate of when the database is full
                        **{state: totals[f'series_numbers{{state="{state}"}}']
                           for state in ("issued", "void", "lost")}}}

@@ -306,6 +306,47 @@ class Cluster(ProcessTest):
         for each in nodes:
             self.assertEqual(register, curl(each.url + "series/invoices/numbers?period=25").body)
 
+    def test_a_cluster_of_1_0_0_keeps_its_digests_and_gets_the_rules_of_log_format_8(self):
+        cluster, old = self.old_cluster(release="e35b860", redis=True)
+        node, nodes = cluster[1], list(cluster.nodes.values())
+        for path in ("invoices?format=I-{period}-{number}", "dated?format=D{year}-{number}",
+                     "dated/periods/2024?last=40", "dated/refs/a?date=2024-05-01&fingerprint=f",
+                     "dated/refs/b?date=2024-05-02", "dated/refs/b/void?reason=a,b",
+                     "dated/refs/c?date=2025-01-02"):
+            self.assertRegex(put(node, path), "^200 ")
+        close = ("series", "close", "dated", "--period", 2024, "--last", 42, "--yes")
+        digest = self.assert_exit(0, node.ticketd(*close, program=old)).out.split()[-1]
+        take = "dated/refs/d?date=2025-01-03&highest=D2025-"
+        self.assertRegex(put(node, take + "1"), "^400 .*highest")
+        with Takes(nodes).running() as takes:
+            for each in nodes:
+                self.change(each, TICKETD, takes)
+                cluster.lead(cluster[3])  # which has the old release until the last turn
+                for path in (take + "1", take + "2", "dated/close?until=2024-12-31"):
+                    response = curl("-X", "PUT", f"{each.url}series/{path}")
+                    self.assertEqual("old-log-format", response.headers.get("ticketd-error"), path)
+                self.assertIn("[old-log-format]", redis_cli(
+                    each, *"SERIES.TAKE dated d DATE 2025-01-03 HIGHEST D2025-1".split()))
+            self.assertEqual("200 D2022-1", put(node, "dated/refs/e?date=2022-01-01"))
+            wait_until(lambda: node.ticketd("upgrade").code == 0, "the upgrade")
+            takes.wait_done(20)
+        print(f"{takes.count} takes, repeated after {dict(takes.errors)}; {digest}", flush=True)
+
+        self.wait_formats(node, 8, [8, 8, 8])
+        for path, pattern in (("dated/refs/f?date=2023-12-31", "^409 .*older than period 2024"),
+                              ("dated/refs/f?date=2022-12-31", "^200 D2022-2"),
+                              (take + "2", "^409 .*is behind"), (take + "1", "^200 D2025-2"),
+                              ("dated/close?until=2024-12-31", "^200 .*closed until")):
+            self.assertRegex(put(node, path), pattern)
+        cluster.wait_equal()
+        self.assertEqual(["dated"], node.status()["series"]["behind"])
+        self.assertIn("2 declared", node.ticketd("status", program=old).out)
+        for program in (old, TICKETD):
+            self.assertIn(digest, node.ticketd(*close, program=program).out)
+        for each in nodes:
+            register = curl(each.url + "series/dated/numbers?period=2024").body
+            self.assertEqual(digest, hashlib.sha256(register).hexdigest())
+
     def test_records_of_an_earlier_release_are_protected_after_an_upgrade_under_load(self):
         cluster, old = self.old_cluster(release="a9af12c")
         node = cluster[3]

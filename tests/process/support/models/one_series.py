@@ -1,5 +1,6 @@
 """The definition and the register of one series, for the model in series.py."""
 
+import datetime
 import math
 import re
 from collections import namedtuple
@@ -59,6 +60,9 @@ class OneSeries:  # pylint: disable=too-many-instance-attributes
         self.newest = {}  # the document that a summary shows
         self.highest = None  # the highest number of any period, even if it was corrected
         self.is_paused = False
+        self.closed_until = ""
+        self.continued_empty = set()  # periods in which the other system had no numbers
+        self.is_format_unused = False  # True from a new format until it prints a number
 
     def has_had(self, given):
         """Returns True if the declaration fits the definition, or an earlier one."""
@@ -75,6 +79,9 @@ class OneSeries:  # pylint: disable=too-many-instance-attributes
     def has_issued(self):
         return any(counts(self.documents.values()).values())
 
+    def has_closed(self):
+        return self.closings or self.closed_until
+
     def accepts_date(self, date):
         template = self.definition.template
         if date is None:
@@ -87,6 +94,24 @@ class OneSeries:  # pylint: disable=too-many-instance-attributes
 
     def closing(self, period):
         return self.closings.get(period) or self.closings.get(None, {})
+
+    def has_ended(self, period):
+        """Returns True if the period comes from dates, and all its days are closed."""
+        length = PERIOD_LENGTHS[self.definition.restart]
+        if not (length and period and self.closed_until):
+            return False
+        first_open = datetime.date.fromisoformat(self.closed_until) + datetime.timedelta(days=1)
+        return period < str(first_open)[:length]
+
+    def is_closed(self, period, date=None):
+        return self.closing(period) or self.has_ended(period) or date and date <= self.closed_until
+
+    def is_before_migration(self, period):
+        if self.definition.restart == "never" or period in (*self.registers, *self.continued_empty):
+            return False
+        continued = [each for each, lines in self.registers.items()
+                     if lines[0]["state"] == "before"]
+        return period < max((*continued, *self.continued_empty), default="")
 
     def next_number(self, period):
         register = self.registers.get(period)
@@ -117,20 +142,21 @@ class OneSeries:  # pylint: disable=too-many-instance-attributes
         self.newest = self.document(user, "issued", period, number, **fields)
         self.documents[fields["reference"]] = self.newest
         self.registers.setdefault(period, []).append(self.newest)
-        self.highest = max(self.highest or 0, number)
+        self.highest, self.is_format_unused = max(self.highest or 0, number), False
         return self.newest
 
-    def continue_after(self, user, period, last):
+    def continue_after(self, user, period, last, is_correction):
         """Records the last number of an earlier system, as an entry in the state "before"."""
         self.registers.pop(period, None)
         if period is None:
             self.highest = None
         if last < self.definition.start:
+            (self.continued_empty.discard if is_correction else self.continued_empty.add)(period)
             if self.newest.get("period") == period:
                 self.newest = {}
             return
         self.registers[period] = [self.document(user, "before", period, last)]
-        self.highest = max(self.highest or 0, last)
+        self.highest, self.is_format_unused = max(self.highest or 0, last), False
         if not self.newest or (period or "") >= (self.newest["period"] or ""):
             self.newest = self.registers[period][0]
 
@@ -142,6 +168,7 @@ class OneSeries:  # pylint: disable=too-many-instance-attributes
                 **counts(self.documents.values()), "last_text": self.newest.get("text"),
                 **self.closings.get(None, {}),
                 **without_none(restart=restart if shows_restart else None,
+                               closed_until=self.closed_until or None,
                                dates=dates if dates == "ordered" else None,
                                earlier_formats=[each.template for each in self.earlier] or None)}
 

@@ -45,6 +45,10 @@ def with_document(outcome, document):
                      "error_json": {**document, "error": ANYTHING}}
 
 
+def closed_by(user):
+    return {"closed": True, "close_time": now(), "close_user": user.name}
+
+
 def defined(outcome, series):
     return outcome, {"json": series.summary(), "okay": "OK"}
 
@@ -54,6 +58,7 @@ class Series:
         """`download` returns the CSV of a series' period from a node."""
         self.all, self.download = {}, download
         self.closed_files = {}  # by name and period
+        self.behind = set()  # the names of series that have refused a take for its `highest`
 
     def digest(self, name, period):
         """Matches the SHA-256 of a closed period's CSV, which must be right and never change."""
@@ -72,6 +77,8 @@ class Series:
         templates = tuple(each.template for each in (series.definition, *series.earlier))
         start, period = series.definition.start, chosen.get("period")
         last, unused = max(series.next_number(period) - 1, 0), f"r{len(series.documents)}"
+        next_texts = [series.text(each, series.next_number(each), lines[-1].get("date"))
+                      for each, lines in series.registers.items()]
         longest, invalid_texts = "x" * 255, ("x" * 256, NOT_UTF8)
         return {
             "name": name_values(stem), **paging_values(stem),
@@ -85,7 +92,9 @@ class Series:
             "reference": Values(valid=("a", "A", NEEDS_ESCAPING, longest, *4 * [unused]),
                                 invalid=("..", *invalid_texts)),
             "reason": Values(valid=("late", NEEDS_ESCAPING, longest), invalid=invalid_texts),
-            "date": DATES,
+            "date": DATES, "until": DATES._replace(valid=tuple(filter(None, DATES.valid))),
+            "highest": Values(valid=(*4 * [None], "", *list(series.by_text())[-4:], "?",
+                                     *next_texts[:1]), invalid=invalid_texts),
             "fingerprint": Values(valid=(None, None, None, "9f2c", "9F2C", "e" * 128,
                                          NEEDS_ESCAPING), invalid=("", "e" * 129, NOT_UTF8)),
             "period": Values(valid=periods + 6 * fitting_periods + 6 * tuple(series.registers),
@@ -96,7 +105,7 @@ class Series:
             "last": Values(valid=(0, 1, 2, 5), invalid=(-1, 2**63)),
             "closing_last": Values(valid=(last, last, last + 1, last if period else None),
                                    invalid=(-1, 2**63)),
-            "instead_of": Values(valid=(None, None, 1, 2, 5), invalid=(-1,)),
+            "instead_of": Values(valid=(None, None, None, 0, 1, 2, 5), invalid=(-1,)),
             "number": Values(valid=(None, 0, 1, 2, 3), invalid=(-1,)),
             "text": Values(valid=("A77", *series.by_text(), *series.by_text()),
                            invalid=invalid_texts)}
@@ -114,6 +123,10 @@ class Series:
         least = sum(series.fits(None) for series in full)
         return Matching(f"{least} to {len(full)}", lambda count: least <= count <= len(full))
 
+    def names_behind(self):
+        """A node may forget names when it restarts, and lists at most ten."""
+        return Matching(f"some of {self.behind}", self.behind.issuperset)
+
     def refusal(self, name, period):
         if name not in self.all:
             return NO_SERIES, {}
@@ -128,7 +141,7 @@ class Series:
         only_raises_maximum = (wanted._replace(maximum=old.maximum) == old
                                and old.maximum < wanted.maximum < math.inf)
         allowing = ["advance"] if only_raises_maximum else []
-        if series.has_issued() or series.earlier or series.closings or not is_explicit:
+        if series.has_issued() or series.earlier or series.has_closed() or not is_explicit:
             return allowing
         if series.highest is not None and (
                 wanted.start != old.start or wanted.maximum < series.highest
@@ -157,6 +170,8 @@ class Series:
         if not any(user.may(permission, name) for permission in allowing):
             return FORBIDDEN if allowing else CONFLICT, {}
         series = self.all.setdefault(name, OneSeries(name, wanted))
+        if wanted.restart != series.definition.restart:
+            series.continued_empty.clear()
         series.definition = wanted
         if not series.has_issued() and not series.earlier:
             for period, (before,) in series.registers.items():
@@ -189,13 +204,14 @@ class Series:
         keeps_periods = (wanted.period_kind() == old.period_kind()
                          and wanted.restart in possible_restarts(new_template))
         adds_year = default_restart(new_template) == "yearly" and not prints_date(old.template)
-        repeats_texts = (series.highest is not None and new_template == SHORT_PREFIX
-                         and any(each.template == LONG_PREFIX for each in (old, *series.earlier)))
+        may_collide = series.highest is not None and new_template == SHORT_PREFIX
+        is_dropped = may_collide and series.is_format_unused and old.template == LONG_PREFIX
+        earlier = series.earlier + ([] if is_dropped else [old])
+        repeats_texts = may_collide and any(each.template == LONG_PREFIX for each in earlier)
         if any((series.closing(None), not keeps_periods, adds_year and not kept_restart,
                 repeats_texts, wanted.maximum < (series.highest or 0))):
             return CONFLICT, {}
-        series.earlier.append(old)
-        series.definition = wanted
+        series.earlier, series.definition, series.is_format_unused = earlier, wanted, True
         return defined(DONE, series)
 
     # --- Documents --------------------------------------------------------------------------------
@@ -212,12 +228,12 @@ class Series:
 
     @operation(permission="take", operation_label="series_take", weight=5, requests=[
         Http("PUT /series/{name}/refs/{reference}", expect=("text", "json"),
-             form="period={label}&date={date}&fingerprint={fingerprint}"),
+             form="period={label}&date={date}&fingerprint={fingerprint}&highest={highest}"),
         Redis("SERIES.TAKE {name} {reference} [PERIOD {label}] [DATE {date}] "
-              "[FINGERPRINT {fingerprint}]", expect="text"),
+              "[FINGERPRINT {fingerprint}] [HIGHEST {highest}]", expect="text"),
         Cli("series take {name} {reference} [--period={label}] [--date={date}] "
             "[--fingerprint={fingerprint}]", expect=("text", "json"))])
-    def take(self, user, name, reference, label, date, fingerprint):
+    def take(self, user, name, reference, label, date, fingerprint, highest):
         if not (series := self.all.get(name)):
             return NO_SERIES, {}
         definition = series.definition
@@ -228,10 +244,14 @@ class Series:
             return self.repeat_take(known, period, date, fingerprint)
         if not series.accepts_date(date):
             return INVALID, {}
-        if series.closing(period) or series.is_paused:
-            return CONFLICT if series.closing(period) else PAUSED, {}
+        if series.is_closed(period, date) or series.is_paused:
+            return CONFLICT if series.is_closed(period, date) else PAUSED, {}
+        if highest and highest not in series.by_text():
+            self.behind.add(name)
+            return CONFLICT, {}
         is_too_early = definition.dates == "ordered" and date < series.latest_date(period)
-        if is_too_early or series.next_number(period) > definition.maximum:
+        if (is_too_early or series.is_before_migration(period)
+                or series.next_number(period) > definition.maximum):
             return CONFLICT, {}
         return with_document(DONE, series.issue(user, period, reference=reference, date=date,
                                                 fingerprint=fingerprint))
@@ -240,7 +260,8 @@ class Series:
     def void_document(user, series, document, reason):
         if document["state"] == "void":
             return with_document(REPLAYED, document)
-        if document["state"] == "before" or document["text"] and series.closing(document["period"]):
+        if document["state"] == "before" or document["text"] and series.is_closed(
+                document["period"], document.get("date")):
             return CONFLICT, {}
         document.update(state="void", reason=reason, void_time=now(), void_user=user.name)
         return with_document(DONE, document)
@@ -335,9 +356,24 @@ class Series:
             return CONFLICT, {}
         outcome = REPLAYED if series.closing(period) else DONE
         if outcome == DONE:
-            series.closings[period] = {"closed": True, "close_time": now(), "close_user": user.name}
+            series.closings[period] = closed_by(user)
         closed = series.period_summary(period) if period else series.summary()
         return outcome, {"json": closed, "okay": "OK"}
+
+    @operation(permission="advance", operation_label="series_change", weight=0.6, requests=[
+        Http("PUT /series/{name}/close", form="until={until}", expect="json"),
+        Redis("SERIES.CLOSE {name} UNTIL {until}", expect="okay")])
+    def close_until(self, user, name, until):
+        if not (series := self.all.get(name)):
+            return NO_SERIES, {}
+        if until <= series.closed_until:
+            return defined(REPLAYED, series)
+        if series.closing(None) or until > "2100":
+            return CONFLICT if series.closing(None) else INVALID, {}
+        series.closed_until = until
+        for period in filter(series.has_ended, series.registers):
+            series.closings.setdefault(period, closed_by(user))
+        return defined(DONE, series)
 
     @operation(permission="read", operation_label=None, weight=3, requests=[
         Cli("series close {name} [--period={period}] [--last={closing_last}] --yes",
@@ -365,15 +401,21 @@ class Series:
         register = series.registers.get(period, [])
         is_continued = register and register[0]["state"] == "before"
         before = int(register[0]["number"]) if is_continued else None
-        outcome = REPLAYED if last == (start - 1 if before is None else before) else DONE
-        if outcome == DONE:
-            minimum = series.next_number(period) if instead_of is None else start - 1
+        # The test's `start` is at most 2, so each lower number says that the period had none.
+        is_repeated = last < start if before is None else last == before
+        if not register and series.definition.restart != "never":
+            before = 0 if period in series.continued_empty else None
+            is_repeated = is_repeated and (before is None) != (instead_of is None)
+        if not is_repeated:
+            minimum = series.next_number(period) if register and instead_of is None else 0
             if (any(counts(register).values()) or instead_of not in (None, before)
-                    or series.closing(period) or not minimum <= last <= series.definition.maximum):
+                    or series.is_closed(period)
+                    or not minimum <= last <= series.definition.maximum):
                 return CONFLICT, {}
-            series.continue_after(user, period, last)
+            series.continue_after(user, period, last, is_correction=instead_of is not None)
         last_text = series.registers[period][-1]["text"] if period in series.registers else None
-        return outcome, {"json": {**series.summary(), "last_text": last_text}}
+        return (REPLAYED if is_repeated else DONE,
+                {"json": {**series.summary(), "last_text": last_text}})
 
     @operation(permission="delete", operation_label="series_change", requests=[
         Http("DELETE /series/{name}", expect="json"),
@@ -381,7 +423,7 @@ class Series:
     def delete(self, _user, name):
         if name not in self.all:
             return NO_SERIES, {}
-        if self.all[name].has_issued() or self.all[name].closings:
+        if self.all[name].has_issued() or self.all[name].has_closed():
             return CONFLICT, {}
         del self.all[name]
         return DONE, {"json": {"deleted": True}, "line": f"deleted {name}"}
