@@ -43,7 +43,7 @@ class Invoice(models.Model):
     def newest_number(self) -> str:
         """Returns the newest number up to the end of this invoice's year. ticketd refuses the take
         if it has not reached that number. Numbers of five digits sort as text."""
-        invoices = Invoice.objects.filter(date__year__lte=self.date.year)
+        invoices = Invoice.objects.filter(date__lte=f"{self.date:%Y}-12-31")
         return str(invoices.aggregate(newest=models.Max("number"))["newest"] or "")
 
     def issue(self) -> None:

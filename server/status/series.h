@@ -8,7 +8,7 @@
 
 namespace ticketd::status {
 
-/// Shows the totals of all series. It names only those that are behind their application.
+/// Shows the totals of all series. It names a series only if that is behind its application.
 ServicePart series_part();
 
 /// Returns false if there is no series.
