@@ -237,7 +237,7 @@ class DegradedCluster(ProcessTest):
         self.check_state("the table of keys is full", missing=Need.ROOM_FOR_KEY,
                          gauges={"ready": 1})
 
-    def test_while_series_are_paused_only_new_references_are_refused(self):
+    def test_while_series_are_paused_only_new_references_voids_and_closings_are_refused(self):
         self.begin(1)
         node = self.cluster[1]
         # `recover` pauses series. It also changes sequences and locks, so those are left out.

@@ -49,7 +49,7 @@ NOT_FOLLOWED = {
     "upgrade_test.py runs it": {"membership": "upgrade"},
     "the tests of series run it": {
         "commands_series": "series void",
-        "refusals": "series create, series continue, series list"},
+        "refusals": "series create, series list"},
     "the data is damaged or lost": {
         "founding": "drop", "lmdb_disk": "drop", "peers": "drop, join", "schema": "drop",
         "suggested_commands": "drop"},
@@ -362,6 +362,18 @@ class SuggestedCommands(ProcessTest):
         self.assert_works(self.refusal(self.node, *resume), "series reformat", node=self.node,
                           FORMAT="N{number}")
         self.assert_exit(0, self.node.ticketd(*resume))
+
+    @follows(migration="series continue", refusals="series reformat")
+    def test_a_period_before_the_migration_and_another_format(self):
+        self.node.start()
+        for words in ("create s --format {year}-{number}", "continue s 9 --period 2025"):
+            self.assert_exit(0, self.node.ticketd("series", *words.split()))
+        take = ("series", "take", "s", "a", "--date", "2024-12-31")
+        self.assert_works(self.refusal(self.node, *take), "series continue", node=self.node, N=0)
+        self.assertEqual("2024-1\n", self.node.ticketd(*take).out)
+        create = ("series", "create", "s", "--format", "No. {year}-{number}")
+        self.assert_works(self.refusal(self.node, *create), "series reformat", node=self.node)
+        self.assert_exit(0, self.node.ticketd(*create))
 
     @follows(options="token", credentials="token", file="token", cluster_key="key",
              start_warnings="key", list_entry="key")
