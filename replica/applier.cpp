@@ -87,6 +87,7 @@ void Applier::forget_next() {
   decoded_ = false;
   next_.reset();
   rounds_ = 0;
+  ranges_.clear();
 }
 
 /// Decodes the command of the first entry. Returns false, and stops applying, if that fails.
@@ -108,13 +109,14 @@ bool Applier::decode_next() {
 /// Starts to load the records that the first entry needs and that are not cached. Returns false if
 /// the entry can be applied now.
 bool Applier::cache_first() {
+  if (next_ == nullptr || bytes_ > kWaitingBytesMax) return false;
   if (!ranges_.empty()) {
     services::Range range = std::move(ranges_.back());
     ranges_.pop_back();
     owner_.cache(std::move(range), begin_caching());
     return true;
   }
-  if (next_ == nullptr || rounds_ == kRoundsMax || bytes_ > kWaitingBytesMax) return false;
+  if (rounds_ == kRoundsMax) return false;
   std::vector<std::string> keys;
   if (disk_.is_behind()) {
     owner_.cache(std::move(keys), begin_caching());  // ends when the disk has caught up
