@@ -23,7 +23,8 @@ bool StateMachine::accepts(std::string_view key, std::string_view value) const {
     case kSeriesTag: {
       const auto series = decode_record<StoredSeries>(value);
       return series && has_valid_formats(series->definition, series->earlier) &&
-             series->last_imprint.format <= series->earlier.size();
+             series->last_imprint.format <= series->earlier.size() &&
+             !(series->past.is_format_unused && series->earlier.empty());
     }
     case kPeriodTag:
       return decode_record<StoredPeriod>(value).has_value();

@@ -106,7 +106,10 @@ class Execution {
 
   Outcome define(OpenSeries& series, const Definition& definition) {
     StoredSeries& stored = series.stored;
-    if (definition.restart != stored.definition.restart) stored.past = {};
+    // Only a series without numbers gets another restart, so its first take need not list periods.
+    if (batch_.version > 2 && definition.restart != stored.definition.restart) {
+      stored.past = {.newest_continued = std::string(kNoneContinued)};
+    }
     stored.definition = definition;
     series.numbering = Numbering(definition, stored.earlier);
     edits_.end_warnings(series, [&definition](const Place& full) {

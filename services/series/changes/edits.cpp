@@ -25,7 +25,7 @@ Edits::SeriesByName Edits::finish() {
   for (const auto& [name, series] : series_) {
     write(series_key(name), series ? std::optional(encode(series->stored)) : std::nullopt);
   }
-  write_periods();
+  write_periods("");
   write(kTotalsKey, encode(totals_));
   return std::move(series_);
 }
@@ -61,10 +61,12 @@ bool Edits::is_closed(const OpenSeries& series, std::string_view label) {
 }
 
 std::vector<std::pair<std::string, StoredPeriod>> Edits::periods_of(const OpenSeries& series) {
-  write_periods();
   const services::Range range = all_periods(series.stored.id);
+  write_periods(range.prefix);
+  const std::vector<services::Record> records = state_.list(range);
   std::vector<std::pair<std::string, StoredPeriod>> all;
-  for (const auto& [key, value] : state_.list(range)) {
+  all.reserve(records.size());
+  for (const auto& [key, value] : records) {
     all.emplace_back(key.substr(range.prefix.size()), decode_record<StoredPeriod>(value).value());
   }
   return all;
@@ -147,8 +149,10 @@ void Edits::write(std::string_view key, std::optional<std::string> value) {
   if (before != value) state_.change(key, before, std::move(value));
 }
 
-void Edits::write_periods() {
-  for (const auto& [key, period] : periods_) {
+void Edits::write_periods(const std::string& prefix) {
+  for (auto at = periods_.lower_bound(prefix); at != periods_.end(); ++at) {
+    const auto& [key, period] = *at;
+    if (!key.starts_with(prefix)) break;
     write(key, period ? std::optional(encode(*period)) : std::nullopt);
   }
 }

@@ -39,6 +39,10 @@ class Edits {
   bool is_closed(const OpenSeries& series, std::string_view label);
   /// Returns the labels and records of all periods, or of one more than kPeriodsReadMax.
   std::vector<std::pair<std::string, StoredPeriod>> periods_of(const OpenSeries& series);
+  /// Stands in for an empty Past::newest_continued, which a refused request must not set.
+  std::string& newest_continued(const OpenSeries& series) {
+    return newest_continued_[series.stored.id];
+  }
 
   /// `is_current` is false for numbers that were issued earlier, perhaps in a past period.
   StoredPeriod& set_last(OpenSeries& series, const Place& place, Imprint imprint, bool is_current);
@@ -57,7 +61,8 @@ class Edits {
 
  private:
   void write(std::string_view key, std::optional<std::string> value);
-  void write_periods();
+  /// Writes the periods whose keys begin with `prefix`.
+  void write_periods(const std::string& prefix);
   /// Writes a record that is known not to exist.
   void insert(std::string_view key, std::string value, std::uint64_t page_percent = 100);
   void count(OpenSeries& series, StoredPeriod& period, const Line& line, bool is_added);
@@ -69,6 +74,7 @@ class Edits {
   const std::uint64_t bytes_before_;
   SeriesByName series_;
   std::map<std::string, std::optional<StoredPeriod>> periods_;
+  std::map<std::uint64_t, std::string> newest_continued_;
   /// The last result of period_of(), which a take calls several times.
   struct {
     std::uint64_t id = 0;

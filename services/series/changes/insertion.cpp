@@ -84,12 +84,12 @@ class Insertion {
         line.is_imported) {
       if (line.date().is_set() && known->imprint.date.agrees_with(line.date()))
         result.imprint.date = line.date();
+      // A text with question marks for its date must stay as it is.
+      if (text_of({number, result}) != text_of({number, *known})) result.imprint = known->imprint;
       if (known->fingerprint.bytes.empty()) result.fingerprint = line.fingerprint;
     }
     // The records may differ although the lines do not, because two formats can print one text.
-    const Document before = series_.document(label_, number, *known),
-                   after = series_.document(label_, number, result);
-    if (before == after || (source_ == Source::kImport && before.text != after.text))
+    if (series_.document(label_, number, *known) == series_.document(label_, number, result))
       return std::nullopt;
     return result;
   }

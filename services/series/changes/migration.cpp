@@ -237,8 +237,12 @@ std::optional<Outcome> refuse_if_before_migration(Edits& edits, const OpenSeries
   if (!shuts_older_periods(edits, series) || edits.period_of(series, label) ||
       is_continued_empty(series, label))
     return std::nullopt;
-  const std::string& known = series.stored.past.newest_continued;
-  const std::string newest = known.empty() ? find_newest_continued(edits, series) : known;
+  std::string newest = series.stored.past.newest_continued;
+  if (newest.empty()) {
+    std::string& found = edits.newest_continued(series);
+    if (found.empty()) found = find_newest_continued(edits, series);
+    newest = found;
+  }
   if (label >= newest) return std::nullopt;
   return Outcome{Verdict::kPeriodBeforeMigration,
                  name_of(series, label) + " is older than period " + newest +

@@ -104,7 +104,8 @@ std::optional<Outcome> refuse_reformat(const OpenSeries& series, const Definitio
     return refusal("its periods cannot change, and " + same.error().message);
   }
   if (wanted.max > format.highest_max()) return refusal(std::string(kNumberRunsIntoPeriod));
-  if (const std::uint64_t least = stored.highest.value_or(wanted.start); wanted.max < least) {
+  if (const std::uint64_t least = std::max(stored.highest.value_or(0), wanted.start);
+      wanted.max < least) {
     return refusal("the max must be at least " + std::to_string(least));
   }
   if (stored.earlier.size() == kReformatsMax) {

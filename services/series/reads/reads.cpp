@@ -33,7 +33,9 @@ class MissingRecords {
       add_highest(request.highest);
     } else if constexpr (requires { request.period; }) {
       add_period(request.period);
-      if (restart_ != Restart::kNever && request.period == stored_->past.newest_continued)
+      // An earlier request of the entry may continue the period that a Correct removes.
+      if (restart_ != Restart::kNever &&
+          (std::is_same_v<Typed, Correct> || request.period == stored_->past.newest_continued))
         listed_.insert(*id_);
     }
     if (std::is_same_v<Typed, Reformat> || std::is_same_v<Typed, CloseUntil>) listed_.insert(*id_);
