@@ -50,7 +50,11 @@ TEST_CASE("no request of a series makes the event loop of a member wait for the 
            series::VoidNumber{"a", "26-1", "why"}, series::Void{"a", "old", "why"},
            series::Close{"a", "25", 1}, series::SetOperatorPause{"a"},
            series::Declare{"d", {"{year}-{number}"}},
-           series::Take{"d", "first", "", "", series::Date::of(1970, 1, 1)}}) {
+           series::Take{"d", "first", "", "", series::Date::of(1970, 1, 1)},
+           series::Continue{"d", "1969", 5},
+           series::Take{"d", "second", "", "", series::Date::of(1970, 1, 1), "", "1969-5"},
+           series::Correct{"d", "1969", 0, 5}, series::Continue{"d", "1968", 5},
+           series::CloseUntil{"d", series::Date::of(1969, 12, 31)}}) {
     CAPTURE(request.index());
     for (auto& [id, node] : cluster.nodes) node.disk->clear_cache();
     std::optional<series::Answer> answer;
@@ -62,6 +66,33 @@ TEST_CASE("no request of a series makes the event loop of a member wait for the 
     cluster.settle();
     for (auto& [id, node] : cluster.nodes) REQUIRE(node.disk->blocking_reads() == 0);
   }
+}
+
+TEST_CASE("every member loads the periods of all series that one entry goes through") {
+  Sequences cluster;
+  REQUIRE(cluster.upgrade());
+  cluster.settle();
+  auto& leader = cluster.at(cluster.await_leader());
+  const std::vector<std::string> names{"a", "b", "c", "d"};
+  const auto ask_each = [&](auto request) {
+    std::size_t answers = 0;
+    for (const std::string& name : names) {
+      request.series = name;
+      leader.services->series.ask(request, [&answers](const series::Answer& answer) {
+        CHECK(std::get<series::Outcome>(answer).verdict == series::Verdict::kDone);
+        ++answers;
+      });
+    }
+    REQUIRE(cluster.world.run_until([&] { return answers == names.size(); }));
+    cluster.settle();
+  };
+  ask_each(series::Declare{"", {"{year}-{number}"}});
+  ask_each(series::Continue{"", "1969", 5});
+  for (auto& [id, node] : cluster.nodes) node.disk->clear_cache();
+  const raft::Index before = leader.replica->position().index;
+  ask_each(series::CloseUntil{"", series::Date::of(1969, 12, 31)});
+  REQUIRE(leader.replica->position().index <= before + 2);
+  for (auto& [id, node] : cluster.nodes) CHECK(node.disk->blocking_reads() == 0);
 }
 
 TEST_CASE("a leader prefetches records while the entry that needs them is being committed") {

@@ -176,8 +176,8 @@ void draw_times(const Plan& plan, Knobs& knobs) {
     knobs.upgrade_after = log_uniform(upgrades, 1'000'000, 60'000'000);
   }
   if (plan.faults.has(Fault::kUpgrades)) {
-    constexpr raft::LogFormat kLastWithOtherEntries = 6;
-    knobs.first_log_format = upgrades.chance(1, 3) ? kLastWithOtherEntries : raft::kOldestLogFormat;
+    knobs.first_log_format = upgrades.chance(1, 3) ? raft::kSeriesSince : raft::kOldestLogFormat;
+    if (upgrades.chance(1, 4)) knobs.first_log_format = raft::kSeriesDatesSince;
   }
 }
 

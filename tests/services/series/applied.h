@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "services/series/checks.h"
 #include "services/series/reads/reads.h"
 #include "services/series/state_machine.h"
 #include "tests/services/map_records.h"
@@ -27,7 +28,9 @@ struct Applied {
     return outcomes;
   }
   std::vector<Outcome> apply_all(std::vector<Request> requests) {
-    return apply_entry(encode(Batch{1, wall_clock_s, std::move(requests), version}));
+    Batch batch{1, wall_clock_s, std::move(requests), version};
+    batch.uncomposed_periods = uncomposed_periods(batch.requests);
+    return apply_entry(encode(batch));
   }
   /// Also checks that a refusal has a message, and changes nothing.
   Outcome ask(const Request& request) {
@@ -48,7 +51,7 @@ struct Applied {
   std::string lines(const std::string& period = "", std::uint64_t from = 0) {
     std::string text;
     for (const Document& each : ask(Numbers{"s", period, from}).documents) {
-      const std::string states[] = {"=" + each.reference, ":void", ":lost", ":before"};
+      const std::string states[] = {"=" + each.reference, ":void", ":lost", ":before", ":gap"};
       text += (text.empty() ? "" : " ") + std::to_string(*each.number) +
               states[static_cast<std::size_t>(each.state)];
     }

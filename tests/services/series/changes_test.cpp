@@ -166,7 +166,7 @@ TEST_CASE("a recovery pauses old and new series until each is resumed, or all ar
   CHECK(series.take("a") == "1");
   CHECK(series.take("c").find("`ticketd series resume s FILE`") != std::string::npos);
   CHECK(series.verdict(Void{"s", "c", "unknown"}) == kPaused);
-  CHECK(series.verdict(Void{"s", "b", "known"}) == kDone);
+  CHECK(series.verdict(Void{"s", "b", "known"}) == kPaused);
   series.ask(Declare{"later"});
   CHECK(totals_of(series.state).paused_series == 2);
   CHECK(series.verdict(EndRecoveryPause{"s"}) == kDone);

@@ -49,6 +49,21 @@ Batch every_change_of_version_2() {
   return batch;
 }
 
+Batch every_change_of_version_3() {
+  Batch batch = every_change_of_version_2();
+  batch.version = 3;
+  batch.uncomposed_periods = {"e\u0301"};
+  const Document below_start{.reference = "old", .number = 4, .text = "2025-4"};
+  batch.requests.insert(
+      batch.requests.end(),
+      {Declare{"y", {"{year}-{number}", 5}}, Insert{"y", "2025", Source::kImport, {below_start}},
+       Continue{"y", "2025", 6, "ann"}, Continue{"y", "2026", 0},
+       Take{"y", "a", "", "bob", Date::of(2026, 3, 31), "", "2025-6"},
+       CloseUntil{"y", Date::of(2025, 12, 31), "cy"}, Reformat{"y", "R{year}-1{number}"},
+       Reformat{"y", "R{year}-{number}"}});
+  return batch;
+}
+
 TEST_CASE("an entry of log format 6 and the records that it writes keep their bytes") {
   const std::string entry = encode(every_change());
   CHECK(hash64(entry) == 6'580'312'734'777'114'302U);
@@ -80,6 +95,57 @@ TEST_CASE("an entry of log format 7, its records and the replies about them keep
   CHECK(hash64(calls) == 8'297'085'532'282'908'508U);
 }
 
+TEST_CASE("an entry of log format 8, its records and its replies keep their bytes") {
+  const std::string entry = encode(every_change_of_version_3());
+  CHECK(hash64(entry) == 3'886'939'439'818'726'580U);
+  Applied<> series;
+  std::string replies =
+      encode(Outcome{Verdict::kDateClosed, "no", {{"earliest_date", "2026-01-01"}}});
+  for (const Outcome& outcome : series.apply_entry(entry)) {
+    CHECK_MESSAGE(outcome.verdict == Verdict::kDone, outcome.message);
+    CHECK(decode_outcome(encode(outcome)) == outcome);
+    replies += encode(outcome);
+  }
+  CHECK(series.state.position().digest == 4'552'730'517'166'642'387U);
+  CHECK(hash64(replies) == 5'493'728'192'758'460'386U);
+  for (const auto& record : series.records.records)
+    CHECK(series.machine.accepts(record.first, record.second));
+  CHECK_FALSE(
+      series.machine.accepts("Ds", encode(StoredSeries{.past = {.is_format_unused = true}})));
+}
+
+TEST_CASE(
+    "a caller of release 1.0.0 gets the general verdict, and no field that it does not know") {
+  const Outcome exact{.verdict = Verdict::kDateClosed,
+                      .message = "no",
+                      .details = {{"earliest_date", "2026-01-01"}},
+                      .series = {{.name = "s", .closed_until = Date::of(2025, 12, 31)}}};
+  CHECK(decode_outcome(encode(exact)) == exact);
+  CHECK(encode_for_older_caller(exact) ==
+        encode(Outcome{.verdict = Verdict::kConflict, .message = "no", .series = {{"s"}}}));
+  CHECK(encode_for_older_caller({Verdict::kDateMissing, "no"}) ==
+        std::string("\3\2no\0\0\0\0\0", 9));
+}
+
+TEST_CASE("a verdict of a future release is read as its general one") {
+  std::string bytes = encode(Outcome{Verdict::kDateClosed, "no"});
+  REQUIRE(bytes.back() == static_cast<char>(Verdict::kDateClosed));
+  bytes.pop_back();
+  for (const char* varint : {"\x7f", "\xb4\x02"})
+    CHECK(decode_outcome(bytes + varint) == Outcome{Verdict::kConflict, "no"});
+}
+
+TEST_CASE("before log format 8, neither highest nor a closing by date reaches the log") {
+  for (Request request : std::vector<Request>{Take{.series = "s", .reference = "a", .highest = "1"},
+                                              CloseUntil{"s", Date::of(2025, 12, 31)}}) {
+    for (const raft::LogFormat format :
+         {raft::kSeriesSince, raft::kSeriesDatesSince, raft::kMovingInSince}) {
+      CHECK(rewrite_for(format, request) == (format == 8));
+      CHECK(decode_batch(encode(Batch{1, 1, {request}, version_in(format)})).ok() == (format == 8));
+    }
+  }
+}
+
 TEST_CASE("an entry of log format 6 is applied by the rules of its time") {
   const std::vector<Request> requests{Declare{"s", {"I-{number}"}}, Take{"s", "a"},
                                       Void{"s", "I-1", "by number"}};
@@ -94,7 +160,8 @@ TEST_CASE("a damaged entry is refused, or applied without a crash") {
   Random random(1);
   std::size_t refused = 0;
   for (int round = 0; round < 5'000; ++round) {
-    std::string entry = encode(every_change_of_version_2());
+    std::string entry =
+        encode(round % 5 < 2 ? every_change_of_version_2() : every_change_of_version_3());
     for (int i = 0; i <= round % 3; ++i) {
       entry[random.between(1, entry.size() - 1)] =
           static_cast<char>(random.below(round % 2 ? 8 : 256));
@@ -112,7 +179,7 @@ TEST_CASE("a damaged entry is refused, or applied without a crash") {
 
 TEST_CASE("entries with a read or a newer version, and invalid calls, are refused") {
   CHECK_FALSE(decode_batch(encode(Batch{1, 1, {List{}}})).ok());
-  std::string newer = encode(every_change_of_version_2());
+  std::string newer = encode(every_change_of_version_3());
   ++newer[1];
   CHECK(decode_batch(newer).error().message.find("upgrade") != std::string::npos);
   for (const Request& request : std::vector<Request>{

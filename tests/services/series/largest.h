@@ -38,7 +38,8 @@ inline const Summary kSummary{.name = kText,
                               .last_period = kPeriod,
                               .last_text = kNumber,
                               .earlier = std::vector(kReformatsMax, kDefinition),
-                              .closed = kStamp};
+                              .closed = kStamp,
+                              .closed_until = kDocument.date};
 
 /// The answer to a take of a void reference.
 inline const Outcome kRefusal{

@@ -20,13 +20,17 @@ struct ColdRecords : services::MapRecords {
     blocking_reads += is_cached(key) ? 0 : 1;
     return MapRecords::find(key);
   }
+  std::vector<services::Record> list(const services::Range& range) override {
+    blocking_reads += loaded_prefixes.contains(range.prefix) ? 0 : 1;
+    return MapRecords::list(range);
+  }
   void put(std::string_view key, std::string value) override {
     loaded.emplace(key);
     MapRecords::put(key, std::move(value));
   }
   bool is_cached(std::string_view key) override { return loaded.contains(key); }
 
-  std::set<std::string, std::less<>> loaded;
+  std::set<std::string, std::less<>> loaded, loaded_prefixes;
   int blocking_reads = 0;
 };
 
@@ -35,7 +39,8 @@ std::string one_of(Random& random, std::initializer_list<const char*> texts) {
 }
 
 /// 2026-12-30, so that some dates of any_date() are just within the limits, and some just beyond.
-constexpr std::uint64_t kTodayS = 1'798'588'800;
+/// Ten seconds later, the next day begins at UTC+14.
+constexpr std::uint64_t kTodayS = 1'798'588'800 + 35'990;
 
 Date any_date(Random& random) {
   return Date::parse(random.chance(3, 4)
@@ -43,6 +48,12 @@ Date any_date(Random& random) {
                          : one_of(random, {"2027-01-01", "2027-01-02", "2027-12-31", "2028-01-01",
                                            "1999-12-31"}))
       .value();
+}
+
+/// Half of the runs begin with the entries of older releases, and are upgraded once or twice.
+std::uint8_t version_at(std::uint64_t seed, int percent) {
+  if (seed % 4 == 0 && percent < 35) return 1;
+  return seed % 2 == 0 && seed % 8 != 0 && percent < 60 ? 2 : 3;
 }
 
 /// Draws requests. The model only helps to draw some that can succeed.
@@ -57,9 +68,9 @@ class RandomRequests {
   /// Returns a valid change of one of the kinds in the bit set, or a Declare. Without some kinds, a
   /// run stays in states that it would otherwise leave at once, such as a series that has issued no
   /// number.
-  Request change(std::uint64_t kinds = ~std::uint64_t{0}, std::uint8_t version = 2) {
+  Request change(std::uint64_t kinds, std::uint8_t version) {
     while (true) {
-      Request drawn = any_change();
+      Request drawn = any_change(version);
       if (!decode_request(encode(drawn)) || version < version_in(describe(drawn).first_log_format))
         continue;
       if ((kinds >> drawn.index() & 1) != 0 || is_one_of<Declare>(drawn)) return drawn;
@@ -97,7 +108,7 @@ class RandomRequests {
     kind_ = name_ == "s" ? main_kind_ : name_ == "t" ? 0 : kWithPeriod;
     if (random_.chance(1, 16)) kind_ = random_.below(kKinds);
     date_ = any_date(random_);
-    period_ = kind_ == kWithPeriod ? one_of(random_, {"26", "27", "27", "2", "x2"})
+    period_ = kind_ == kWithPeriod ? one_of(random_, {"26", "27", "27", "2", "x2", "e\u0301"})
                                    : sim::label_of(date_, restart());
     // With {yy}, the text of an inserted line of 1999 would mean 2099.
     if (period_.starts_with("1999")) period_.replace(0, 4, "2026");
@@ -112,7 +123,8 @@ class RandomRequests {
     const std::string extra = kind_ == 0   ? one_of(random_, {"", "", "", "{year}-"})
                               : kind_ == 1 ? one_of(random_, {"", "{month}"})
                                            : "";
-    return prefix + usual + extra + one_of(random_, {"{number}", "{number:2}", "1{number}"});
+    return prefix + usual + extra +
+           one_of(random_, {"{number}", "{number:2}", "{number:3}", "1{number}"});
   }
 
   /// Prints a number in any format that the series has had.
@@ -159,6 +171,7 @@ class RandomRequests {
       if (known.number != number || !usually()) continue;
       if (usually()) {
         drawn = known;
+        if (known.is_imported && !known.date.is_set() && usually()) drawn.date = date_;
         if (usually()) return drawn;
       }
       drawn.state = known.state;
@@ -174,13 +187,37 @@ class RandomRequests {
     return drawn;
   }
 
-  Request any_change() {
+  /// Returns the last number for a Continue or a Correct.
+  std::uint64_t last_number(std::uint8_t version) {
+    // The model is too slow for a printed number that is accepted as a counter.
+    if (version > 2 && one_->restarts() && !one_->is_paused &&
+        sim::prints(one_->definition, ":3}")) {
+      const std::string printed = one_->text_for(period_, 7);
+      if (printed.find_first_not_of("0123456789") == std::string::npos && !usually())
+        return std::stoull(printed);
+    }
+    return usually() ? base_ + random_.below(6) : 0;
+  }
+
+  Take take(const std::string& user, std::uint64_t number, std::uint8_t version) {
+    const bool derives_period = restart() != Restart::kNever;
+    const bool has_date = derives_period ? random_.chance(7, 8) : usually();
+    Take drawn{
+        name_,        reference(), derives_period ? "" : period_, user, has_date ? date_ : Date{},
+        fingerprint()};
+    if (version < 3 || usually()) return drawn;
+    if (random_.chance(1, 3)) choose_target();
+    drawn.highest = text(number, date_);
+    return drawn;
+  }
+
+  Request any_change(std::uint8_t version) {
     choose_target();
     const std::string user = one_of(random_, {"", "ann", "bob"});
     const std::uint64_t next = one_->next(period_);
     std::uint64_t number =
         usually() ? next - std::min(next, random_.below(3)) : base_ + random_.below(6);
-    const std::uint64_t share = random_.below(100);
+    const std::uint64_t share = random_.below(108);
     if (share < 10) return declaration();
     if (share < 12) return Delete{name_};
     if (share < 18) {
@@ -188,8 +225,9 @@ class RandomRequests {
     }
     if (share < 20) return Void{name_, text(number, date_), "by number", user};
     if (share < 25) return VoidNumber{name_, text(number, date_), "by number", user};
-    if (share < 29) return Continue{name_, period_, base_ + random_.below(6), user};
-    if (share < 33) return Correct{name_, period_, base_ + random_.below(4), number, user};
+    if (share < 29 || share >= 104) return Continue{name_, period_, last_number(version), user};
+    if (share < 33)
+      return Correct{name_, period_, last_number(version), usually() ? number : 0, user};
     // Only earlier releases send a LegacyInsert, and they know no series that restarts.
     if (share < 38 && !one_->restarts()) {
       LegacyInsert add{name_, period_, {}, user};
@@ -223,11 +261,13 @@ class RandomRequests {
     if (share < 69) return BeginRecoveryPause{};
     if (share < 71) return EndAllRecoveryPauses{};
     if (share < 73) return EndRecoveryPause{name_};
-    const bool derives_period = restart() != Restart::kNever;
-    const bool has_date = derives_period ? random_.chance(7, 8) : usually();
-    return Take{
-        name_,        reference(), derives_period ? "" : period_, user, has_date ? date_ : Date{},
-        fingerprint()};
+    if (share < 75) {
+      const std::string day =
+          one_of(random_, {"2025-12-31", "2026-01-14", "2026-01-15", "2026-01-31", "2026-12-01",
+                           "2026-12-31", "2027-01-01"});
+      return CloseUntil{name_, Date::parse(day).value(), user};
+    }
+    return take(user, number, version);
   }
 
   Random& random_;
@@ -258,6 +298,7 @@ Outcome ask_both(Applied<>& series, sim::SeriesModel& model, const Request& requ
   CAPTURE(outcome.message);
   REQUIRE(static_cast<int>(outcome.verdict) == static_cast<int>(expected.verdict));
   expected.message = outcome.message;
+  expected.details = outcome.details;
   REQUIRE(outcome == expected);
   if (early || (may_be_repetition && outcome.verdict == Verdict::kRepeated))
     REQUIRE(early == outcome);
@@ -269,11 +310,12 @@ Outcome ask_both(Applied<>& series, sim::SeriesModel& model, const Request& requ
 void check_registers(Applied<>& series, sim::SeriesModel& model) {
   Counts all;
   for (const Summary& summary : ask_both(series, model, List{}).series) {
+    REQUIRE(summary.definition.start <= summary.definition.max);
     Counts of_series;
     std::set<std::string> texts;
     for (const Period& period : ask_both(series, model, Show{summary.name}).periods) {
       Counts of_period;
-      std::uint64_t next = summary.definition.start;
+      std::uint64_t next = std::min(summary.definition.start, period.first_line());
       for (const Document& line :
            ask_both(series, model, Numbers{summary.name, period.label}).documents) {
         REQUIRE(texts.insert(line.text).second);
@@ -314,8 +356,7 @@ TEST_CASE("requests have the outcomes of a model, in one entry as in several, an
     alone.wall_clock_s = kTodayS;
     for (int entry = 0; entry < 20; ++entry) {
       together.wall_clock_s = ++alone.wall_clock_s;
-      // A quarter of the runs begin with the entries of an older release.
-      together.version = alone.version = seed % 4 == 0 && entry < 10 ? 1 : 2;
+      together.version = alone.version = version_at(seed, 5 * entry);
       std::vector<Request> requests(random.between(1, 12));
       std::vector<Outcome> outcomes;
       for (Request& request : requests) {
@@ -331,13 +372,13 @@ TEST_CASE("requests have the outcomes of a model, in one entry as in several, an
       for (const Request& read : draw.reads()) ask_both(together, model, read);
     }
   }
-  CHECK(seen.size() == 25);
-  CHECK(done_kinds.size() == 15);
+  CHECK(seen.size() == 28);
+  CHECK(done_kinds.size() == 16);
   CHECK(done_sources.size() == 3);
 }
 
 TEST_CASE("a request names all records that it needs, in at most three rounds") {
-  for (std::uint64_t seed = test_seed(); seed < test_seed() + 30; ++seed) {
+  for (std::uint64_t seed = test_seed(); seed < test_seed() + 60; ++seed) {
     CAPTURE(seed);
     Random random(seed);
     Applied<ColdRecords> series;
@@ -345,15 +386,22 @@ TEST_CASE("a request names all records that it needs, in at most three rounds") 
     sim::SeriesModel model;
     RandomRequests draw(random, model);
     for (int step = 0; step < 100; ++step) {
-      const Request request = step % 4 == 3 ? draw.reads()[random.below(6)] : draw.change();
+      series.version = version_at(seed, step);
+      const Request request = step % 4 == 3 ? draw.reads()[random.below(6)]
+                                            : draw.change(~std::uint64_t{0}, series.version);
       series.records.loaded.clear();
+      series.records.loaded_prefixes.clear();
       for (int round = 0; round < 3; ++round) {
         std::vector<std::string> keys;
-        add_missing(series.state, {&request, 1}, keys);
+        for (const auto& range : add_missing(series.state, {&request, 1}, keys, series.version)) {
+          series.records.loaded_prefixes.insert(range.prefix);
+        }
         series.records.loaded.insert(keys.begin(), keys.end());
       }
+      if (const auto page = range_of(series.state, request))
+        series.records.loaded_prefixes.insert(page->prefix);
       const Outcome outcome = series.ask(request);
-      if (is_change(request)) model.apply({1, kTodayS, {request}}, {outcome});
+      if (is_change(request)) model.apply({1, kTodayS, {request}, series.version}, {outcome});
       CAPTURE(request.index());
       REQUIRE(series.records.blocking_reads == 0);
     }

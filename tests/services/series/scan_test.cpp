@@ -152,6 +152,28 @@ TEST_CASE("consecutive imported numbers are one exception, and each void is its 
   CHECK(counts == std::vector<std::uint64_t>{3, 1, 1, 4});
 }
 
+TEST_CASE("pages and searches have the imported lines below the start") {
+  Scanned series;
+  series.apply_all({Declare{"s", {"I-{number}", 10}}, Continue{"s", "", 10}, Take{"s", "new"}});
+  for (std::uint64_t number = 10; number >= 8; --number) {
+    const Document line{
+        .reference = series.reference(), .number = number, .text = "I-" + std::to_string(number)};
+    REQUIRE(series.verdict(Insert{"s", "", Source::kImport, {line}}) == Verdict::kDone);
+  }
+  PeriodScan periods("s", "", 10);
+  series.run(periods);
+  const Account& account = periods.accounts().at(0);
+  CHECK((account.first == 8 && account.first_text == "I-8" && account.before == 0));
+  LineScan exceptions("s", {"", 0, "", true, 10}), first("s", {"", 0, "I-8", false, 10}),
+      lower("s", {"", 0, "7", false, 10});
+  for (LineScan* scan : {&exceptions, &first, &lower}) series.run(*scan);
+  CHECK((exceptions.runs().size() == 1 && exceptions.runs().at(0).count == 3));
+  CHECK((first.has_number() && first.runs().size() == 4));
+  CHECK_FALSE(lower.has_number());
+  CHECK(series.found("I-8") == "s:I-8");
+  CHECK(series.found("I-7").empty());
+}
+
 TEST_CASE("a scan finds the last record wherever a step ends, and a late one stops after a step") {
   Scanned series;
   series.declare("s", "{number}");

@@ -4,6 +4,7 @@ from .bug import Bug, Edit
 from .options import LOW_SPACE, SERIES_CLIENTS, SHORT
 
 CHANGES = "services/series/changes/changes.cpp"
+MIGRATION = "services/series/changes/migration.cpp"
 OPEN_SERIES = "services/series/open_series.cpp"
 
 BUGS = (
@@ -64,8 +65,26 @@ BUGS = (
                  "std::all_of(requests.begin(), requests.begin() + 1,\n"),),
         (*SERIES_CLIENTS, "--faults", "upgrades", "--nodes", "3", "--operations", "1000")),
     Bug("new-format-may-collide", "a new format is accepted although it can print an issued text", (
-        Edit("services/series/changes/refusals.cpp", "if (!series.stored.highest) return {};",
-             "if (series.stored.id != kNumberMax) return {};"),), test="test_series"),
+        Edit("services/series/changes/refusals.cpp", "if (!stored.highest) return",
+             "if (stored.id != kNumberMax) return"),), test="test_series"),
+    Bug("highest-may-be-the-next-number", "a take gets the number that it names as highest", (
+        Edit(MIGRATION, "place.number < edits.next_number", "place.number <= edits.next_number"),),
+        SERIES_CLIENTS),
+    Bug("closed-date-accepts-void", "a document with a closed date can be voided", (
+        Edit(CHANGES, "refuse_closed_date(series, line.date())",
+             "refuse_closed_date(series, {})"),), test="test_series"),
+    Bug("void-during-recovery", "a number can be voided before a lost closing is restored", (
+        Edit(CHANGES, "batch_.version > 2 && series.stored.is_paused(totals_)", "false"),),
+        SERIES_CLIENTS),
+    Bug("earlier-migration-forgotten", "a period continued before an upgrade shuts no older one", (
+        Edit(MIGRATION, "if (period.has_foreign_numbers())", "if (period.contents.gaps > 0)"),),
+        test="test_series"),
+    Bug("imported-format-dropped", "a format is dropped although an imported line has it", (
+        Edit("services/series/changes/edits.cpp", "  series.note_use_of(line.imprint);\n", ""),),
+        test="test_series"),
+    Bug("old-entry-imports-below-start", "an entry of log format 7 is applied by a newer rule", (
+        Edit("services/series/changes/insertion.cpp", "(has_third_version() || first >= start())",
+             "true"),), test="test_series"),
     Bug("series-totals-stale-after-snapshot",
         "a snapshot leaves the totals of series in memory unchanged", (
             Edit("services/series/series.cpp",

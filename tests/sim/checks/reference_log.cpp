@@ -14,6 +14,17 @@ std::optional<std::string> ReferenceLog::Records::find(std::string_view key) {
   return found == records_.end() ? std::nullopt : std::optional(found->second);
 }
 
+/// Goes through all records, but few entries list any.
+std::vector<services::Record> ReferenceLog::Records::list(const services::Range& range) {
+  std::vector<services::Record> found;
+  for (const auto& [key, value] : records_) {
+    if (key.starts_with(range.prefix) && key > range.after) found.push_back({key, value});
+  }
+  std::ranges::sort(found, {}, &services::Record::key);
+  found.resize(std::min(found.size(), range.limit));
+  return found;
+}
+
 void ReferenceLog::Records::put(std::string_view key, std::string value) {
   const auto found = records_.find(key);
   if (found != records_.end()) {

@@ -84,7 +84,7 @@ class ReferenceLog {
     std::optional<std::string> find(std::string_view key) override;
     void put(std::string_view key, std::string value) override;
     void remove(std::string_view key) override;
-    std::vector<services::Record> list(const services::Range&) override { return {}; }
+    std::vector<services::Record> list(const services::Range& range) override;
     bool is_cached(std::string_view) override { return true; }
     const KeyMap<std::string>& all() const { return records_; }
 

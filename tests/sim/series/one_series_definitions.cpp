@@ -88,6 +88,7 @@ series::Outcome OneSeriesModel::change(const series::Declare& request, const ser
 
 series::Outcome OneSeriesModel::define(const series::Definition& wanted,
                                        const series::Batch& entry) {
+  if (wanted.restart != definition.restart) empty_periods_.clear();
   definition = wanted;
   if (entry.version >= 2 && is_nearly_full(last_period_)) watched_periods_.insert(last_period_);
   std::erase_if(watched_periods_, [this](const auto& each) { return !is_nearly_full(each); });
@@ -106,11 +107,16 @@ bool OneSeriesModel::may_refuse(const series::Reformat& request) const {
   const auto is_harmless = [&request](const series::Definition& old) {
     return is_harmless_change(old.format, request.format);
   };
-  return highest_ && !(is_harmless(definition) && std::ranges::all_of(earlier, is_harmless));
+  return highest_ && !((is_format_unused_ || is_harmless(definition)) &&
+                       std::ranges::all_of(earlier, is_harmless));
 }
 
-series::Outcome OneSeriesModel::change(const series::Reformat& request,
-                                       const series::Batch& entry) {
+bool OneSeriesModel::may_drop_format(const series::Reformat& request) const {
+  return highest_ && is_format_unused_ && !is_harmless_change(definition.format, request.format);
+}
+
+series::Outcome OneSeriesModel::change(const series::Reformat& request, const series::Batch& entry,
+                                       bool drops_format) {
   series::Definition wanted = definition;
   wanted.format = request.format;
   wanted.max = request.max.value_or(wanted.max);
@@ -119,18 +125,20 @@ series::Outcome OneSeriesModel::change(const series::Reformat& request,
                              (request.restart ? request.restart == definition.restart
                                               : has_date(definition) || !prints_only_year(wanted));
   if (closed_) return {why_closed()};
-  if (!keeps_periods || wanted.max < highest_.value_or(wanted.start) ||
+  if (!keeps_periods || wanted.max < wanted.start || wanted.max < highest_ ||
       earlier.size() == series::kReformatsMax || would_print_again(wanted.format)) {
     return {series::Verdict::kUnfitFormat};
   }
-  earlier.push_back(definition);
+  if (!drops_format) earlier.push_back(definition);
+  is_format_unused_ = entry.version >= 3;
   return define(wanted, entry);
 }
 
 /// Returns true if the format can print the text of an existing number for another one.
 bool OneSeriesModel::would_print_again(const std::string& format) const {
   for (const auto& [label, period] : periods) {
-    for (std::uint64_t number = definition.start; number < period.next(); ++number) {
+    for (std::uint64_t number = std::min(definition.start, period.first); number < period.next();
+         ++number) {
       const std::optional<NumberText> other =
           read_as(format, number < period.first ? print({period.before_format, label, number})
                                                 : period.lines[number - period.first].text);

@@ -23,39 +23,101 @@ bool contradicts(const Document& restored, const Document& known) {
          (known.state == series::State::kVoid && restored.state != series::State::kVoid);
 }
 
+bool is_foreign(const Document& line) {
+  return line.is_imported || line.state == series::State::kGap;
+}
+
+/// Returns true if a line below `number` is still a placeholder of add_lines().
+bool has_hole_below(const OneSeriesModel::Period& period, std::uint64_t number) {
+  const auto hole = std::ranges::find(period.lines, series::State::kBefore, &Document::state);
+  return hole != period.lines.end() &&
+         period.first + static_cast<std::uint64_t>(hole - period.lines.begin()) < number;
+}
+
+/// Returns the number with which the request wants its period to go on.
+std::uint64_t next_after(const series::Continue& request, const series::Batch& entry,
+                         std::uint64_t start) {
+  return entry.version >= 3 && request.last == 0 && start > 0 ? start : request.last + 1;
+}
+
 }  // namespace
 
 // --- Another system's numbers --------------------------------------------------------------------
 
-/// `instead_of` is set for a Correct, which may also go back.
-series::Outcome OneSeriesModel::change(const series::Continue& request, const series::Batch& entry,
-                                       std::optional<std::uint64_t> instead_of) {
+bool OneSeriesModel::is_before_migration(const std::string& label) const {
+  if (!restarts() || periods.contains(label) || empty_periods_.contains(label)) return false;
+  return empty_periods_.upper_bound(label) != empty_periods_.end() ||
+         std::any_of(periods.upper_bound(label), periods.end(), [](const auto& later) {
+           return later.second.before || std::ranges::any_of(later.second.lines, is_foreign);
+         });
+}
+
+/// Returns true if the request has the text of a number instead of its counter. With a narrow
+/// counter, both are too likely.
+bool OneSeriesModel::is_printed_number(const series::Continue& request) const {
+  const bool is_narrow = prints(definition, "{number}") || prints(definition, "{number:2}");
+  if (is_narrow || is_paused || request.period.empty()) return false;
+  const std::optional<NumberText> meant = meaning_of(std::to_string(request.last));
+  return meant && meant->period == request.period;
+}
+
+series::Verdict OneSeriesModel::judge(const series::Continue& request, const series::Batch& entry,
+                                      std::optional<std::uint64_t> instead_of) const {
   using enum series::Verdict;
   const std::string& label = request.period;
   const Period old = periods.contains(label) ? periods.at(label) : Period{definition.start};
-  const auto confirm = [&](series::Verdict verdict) {
-    return series::Outcome{.verdict = verdict, .series = {summary_with_last_of(label)}};
-  };
-  const std::uint64_t first = request.last + 1;
-  if (first == old.first) return confirm(kRepeated);
-  if (is_closed(label)) return {why_closed()};
-  if (!old.lines.empty()) return {kPeriodInUse};
-  const bool has_short_year = definition.format.find("{yy}") != std::string::npos;
-  if (restarts() && has_short_year && (label < "2000" || label >= "2100")) return {kInvalidPeriod};
-  if (request.last > definition.max) return {kWrongLastNumber};
-  if (instead_of && (!old.before || old.before->number != instead_of)) return {kWrongLastNumber};
-  if (first < (instead_of ? definition.start : old.first)) return {kWrongLastNumber};
+  const std::uint64_t first = next_after(request, entry, definition.start);
+  const bool extends_import = entry.version >= 3 && !instead_of && !old.lines.empty() &&
+                              std::ranges::all_of(old.lines, is_foreign);
+  const bool is_empty = !periods.contains(label) && empty_periods_.contains(label);
+  const bool opens_or_shuts = entry.version >= 3 && restarts() && !periods.contains(label) &&
+                              is_empty == instead_of.has_value();
+  if (extends_import && first <= old.next()) return kRepeated;
+  if (first == std::max(old.first, definition.start) && !opens_or_shuts) return kRepeated;
+  if (is_closed(label)) return why_closed();
+  if (!old.lines.empty() && !extends_import) return kPeriodInUse;
+  if (restarts() && prints(definition, "{yy}") && (label < "2000" || label >= "2100"))
+    return kInvalidPeriod;
+  if (const auto verdict = judge_label(label, entry); verdict != kDone) return verdict;
+  if (entry.version >= 3 && is_printed_number(request)) return kWrongLastNumber;
+  if (request.last > definition.max || first < definition.start) return kWrongLastNumber;
+  if (extends_import && first > old.next() + 1'000) return kWrongLastNumber;
+  if (!instead_of) return first < old.first ? kWrongLastNumber : kDone;
+  const bool names_last =
+      old.before ? old.before->number == instead_of : is_empty && instead_of == 0U;
+  return names_last ? kDone : kWrongLastNumber;
+}
 
+/// `instead_of` is set for a Correct, which may also go back.
+series::Outcome OneSeriesModel::change(const series::Continue& request, const series::Batch& entry,
+                                       std::optional<std::uint64_t> instead_of) {
+  const std::string& label = request.period;
+  const series::Verdict verdict = judge(request, entry, instead_of);
+  if (verdict == series::Verdict::kRepeated)
+    return {.verdict = verdict, .series = {summary_with_last_of(label)}};
+  if (verdict != series::Verdict::kDone) return {verdict};
+
+  const series::Stamp stamp{entry.wall_clock_s, request.user};
+  const std::uint64_t first = next_after(request, entry, definition.start);
   if (label.empty()) highest_.reset();
-  if (first == definition.start) {
+  if (periods.contains(label) && !periods.at(label).lines.empty()) {
+    for (std::uint64_t number = next(label); number < first; ++number) {
+      append({series::State::kGap, "", label, number, text_for(label, number), stamp}, entry,
+             false);
+    }
+  } else if (first > definition.start) {
+    note_restart(label);
+    set_before(label, first, definition.format, stamp);
+    note_last(label, entry, false);
+    is_format_unused_ = false;
+  } else if (instead_of) {
     periods.erase(label);
+    empty_periods_.erase(label);
     if (last_period_ == label) last_period_.clear();
-    return confirm(kDone);
+  } else {
+    empty_periods_.insert(label);
   }
-  note_restart(label);
-  set_before(label, first, definition.format, {entry.wall_clock_s, request.user});
-  note_last(label, entry, false);
-  return confirm(kDone);
+  return {.series = {summary_with_last_of(label)}};
 }
 
 series::Outcome OneSeriesModel::change(const series::Correct& request, const series::Batch& entry) {
@@ -74,7 +136,7 @@ void OneSeriesModel::set_before(const std::string& label, std::uint64_t first,
                            .number = first - 1,
                            .text = print({format, label, first - 1}),
                            .recorded = stamp};
-  if (first == definition.start) period.before.reset();
+  if (first <= definition.start) period.before.reset();
 }
 
 // --- Lists, imports and restored registers -------------------------------------------------------
@@ -111,6 +173,7 @@ series::Outcome OneSeriesModel::change(const series::Insert& request, const seri
       if (is_closed(label)) return {why_closed()};
       if (!is_known) return {kConflict};
       set_before(label, meant->number + 1, meant->format, line.recorded);
+      note_printed(line.text);
       return {};
     }
     line.period = label;
@@ -123,6 +186,8 @@ series::Outcome OneSeriesModel::change(const series::Insert& request, const seri
     }
     if (line.reference.empty()) line.is_imported = false;
   }
+  const series::Verdict verdict = judge_label(label, entry);
+  if (request.source == series::Source::kImport && verdict != kDone) return {verdict};
   return add_lines(lines, request.source, entry);
 }
 
@@ -132,24 +197,39 @@ series::Outcome OneSeriesModel::add_lines(const std::vector<Document>& lines, se
   const std::string& label = lines.front().period;
   const std::uint64_t first = lines.front().number.value();
   OneSeriesModel changed = *this;
-  if (source != series::Source::kList && periods.contains(label) && first >= definition.start &&
-      first < periods.at(label).first) {
+  const bool may_go_down =
+      source != series::Source::kList && (entry.version >= 3 || first >= definition.start);
+  if (may_go_down && !periods.contains(label) && first < definition.start) {
+    changed.note_restart(label);
+    changed.periods[label].first = first;
+  } else if (may_go_down && periods.contains(label) && first < periods.at(label).first) {
     // The other system's numbers from `first` on get lines, all of which must be replaced.
     const Period& old = periods.at(label);
     std::vector<Document>& longer = changed.periods.at(label).lines;
     longer.insert(longer.begin(), old.first - first, Document{series::State::kBefore});
-    changed.set_before(label, first, old.before_format, old.before.value().recorded);
+    changed.set_before(label, first, old.before_format, old.before.value_or(Document{}).recorded);
   }
   for (const Document& line : lines) {
     const series::Verdict verdict = changed.add_line(line, source, entry);
     if (verdict != series::Verdict::kDone) return {verdict};
   }
-  if (std::ranges::count(changed.periods.at(label).lines, series::State::kBefore,
-                         &Document::state) > 0) {
+  const Period& period = changed.periods.at(label);
+  if (period.next() < definition.start || has_hole_below(period, period.next())) {
     return {series::Verdict::kConflict};
   }
   *this = std::move(changed);
   return {};
+}
+
+/// Gives an imported document the date and the fingerprint that it lacks. Its text never changes.
+Document OneSeriesModel::completed(Document known, const Document& imported) const {
+  NumberText values = meaning_of(known.text).value();
+  if (!known.date.is_set() && imported.date.is_set() && is_part_of(values.date, imported.date)) {
+    values.date = imported.date;
+    if (values.print() == known.text) known.date = imported.date;
+  }
+  if (known.fingerprint.empty()) known.fingerprint = imported.fingerprint;
+  return known;
 }
 
 series::Verdict OneSeriesModel::add_line(const Document& line, series::Source source,
@@ -157,24 +237,31 @@ series::Verdict OneSeriesModel::add_line(const Document& line, series::Source so
   using enum series::Verdict;
   const std::string& label = line.period;
   const std::uint64_t number = line.number.value();
-  const bool is_document = !line.reference.empty();
+  const bool is_document = !line.reference.empty(), is_import = source == series::Source::kImport;
   const Document* known = is_document ? document_of(line.reference) : nullptr;
+  const bool follows_hole = periods.contains(label) && has_hole_below(periods.at(label), number);
   if (!periods.contains(label) || number < periods.at(label).first || number >= next(label)) {
     if (is_closed(label)) return why_closed();
-    if (known != nullptr || number != next(label) || number > definition.max) return kConflict;
+    if (is_import && is_closed(line.date)) return kDateClosed;
+    if (known != nullptr || follows_hole || number != next(label) || number > definition.max)
+      return kConflict;
     append(line, entry, false);
     return kDone;
   }
   Document& old = periods.at(label).at(number);
-  const bool was_document = !old.reference.empty();
+  const bool was_document = !old.reference.empty(),
+             is_placeholder = old.state == series::State::kBefore;
   const bool is_restored = source == series::Source::kRegister;
-  const bool replaces = is_restored
-                            ? old != line
-                            : old.state == series::State::kBefore || (is_document && !was_document);
-  if (replaces && is_closed(label)) return why_closed();
+  const bool replaces = is_restored || is_placeholder || (is_document && !was_document);
+  const bool completes = entry.version >= 3 && old.is_imported && line.is_imported;
+  const Document wanted = replaces ? line : completes ? completed(old, line) : old;
+  if (wanted != old && is_closed(label)) return why_closed();
+  if (wanted != old && is_import && is_closed(wanted.date)) return kDateClosed;
+  if (is_placeholder && follows_hole) return kConflict;
   if (is_document && known != (was_document ? &old : nullptr)) return kConflict;
   if (is_restored && was_document && contradicts(line, old)) return kConflict;
-  if (replaces) old = line;
+  if (replaces && wanted != old) note_printed(line.text);
+  old = wanted;
   return kDone;
 }
 

@@ -18,6 +18,24 @@ void count_lines(const OneSeriesModel::Period& period, series::Counts& counts) {
   }
 }
 
+std::chrono::sys_days day_of(series::Date date) {
+  return std::chrono::year(static_cast<int>(date.year())) / std::chrono::month(date.month()) /
+         std::chrono::day(date.day());
+}
+
+/// Returns the number of days from the time to the date, or to the first day of its month or year.
+std::int64_t days_ahead(series::Date date, std::uint64_t time_s) {
+  const auto first =
+      series::Date::of(date.year(), std::max(date.month(), 1U), std::max(date.day(), 1U));
+  return day_of(first).time_since_epoch().count() - static_cast<std::int64_t>(time_s / 86'400);
+}
+
+series::Date day_after(series::Date date) {
+  const std::chrono::year_month_day next{day_of(date) + std::chrono::days(1)};
+  return series::Date::of(static_cast<unsigned>(static_cast<int>(next.year())),
+                          static_cast<unsigned>(next.month()), static_cast<unsigned>(next.day()));
+}
+
 }  // namespace
 
 bool OneSeriesModel::fits_period(const std::string& period) const {
@@ -43,19 +61,18 @@ const Document* OneSeriesModel::document_of(const std::string& reference) const 
 }
 
 bool OneSeriesModel::is_in_future(series::Date date, const series::Batch& entry) const {
-  if (!date.is_set()) return false;
-  const std::chrono::sys_days day = std::chrono::year(static_cast<int>(date.year())) /
-                                    std::chrono::month(date.month()) / std::chrono::day(date.day());
-  const auto today = static_cast<std::int64_t>(entry.wall_clock_s / 86'400);
-  return day.time_since_epoch().count() > today + (definition.has_ordered_dates ? 2 : 366);
+  return date.is_set() &&
+         days_ahead(date, entry.wall_clock_s) > (definition.has_ordered_dates ? 2 : 366);
 }
 
 bool OneSeriesModel::is_closed(const std::string& period) const {
-  return closed_ || (periods.contains(period) && periods.at(period).closed);
+  if (closed_ || (periods.contains(period) && periods.at(period).closed)) return true;
+  return closed_until.is_set() && !period.empty() &&
+         period < label_of(day_after(closed_until), definition.restart);
 }
 
 bool OneSeriesModel::has_closed() const {
-  return closed_ ||
+  return closed_ || closed_until.is_set() ||
          std::ranges::any_of(periods, [this](const auto& each) { return is_closed(each.first); });
 }
 
@@ -77,7 +94,8 @@ series::Summary OneSeriesModel::summary_with_last_of(const std::string& period) 
                          .is_paused = is_paused,
                          .is_paused_by_operator = is_paused_by_operator_,
                          .earlier = earlier,
-                         .closed = closed_};
+                         .closed = closed_,
+                         .closed_until = closed_until};
   for (const auto& [label, each] : periods) count_lines(each, result.counts);
   if (periods.contains(period)) result.last_text = periods.at(period).last().text;
   return result;
@@ -132,12 +150,13 @@ std::optional<Document> OneSeriesModel::document_with(const std::string& text) c
     if (line != period.lines.end() && !line->reference.empty()) return *line;
   }
   const std::optional<NumberText> meant = meaning_of(text);
-  if (!meant || meant->number < definition.start || meant->number >= next(meant->period)) return {};
+  if (!meant || !periods.contains(meant->period) || meant->number >= next(meant->period)) return {};
   const Period& period = periods.at(meant->period);
   if (meant->number >= period.first) {
     const Document& line = period.lines.at(meant->number - period.first);
     return line.reference.empty() ? std::optional(line) : std::nullopt;
   }
+  if (meant->number < definition.start) return {};
   Document before = period.before.value();
   before.number = meant->number;
   before.text = print({period.before_format, meant->period, meant->number});
@@ -171,8 +190,12 @@ series::Outcome OneSeriesModel::change(const series::Take& take, const series::B
   if (prints(definition, "{yy}") && take.date.year() / 100 != 20) return {kInvalidRequest};
   if (is_in_future(take.date, entry)) return {kDateInFuture};
   const std::string label = restarts() ? label_of(take.date, definition.restart) : take.period;
+  if (is_closed(take.date) && !closed_) return {kDateClosed};
   if (is_closed(label)) return {why_closed()};
   if (!issues_numbers()) return {kPaused};
+  if (!take.highest.empty() && !has_reached(take.highest)) return {kRegisterBehind};
+  if (const auto verdict = judge_label(label, entry); verdict != kDone) return {verdict};
+  if (entry.version >= 3 && is_before_migration(label)) return {kPeriodBeforeMigration};
   if (is_ordered && periods.contains(label) && take.date < shown(label).contents.latest_date) {
     return {kDateOutOfOrder};
   }
@@ -189,11 +212,32 @@ series::Outcome OneSeriesModel::change(const series::Take& take, const series::B
   return {.documents = {line}};
 }
 
+bool OneSeriesModel::has_reached(const std::string& text) const {
+  const std::optional<NumberText> meant = meaning_of(text);
+  return meant && meant->number < next(meant->period);
+}
+
+/// Returns kDone unless the label would begin a period by mistake. The only combining character
+/// that the model knows is the acute accent.
+series::Verdict OneSeriesModel::judge_label(const std::string& label,
+                                            const series::Batch& entry) const {
+  using enum series::Verdict;
+  if (entry.version < 3 || is_paused || periods.contains(label)) return kDone;
+  if (label.find("e\u0301") != std::string::npos) return kInvalidPeriod;
+  return restarts() && days_ahead(date_of_label(label), entry.wall_clock_s) > 366 ? kDateInFuture
+                                                                                  : kDone;
+}
+
+void OneSeriesModel::note_printed(const std::string& text) {
+  if (is_format_unused_ && read_as(definition.format, text)) is_format_unused_ = false;
+}
+
 /// Requires that the line has the next number of its period.
 void OneSeriesModel::append(const Document& line, const series::Batch& entry, bool is_take) {
   note_restart(line.period);
   periods.try_emplace(line.period, Period{*line.number}).first->second.lines.push_back(line);
   note_last(line.period, entry, is_take);
+  note_printed(line.text);
 }
 
 /// Call this before a period gets a number. Once the counter has restarted, it no longer matters
@@ -225,8 +269,11 @@ series::Outcome OneSeriesModel::change(const series::Void& request, const series
   using enum series::Verdict;
   const series::Stamp stamp{entry.wall_clock_s, request.user};
   const Document* known = document_of(request.reference);
-  if (known != nullptr && is_closed(known->period)) return {why_closed()};
-  if (known == nullptr) {
+  if (known != nullptr) {
+    if (is_closed(known->period)) return {why_closed()};
+    if (is_closed(known->date)) return {kDateClosed};
+    if (entry.version >= 3 && is_paused) return {kPaused};
+  } else {
     if (entry.version >= 2 && is_text_of_number(request.reference)) return {kNumberAsReference};
     if (is_paused) return {kPaused};
     early_voids.push_back({.reference = request.reference, .recorded = stamp});
@@ -282,6 +329,22 @@ series::Outcome OneSeriesModel::change(const series::Close& request, const serie
   series::Outcome outcome{.verdict = is_repeated ? kRepeated : kDone, .series = {summary()}};
   if (request.last) outcome.periods = {shown(label)};
   return outcome;
+}
+
+series::Outcome OneSeriesModel::change(const series::CloseUntil& request,
+                                       const series::Batch& entry) {
+  using enum series::Verdict;
+  if (is_closed(request.date)) return {.verdict = kRepeated, .series = {summary()}};
+  if (closed_) return {kSeriesClosed};
+  if (is_paused) return {kPaused};
+  // A day begins first at UTC+14.
+  if (days_ahead(request.date, entry.wall_clock_s + 14UL * 3'600) > 0) return {kDateInFuture};
+  closed_until = request.date;
+  for (auto& [label, period] : periods) {
+    if (is_closed(label) && !period.closed)
+      period.closed = series::Stamp{entry.wall_clock_s, request.user};
+  }
+  return {.series = {summary()}};
 }
 
 series::Outcome OneSeriesModel::change(const series::SetOperatorPause& request,

@@ -43,12 +43,15 @@ class OneSeriesModel {
   std::optional<series::Outcome> decided(const series::Reformat& request) const;
   /// Returns true if the service may refuse the format although no text would be printed twice.
   bool may_refuse(const series::Reformat& request) const;
+  /// Returns true if the service may forget the current format to make way for the new one.
+  bool may_drop_format(const series::Reformat& request) const;
   /// Gives a new series its definition.
   series::Outcome create(const series::Declare& request);
 
   /// Applies a request of the entry. Requires that it is not decided(), and that its period fits.
   series::Outcome change(const series::Declare& request, const series::Batch& entry);
-  series::Outcome change(const series::Reformat& request, const series::Batch& entry);
+  series::Outcome change(const series::Reformat& request, const series::Batch& entry,
+                         bool drops_format = false);
   series::Outcome change(const series::Take& take, const series::Batch& entry);
   series::Outcome change(const series::Void& request, const series::Batch& entry);
   series::Outcome change(const series::VoidNumber& request, const series::Batch& entry);
@@ -58,6 +61,7 @@ class OneSeriesModel {
   series::Outcome change(const series::LegacyInsert& request, const series::Batch& entry);
   series::Outcome change(const series::Insert& request, const series::Batch& entry);
   series::Outcome change(const series::Close& request, const series::Batch& entry);
+  series::Outcome change(const series::CloseUntil& request, const series::Batch& entry);
   series::Outcome change(const series::SetOperatorPause& request, const series::Batch& entry);
   series::Outcome change(const series::EndRecoveryPause& request, const series::Batch& entry);
 
@@ -71,6 +75,7 @@ class OneSeriesModel {
   bool has_issued() const { return !summary().counts.is_empty(); }
   bool has_closed() const;
   bool is_closed(const std::string& period) const;
+  bool is_closed(series::Date date) const { return date.is_set() && date <= closed_until; }
   series::Verdict why_closed() const {
     return closed_ ? series::Verdict::kSeriesClosed : series::Verdict::kPeriodClosed;
   }
@@ -91,6 +96,7 @@ class OneSeriesModel {
   bool is_paused = false;
   /// The time of the last BeginRecoveryPause.
   std::uint64_t paused_s = 0;
+  series::Date closed_until;
   /// Has only periods with a number.
   std::map<std::string, Period> periods;
   /// References that were voided before they had a number.
@@ -100,6 +106,14 @@ class OneSeriesModel {
   series::Summary summary_with_last_of(const std::string& period) const;
   const series::Document* document_of(const std::string& reference) const;
   bool is_in_future(series::Date date, const series::Batch& entry) const;
+  bool has_reached(const std::string& text) const;
+  bool is_before_migration(const std::string& label) const;
+  series::Verdict judge_label(const std::string& label, const series::Batch& entry) const;
+  series::Verdict judge(const series::Continue& request, const series::Batch& entry,
+                        std::optional<std::uint64_t> instead_of) const;
+  bool is_printed_number(const series::Continue& request) const;
+  series::Document completed(series::Document known, const series::Document& imported) const;
+  void note_printed(const std::string& text);
   series::Period shown(const std::string& label) const;
   std::string print(NumberText values) const;
   std::optional<NumberText> read_as(const std::string& format, const std::string& text) const;
@@ -126,6 +140,9 @@ class OneSeriesModel {
   std::optional<std::uint64_t> highest_;
   /// The periods that were nearly full at their last number, since the counter last restarted.
   std::set<std::string> watched_periods_;
+  /// The periods that were continued with 0. Requires at most series::kContinuedEmptyMax.
+  std::set<std::string> empty_periods_;
+  bool is_format_unused_ = false;
   std::optional<series::Stamp> closed_;
   bool is_paused_by_operator_ = false;
 };

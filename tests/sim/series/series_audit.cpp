@@ -14,7 +14,7 @@ namespace {
 /// Returns true if a member may send the request again after a lost reply.
 bool is_repeatable(const series::Request& request) {
   return series::is_one_of<series::Take, series::Void, series::VoidNumber, series::Insert,
-                           series::Close>(request);
+                           series::Close, series::CloseUntil>(request);
 }
 
 }  // namespace
@@ -60,6 +60,9 @@ void SeriesAudit::check_promises(const series::Request& request, const series::O
   const std::string name = series::series_of(request);
   const auto* close = std::get_if<series::Close>(&request);
   if (close != nullptr && !outcome.is_refused()) closed_periods_.emplace(name, close->period);
+  const auto* books = std::get_if<series::CloseUntil>(&request);
+  series::Date& closed_until = closed_until_[name];
+  if (books != nullptr && !outcome.is_refused()) closed_until = std::max(closed_until, books->date);
   if (outcome.documents.empty() || !outcome.documents.front().number) return;
   const series::Document& line = outcome.documents.front();
   const auto stays = [&name](auto& values, const std::string& key, const std::string& value) {
@@ -72,6 +75,8 @@ void SeriesAudit::check_promises(const series::Request& request, const series::O
   if (outcome.verdict != series::Verdict::kDone) return;
   require(!closed_periods_.contains({name, line.period}) && !closed_periods_.contains({name, ""}),
           "the closed period of ", line.text, " has changed");
+  require(!line.date.is_set() || line.date > closed_until, line.text,
+          " has changed, although its date is closed");
   if (series::is_one_of<series::Take>(request) &&
       model_.all().at(name).definition.has_ordered_dates) {
     require(std::exchange(latest_date_of_period_[{name, line.period}], line.date) <= line.date,
@@ -79,12 +84,17 @@ void SeriesAudit::check_promises(const series::Request& request, const series::O
   }
 }
 
-void SeriesAudit::answered(std::uint64_t id, const series::Answer& answer) {
+void SeriesAudit::answered(std::uint64_t id, const series::Answer& answer,
+                           raft::LogFormat newest_format) {
   const Open open = std::move(open_.extract(id).mapped());
   if (!open.bytes.empty()) settle_copies(open, answer);
   const auto* outcome = std::get_if<series::Outcome>(&answer);
   if (outcome == nullptr) return;
-  if (std::ranges::find(open.possible, comparable(*outcome)) == open.possible.end()) {
+  const auto as_known = [newest_format](series::Outcome each) {
+    if (newest_format < raft::kNamedRefusalsSince) each.verdict = general(each.verdict);
+    return comparable(std::move(each));
+  };
+  if (std::ranges::find(open.possible, as_known(*outcome), as_known) == open.possible.end()) {
     fail(text_of(open.request), " is answered with ", text_of(*outcome), ", but the log has ",
          open.possible.empty() ? "no such request" : text_of(open.possible.back()));
   }

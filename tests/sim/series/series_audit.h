@@ -26,7 +26,9 @@ class SeriesAudit {
   /// `outcomes` come from the real state machine.
   void committed(raft::Index index, const series::Batch& batch,
                  const std::vector<series::Outcome>& outcomes);
-  void answered(std::uint64_t id, const series::Answer& answer);
+  /// `newest_format` stands for the release of the member that was asked.
+  void answered(std::uint64_t id, const series::Answer& answer,
+                raft::LogFormat newest_format = raft::kNewestLogFormat);
 
   const SeriesModel& model() const { return model_; }
   /// Returns the model as it was after the entry with this index.
@@ -70,6 +72,7 @@ class SeriesAudit {
   std::map<std::string, Copies> copies_;
   std::set<InSeries> told_;
   std::set<InSeries> closed_periods_;
+  std::map<std::string, series::Date> closed_until_;
   std::map<InSeries, std::string> reference_of_text_;
   std::map<InSeries, std::string> fingerprint_of_reference_;
   std::map<InSeries, series::Date> latest_date_of_period_;

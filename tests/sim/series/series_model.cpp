@@ -13,13 +13,13 @@ std::vector<series::Outcome> SeriesModel::apply(const series::Batch& entry,
   std::vector<series::Outcome> outcomes;
   outcomes.reserve(entry.requests.size());
   for (const series::Request& request : entry.requests) {
-    outcomes.push_back(change(request, entry, actual.at(outcomes.size()).verdict));
+    outcomes.push_back(change(request, entry, actual.at(outcomes.size())));
   }
   return outcomes;
 }
 
 series::Outcome SeriesModel::change(const series::Request& request, const series::Batch& entry,
-                                    series::Verdict actual) {
+                                    const series::Outcome& actual) {
   using enum series::Verdict;
   if (auto outcome = read(request)) return *std::move(outcome);
   const auto* declare = std::get_if<series::Declare>(&request);
@@ -37,7 +37,10 @@ series::Outcome SeriesModel::change(const series::Request& request, const series
       if (!series_.contains(typed.series)) return {kNoSeries};
       OneSeriesModel& one = series_.at(typed.series);
       if constexpr (std::is_same_v<Typed, series::Reformat>) {
-        if (actual == kUnfitFormat && one.may_refuse(typed)) return {kUnfitFormat};
+        if (actual.verdict == kUnfitFormat && one.may_refuse(typed)) return {kUnfitFormat};
+        const bool has_dropped =
+            actual.verdict == kDone && actual.series.at(0).earlier == one.earlier;
+        if (has_dropped && one.may_drop_format(typed)) return one.change(typed, entry, true);
       }
       constexpr bool kMayLackPeriod =
           std::is_same_v<Typed, series::Take> || std::is_same_v<Typed, series::Close>;

@@ -20,7 +20,8 @@ namespace ticketd::sim {
 class SeriesModel {
  public:
   /// Applies a log entry by the rules of its version. Returns an outcome for each request.
-  /// `actual` has the service's outcomes. They only decide OneSeriesModel::may_refuse().
+  /// `actual` has the service's outcomes. They only decide OneSeriesModel::may_refuse() and
+  /// may_drop_format().
   std::vector<series::Outcome> apply(const series::Batch& entry,
                                      const std::vector<series::Outcome>& actual);
   /// Returns the outcome of a read, or of a change that earlier requests have decided. Returns
@@ -33,7 +34,7 @@ class SeriesModel {
 
  private:
   series::Outcome change(const series::Request& request, const series::Batch& entry,
-                         series::Verdict actual);
+                         const series::Outcome& actual);
   series::Outcome create(const series::Declare& request);
   series::Outcome remove(const std::string& name);
   series::Outcome set_all_paused(bool is_paused);

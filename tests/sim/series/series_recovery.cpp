@@ -53,10 +53,10 @@ class RecoveredSeries {
     const OneSeriesModel kept =
         kept_.all().contains(name) ? kept_.all().at(name) : OneSeriesModel{};
     check_kept(name, kept);
-    repeat_definitions(latest, kept.earlier.size());
+    repeat_definitions(latest, kept);
     std::vector<series::Insert> lists;
     for (const auto& [label, period] : latest.periods) {
-      if (period.before) accept(series::Continue{name, label, *period.before->number});
+      repeat_migration(latest, kept, label);
       if (latest.is_closed(label)) {
         if (!kept.is_closed(label)) repeat_closing(name, label, period);
         continue;
@@ -67,10 +67,13 @@ class RecoveredSeries {
     expect(series::Void{name, "new", "abandoned"}, kPaused);
     expect(series::EndRecoveryPause{name}, kDone);
     accept(series::SetOperatorPause{name, false});
+    if (latest.closed_until.is_set() && !latest.is_closed(""))
+      accept(series::CloseUntil{name, latest.closed_until});
     for (const series::Insert& list : lists) check_resumed(list, latest);
     for (const auto& [label, period] : latest.periods) {
       if (!latest.is_closed(label)) continue;
-      expect(new_take(latest, label), label.empty() ? kSeriesClosed : kPeriodClosed);
+      const series::Take late = new_take(latest, label);
+      expect(late, latest.is_closed(late.date) ? kDateClosed : latest.why_closed());
       check_register(latest, label);
     }
   }
@@ -118,17 +121,33 @@ class RecoveredSeries {
     verify(found.documents == expected.read(read).documents, read, found, "the old register");
   }
 
-  /// `kept` is the number of new formats that have survived.
-  void repeat_definitions(const OneSeriesModel& latest, std::size_t kept) {
+  void repeat_definitions(const OneSeriesModel& latest, const OneSeriesModel& kept) {
     std::vector<series::Definition> all = latest.earlier;
     all.push_back(latest.definition);
-    accept(series::Declare{.series = latest.name,
-                           .definition = all.at(kept),
-                           .names_restart = latest.restarts(),
-                           .names_dates = true});
-    for (std::size_t i = kept + 1; i < all.size(); ++i) {
-      accept(series::Reformat{latest.name, all[i].format, all[i].max});
+    std::size_t i = kept.earlier.size();
+    const bool was_dropped = i > 0 && (all.at(i).format != kept.definition.format ||
+                                       all.at(i).max < kept.definition.max);
+    if (!was_dropped) {
+      accept(series::Declare{.series = latest.name,
+                             .definition = all.at(i++),
+                             .names_restart = latest.restarts(),
+                             .names_dates = true});
     }
+    for (; i < all.size(); ++i) accept(series::Reformat{latest.name, all[i].format, all[i].max});
+  }
+
+  /// Continues the period or imports into it, so that its lines begin where they did.
+  void repeat_migration(const OneSeriesModel& latest, const OneSeriesModel& kept,
+                        const std::string& label) {
+    const OneSeriesModel::Period& period = latest.periods.at(label);
+    const std::uint64_t first =
+        kept.periods.contains(label) ? kept.periods.at(label).first : latest.definition.start;
+    if (period.first < first) {
+      std::vector<series::Document> lines = period.lines;
+      lines.resize(first - period.first);
+      accept(series::Insert{latest.name, label, series::Source::kImport, lines});
+    }
+    if (period.before) accept(series::Continue{latest.name, label, period.first - 1});
   }
 
   /// Does what `ticketd series close` does with the saved register.
@@ -146,8 +165,14 @@ class RecoveredSeries {
     for (const auto& [label, period] : kept.periods) {
       check_register(kept, label);
       for (const series::Document& line : period.lines) {
+        if (line.reference.empty()) continue;
         expect_number(take_of(kept, line), line.state == series::State::kVoid ? kVoid : kRepeated,
                       *line.number);
+      }
+      const series::Document& last = period.last();
+      if (last.state == series::State::kIssued && !kept.is_closed(label) &&
+          !kept.is_closed(last.date)) {
+        expect(series::VoidNumber{name, last.text, "too early"}, kPaused);
       }
     }
     for (const series::Document& document : kept.early_voids) {
@@ -174,7 +199,8 @@ class RecoveredSeries {
     using enum series::Verdict;
     const OneSeriesModel::Period& period = latest.periods.at(list.period);
     const auto kept = kept_.all().find(list.series);
-    std::uint64_t next = period.first + list.documents.size();
+    std::uint64_t next =
+        std::max<std::uint64_t>(period.first + list.documents.size(), latest.definition.start);
     if (kept != kept_.all().end()) next = std::max(next, kept->second.next(list.period));
 
     const series::Numbers read{list.series, list.period, period.first, period.lines.size() + 1};
@@ -190,7 +216,13 @@ class RecoveredSeries {
       expect_number(take_of(latest, used), line.state == series::State::kVoid ? kVoid : kRepeated,
                     used.number.value());
     }
-    if (next <= latest.definition.max) expect_number(new_take(latest, list.period), kDone, next);
+    series::Take take = new_take(latest, list.period);
+    take.highest = latest.text_for(list.period, next);
+    expect(take, kRegisterBehind);
+    take.highest = list.documents.empty() ? "" : list.documents.back().text;
+    // A period that has lost all its numbers may be older than a continued one.
+    if (next == latest.definition.start) accept(series::Continue{list.series, list.period, 0});
+    if (next <= latest.definition.max) expect_number(take, kDone, next);
   }
 
   services::StateStore& state_;

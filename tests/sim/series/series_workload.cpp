@@ -55,11 +55,15 @@ class SeriesRequests {
     if (random_.chance(1, 32)) return draw_for_spare(user);
     if (random_.chance(1, 32)) return series::List{"s", random_.chance(1, 2) ? name : "", limit()};
     const std::uint64_t kind = random_.below(100);
-    if (kind < 35) return take(add_reference(index), user);
+    if (kind < 35) {
+      series::Take fresh = take(add_reference(index), user);
+      if (one != nullptr && random_.chance(1, 3)) fresh.highest = highest(*one);
+      return fresh;
+    }
     if (kind < 39) return series::Void{name, reference(add_reference(index)), "never placed", user};
     if (kind < 44) {
-      const std::uint64_t last = start_of(index) - 1 + random_.below(8);
-      return series::Continue{name, period(index, 1), last, user};
+      const std::uint64_t last = random_.chance(1, 8) ? 0 : start_of(index) - 1 + random_.below(8);
+      return series::Continue{name, period(index, random_.below(3)), last, user};
     }
     if (kind < 52) {
       return series::Numbers{name, period(index), random_.below(start_of(index) + 20), limit()};
@@ -104,12 +108,34 @@ class SeriesRequests {
     return {name_of(index), reference(id), label, user, day, fingerprint(id)};
   }
 
+  /// Returns the last number, or sometimes the next one, which a concurrent take may yet reach.
+  std::string highest(const OneSeriesModel& one) {
+    const series::Summary now = one.summary();
+    return random_.chance(3, 4) ? now.last_text
+                                : one.text_for(now.last_period, one.next(now.last_period));
+  }
+
+  /// Imports a document at either end of the period, or gives an imported one its date.
+  series::Insert draw_import(const OneSeriesModel& one, const std::string& label,
+                             const std::string& user) {
+    const OneSeriesModel::Period& numbers = one.periods.at(label);
+    const std::uint64_t number =
+        numbers.first > 0 && random_.chance(1, 2) ? numbers.first - 1 : numbers.next();
+    series::Document line{
+        .reference = "old-" + user, .number = number, .text = one.text_for(label, number)};
+    if (numbers.last().is_imported && random_.chance(1, 2)) {
+      line = numbers.last();
+      line.date = date();
+    }
+    return {one.name, label, series::Source::kImport, {line}, user};
+  }
+
   /// Returns a request that refers to the numbers that the series has.
   series::Request draw_for_numbers(const OneSeriesModel& one, std::uint64_t index,
                                    const std::string& user) {
     const auto skipped = static_cast<std::ptrdiff_t>(random_.below(one.periods.size()));
     const auto& [label, numbers] = *std::next(one.periods.begin(), skipped);
-    const std::uint64_t kind = random_.below(8);
+    const std::uint64_t kind = random_.below(10);
     if (kind < 2) {
       // The prefix 1 can make the texts of two formats collide.
       const std::string prefix = std::array{"", "1", "A", "B"}.at(random_.below(4));
@@ -119,13 +145,15 @@ class SeriesRequests {
     if (kind < 4 && (label != one.periods.rbegin()->first || random_.chance(1, 8))) {
       return series::Close{one.name, label, numbers.next() - 1, user};
     }
-    if (numbers.lines.empty()) return series::FindNumber{one.name, numbers.last().text};
-    if (kind == 4) {
-      const series::Document imported{.reference = "old-" + user,
-                                      .number = numbers.next(),
-                                      .text = one.text_for(label, numbers.next())};
-      return series::Insert{one.name, label, series::Source::kImport, {imported}, user};
+    if (kind == 4 || kind == 8) return draw_import(one, label, user);
+    if (kind == 9) {
+      // The 28th stays open for the check of a recovery.
+      const series::Date day = date_of_request(count_ + random_.below(kRequestsPerPeriod));
+      if (day.day() < 28) return series::CloseUntil{one.name, day, user};
     }
+    if (numbers.lines.empty()) return series::FindNumber{one.name, numbers.last().text};
+    if (kind == 6 && numbers.last().is_imported)
+      return series::Continue{one.name, label, numbers.next() + 1, user};
     const std::string& text = numbers.lines[random_.below(numbers.lines.size())].text;
     if (kind == 5) return series::FindNumber{one.name, text};
     return series::VoidNumber{one.name, text, "entered twice", user};
@@ -190,16 +218,19 @@ class SeriesRequests {
   /// Returns the date that the requests have reached, or sometimes one from a while ago.
   series::Date date(std::uint64_t months_ahead = 0) {
     const std::uint64_t back = random_.chance(1, 8) ? random_.below(kRequestsPerPeriod) : 0;
-    const std::uint64_t at = count_ + (1 + months_ahead) * kRequestsPerPeriod - back;
+    return date_of_request(count_ + (1 + months_ahead) * kRequestsPerPeriod - back);
+  }
+  static series::Date date_of_request(std::uint64_t at) {
     const auto months = static_cast<unsigned>(at / kRequestsPerPeriod);
     const auto day = static_cast<unsigned>(at % kRequestsPerPeriod * 28 / kRequestsPerPeriod);
     return series::Date::of(2026 + months / 12, 1 + months % 12, 1 + day);
   }
   /// Returns the current or the previous month, plus `ahead`. A few requests lack the period that
-  /// their series needs, or have one that it does not allow.
+  /// their series needs, or have one that it does not allow, or that is not in NFC.
   std::string period(std::uint64_t index, std::uint64_t ahead = 0) {
     if ((kind_of(index) != Kind::kPlain) == random_.chance(1, 32)) return "";
-    return label_of(date(ahead), series::Restart::kMonthly);
+    return label_of(date(ahead), series::Restart::kMonthly) +
+           (random_.chance(1, 64) ? "e\u0301" : "");
   }
   std::uint64_t limit() { return log_uniform(random_, 1, 64); }
 
@@ -262,6 +293,7 @@ class SeriesWorkload final : public Workload {
     for (const auto& [name, one] : audit_.model().all()) {
       for (const auto& [label, period] : one.periods) {
         for (const series::Document& line : period.lines) {
+          if (line.state == series::State::kGap) continue;
           ++(line.state == series::State::kVoid ? voids : issued);
           imported += line.is_imported ? 1 : 0;
         }
@@ -386,7 +418,7 @@ class SeriesWorkload final : public Workload {
       service.ask(requests.front(),
                   [reply](series::Answer one) { reply(Answers{std::move(one)}); });
     };
-    const auto answered = [=, this, &process,
+    const auto answered = [=, this, &process, release = process.newest_format(),
                            sent = simulation_.events.now()](const services::Answer<Answers>& all) {
       const auto* answers = std::get_if<Answers>(&all);
       for (std::size_t i = 0; i < requests.size(); ++i) {
@@ -394,7 +426,7 @@ class SeriesWorkload final : public Workload {
             answers != nullptr ? answers->at(i) : series::Answer(std::get<services::Unknown>(all));
         simulation_.refusals.check_part(process, sim::text_of(requests[i]), {needs[i]}, sent,
                                         response_of(answer));
-        audit_.answered(ids[i], answer);
+        audit_.answered(ids[i], answer, release);
         count(requests[i], answer);
         if (i + 1 == requests.size()) done(response_of(answer));
       }
