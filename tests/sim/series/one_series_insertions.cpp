@@ -177,6 +177,8 @@ series::Outcome OneSeriesModel::change(const series::Insert& request, const seri
       return {};
     }
     line.period = label;
+    // The date replaces any question marks.
+    if (line.date.is_set()) line.text = print({meant->format, label, meant->number, line.date});
     if (meant->date.is_complete()) line.date = meant->date;
     if (request.source != series::Source::kRegister) {
       line.recorded = {entry.wall_clock_s, request.user};
