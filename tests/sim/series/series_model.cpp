@@ -39,7 +39,7 @@ series::Outcome SeriesModel::change(const series::Request& request, const series
       if constexpr (std::is_same_v<Typed, series::Reformat>) {
         if (actual.verdict == kUnfitFormat && one.may_refuse(typed)) return {kUnfitFormat};
         const bool has_dropped =
-            actual.verdict == kDone && actual.series.at(0).earlier == one.earlier;
+            !actual.series.empty() && actual.series.front().earlier == one.earlier;
         if (has_dropped && one.may_drop_format(typed)) return one.change(typed, entry, true);
       }
       constexpr bool kMayLackPeriod =

@@ -92,6 +92,12 @@ TEST_CASE_FIXTURE(SeriesHistory, "the audit names the promise that an outcome br
     run(series::Close{"invoices", "", 1});
     CHECK_THROWS_WITH(forge(take_for("b"), issued("b", 2)), "the closed period of 2 has changed");
   }
+  SUBCASE("a number with a closed date") {
+    series::Outcome late = issued("b", 2);
+    late.documents.at(0).date = series::Date::of(1969, 12, 31);
+    run(series::CloseUntil{"invoices", late.documents.at(0).date});
+    CHECK_THROWS_WITH(forge(take_for("b"), late), "2 has changed, although its date is closed");
+  }
   SUBCASE("a date out of order") {
     run(series::Declare{
         .series = "credits", .definition = {.has_ordered_dates = true}, .names_dates = true});
@@ -103,7 +109,7 @@ TEST_CASE_FIXTURE(SeriesHistory, "the audit names the promise that an outcome br
 
 TEST_CASE_FIXTURE(SeriesHistory,
                   "a harmless new format must be accepted, and a colliding one not") {
-  const series::Outcome refusal{series::Verdict::kConflict};
+  const series::Outcome refusal{series::Verdict::kUnfitFormat};
   SUBCASE("another width") {
     CHECK_THROWS_AS(forge(series::Reformat{"invoices", "{number:5}"}, refusal), Violation);
   }
