@@ -6,6 +6,8 @@
 
 #include "base/text/ascii.h"
 #include "base/text/text_file.h"
+#include "base/utf8.h"
+#include "net/access/file.h"
 
 namespace ticketd::cli {
 namespace {
@@ -162,6 +164,17 @@ std::string_view without_padding(std::string_view text) {
     }
   }
   return text;
+}
+
+std::string as_utf8(std::string_view text) {
+  if (is_utf8(text)) return std::string(text);
+  std::string converted;
+  for (const char each : text) {
+    const auto byte = static_cast<unsigned char>(each);
+    if (byte >= 0x80) converted += static_cast<char>(0xc0 | byte >> 6);
+    converted += static_cast<char>(byte >= 0x80 ? byte & 0xbf : byte);
+  }
+  return converted;
 }
 
 bool has_digit(std::string_view text) {

@@ -243,6 +243,7 @@ the document as its reference: the ids of rows repeat in another service, and af
   check --all FILE       the same for all series
   reformat NAME          print the next numbers in a new --format
   close NAME             make a --period or the whole series final, and print its SHA-256
+  close NAME --until DAY close the books: no more takes or voids with a date up to that day
   close NAME FILE        after a recovery: restore a closed period from its CSV, and close it again
   pause NAME             stop new numbers
   resume NAME            end such a pause
@@ -254,8 +255,9 @@ the document as its reference: the ids of rows repeat in another service, and af
 
 FILE is your application's list of documents, such as a CSV file. Its header names the columns
 reference and number, and optionally state (issued, void or draft), reason, date, fingerprint and
-series. Use - for standard input. Before you export it for `resume`, let the application store every
-number that it has received.
+series. For any other export, the command shows the columns and the options that name them. Use -
+for standard input. Before you export FILE for `resume`, let the application store every number that
+it has received.
 
   ticketd series create invoices --format 'INV-{year}-{number:5}'
   ticketd series take invoices 6f1c2a7e-5b0d-4c3e-9a41-2d8e7f60b1c9 --date 2026-03-31

@@ -49,6 +49,8 @@ inline constexpr load::Nanos kDay = 86'400 * load::kSecond;
 /// For options whose text the command parses itself.
 inline constexpr Accepted kNoField;
 inline constexpr Accepted kSeriesNumber{.most = series::kNumberMax};
+inline constexpr Accepted kManyTexts{.repeats = true};
+inline constexpr Accepted kDateSpellings{.choices = "dmy mdy ymd"};
 inline constexpr Accepted kRestarts{.choices = "never yearly monthly daily"};
 inline constexpr Accepted kDateOrders{.choices = "any ordered"};
 inline constexpr Accepted kSeparators{.choices = "comma semicolon"};
@@ -264,12 +266,16 @@ inline constexpr OptionRow kOptions[] = {
     {kOfSeries, "date", 0, "YYYY-MM-DD", nullptr, kNoField, "take: the date of the document"},
     {kOfSeries, "fingerprint", 0, "TEXT", nullptr, kNoField,
      "take, void: what tells this document from another one, such as its SHA-256"},
+    {kOfSeries, "highest", 0, "TEXT", nullptr, kNoField,
+     "take: the newest number that you have stored; fail if the series has not reached it"},
     {kOfSeries, "period", 0, "LABEL", nullptr, kNoField,
      "take: the period, such as 2026, if the format has {period}. continue, close, list, check: "
      "only "
      "this period"},
     {kOfSeries, "last", 0, "N", nullptr, kSeriesNumber,
      "close: the last number of the period, as your application knows it"},
+    {kOfSeries, "until", 0, "YYYY-MM-DD", nullptr, kNoField,
+     "close: close the books up to and including this day"},
     {kOfSeries, "instead_of", 0, "N", nullptr, kSeriesNumber,
      "continue: correct this mistyped number, in a period that has issued nothing"},
     {kOfSeries, "reason", 0, "TEXT", nullptr, kNoField, "void: the reason, for the register"},
@@ -281,6 +287,15 @@ inline constexpr OptionRow kOptions[] = {
     {kOfSeries, "ignore_last", 0, "TIME", "10m", kNoField,
      "check: ignore numbers that were issued or voided this recently, because the application may "
      "not have stored that yet"},
+    {kOfSeries, "column", 0, "ROLE=TITLE", nullptr, kManyTexts,
+     "import, check, resume: the column of FILE that has the number, reference, date, state, "
+     "reason, fingerprint, series or period; may be repeated"},
+    {kOfSeries, "void", 0, "WORD", nullptr, kManyTexts,
+     "import, check, resume: a state in FILE that means void; may be repeated"},
+    {kOfSeries, "draft", 0, "WORD", nullptr, kManyTexts,
+     "import, check, resume: a state in FILE that means draft; may be repeated"},
+    {kOfSeries, "date_order", 0, "ORDER", nullptr, kDateSpellings,
+     "import, check, resume: dmy, mdy or ymd, if the dates in FILE do not show their order"},
     {kOfSeries, "all", 0, nullptr, nullptr, kNoField,
      "check, resume: all series, with a FILE that has the column series. resume ends the pause of "
      "future series too"},

@@ -12,6 +12,7 @@
 #include "base/result.h"
 #include "cli/copy/options.h"
 #include "cli/load/options.h"
+#include "cli/options/list_options.h"
 #include "cli/options/log_options.h"
 #include "cli/options/suggested_commands.h"
 #include "raft/types.h"
@@ -161,6 +162,9 @@ struct SeriesCommand {
   std::optional<series::Request> request{};
   /// The list for `check`, `resume` and `import`, or the CSV for `close`. "-" means standard input.
   std::string file{};
+  ListOptions list{};
+  /// The LAST of `continue`, as typed. Only the series can tell the counter in a whole number.
+  std::string last{};
   std::chrono::seconds ignore_last{};
   bool nearly_full = false;
   bool json = false;

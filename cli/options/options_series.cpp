@@ -4,10 +4,15 @@
 #include <string_view>
 #include <utility>
 
+#include "base/text/escaped.h"
 #include "services/series/checks.h"
 
 namespace ticketd::cli {
 namespace {
+
+bool is_list_option(Option option) {
+  return option == "column" || option == "void" || option == "draft" || option == "date_order";
+}
 
 struct ActionRow {
   SeriesAction action;
@@ -20,7 +25,10 @@ struct ActionRow {
   /// True if the second argument is a FILE.
   bool takes_file = false;
 
-  bool takes(Option option) const { return std::ranges::count(options, option) > 0; }
+  bool reads_list() const { return takes_file && action != SeriesAction::kClose; }
+  bool takes(Option option) const {
+    return is_list_option(option) ? reads_list() : std::ranges::count(options, option) > 0;
+  }
 };
 
 const std::vector<ActionRow>& action_rows() {
@@ -29,8 +37,8 @@ const std::vector<ActionRow>& action_rows() {
   static const std::vector<ActionRow> kRows{
       {kCreate, "create", 1, 1, {"format", "start", "max", "restart", "dates", "output"},
        "NAME [--format FORMAT] [--start N] [--max N] [--restart WHEN] [--dates ordered]"},
-      {kTake, "take", 2, 2, {"date", "fingerprint", "period", "output"},
-       "NAME REFERENCE [--date YYYY-MM-DD] [--fingerprint TEXT] [--period LABEL]"},
+      {kTake, "take", 2, 2, {"date", "fingerprint", "period", "highest", "output"},
+       "NAME REFERENCE [--date YYYY-MM-DD] [--fingerprint TEXT] [--period LABEL] [--highest TEXT]"},
       {kGet, "get", 1, 2, {"number", "output"}, "NAME [REFERENCE | --number TEXT]"},
       {kVoid, "void", 2, 2, {"fingerprint", "number", "reason", "output"},
        "NAME (REFERENCE [--fingerprint TEXT] | --number TEXT) --reason TEXT"},
@@ -40,8 +48,9 @@ const std::vector<ActionRow>& action_rows() {
        "NAME FILE [--period LABEL] [--ignore-last TIME], or check --all FILE", true},
       {kReformat, "reformat", 1, 1, {"format", "max", "restart", "output"},
        "NAME --format FORMAT [--max N] [--restart never]"},
-      {kClose, "close", 1, 2, {"period", "last", "yes", "output"},
-       "NAME [FILE] [--period LABEL] [--last N] [--yes]", true},
+      {kClose, "close", 1, 2, {"period", "last", "until", "yes", "output"},
+       "NAME [FILE] [--period LABEL] [--last N] [--yes], or close NAME --until YYYY-MM-DD [--yes]",
+       true},
       {kPause, "pause", 1, 1, {"output"}, "NAME"},
       {kResume, "resume", 1, 2, {"all", "dry_run", "yes", "output"},
        "NAME [FILE] [--dry-run] [--yes], or resume --all [FILE] [--dry-run] [--yes]", true},
@@ -64,6 +73,7 @@ Result<ActionRow> action_in(const Given& given) {
                  "; use one of: " + row_of(CommandName::kSeries).actions};
   }
   const std::string usage = ": ticketd series " + word + " " + std::string(action->usage) +
+                            (action->reads_list() ? " [--column ROLE=TITLE]..." : "") +
                             (action->takes("output") ? " [--output json]" : "");
   std::size_t count = given.further.size();
   if (action->takes("all") && given.flag("all")) ++count;
@@ -115,6 +125,65 @@ series::Request void_request(Values& values) {
   return series::VoidNumber{words[0], values.text("number"), reason};
 }
 
+series::Request close_request(const SeriesCommand& command, Values& values) {
+  const Given& given = values.given;
+  const bool has_file = given.further.size() == 2;
+  const bool is_for_period = has_file || !command.period.empty();
+  if (given.has("until")) {
+    if (is_for_period || given.has("last"))
+      values.wrong("--until cannot be combined with FILE, --period or --last");
+    return series::CloseUntil{command.name,
+                              value_of(values, series::Date::parse(values.text("until")))};
+  }
+  if (is_for_period && !given.has("last"))
+    values.wrong("series close needs --last N, the last number of the period");
+  return series::Close{command.name, command.period, number_if_given(values, "last"), "", has_file};
+}
+
+/// Leaves out --yes, because the user has not seen what the suggested command would do.
+void remember_command(const Given& given, ListOptions& list) {
+  list.command_head = "ticketd series " + given.argument.value_or("");
+  for (const OptionRow& row : kOptions) {
+    if (is_list_option(row) || row == Option("yes") ||
+        given.origin(row).source != Origin::Source::kCommandLine)
+      continue;
+    for (const std::string& value : given.all(row)) {
+      list.command_tail += " " + spelled(row);
+      list.command_tail += row.value != nullptr ? " " + shell_quoted(value)
+                           : value == "no"      ? "=no"
+                                                : "";
+    }
+  }
+  const bool has_dash = std::ranges::any_of(given.further, [](const std::string& word) {
+    return word.size() > 1 && word.starts_with('-');
+  });
+  std::string& words = has_dash ? list.command_tail.append(" --") : list.command_head;
+  for (const std::string& word : given.further) words += " " + shell_quoted(word);
+}
+
+ListOptions list_options(Values& values) {
+  const Given& given = values.given;
+  ListOptions list{.void_words = given.all("void"), .draft_words = given.all("draft")};
+  if (given.has("date_order"))
+    list.date_order = static_cast<DateOrder>(values.choice("date_order"));
+  for (const std::string& column : given.all("column")) {
+    const std::string name = column.substr(0, column.find('='));
+    const auto* role = std::ranges::find(kColumnRoles, name);
+    if (role == kColumnRoles.end() || name.size() + 1 >= column.size()) {
+      values.wrong(
+          "--column: write ROLE=TITLE, not " + in_quotes(column) +
+          ". The roles are number, reference, date, state, reason, fingerprint, series and period");
+    } else if (!list.titles
+                    .emplace(static_cast<ColumnRole>(role - kColumnRoles.begin()),
+                             column.substr(name.size() + 1))
+                    .second) {
+      values.wrong("--column " + name + " is given more than once");
+    }
+  }
+  remember_command(given, list);
+  return list;
+}
+
 std::optional<series::Request> request_for(const SeriesCommand& command, Values& values) {
   const Given& given = values.given;
   const std::vector<std::string>& words = given.further;
@@ -129,6 +198,7 @@ std::optional<series::Request> request_for(const SeriesCommand& command, Values&
       series::Take take{.series = name, .reference = words[1], .period = period};
       if (given.has("date")) take.date = value_of(values, series::Date::parse(values.text("date")));
       take.fingerprint = fingerprint_in(values);
+      take.highest = values.text("highest");
       return take;
     }
     case SeriesAction::kGet:
@@ -138,14 +208,14 @@ std::optional<series::Request> request_for(const SeriesCommand& command, Values&
     case SeriesAction::kVoid:
       return void_request(values);
     case SeriesAction::kClose:
-      if (!given.has("last") && (!period.empty() || words.size() == 2))
-        values.wrong("series close needs --last N, the last number of the period");
-      return series::Close{name, period, number_if_given(values, "last"), "", words.size() == 2};
+      return close_request(command, values);
     case SeriesAction::kPause:
       return series::SetOperatorPause{name, true};
     case SeriesAction::kContinue: {
       const auto last = parse_number(words[1], 0, series::kNumberMax);
-      if (!last) values.wrong("series continue: LAST " + last.error().message);
+      const bool may_be_text = words[1].find_first_of("0123456789") != std::string::npos &&
+                               words[1].find_first_not_of("0123456789") != std::string::npos;
+      if (!last && !may_be_text) values.wrong("series continue: LAST " + last.error().message);
       if (!given.has("instead_of")) return series::Continue{name, period, last ? *last : 0};
       return series::Correct{name, period, last ? *last : 0, values.number("instead_of")};
     }
@@ -183,6 +253,8 @@ SeriesCommand series_command(Values& values, Target target) {
     command.file = given.further.back();
     if (command.file.empty()) values.wrong("FILE is empty: give the name of a file");
   }
+  if (row->reads_list()) command.list = list_options(values);
+  if (command.action == SeriesAction::kContinue) command.last = given.further.back();
   command.ignore_last = std::chrono::seconds(values.number("ignore_last"));
   command.json = values.is_json();
   command.dry_run = given.flag("dry_run");

@@ -54,7 +54,12 @@ class SeriesCheck {
     const series::Numbering& numbering = rules_.numberings.at(name);
     const std::string prefix = rules_.is_for_all ? escaped(name) + ": " : "";
     if (began_s_ == 0) began_s_ = shown->now_s;
+    std::set<std::string> late;
     RegisterComparison comparison(list.documents, numbering, [&](const Difference& found) {
+      if (is_late_cancellation(found, *shown)) {
+        late.insert(found.document->text);
+        return;
+      }
       const bool is_ignored = is_too_recent(found);
       ++(is_ignored ? ignored_ : found_);
       if (is_ignored) return;
@@ -71,6 +76,7 @@ class SeriesCheck {
     });
     if (!read) return read;
     comparison.finish();
+    if (!late.empty()) print_note(prefix + late_cancellations_text(late));
     listed_ += list.documents.size();
     from_before_ += comparison.from_before();
     unlisted_voids_ += comparison.unlisted_voids();
@@ -103,7 +109,8 @@ class SeriesCheck {
 
   const SeriesCommand& command_;
   SeriesClient& client_;
-  ListRules rules_{.is_for_all = command_.name.empty(), .period = command_.period};
+  ListRules rules_{
+      .is_for_all = command_.name.empty(), .period = command_.period, .options = command_.list};
   const std::uint64_t ignored_s_ = static_cast<std::uint64_t>(command_.ignore_last.count());
   /// The leader's clock at the first request, and at the last page.
   std::uint64_t began_s_ = 0;

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/digest.h"
+#include "base/text/escaped.h"
 #include "base/text/json.h"
 #include "base/text/text_file.h"
 #include "cli/console.h"
@@ -128,7 +129,7 @@ class Restoration {
       if (!fits) return Error{line.text + fits.error().message};
     }
     const series::Document& first = lines_.front();
-    if (first.state == series::State::kBefore || first.number == summary_.definition.start)
+    if (first.state == series::State::kBefore || first.number <= summary_.definition.start)
       return {};
     return Error{"the file begins at " + first.text + ", but the series has the start " +
                  std::to_string(summary_.definition.start)};
@@ -174,9 +175,10 @@ class Restoration {
       return sender.flush();
     };
     const auto begin = lines_.begin() + (has_before ? 1 : 0);
-    const auto above_before = std::partition_point(
-        begin, lines_.end(),
-        [this](const series::Document& line) { return line.number <= before_; });
+    const auto above_before =
+        std::partition_point(begin, lines_.end(), [this](const series::Document& line) {
+          return line.number <= before_ || line.number < summary_.definition.start;
+        });
     Status sent = send(std::ranges::subrange(begin, above_before) | std::views::reverse);
     if (sent) sent = send(std::ranges::subrange(above_before, lines_.end()));
     return sent ? send(std::ranges::subrange(lines_.begin(), begin)) : sent;
@@ -201,13 +203,13 @@ class Restoration {
   std::optional<std::uint64_t> before_;
 };
 
-int print_digests(const SeriesCommand& command, SeriesClient& client) {
+/// `shown` has the closed periods.
+int print_digests(const SeriesCommand& command, SeriesClient& client,
+                  const Result<series::Outcome>& shown) {
   const auto unread = [](const Error& error) {
     return fail("it is closed, but its register could not be read: " + error.message +
                 ". Run the same command again");
   };
-  const auto& close = std::get<series::Close>(*command.request);
-  const Result<series::Outcome> shown = show_closed(client, close);
   if (!shown) return unread(shown.error());
   const series::Summary& summary = shown->series.front();
   Json periods = Json::array();
@@ -220,13 +222,44 @@ int print_digests(const SeriesCommand& command, SeriesClient& client) {
     periods.push_back(json);
     text += closing_text(summary, &period) + ". SHA-256 of its register: " + *digest + "\n";
   }
-  if (!close.last) text += closing_text(summary, nullptr) + "\n";
-  return print(command.json ? Json{{"periods", periods}}.text() + "\n" : text);
+  Json json{{"periods", periods}};
+  if (const auto* books = std::get_if<series::CloseUntil>(&*command.request)) {
+    json.add("closed_until", summary.closed_until.text());
+    text += escaped(summary.name) + (books->date < summary.closed_until ? " was already" : " is") +
+            " closed until " + summary.closed_until.text() + "\n";
+  } else if (!std::get<series::Close>(*command.request).last) {
+    text += closing_text(summary, nullptr) + "\n";
+  }
+  return print(command.json ? json.text() + "\n" : text);
+}
+
+/// Prints all periods that end by the day, so that a repeated command prints the same digests.
+int close_books(const SeriesCommand& command, const series::CloseUntil& close,
+                SeriesClient& client) {
+  const auto summaries = client.summaries(close.series);
+  if (!summaries) return fail_unchanged(summaries.error());
+  if (close.date > summaries->front().closed_until && !command.yes) {
+    print_note("This closes the books of series " + series::in_single_quotes(close.series) +
+               " for ever: it will accept no take, void or import with a date up to " +
+               close.date.text() + ".");
+    if (Status agreed = ask_to_go_ahead(false); !agreed) return fail(agreed.error());
+  }
+  if (Status closed = client.change(close); !closed) return fail(closed.error());
+  const series::Numbering numbering(summaries->front().definition);
+  Result<series::Outcome> shown = client.show(close.series);
+  if (shown) {
+    std::erase_if(shown->periods, [&](const series::Period& each) {
+      return !numbering.ends_by(each.label, close.date);
+    });
+  }
+  return print_digests(command, client, shown);
 }
 
 }  // namespace
 
 int close_series(const SeriesCommand& command, SeriesClient& client) {
+  if (const auto* books = std::get_if<series::CloseUntil>(&*command.request))
+    return close_books(command, *books, client);
   const auto& close = std::get<series::Close>(*command.request);
   const Result<series::Outcome> shown = show_closed(client, close);
   if (!shown) return fail_unchanged(shown.error());
@@ -247,7 +280,7 @@ int close_series(const SeriesCommand& command, SeriesClient& client) {
       return fail("not closed: " + done.error().message);
   }
   const Result<series::Outcome> closed = client.ask(close);
-  return closed ? print_digests(command, client) : fail(closed.error());
+  return closed ? print_digests(command, client, show_closed(client, close)) : fail(closed.error());
 }
 
 }  // namespace ticketd::cli

@@ -65,13 +65,16 @@ class Insertion {
       doubt_missing_list();
       return {};
     }
-    ListRules rules{.is_for_all = is_for_all_, .must_be_complete = true};
+    ListRules rules{.is_for_all = is_for_all_,
+                    .use = is_import_ ? ListUse::kImport : ListUse::kResume,
+                    .options = command_.list};
     rules.add(summaries_);
     if (!paused_.empty())
       rules.format_advice = advice_for_lost_format(is_for_all_ ? "NAME" : command_.name);
     Result<DocumentList> list = read_documents(command_.file, rules);
     if (!list) return list.error();
     list_ = *std::move(list);
+    if (!list_.doubt.empty()) doubt({"unclear-columns", list_.doubt + list_.advice});
     const Status planned = plan_all();
     return planned && !paused_.empty() ? doubt_list() : planned;
   }
@@ -79,7 +82,7 @@ class Insertion {
   Result<Survey> fetch(const std::string& name, const SeriesList& list) {
     Result<series::Outcome> shown = client_.show(name);
     if (!shown) return shown.error();
-    if (list.bad_details && (is_import_ || uses_details(*shown))) return *list.bad_details;
+    if (list.bad_details && uses_details(*shown)) return *list.bad_details;
     Survey survey{list, *std::move(shown)};
     const auto scan = [&](const auto& on_line) { return client_.for_lines(survey.shown, on_line); };
     const auto observe = [&](const Difference& found) {
@@ -88,7 +91,7 @@ class Insertion {
     const auto source = is_import_ ? series::Source::kImport : series::Source::kList;
     if (Status read = compare(survey, source, scan, observe); !read) return read.error();
     const Status found = client_.find_all(name, survey.new_references(), [&](const auto& known) {
-      survey.known[known.reference] = {known.period, known.text, known.state};
+      survey.known[known.reference] = {known.period, known.text, known.state, known.date};
     });
     if (!found) return found.error();
     return survey;
@@ -102,19 +105,26 @@ class Insertion {
       Result<Survey> survey = fetch(name, list);
       if (!survey) return Error{prefix(name) + survey.error().message};
       Plan plan = is_import_ ? plan_import(*survey, named_max) : plan_resume(*survey, named_max);
+      if (plan.goes_below_start && client_.is_older_than(raft::kMovingInSince)) {
+        plan.contradictions.push_back(
+            {"below-start",
+             "numbers below the start of the series need log format 8: upgrade all members and run "
+             "`ticketd upgrade`, or leave them out"});
+        ++plan.contradiction_count;
+      }
       if (command_.json) json_.add_plan(*survey, plan);
       if (plan.contradiction_count > 0) {
         std::string text =
             "the list has contradictions (" + std::to_string(plan.contradiction_count) + "):";
         for (const auto& each : plan.contradictions | std::views::take(kNamedMax))
           text += "\n  " + each.text;
-        if (verdict) verdict = Error{prefix(name) + text};
+        if (verdict)
+          verdict = Error{prefix(name) + text +
+                          (is_import_ && command_.list.titles.empty() ? list_.advice : "")};
         if (command_.json) continue;
         break;
       }
-      if (const auto& bad = plan.bad_details) {
-        print_note(prefix(name) + "ignored the columns date and fingerprint: " + bad->message);
-      }
+      print_plan(*survey, plan);
       for (const Objection& each : doubts_about(*survey, plan, list_.has_states)) {
         doubts_.push_back(prefix(name) + each.text);
         json_.add_doubt(name, each);
@@ -125,6 +135,28 @@ class Insertion {
     }
     if (!verdict) json_.ending = JsonReport::Ending::kContradicted;
     return verdict;
+  }
+
+  void print_plan(const Survey& survey, const Plan& plan) const {
+    const auto note = [&](const std::string& text) {
+      print_note(prefix(survey.summary().name) + text);
+    };
+    if (const auto& bad = plan.bad_details)
+      note("ignored the columns date and fingerprint: " + bad->message);
+    if (!plan.late_cancellations.empty()) note(late_cancellations_text(plan.late_cancellations));
+    if (survey.not_compared > 0)
+      note("left out, because they are from before ticketd: " +
+           std::to_string(survey.not_compared));
+    if (!survey.completions.empty())
+      note("known documents that get a date or a fingerprint: " +
+           std::to_string(survey.completions.size()));
+    if (const auto& [count, first] = survey.not_added; count > 0) {
+      note(
+          "Warning: the list's reference, date or fingerprint cannot be added to known documents "
+          "(" +
+          std::to_string(count) + "), such as " + first + ".");
+    }
+    std::ranges::for_each(period_lines(survey, plan), note);
   }
 
   /// Doubts about the whole list come before those about one series.
@@ -174,7 +206,12 @@ class Insertion {
 
   /// Nobody knows when the numbers were lost, but it was before the recovery.
   Status doubt_age() {
-    if (!list_.written_s) return {};
+    if (!list_.written_s) {
+      print_note(
+          "Warning: the age of a list from a pipe is unknown. If it was written before the "
+          "recovery, later numbers would be issued again.");
+      return {};
+    }
     const Result<series::Outcome> shown = client_.ask(series::ShowPause{paused_.front()->name});
     if (!shown) return shown.error();
     const bool is_known = shown->paused_s != 0;
@@ -255,7 +292,7 @@ class Insertion {
       if (resumed->verdict == series::Verdict::kDone) json_.has_changes = true;
     }
     for (const auto& [survey, plan] : plans_) {
-      const Status voided = void_unnumbered(survey, plan, client_);
+      const Status voided = send_voids(survey, plan, client_);
       if (!voided) return stopped("the pause has ended, but voids are missing", voided.error());
     }
     if (is_import_) return std::string();

@@ -197,8 +197,9 @@ int run_series(const SeriesCommand& command, RpcClient& rpc) {
     case kCreate:
     case kReformat:
       return change_series(command, client, series::definition_line);
-    case kPause:
     case kContinue:
+      return continue_series(command, client);
+    case kPause:
       return change_series(command, client, series::line_for);
     case kTake:
     case kVoid:
@@ -219,8 +220,7 @@ int run_series(const SeriesCommand& command, RpcClient& rpc) {
     case kDelete:
       break;
   }
-  const Status deleted = client.change(*command.request);
-  return deleted ? print("deleted " + escaped(command.name) + "\n") : fail(deleted.error());
+  return delete_series(command, client);
 }
 
 }  // namespace ticketd::cli

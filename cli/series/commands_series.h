@@ -23,6 +23,10 @@ int check_series(const SeriesCommand& command, SeriesClient& client);
 // Defined in commands_close.cpp.
 int close_series(const SeriesCommand& command, SeriesClient& client);
 
+// Defined in commands_continue.cpp.
+int continue_series(const SeriesCommand& command, SeriesClient& client);
+int delete_series(const SeriesCommand& command, SeriesClient& client);
+
 // Defined in commands_resume.cpp.
 int import_or_resume(const SeriesCommand& command, SeriesClient& client);
 /// Returns the text about series that `recover` and `restore` print before they ask.

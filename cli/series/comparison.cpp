@@ -1,7 +1,9 @@
 #include "cli/series/comparison.h"
 
+#include <algorithm>
 #include <tuple>
 
+#include "base/text/composed.h"
 #include "base/text/escaped.h"
 #include "base/text/times.h"
 #include "services/series/text/words.h"
@@ -9,10 +11,6 @@
 namespace ticketd::cli {
 
 namespace {
-
-bool is_document(const Listed& listed) {
-  return listed.state == series::State::kIssued || listed.state == series::State::kVoid;
-}
 
 /// Says how the line differs from the register's document. Returns an empty string if it does not.
 std::string change_of(const Listed& listed, const series::Document& document,
@@ -39,8 +37,10 @@ std::string Difference::text(const series::Numbering& numbering) const {
     return "issued but unused: " + document->text + " went to " +
            in_single_quotes(document->reference) + " at " + utc(document->recorded.time_s);
   }
-  const std::string used = listed->text(numbering) + " of " + in_single_quotes(listed->reference) +
-                           " (line " + std::to_string(listed->line) + ")";
+  const std::string used =
+      listed->text(numbering) +
+      (listed->reference.empty() ? "" : " of " + in_single_quotes(listed->reference)) + " (line " +
+      std::to_string(listed->line) + ")";
   if (kind == Kind::kOtherReference) {
     return "used for another reference: " + used + " went to " +
            in_single_quotes(document->reference);
@@ -83,6 +83,42 @@ Status check_fit(const series::Document& line, const series::Numbering& numberin
   return is_due ? Status() : Error{": " + is_due.error().message};
 }
 
+const series::Period& period_in(const series::Outcome& shown, const std::string& label) {
+  static const series::Period kEmpty{};
+  const auto found = std::ranges::lower_bound(shown.periods, label, {}, &series::Period::label);
+  return found != shown.periods.end() && found->label == label ? *found : kEmpty;
+}
+
+bool is_final(const series::Outcome& shown, const std::string& period, series::Date date) {
+  const series::Summary& summary = shown.series.front();
+  if (summary.closed || period_in(shown, period).closed) return true;
+  const series::Date until = summary.closed_until;
+  return until.is_set() &&
+         (date.is_up_to(until) || series::Numbering(summary.definition).ends_by(period, until));
+}
+
+bool is_late_cancellation(const Difference& difference, const series::Outcome& shown) {
+  using enum Difference::Kind;
+  return (difference.kind == kVoidOnlyInList || difference.kind == kChanged) &&
+         difference.listed->state == series::State::kVoid &&
+         is_final(shown, difference.document->period, difference.document->date);
+}
+
+std::string late_cancellations_text(const std::set<std::string>& numbers) {
+  return "canceled after their books were closed, so they stay issued in the register: " +
+         series::some_names(numbers);
+}
+
+Status check_new_period(const series::Outcome& shown, const std::string& label) {
+  const series::Summary& summary = shown.series.front();
+  if (summary.is_paused || period_in(shown, label).label == label ||
+      !series::Numbering(summary.definition).is_period(label))
+    return {};
+  if (is_composed(label)) return check_not_future(summary.definition, label, shown.now_s);
+  return Error{"the period " + series::in_single_quotes(label) +
+               " could print like another one: normalize it to NFC"};
+}
+
 void RegisterComparison::advance() {
   previous_ = std::exchange(current_, std::exchange(next_, std::nullopt));
   if (unpacked_ < list_.size()) next_ = list_[unpacked_++];
@@ -99,7 +135,8 @@ bool RegisterComparison::compare_next(const series::Document* document) {
   };
   const Listed* previous = previous_ ? &*previous_ : nullptr;
   const bool is_in_period = document != nullptr && listed.place.period == document->period;
-  if (listed.place.number < numbering_.definition().start ||
+  const bool is_registered = is_in_period && listed.place.number == document->number;
+  if ((listed.place.number < numbering_.definition().start && !is_registered && !on_match_) ||
       (is_in_period && document->state == State::kBefore)) {
     ++from_before_;
     return false;
@@ -107,21 +144,27 @@ bool RegisterComparison::compare_next(const series::Document* document) {
   const bool has_same_number = previous != nullptr && previous->place == listed.place;
   const bool is_repeated = has_same_number && previous->reference == listed.reference;
   // A line without a reference sorts first. It may be the same document, or a second one.
-  if (has_same_number && (is_repeated || previous->reference.empty()) && is_document(*previous) &&
-      is_document(listed)) {
+  if (has_same_number && (is_repeated || previous->reference.empty()) && previous->is_document() &&
+      listed.is_document()) {
     report(kListedTwice, nullptr);
   }
-  if (!is_in_period || listed.place.number != document->number) {
+  if (!is_registered) {
     if (!is_repeated) report(kUnknown, nullptr);
     return false;
   }
-  if (listed.reference.empty()) return false;
-  if (is_repeated) return true;
+  if (!listed.is_document()) return false;
+  if (is_repeated || (listed.reference.empty() && next_ && next_->place == listed.place &&
+                      !next_->reference.empty()))
+    return true;
+  // If either side has no reference of its own, the number identifies the document.
+  const bool has_references = !listed.reference.empty() &&
+                              !(document->is_imported && document->reference == document->text);
   if (document->reference.empty()) {
-    report(kUnknown, document);
-  } else if (listed.reference != document->reference) {
+    if (!listed.reference.empty() || document->state == State::kGap) report(kUnknown, document);
+  } else if (has_references && listed.reference != document->reference) {
     report(kOtherReference, document);
   } else {
+    if (on_match_) on_match_({kChanged, &listed, document, nullptr, position});
     // Canceling a changed document settles that difference.
     const bool is_canceled = listed.state == State::kVoid && document->state == State::kVoid;
     if (!is_canceled && !change_of(listed, *document, numbering_).empty()) {

@@ -45,6 +45,17 @@ struct Difference {
 Status check_fit(const series::Document& line, const series::Numbering& numbering,
                  std::uint64_t now_s);
 
+/// Returns an empty period if the series of this Show lacks it.
+const series::Period& period_in(const series::Outcome& shown, const std::string& label);
+/// Returns true if a document with this period and date can no longer be imported or voided.
+bool is_final(const series::Outcome& shown, const std::string& period, series::Date date);
+/// Returns true if the difference only comes from canceling a document that is final.
+bool is_late_cancellation(const Difference& difference, const series::Outcome& shown);
+/// Returns the note about such documents, given the texts of their numbers.
+std::string late_cancellations_text(const std::set<std::string>& numbers);
+/// Fails if the period is new, and its label must be a mistake.
+Status check_new_period(const series::Outcome& shown, const std::string& label);
+
 /// Call add() with each line of the register, in order, and then finish().
 class RegisterComparison {
  public:
@@ -56,6 +67,9 @@ class RegisterComparison {
     advance();
   }
 
+  /// Reports the numbers below `start` as unknown too, and calls `on_match` with each line that is
+  /// the register's document.
+  void prepare_import(Report on_match) { on_match_ = std::move(on_match); }
   void add(const series::Document& document);
   void finish();
   /// Number of lines of the list whose numbers are from before ticketd. They cannot be compared.
@@ -66,13 +80,14 @@ class RegisterComparison {
 
  private:
   /// Compares the next line of the list with the next line of the register, which may be null.
-  /// Returns true if the list's line has that number, and a reference.
+  /// Returns true if the list's line is a document with that number.
   bool compare_next(const series::Document* document);
   void advance();
 
   const PackedList& list_;
   const series::Numbering& numbering_;
   const Report report_;
+  Report on_match_;
   /// Three consecutive lines of the list. `next_` is unset at its end.
   std::optional<Listed> previous_;
   std::optional<Listed> current_;

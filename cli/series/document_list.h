@@ -23,6 +23,7 @@ namespace ticketd::cli {
 inline constexpr std::size_t kDocumentListBytesMax = std::size_t{2} << 30;
 /// Part of the error for a number that no format of its series prints.
 inline constexpr std::string_view kNotInFormat = " is not a number in the format ";
+inline constexpr std::string_view kDefaultReason = "void in the application's list";
 
 /// The lines of one series.
 struct SeriesList {
@@ -30,11 +31,15 @@ struct SeriesList {
   PackedList documents;
   /// The references that are void, and have no number in the list.
   std::set<std::string> unnumbered_voids;
-  /// The reason of each void, by its reference.
+  /// The reason of each void, by Listed::name().
   std::map<std::string, std::string> reasons;
-  /// Why the first bad date or fingerprint cannot be read. A list from before these columns may
+  /// Why dates or fingerprints cannot be read. A list from before these columns may
   /// have others with the same names, so this is an error only if the series uses them.
   std::optional<Error> bad_details;
+
+  std::string reason_for(const std::string& name) const {
+    return reasons.contains(name) ? reasons.at(name) : std::string(kDefaultReason);
+  }
 };
 
 /// Returns true if the series of this Show has dates or fingerprints.
@@ -55,7 +60,13 @@ struct DocumentList {
   std::optional<std::uint64_t> written_s;
   /// Messages about lines that the user should check, such as a skipped header.
   std::vector<std::string> warnings;
+  /// For an import, a sign that the columns are misread. Usually empty.
+  std::string doubt;
+  /// Lines to append to an error or to `doubt`: the columns, and a better command. May be empty.
+  std::string advice;
 };
+
+enum class ListUse : std::uint8_t { kCheck, kResume, kImport };
 
 struct ListRules {
   /// The series to read, by name.
@@ -65,15 +76,15 @@ struct ListRules {
   bool is_for_all = false;
   /// If not empty, bare digits are numbers of this period, and other periods are left out.
   std::string period{};
-  /// If true, a missing final newline is an error, not a warning.
-  bool must_be_complete = false;
+  ListUse use = ListUse::kCheck;
+  ListOptions options{};
   /// Ends the error for a number that no format prints.
   std::string format_advice{};
 
   void add(const std::vector<series::Summary>& summaries);
 };
 
-/// A number is its text, or bare digits if its period is clear. Fails, and names the line, if it
+/// A number is its text, or bare digits if its period is clear. Fails, and names the lines, if it
 /// would have to guess. A list without documents must have a header.
 Result<DocumentList> parse_documents(std::string_view saved, const ListRules& rules);
 

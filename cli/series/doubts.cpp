@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "cli/series/plan.h"
+#include "services/series/text/words.h"
 
 namespace ticketd::cli {
 namespace {
@@ -9,7 +10,8 @@ namespace {
 using Doubts = std::vector<Objection>;
 
 /// Many skipped numbers suggest a typing error or a partial list, so the user must confirm them: if
-/// there are more than kSkippedUnaskedMax, or more than the added ones plus kSkippedMargin.
+/// there are more than kSkippedUnaskedMax, or more than the added ones plus kSkippedMargin. In an
+/// import, only a tenth of the added ones count, because an old system has few gaps.
 constexpr std::uint64_t kSkippedUnaskedMax = 1'000;
 constexpr std::uint64_t kSkippedMargin = 20;
 /// A complete list may lack the numbers of a few interrupted drafts.
@@ -17,26 +19,17 @@ constexpr std::uint64_t kUnlistedUnaskedMax = 2;
 
 /// Documents that were sent cannot get other dates, so the register accepts them out of order.
 void doubt_dates(const Survey& survey, const Plan& plan, Doubts& all) {
-  std::map<std::string, series::Date> latest;
   bool lacks_dates = false;
-  std::optional<Listed> early;
   for (const Listed& added : survey.list.documents.at(plan.additions)) {
-    if (added.reference.empty()) continue;
-    const auto& [label, number] = added.place;
-    const auto date = new_line(survey, plan, added, number).date.completed_by(added.imprint.date);
-    lacks_dates = lacks_dates || !date.is_complete();
-    if (!date.is_complete()) continue;
-    const series::Period& period = survey.period(label);
-    series::Date& earliest = latest[label];
-    if (number > period.last) earliest = std::max(earliest, period.contents.latest_date);
-    if (date < earliest && !early) early = added;
-    earliest = std::max(earliest, date);
+    const series::Document line = new_line(survey, plan, added, added.place.number);
+    if (!line.reference.empty() && !line.date.completed_by(added.imprint.date).is_complete())
+      lacks_dates = true;
   }
-  if (early) {
+  if (const std::optional<Listed>& listed = survey.out_of_order) {
     all.push_back({"date-out-of-order",
-                   "The series has ordered dates, but a number before " + survey.on_line(*early) +
-                       " has a later date.",
-                   early->line});
+                   "The series has ordered dates, but at " + survey.on_line(*listed) +
+                       " a lower number has a later date than a higher one.",
+                   listed->line});
   }
   if (lacks_dates) {
     all.push_back({"dates-missing",
@@ -57,6 +50,26 @@ void doubt_import(const Survey& survey, const Plan& plan, Doubts& all) {
   }
   if (plan.voids.empty()) return;
   all.push_back({"new-voids", "The list voids numbers of the register, which is final."});
+}
+
+/// An import that is repeated after a recovery also covers ticketd's own lost numbers below it.
+void doubt_below_import(const Survey& survey, Doubts& all) {
+  if (!survey.summary().is_paused || survey.not_compared == 0) return;
+  for (const Listed& listed : survey.list.documents.all()) {
+    const series::Period& period = survey.period(listed.place.period);
+    if (!listed.is_document() || period.contents.imported == 0 ||
+        listed.place.number >= period.first_line() ||
+        listed.place.number < survey.summary().definition.start)
+      continue;
+    all.push_back({"below-import",
+                   survey.on_line(listed) +
+                       " would be left out, because an import has marked it as from before "
+                       "ticketd. Its reference could get a second number. To keep it, first run " +
+                       series::command_for("import", survey.summary().name, " FILE") +
+                       " with such documents.",
+                   listed.line});
+    return;
+  }
 }
 
 void doubt_resume(const Survey& survey, const Plan& plan, bool has_states, Doubts& all) {
@@ -81,6 +94,7 @@ void doubt_resume(const Survey& survey, const Plan& plan, bool has_states, Doubt
              survey.numbering.text(period, last, {.format = survey.numbering.current_format()}) +
              ", because the list says that the numbers up to it are from before ticketd."});
   }
+  doubt_below_import(survey, all);
   // An export without states often leaves out canceled documents, although they were sent.
   const std::uint64_t unlisted = survey.unused.count + (has_states ? 0 : survey.unlisted_voids);
   const std::uint64_t known = survey.summary().counts.documents();
@@ -108,7 +122,8 @@ void doubt_resume(const Survey& survey, const Plan& plan, bool has_states, Doubt
 Doubts doubts_about(const Survey& survey, const Plan& plan, bool has_states) {
   const bool is_import = plan.source == series::Source::kImport;
   Doubts all;
-  if (plan.skipped > std::min(kSkippedUnaskedMax, plan.documents + kSkippedMargin)) {
+  if (plan.skipped >
+      std::min(kSkippedUnaskedMax, plan.documents / (is_import ? 10 : 1) + kSkippedMargin)) {
     all.push_back({"many-skipped", std::to_string(plan.skipped) + " numbers would be recorded as " +
                                        (is_import ? "gaps" : "lost") +
                                        ", which cannot be undone. Check that the list is complete, "

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <ranges>
 
+#include "cli/console.h"
 #include "cli/series/line_sender.h"
 #include "cli/series/plan.h"
 
@@ -32,9 +33,26 @@ Status send_additions(const Survey& survey, const Plan& plan, LineSender& sender
   return sender.flush();
 }
 
-series::Void void_for(const Survey& survey, const std::string& reference,
-                      const std::string& fingerprint) {
-  return {survey.summary().name, reference, survey.list.reasons.at(reference), "", fingerprint};
+/// Before log format 8, the leader skips known lines, so this looks at the result.
+Status send_completions(const Survey& survey, const Plan& plan, LineSender& sender,
+                        SeriesClient& client) {
+  if (survey.completions.empty()) return {};
+  series::Document line;
+  for (const Survey::Mismatch& each : survey.completions) {
+    const Listed listed = survey.list.documents[each.position];
+    line = new_line(survey, plan, listed, listed.place.number);
+    line.reference = each.registered;
+    if (Status sent = sender.add(line); !sent) return sent;
+  }
+  if (Status sent = sender.flush(); !sent) return sent;
+  return client.find_all(
+      survey.summary().name, {line.reference}, [&](const series::Document& known) {
+        if ((line.date.is_set() && !known.date.is_set()) ||
+            (!line.fingerprint.empty() && known.fingerprint.empty()))
+          print_note(
+              "Warning: the known documents did not get their dates and fingerprints, which needs "
+              "log format 8. Run `ticketd upgrade`, and import the list again.");
+      });
 }
 
 }  // namespace
@@ -51,19 +69,25 @@ Status carry_out(const Survey& survey, const Plan& plan, SeriesClient& client, P
   }
   LineSender sender(client, name, plan.source, progress, plan.documents + plan.skipped);
   if (Status added = send_additions(survey, plan, sender); !added) return added;
-  // A void must repeat the register's fingerprint. An older log format has dropped the list's.
-  Status voided;
-  const Status found = client.find_all(name, plan.voids, [&](const series::Document& known) {
-    if (voided) voided = client.change(void_for(survey, known.reference, known.fingerprint));
-  });
-  return found ? voided : found;
+  return send_completions(survey, plan, sender, client);
 }
 
-Status void_unnumbered(const Survey& survey, const Plan& plan, SeriesClient& client) {
+Status send_voids(const Survey& survey, const Plan& plan, SeriesClient& client) {
+  const std::string& name = survey.summary().name;
   for (const std::string& reference : plan.unnumbered_voids) {
-    if (Status voided = client.change(void_for(survey, reference, "")); !voided) return voided;
+    const series::Void request{name, reference, survey.list.reason_for(reference)};
+    if (Status done = client.change(request); !done) return done;
   }
-  return {};
+  // A void must repeat the register's fingerprint. An older log format has dropped the list's.
+  const auto references = std::views::keys(plan.voids);
+  Status voided;
+  const Status found = client.find_all(
+      name, {references.begin(), references.end()}, [&](const series::Document& known) {
+        if (voided)
+          voided = client.change(series::Void{name, known.reference, plan.voids.at(known.reference),
+                                              "", known.fingerprint});
+      });
+  return found ? voided : found;
 }
 
 }  // namespace ticketd::cli

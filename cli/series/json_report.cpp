@@ -88,7 +88,7 @@ void JsonReport::add_plan(const Survey& survey, const Plan& plan) {
     contradictions_.push_back(objection_json(name, each));
   if (plan.contradiction_count > 0) return;
   has_changes = has_changes || !plan.additions.empty() || !plan.continuations.empty() ||
-                plan.void_count() > 0;
+                plan.void_count() > 0 || !survey.completions.empty();
   Json periods = Json::array();
   for (const auto& [period, text] : last_numbers(survey, plan)) {
     periods.push_back({{"period", text_or_null(period)}, {"last_text", text}});

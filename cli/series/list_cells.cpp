@@ -1,5 +1,6 @@
 #include "cli/series/list_cells.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/text/ascii.h"
@@ -64,35 +65,38 @@ Result<std::string> reference_in(const ListRow& row, bool is_register) {
   return reference;
 }
 
-Result<std::string> reason_in(const ListRow& row, bool is_register) {
-  std::string reason = text_in(row.reason, is_register);
-  if (reason.empty() || (is_null(row.reason, reason) && !is_register)) {
-    return std::string("void in the application's list");
-  }
-  if (!is_utf8(reason)) return Error{"the reason is not UTF-8: save the list as UTF-8"};
-  if (reason.size() <= series::kTextBytesMax) return reason;
-  return Error{"the reason has " + std::to_string(reason.size()) + " bytes: shorten it to " +
-               std::to_string(series::kTextBytesMax)};
+std::string reason_in(const ListRow& row, bool is_register, std::size_t& changed) {
+  const std::string written = text_in(row.reason, is_register);
+  if (written.empty() || (is_null(row.reason, written) && !is_register))
+    return std::string(kDefaultReason);
+  std::string reason = as_utf8(written).substr(0, series::kTextBytesMax);
+  while (!is_utf8(reason)) reason.pop_back();
+  if (reason != written) ++changed;
+  return reason;
 }
 
-Result<std::optional<series::State>> state_in(const ListRow& row) {
+Result<std::optional<series::State>> state_in(const ListRow& row, const ListOptions& options) {
   using series::State;
   const std::string_view written = content_of(row.state);
-  const std::string word = in_lower_case(written);
+  const std::string word = access::to_lower_case(as_utf8(written));
+  if (is_among(word, options.void_words)) return std::optional(State::kVoid);
+  if (is_among(word, options.draft_words)) return std::optional<State>();
   if (word.empty() || word == "issued" || is_null(row.state, written)) {
     return std::optional(State::kIssued);
   }
   if (word == "void") return std::optional(State::kVoid);
   if (word == "draft") return std::optional<State>();
+  if (options.describes_export()) return std::optional(State::kIssued);
   // Only the register has these, and never with a reference.
   if (word == "lost" && row.reference.is_blank()) return std::optional(State::kLost);
   if (word == "before" && row.reference.is_blank()) return std::optional(State::kBefore);
   if (word == "gap" && row.reference.is_blank()) return std::optional(State::kGap);
   return Error{"the state " + in_quotes(written) +
-               " is unknown: write issued, void or draft, or give the column another name"};
+               " is unknown: write issued, void or draft, or name the words for void with --void"};
 }
 
-Status read_details(const ListRow& row, const ListColumns& columns, Listed& listed) {
+Status read_details(const ListRow& row, const ListColumns& columns, DateColumn& dates,
+                    Listed& listed) {
   if (columns.has_details_twice()) {
     return Error{"two columns have the name date, or the name fingerprint: rename one of them"};
   }
@@ -101,12 +105,16 @@ Status read_details(const ListRow& row, const ListColumns& columns, Listed& list
     return is_null(cell, text) && !columns.is_register() ? std::string() : text;
   };
   if (row.date) {
-    std::string text = value_in(*row.date);
-    // Some programs write every date as a time. Any other time may belong to another time zone.
-    if (text.ends_with(" 00:00:00") || text.ends_with("T00:00:00")) text.resize(text.size() - 9);
-    const Result<series::Date> date = text.empty() ? series::Date{} : series::Date::parse(text);
-    if (!date) return date.error();
-    listed.date = *date;
+    const std::string text = as_utf8(value_in(*row.date));
+    const std::optional<DateReadings> readings = text.empty() ? DateReadings{} : read_date(text);
+    if (!readings) return Error{in_quotes(text) + " is not a date: write it as YYYY-MM-DD"};
+    if (!text.empty() && !dates.add(*readings, text)) {
+      return Error{"the date " + in_quotes(text) +
+                   " has another order than --date-order or the dates above it"};
+    }
+    listed.date = readings->front();
+    if (std::ranges::count(*readings, readings->front()) < std::ssize(*readings))
+      listed.readings = readings;
   }
   if (!row.fingerprint) return {};
   const std::string& fingerprint = listed.fingerprint.emplace(value_in(*row.fingerprint));
@@ -115,6 +123,17 @@ Status read_details(const ListRow& row, const ListColumns& columns, Listed& list
                  " looks like a number that a spreadsheet has changed"};
   }
   return fingerprint.empty() ? Status() : series::check_fingerprint(fingerprint);
+}
+
+bool begins_with_sum(const std::vector<Cell>& cells) {
+  constexpr std::string_view kWords[] = {"total", "totals", "subtotal",    "grand total", "sum",
+                                         "summe", "gesamt", "gesamtsumme", "totale",      "totaal"};
+  const auto first = std::ranges::find_if_not(cells, &Cell::is_blank);
+  if (first == cells.end()) return false;
+  std::string_view label = content_of(*first);
+  label = label.substr(0, std::min({label.find(':'), label.find(" for "), label.find(" (")}));
+  return std::ranges::any_of(kWords,
+                             [label](std::string_view word) { return is_same_word(word, label); });
 }
 
 std::string_view content_of(const Cell& cell) { return without_padding(cell.text); }

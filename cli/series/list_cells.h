@@ -9,6 +9,7 @@
 #include "base/result.h"
 #include "cli/series/document_list.h"
 #include "cli/series/list_columns.h"
+#include "cli/series/list_dates.h"
 #include "services/series/numbering/numbering.h"
 #include "services/series/request.h"
 
@@ -16,12 +17,15 @@ namespace ticketd::cli {
 
 /// Returns an empty string if the row has no reference. Decodes \xHH.
 Result<std::string> reference_in(const ListRow& row, bool is_register);
-/// Returns a default if the row has no reason.
-Result<std::string> reason_in(const ListRow& row, bool is_register);
-/// Returns nullopt for a draft.
-Result<std::optional<series::State>> state_in(const ListRow& row);
+/// Returns UTF-8 that fits into a void, or a default. Counts the reasons that it had to change.
+std::string reason_in(const ListRow& row, bool is_register, std::size_t& changed);
+/// Returns nullopt for a draft. With options about states, any other word means issued.
+Result<std::optional<series::State>> state_in(const ListRow& row, const ListOptions& options);
 /// Sets the date and the fingerprint, if the row has these columns.
-Status read_details(const ListRow& row, const ListColumns& columns, Listed& listed);
+Status read_details(const ListRow& row, const ListColumns& columns, DateColumn& dates,
+                    Listed& listed);
+/// Returns true if the first cell that is not empty says "Total", or the like.
+bool begins_with_sum(const std::vector<Cell>& cells);
 /// Returns the cell without padding.
 std::string_view content_of(const Cell& cell);
 /// Like content_of(), but also undoes the marks and escapes of the register's CSV.
@@ -36,6 +40,8 @@ class NumberReader {
 
   /// `period` is the period of bare digits. It may be empty.
   bool is_number(std::string_view cell, std::string_view period) const;
+  /// Returns true if the cell is a whole number in a format of the series.
+  bool is_text(std::string_view cell) const { return as_text(cell).has_value(); }
   /// Returns a line that has only its number. Fails if the cell is not a number, or if the cells so
   /// far make it ambiguous.
   Result<Listed> read(std::string_view cell, std::string_view period);

@@ -1,68 +1,145 @@
 #include "cli/series/list_columns.h"
 
 #include <algorithm>
+#include <cctype>
+#include <map>
 #include <string>
 #include <utility>
 
-#include "base/text/ascii.h"
+#include "cli/options/values.h"
+#include "net/access/file.h"
 
 namespace ticketd::cli {
 namespace {
 
-std::vector<std::string> names_in(const std::vector<Cell>& header) {
-  std::vector<std::string> names;
-  names.reserve(header.size());
-  for (const Cell& cell : header) names.push_back(in_lower_case(without_padding(cell.text)));
-  return names;
-}
+constexpr std::size_t kIgnoredShownMax = 20;
 
-std::optional<std::size_t> position_of(std::string_view name,
-                                       const std::vector<std::string>& names) {
-  const auto found = std::ranges::find(names, name);
-  if (found == names.end()) return std::nullopt;
-  return static_cast<std::size_t>(found - names.begin());
+std::vector<std::string> titles_in(const std::vector<Cell>& header) {
+  std::vector<std::string> titles;
+  std::map<std::string, std::pair<std::size_t, std::size_t>> counts;
+  for (const Cell& cell : header) {
+    titles.push_back(as_utf8(without_padding(cell.text)));
+    ++counts[access::to_lower_case(titles.back())].first;
+  }
+  for (std::string& title : titles) {
+    auto& [all, seen] = counts[access::to_lower_case(title)];
+    if (all > 1 || title.empty()) title += "#" + std::to_string(++seen);
+  }
+  return titles;
 }
 
 bool has_odd_quotes(std::string_view line) { return std::ranges::count(line, '"') % 2 == 1; }
 
 }  // namespace
 
-Result<std::optional<ListColumns>> ListColumns::of_header(std::string_view line) {
-  for (const std::string_view separator : kListSeparators) {
-    ListColumns columns(separator);
-    Result<std::vector<Cell>> cells = columns.split(line);
-    if (cells && cells->size() > 2) {
-      columns.size_ = cells->size();
-      columns.has_borders_ = columns.has_borders(line);
-      cells = columns.split(line);
-    }
-    if (!cells) continue;
-    const std::vector<std::string> names = names_in(*cells);
-    const auto reference = position_of("reference", names), number = position_of("number", names);
-    if (!reference || !number) continue;
-    for (const char* name : {"reference", "number", "state", "reason", "series", "period"}) {
-      if (std::ranges::count(names, name) > 1) {
-        return Error{"two columns have the name " + std::string(name) + ": rename one of them"};
-      }
-    }
-    const auto text = position_of("text", names);
-    columns.is_register_ = text && position_of("void_time", names);
-    columns.size_ = names.size();
-    columns.reference_ = *reference;
-    columns.number_ = columns.is_register_ ? *text : *number;
-    columns.state_ = position_of("state", names);
-    columns.reason_ = position_of("reason", names);
-    columns.series_ = position_of("series", names);
-    if (!columns.is_register_) columns.period_ = position_of("period", names);
-    columns.date_ = position_of("date", names);
-    columns.fingerprint_ = position_of("fingerprint", names);
-    columns.has_details_twice_ =
-        std::ranges::count(names, "date") > 1 || std::ranges::count(names, "fingerprint") > 1;
-    columns.is_padded_ = cells->back().text.starts_with(' ');
-    columns.has_single_quotes_ = names.size() == 2 || line.starts_with('\'');
-    return std::optional(columns);
+bool is_same_word(std::string_view left, std::string_view right) {
+  return std::ranges::equal(left, right, [](char one, char other) {
+    return std::tolower(static_cast<unsigned char>(one)) ==
+           std::tolower(static_cast<unsigned char>(other));
+  });
+}
+
+bool is_among(std::string_view word, const std::vector<std::string>& words) {
+  return std::ranges::any_of(words,
+                             [word](const std::string& each) { return is_same_word(each, word); });
+}
+
+std::optional<ListColumns> ListColumns::with_titles(std::string_view line,
+                                                    std::string_view separator) {
+  ListColumns columns(separator);
+  Result<std::vector<Cell>> cells = columns.split(line);
+  if (cells && cells->size() > 2) {
+    columns.size_ = cells->size();
+    columns.has_borders_ = columns.has_borders(line);
+    cells = columns.split(line);
   }
-  return std::optional<ListColumns>();
+  if (!cells) return std::nullopt;
+  columns.titles_ = titles_in(*cells);
+  columns.size_ = cells->size();
+  columns.positions_ = {};
+  columns.is_padded_ = cells->back().text.starts_with(' ');
+  columns.has_single_quotes_ = cells->size() == 2 || line.starts_with('\'');
+  return columns;
+}
+
+std::optional<ListColumns> ListColumns::of_header(std::string_view line,
+                                                  const ListOptions& options) {
+  // Many lines of an export have no number. This spares them the search.
+  const auto named = options.titles.find(ColumnRole::kNumber);
+  const std::string title =
+      named == options.titles.end() ? "number" : access::to_lower_case(named->second);
+  if (access::to_lower_case(as_utf8(line)).find(title.substr(0, title.find_first_of("#'\""))) ==
+      std::string::npos)
+    return std::nullopt;
+  for (const std::string_view separator : kListSeparators) {
+    // The titles of an export may contain our words, between spaces.
+    if (separator == " " &&
+        (!options.titles.empty() || line.find_first_of(",;\t") != std::string_view::npos))
+      continue;
+    std::optional<ListColumns> columns = with_titles(line, separator);
+    if (columns && columns->assign_roles(options)) return columns;
+  }
+  return std::nullopt;
+}
+
+std::optional<std::size_t> ListColumns::find(std::string_view title) const {
+  for (std::size_t i = 0; i < titles_.size(); ++i) {
+    if (is_same_word(titles_[i], title)) return i;
+  }
+  return std::nullopt;
+}
+
+bool ListColumns::assign_roles(const ListOptions& options) {
+  using enum ColumnRole;
+  const auto at = [this](ColumnRole role) -> auto& {
+    return positions_.at(static_cast<std::size_t>(role));
+  };
+  for (const auto& [role, title] : options.titles) {
+    at(role) = find(title);
+    if (!has(role)) return false;
+  }
+  if (!options.titles.empty()) return has(kNumber);
+  for (std::size_t i = 0; i < kColumnRoles.size(); ++i) {
+    const auto role = static_cast<ColumnRole>(i);
+    at(role) = find(name_of(role));
+    if (!find(name_of(role) + "#2")) continue;
+    if (role != kDate && role != kFingerprint) return false;
+    has_details_twice_ = true;
+  }
+  if (!has(kNumber) || !(has(kReference) || uses_all())) return false;
+  is_register_ = find("text") && find("void_time");
+  if (is_register_) {
+    at(kNumber) = find("text");
+    at(kPeriod).reset();
+  }
+  return true;
+}
+
+bool ListColumns::uses_all() const {
+  return is_register_ ||
+         std::cmp_greater_equal(
+             std::ranges::count_if(positions_, [](auto each) { return each.has_value(); }), size_);
+}
+
+std::vector<std::string> ListColumns::description() const {
+  if (!has(ColumnRole::kNumber)) return {};
+  if (titles_.empty()) return {"columns used: the first as reference, the second as number"};
+  std::string used, ignored;
+  for (std::size_t i = 0; i < positions_.size(); ++i) {
+    if (const auto at = positions_[i])
+      used += ", " + in_quotes(titles_[*at]) + " as " + std::string(kColumnRoles[i]);
+  }
+  if (!has(ColumnRole::kReference)) used += ", none as reference";
+  std::size_t count = 0;
+  for (std::size_t i = 0; i < size_; ++i) {
+    if (std::ranges::count(positions_, std::optional(i)) == 0 && ++count <= kIgnoredShownMax)
+      ignored += ", " + in_quotes(titles_[i]);
+  }
+  if (count > kIgnoredShownMax)
+    ignored += " and " + std::to_string(count - kIgnoredShownMax) + " more";
+  std::vector<std::string> lines{"columns used:" + used.substr(1)};
+  if (count > 0) lines.push_back("columns ignored:" + ignored.substr(1));
+  return lines;
 }
 
 std::string_view ListColumns::take_record(std::string_view& text) const {
@@ -108,21 +185,24 @@ bool ListColumns::has_all_cells(std::string_view line) const {
 
 bool ListColumns::begins_with_row(std::string_view line) const {
   const Result<std::vector<Cell>> cells = split(line);
-  return cells && cells->size() >= size_ && has_digit((*cells)[number_].text);
+  return cells && cells->size() >= size_ &&
+         has_digit((*cells)[position(ColumnRole::kNumber).value_or(0)].text);
 }
 
-std::optional<ListRow> ListColumns::pick(std::vector<Cell> cells) const {
+std::optional<ListRow> ListColumns::pick(const std::vector<Cell>& cells) const {
   if (cells.size() != size_) return std::nullopt;
   // In an aligned table the last cell is padded too. Elsewhere a space may belong to a reference.
   const bool is_padded = size_ == 2 ? cells.back().text.starts_with(' ') : is_padded_;
-  const auto take = [&cells](std::optional<std::size_t> position) {
-    return position ? std::move(cells[*position]) : Cell{};
+  const auto take = [&](ColumnRole role) {
+    const std::optional<std::size_t> at = position(role);
+    return at ? cells[*at] : Cell{};
   };
-  const auto take_if_named = [&take](std::optional<std::size_t> position) {
-    return position ? std::optional(take(position)) : std::nullopt;
+  const auto take_if_named = [&](ColumnRole role) {
+    return has(role) ? std::optional(take(role)) : std::nullopt;
   };
-  return ListRow{take(reference_), take(number_), take(state_),         take(reason_),
-                 take(series_),    take(period_), take_if_named(date_), take_if_named(fingerprint_),
+  using enum ColumnRole;
+  return ListRow{take(kReference), take(kNumber), take(kState),         take(kReason),
+                 take(kSeries),    take(kPeriod), take_if_named(kDate), take_if_named(kFingerprint),
                  is_padded};
 }
 

@@ -11,11 +11,12 @@ namespace {
 
 constexpr std::size_t kBlockBytes = 64 << 10;
 /// Bits of the first byte. The state has the lower ones.
-constexpr unsigned kIsBare = 0x20, kHasDate = 0x40, kHasFingerprint = 0x80;
+constexpr unsigned kHasReadings = 0x10, kIsBare = 0x20, kHasDate = 0x40, kHasFingerprint = 0x80;
 
 std::string packed_fields(const Listed& listed) {
   ByteWriter out;
   out.u8(static_cast<std::uint8_t>(static_cast<unsigned>(listed.state) |
+                                   (listed.readings ? kHasReadings : 0) |
                                    (listed.is_bare ? kIsBare : 0) | (listed.date ? kHasDate : 0) |
                                    (listed.fingerprint ? kHasFingerprint : 0)));
   out.string(series::packed(listed.reference));
@@ -24,6 +25,9 @@ std::string packed_fields(const Listed& listed) {
   out.varint(listed.imprint.format);
   if (listed.date) out.varint(listed.date->packed);
   if (listed.fingerprint) out.string(series::PackedFingerprint::of(*listed.fingerprint).bytes);
+  if (listed.readings) {
+    for (const series::Date reading : *listed.readings) out.varint(reading.packed);
+  }
   return out.take();
 }
 
@@ -50,14 +54,32 @@ Listed PackedList::unpack(const Entry& entry) const {
   Listed listed{.place = {periods_[entry.period], entry.number},
                 .reference = series::unpacked(in.bytes(in.varint())),
                 .line = in.varint(),
-                .state = static_cast<series::State>(first % kIsBare),
+                .state = static_cast<series::State>(first % kHasReadings),
                 .is_bare = (first & kIsBare) != 0,
                 .imprint = {{in.varint()}, in.varint()}};
   if ((first & kHasDate) != 0) listed.date = series::Date{in.varint()};
   if ((first & kHasFingerprint) != 0) {
     listed.fingerprint = series::PackedFingerprint{std::string(in.bytes(in.varint()))}.text();
   }
+  if ((first & kHasReadings) != 0) {
+    for (int order = 0; order <= static_cast<int>(date_order_); ++order)
+      listed.date = series::Date{in.varint()};
+  }
   return listed;
+}
+
+std::size_t PackedList::remove_repetitions() {
+  const auto fields = [this](const Entry& entry) {
+    const Listed line = unpack(entry);
+    return std::tuple(line.reference, line.state, line.imprint, line.date, line.fingerprint);
+  };
+  const auto removed = std::ranges::unique(entries_, [&](const Entry& left, const Entry& right) {
+    return left.number == right.number && left.period == right.period &&
+           fields(left) == fields(right);
+  });
+  const std::size_t count = removed.size();
+  entries_.resize(size() - count);
+  return count;
 }
 
 void PackedList::sort() {

@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "cli/series/list_dates.h"
 #include "services/series/numbering/numbering.h"
 #include "services/series/register.h"
 
@@ -28,6 +29,14 @@ struct Listed {
   /// Unset if the list lacks the column.
   std::optional<series::Date> date{};
   std::optional<std::string> fingerprint{};
+  /// Set while the order of the date is open. A PackedList returns one of them as `date`.
+  std::optional<DateReadings> readings{};
+
+  bool is_document() const { return state <= series::State::kVoid; }
+  /// Returns the reference, or else the text of the number.
+  std::string name(const series::Numbering& numbering) const {
+    return reference.empty() ? text(numbering) : reference;
+  }
 
   /// Returns the text of the number, as far as the line tells it.
   std::string text(const series::Numbering& numbering) const {
@@ -42,6 +51,9 @@ class PackedList {
   void add(const Listed& listed);
   /// Sorts by period, number, reference and line.
   void sort();
+  void set_date_order(DateOrder order) { date_order_ = order; }
+  /// Removes the lines that only repeat the one before them, and returns their count. Sort first.
+  std::size_t remove_repetitions();
 
   std::size_t size() const { return entries_.size(); }
   bool empty() const { return entries_.empty(); }
@@ -71,6 +83,7 @@ class PackedList {
 
   /// Unlike a vector, grows without a copy.
   std::deque<Entry> entries_;
+  DateOrder date_order_ = DateOrder::kDayFirst;
   std::vector<std::string> blocks_;
   std::vector<std::string> periods_;
   std::map<std::string, std::uint32_t, std::less<>> period_positions_;

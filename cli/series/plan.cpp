@@ -20,7 +20,9 @@ struct Planner {
   const PackedList& lines = survey.list.documents;
   /// The position in `lines` of each added reference.
   std::unordered_map<std::string, std::size_t> added{};
+  std::string checked_period{};
 
+  bool is_import() const { return plan.source == series::Source::kImport; }
   void contradict(Objection objection) {
     if (++plan.contradiction_count <= named_max)
       plan.contradictions.push_back(std::move(objection));
@@ -29,7 +31,8 @@ struct Planner {
     contradict({kind, survey.on_line(listed) + predicate, listed.line});
   }
   void contradict_reference(std::string_view kind, const Listed& listed, const std::string& has) {
-    contradict({kind, series::in_single_quotes(listed.reference) + " has " + has, listed.line});
+    contradict({kind, series::in_single_quotes(survey.reference_for(listed)) + " has " + has,
+                listed.line});
   }
 
   bool has_lines(const std::string& label) const {
@@ -49,12 +52,12 @@ struct Planner {
 
   /// Calls `on_missing` for each line that the register lacks, with its position.
   void settle_mismatches(const std::function<void(const Listed&, std::size_t)>& on_missing) {
-    for (const auto& [kind, position, registered] : survey.mismatches) {
+    for (const auto& [kind, position, registered, date] : survey.mismatches) {
       const Listed listed = lines[position];
       if (kind == Difference::Kind::kUnknown) {
         on_missing(listed, position);
       } else if (kind == Difference::Kind::kVoidOnlyInList) {
-        void_number(listed.reference, listed.place.period, registered);
+        void_listed(registered, listed, date);
       } else if (kind == Difference::Kind::kOtherReference) {
         const series::Document other{.reference = registered};
         contradict({"two-references", Difference{kind, &listed, &other}.text(survey.numbering),
@@ -77,25 +80,30 @@ struct Planner {
     return place.number - std::min(place.number, next);
   }
 
-  void add(const Listed& listed, std::size_t position) {
-    plan.skipped += skipped_by(listed.place);
-    if (plan.additions.empty() || lines.place(plan.additions.back()) != listed.place) {
-      plan.additions.push_back(position);
-    } else if (const Listed twin = lines[plan.additions.back()]; twin.reference.empty()) {
-      // A line without a reference sorts first, and has counted the number as skipped.
-      plan.additions.back() = position;
-      --plan.skipped;
-    } else {
-      return contradict("two-references", listed,
-                        " has another reference on line " + std::to_string(twin.line));
+  /// Returns false if the line is left out.
+  bool add(const Listed& listed, std::size_t position) {
+    // A line without a reference sorts first, and gives way to one that has a reference.
+    for (std::size_t next = position + 1;
+         listed.reference.empty() && next < lines.size() && lines.place(next) == listed.place;
+         ++next) {
+      if (!lines[next].reference.empty()) return false;
     }
-    if (listed.reference.empty()) {
+    if (!plan.additions.empty() && lines.place(plan.additions.back()) == listed.place) {
+      contradict(
+          "two-references", listed,
+          " has another reference on line " + std::to_string(lines[plan.additions.back()].line));
+      return false;
+    }
+    plan.skipped += skipped_by(listed.place);
+    plan.additions.push_back(position);
+    if (const std::string reference = survey.reference_for(listed); reference.empty()) {
       ++plan.skipped;
-    } else if (const auto [other, is_new] = added.emplace(listed.reference, position); !is_new) {
+    } else if (const auto [other, is_new] = added.emplace(reference, position); !is_new) {
       contradict_reference(
           "two-numbers", listed,
           "both " + survey.on_line(lines[other->second]) + " and " + survey.on_line(listed));
     }
+    return true;
   }
 
   /// Each number from the lowest imported one up to the last one from before ticketd gets a line.
@@ -114,35 +122,51 @@ struct Planner {
   void check_addition(const Listed& listed) {
     const series::Document line = new_line(survey, plan, listed, listed.place.number);
     const series::Summary& summary = survey.summary();
-    if (summary.closed || survey.period(line.period).closed) {
+    const series::Date date = line.date.completed_by(listed.imprint.date);
+    if (is_final(survey.shown, line.period, {})) {
       contradict("period-closed", listed, " cannot be added, because its period is closed");
+    } else if (is_import() && date.is_complete() && date.is_up_to(summary.closed_until)) {
+      contradict(
+          "period-closed", listed,
+          " cannot be added, because the books are closed until " + summary.closed_until.text());
     } else if (listed.is_bare &&
                (!summary.earlier.empty() || line.text.find("??") != std::string::npos)) {
       contradict("ambiguous-text", listed, " could have had several texts: write its whole text");
     } else if (const Status fits = check_fit(line, survey.numbering, survey.shown.now_s); !fits) {
       contradict("unfit", listed, fits.error().message);
+    } else if (is_import() && std::exchange(checked_period, line.period) != line.period) {
+      const Status valid = check_new_period(survey.shown, line.period);
+      if (!valid) contradict("unfit", listed, ": " + valid.error().message);
     }
   }
 
   void check_references() {
     if (survey.known.empty()) return;
     for (const Listed& listed : lines.at(plan.additions)) {
-      const auto known = survey.known.find(listed.reference);
+      const auto known = survey.known.find(survey.reference_for(listed));
       if (known == survey.known.end()) continue;
       const std::string& text = known->second.text;
-      const Listed first = lines[added.at(listed.reference)];
+      const Listed first = lines[added.at(known->first)];
       contradict_reference(text.empty() ? "issued-and-void" : "two-numbers", first,
                            survey.on_line(first) + ", but in the register it " +
                                (text.empty() ? "is void" : "has " + text));
     }
   }
 
-  void void_number(const std::string& reference, const std::string& period,
-                   const std::string& text) {
-    if (survey.period(period).closed) {
-      contradict({"period-closed", text + " is void only in the list, but its period is closed"});
+  void void_number(const std::string& reference, const Survey::Known& known,
+                   const std::string& reason) {
+    if (!is_final(survey.shown, known.period, known.date)) {
+      plan.voids.emplace(reference, reason);
+    } else if (is_import()) {
+      contradict(
+          {"period-closed", known.text + " is void only in the list, but its period is closed"});
+    } else {
+      plan.late_cancellations.insert(known.text);
     }
-    plan.voids.push_back(reference);
+  }
+  void void_listed(const std::string& reference, const Listed& listed, series::Date date) {
+    void_number(reference, {listed.place.period, listed.text(survey.numbering), listed.state, date},
+                survey.list.reason_for(listed.name(survey.numbering)));
   }
 
   /// The register may have a number for such a reference, which the application never saw.
@@ -159,13 +183,14 @@ struct Planner {
           known == survey.known.end()) {
         plan.unnumbered_voids.emplace_back(reference);
       } else if (known->second.state != series::State::kVoid) {
-        void_number(known->first, known->second.period, known->second.text);
+        void_number(known->first, known->second, survey.list.reason_for(known->first));
       }
     }
   }
 
   Plan finish() {
     for (const Listed& listed : lines.at(plan.additions)) check_addition(listed);
+    for (const auto& each : survey.completions) check_addition(lines[each.position]);
     check_references();
     settle_unnumbered_voids();
     plan.documents = added.size();
@@ -196,17 +221,16 @@ Plan plan_import(const Survey& survey, std::size_t named_max) {
     if (!planner.has_lines(listed.place.period)) planner.continue_after(listed);
   }
   plan.before = plan.continuations;
-  plan.before.insert(survey.before.begin(), survey.before.end());
+  const std::uint64_t start = survey.summary().definition.start;
   planner.settle_mismatches([&](const Listed& listed, std::size_t position) {
-    if (listed.state != series::State::kBefore) planner.add(listed, position);
+    if (listed.state == series::State::kBefore || !planner.add(listed, position)) return;
+    const auto& [period, number] = listed.place;
+    const std::uint64_t first =
+        survey.first_line.contains(period) ? survey.first_line.at(period) : start;
+    if (number < first) plan.before.try_emplace(period, first - 1);
+    if (number < start) plan.goes_below_start = true;
     if (listed.state == series::State::kVoid) ++plan.void_documents;
   });
-  if (survey.not_compared > 0) {
-    const std::string start = std::to_string(survey.summary().definition.start);
-    planner.contradict({"below-start", std::to_string(survey.not_compared) +
-                                           " numbers are below the start of the series, " + start +
-                                           ": leave them out, or declare a lower start"});
-  }
   planner.count_gaps_from_before();
   if (plan.skipped > kSkippedMax) {
     planner.contradict({"too-many-skipped", "more than " + std::to_string(kSkippedMax) +
@@ -233,8 +257,10 @@ Plan plan_resume(const Survey& survey, std::size_t named_max) {
               " numbers lost. If another system issued them, first run " +
               series::command_for("continue", name, " LAST", series::period_option(period)));
     }
-    planner.add(listed, position);
-    if (listed.state == series::State::kVoid) plan.voids.push_back(listed.reference);
+    if (listed.reference.empty() && number < first_free(survey, plan, period)) return;  // a gap
+    if (planner.add(listed, position) && listed.state == series::State::kVoid &&
+        !listed.reference.empty())
+      planner.void_listed(listed.reference, listed, new_line(survey, plan, listed, number).date);
   });
   return planner.finish();
 }
@@ -265,10 +291,10 @@ series::Document new_line(const Survey& survey, const Plan& plan, const Listed& 
   }
   line.text = listed.text(numbering);
   if (listed.state == State::kGap) line.state = State::kGap;
-  if (listed.reference.empty()) return line;
-  line.reference = listed.reference;
+  line.reference = survey.reference_for(listed);
+  if (line.reference.empty()) return line;
   line.state = is_import && listed.state == State::kVoid ? State::kVoid : State::kIssued;
-  if (line.state == State::kVoid) line.reason = survey.list.reasons.at(listed.reference);
+  if (line.state == State::kVoid) line.reason = survey.list.reason_for(line.reference);
   if (plan.bad_details) return line;
   line.date = listed.date.value_or(line.date);
   line.fingerprint = listed.fingerprint.value_or("");
@@ -289,6 +315,41 @@ std::map<std::string, std::string> last_numbers(const Survey& survey, const Plan
       last[period] = added.text(numbering);
   }
   return last;
+}
+
+std::vector<std::string> period_lines(const Survey& survey, const Plan& plan) {
+  struct Sums {
+    std::uint64_t next = 0, documents = 0, voids = 0, new_lines = 0, filled = 0;
+  };
+  const PackedList& list = survey.list.documents;
+  std::map<std::string, Sums> periods;
+  for (std::size_t i = 0; i < list.size(); ++i) periods.try_emplace(list.place(i).period);
+  for (auto& [period, sums] : periods) sums.next = first_free(survey, plan, period);
+  for (const Listed& added : list.at(plan.additions)) {
+    const auto& [period, number] = added.place;
+    Sums& sums = periods.at(period);
+    if (plan.is_from_before(added.place)) {
+      sums.new_lines = std::max(sums.new_lines, plan.before.at(period) + 1 - number);
+    } else if (number >= sums.next) {
+      sums.new_lines += number + 1 - std::exchange(sums.next, number + 1);
+    } else {
+      ++sums.filled;
+    }
+    if (survey.reference_for(added).empty()) continue;
+    ++sums.documents;
+    if (added.state == series::State::kVoid) ++sums.voids;
+  }
+  std::vector<std::string> lines;
+  lines.reserve(periods.size());
+  for (const auto& [period, sums] : periods) {
+    lines.push_back(
+        (period.empty() ? "" : "period " + period + ": ") + "new documents " +
+        std::to_string(sums.documents) + " (void " + std::to_string(sums.voids) +
+        (plan.source == series::Source::kImport ? "), gaps " : "), lost ") +
+        std::to_string(sums.new_lines + sums.filled - sums.documents) + ", next number " +
+        survey.numbering.text(period, sums.next, {.format = survey.numbering.current_format()}));
+  }
+  return lines;
 }
 
 }  // namespace ticketd::cli

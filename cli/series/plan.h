@@ -36,8 +36,13 @@ struct Plan {
   NumberByPeriod before{};
   /// The positions of the list's documents to add, in the order of the register.
   std::vector<std::size_t> additions{};
-  /// The references to void. `voids` have a number once the additions are made.
-  std::vector<std::string> voids{}, unnumbered_voids{};
+  /// The references to void, with their reasons. `voids` have a number once the additions are made.
+  std::map<std::string, std::string> voids{};
+  std::vector<std::string> unnumbered_voids{};
+  /// The numbers that are void only in the list, and stay issued because their books are closed.
+  std::set<std::string> late_cancellations{};
+  /// True if numbers below the start of the series are added, which needs log format 8.
+  bool goes_below_start = false;
   /// Counts of the new lines. Skipped numbers become gaps in an import, and are lost otherwise.
   std::uint64_t documents = 0, void_documents = 0, skipped = 0;
   /// Why the plan ignores the columns date and fingerprint, if it does.
@@ -64,6 +69,8 @@ series::Document new_line(const Survey& survey, const Plan& plan, const Listed& 
                           std::uint64_t number);
 /// Returns the text of the last number of each period that the plan extends.
 std::map<std::string, std::string> last_numbers(const Survey& survey, const Plan& plan);
+/// Returns a line for each period of the list: what the plan adds to it, and its next number.
+std::vector<std::string> period_lines(const Survey& survey, const Plan& plan);
 
 // Pure functions, defined in doubts.cpp. `has_states` is DocumentList::has_states.
 std::vector<Objection> doubts_about(const Survey& survey, const Plan& plan, bool has_states);
@@ -71,9 +78,9 @@ std::vector<Objection> doubts_about(const Survey& survey, const Plan& plan, bool
 Objection distrust(std::string_view kind, const std::string& sign);
 
 // Defined in execution.cpp.
-/// Adds the numbers in batches, each of which leaves the register without a hole. Then voids.
+/// Adds the numbers in batches, each of which leaves the register without a hole.
 Status carry_out(const Survey& survey, const Plan& plan, SeriesClient& client, Progress& progress);
-/// Call this last, because a paused series refuses to void a reference that has no number.
-Status void_unnumbered(const Survey& survey, const Plan& plan, SeriesClient& client);
+/// Call this last, because a paused series refuses new voids.
+Status send_voids(const Survey& survey, const Plan& plan, SeriesClient& client);
 
 }  // namespace ticketd::cli

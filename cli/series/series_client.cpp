@@ -54,8 +54,9 @@ series::Answer SeriesClient::attempt(series::Request& request) {
   const raft::LogFormat format = describe(request).first_log_format;
   const net::ServiceCall call{series::kServiceNumber, encode(request), timeout_us,
                               raft::kNewestLogFormat, net::protocol_version_of(format)};
-  series::Answer answer = services::decode_answer(service_answer(rpc_.call_leader(contacts_, call)),
-                                                  series::kOutcomeCodec);
+  const Result<net::Reply> reply = rpc_.call_leader(contacts_, call);
+  was_forbidden_ = is_forbidden(reply);
+  series::Answer answer = services::decode_answer(service_answer(reply), series::kOutcomeCodec);
   auto* refusal = std::get_if<services::Refusal>(&answer);
   if (refusal == nullptr) return answer;
   if (refusal->why == Reason::kRefused) {
@@ -78,6 +79,12 @@ Result<series::Outcome> SeriesClient::show(const std::string& name) {
     all->more = page->more;
   }
   return all;
+}
+
+bool SeriesClient::is_older_than(raft::LogFormat format) {
+  rpc_.renew();
+  const auto status = first_answer<net::StatusReply>(rpc_, contacts_, net::StatusCall{});
+  return status && status->log_format < format;
 }
 
 Status SeriesClient::change(series::Request request) {

@@ -43,6 +43,10 @@ class SeriesClient {
   /// Calls `on_document` for each of the references that the series knows.
   Status find_all(const std::string& name, const std::vector<std::string>& references,
                   const OnDocument& on_document);
+  /// Returns true if the status shows an older log format. The user may not be allowed to see it.
+  bool is_older_than(raft::LogFormat format);
+  /// Returns true if the last request failed for lack of a permission.
+  bool was_forbidden() const { return was_forbidden_; }
 
  private:
   /// May rewrite the request for a leader of release 0.1.0+1517.
@@ -51,6 +55,7 @@ class SeriesClient {
   RpcClient& rpc_;
   const std::vector<std::string> contacts_;
   const std::chrono::milliseconds timeout_;
+  bool was_forbidden_ = false;
 };
 
 }  // namespace ticketd::cli

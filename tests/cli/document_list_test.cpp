@@ -43,7 +43,7 @@ std::string documents_in(const std::string& saved, const ListRules& rules = kInv
           " " + each.place.period + "/" + std::to_string(each.place.number) + "=" + each.reference;
       if (each.state == series::State::kBefore) text += "(before)";
       if (each.state == series::State::kVoid) {
-        text += " (void: " + one.reasons.at(each.reference) + ")";
+        text += " (void: " + one.reason_for(each.reference) + ")";
       }
     }
     for (const std::string& reference : one.unnumbered_voids) {
@@ -122,8 +122,8 @@ TEST_CASE("a list that could be misread is refused, with its line and the cause"
        {"\"=\"\"007\"\"\",I-26-001\n", "formula"},
        {"\"a\nb\",I-26-001\n", "quote is not closed"},
        {std::string(256, 'x') + ",I-26-001\n", "1 to 255 bytes"},
-       {"id,number,date\na,I-26-001,2026-03-01\n", "a header with the names reference and number"},
-       {"reference,number,Number\n", "two columns have the name number"},
+       {"id,number,date\na,I-26-001,2026-03-01\n", "--column number=number --column reference=id"},
+       {"reference,number,Number\n", "'Number#2'"},
        {"reference,number,name\na,I-26-001,Smith, John\n", "the header has 3 columns"},
        {"reference,number,state\na,I-26-001\n", "the header has 3 columns"},
        {"reference,number,state\na,I-26-001,canceled\n", "write issued, void or draft"},
@@ -134,11 +134,10 @@ TEST_CASE("a list that could be misread is refused, with its line and the cause"
        {"reference|number|note\na|I-26-001|\"Pro\nb|I-26-002|27\"\n", "look like documents"},
        {"reference,number,series\na,I-26-001,\n", "does not name its series"},
        {"reference,number,note\na,I-26-001,\"x\ny\"\nb,2,\n", "line 4"},
-       {"reference,number,note\na,I-26-001,\"x\nb,I-26-002,\n", "quote is not closed"},
-       {"reference,number,state,reason\na,,void," + std::string(256, 'x') + "\n", "shorten it"}});
+       {"reference,number,note\na,I-26-001,\"x\nb,I-26-002,\n", "quote is not closed"}});
   check_refused({{"a,A3\n", "above the max"}}, rules_for({"A{number}", 1, 2}));
   ListRules complete = kBareNumbers;
-  complete.must_be_complete = true;
+  complete.use = ListUse::kResume;
   check_refused({{"a,1\nb,1", "truncated"}}, complete);
 }
 
@@ -147,7 +146,8 @@ TEST_CASE("a list that can be read in two ways is refused, unless its header dec
   check_refused({{"shop|17,2026-1\nshop|18,2026-2\n", "or at another separator"}}, any_period);
   CHECK(documents_in("id,no\nshop|17,2026-1\n", any_period) == "2026/1=shop|17");
   CHECK(documents_in("4711;5,00\n", kBareNumbers) == "/5=4711");
-  check_refused({{"number,order\n1,4711\n", "swap"}, {"invoice,reference\n1,4711\n", "swap"}},
+  check_refused({{"number,order\n1,4711\n", "--column number=number"},
+                 {"invoice,reference\n1,4711\n", "--column number=invoice"}},
                 kBareNumbers);
   CHECK(documents_in("number,reference\n1,4711\n", kBareNumbers) == "/1=4711");
   check_refused({{"a,1005\nb,6\n", "only some"}}, rules_for({"1{number:3}"}));
@@ -248,12 +248,71 @@ TEST_CASE("a list's date and fingerprint are compared with the register's, if it
            {"date", "NULL", "has no date"},
            {"fingerprint", "9F2C", "has another fingerprint"},
            {"fingerprint", "", "has no fingerprint"},
-           {"date", "2026-03-31 22:00:00", "line 2: the date must be written as YYYY-MM-DD"},
+           {"date", "2026-03-31 22:00:00", "same"},
+           {"date", "31.03.26", "same"},
+           {"date", "03/04/2026", "--date-order"},
+           {"date", "soon", "line 2: 'soon' is not a date"},
            {"fingerprint", "1.2E+17", "a spreadsheet has changed"},
            {"date,date", "2026-03-31,2026-03-31", "two columns"}}) {
     const std::string report = report_for(columns, cells);
     CHECK_MESSAGE(report.find(expected) != std::string::npos, report);
   }
+}
+
+TEST_CASE("the whole column decides what its dates mean") {
+  // Each row has a column, and the possible meanings of its first date.
+  for (const auto& [cells, expected] :
+       std::vector<std::pair<std::vector<std::string>, std::string>>{
+           {{"2025-03-04T23:59:00-08:00"}, "2025-03-04"},
+           {{"2025/3/4 9:05 PM"}, "2025-03-04"},
+           {{"20250304"}, "2025-03-04"},
+           {{"Tuesday, March 4th, 2025"}, "2025-03-04"},
+           {{"04-MAR-99"}, "1999-03-04"},
+           {{"4. März 2025"}, "2025-03-04"},
+           {{"4 de marzo de 2025"}, "2025-03-04"},
+           {{"03/04/25", "03/14/25"}, "2025-03-04"},
+           {{"04.03.25", "14.03.25"}, "2025-03-04"},
+           {{"3/3/2025"}, "2025-03-03"},
+           {{"03/04/2025", "14 Mar 2025"}, "2025-04-03 2025-03-04"},
+           {{"25/03/04", "25/03/14"}, "2004-03-25 2025-03-04"}}) {
+    DateColumn column;
+    for (const std::string& cell : cells) REQUIRE(column.add(read_date(cell).value(), cell));
+    std::string meanings;
+    for (const DateOrder order : column.orders())
+      meanings += " " + read_date(cells.front()).value().at(static_cast<std::size_t>(order)).text();
+    const std::string wanted = expected;
+    CHECK(meanings.substr(1) == wanted);
+  }
+  for (const std::string text : {"45720", "1741046400", "2025-02-30", "Mar 2025", "Mar 4 10:30",
+                                 "4 jui 2025", "1,020.00", "1.3.2025 - 31.3.2025", "0000-00-00"}) {
+    CHECK_MESSAGE(!read_date(text), text);
+  }
+}
+
+TEST_CASE("an import reports all bad lines, and refuses what it could misread") {
+  ListRules rules = rules_for({"R{number}"});
+  rules.use = ListUse::kImport;
+  CHECK(documents_in("id,invoice_no\n7,R1\n", rules) == "/1=7");
+  CHECK(documents_in("number\nR1\nR2\nR1\n", rules) == "/1= /2=");
+  check_refused({{"invoice_no,id\nR3,1\n", "--column number=invoice_no --column reference=id"},
+                 {"client,total\nAsh,100.00\n", "number=TITLE"},
+                 {"R3,1\n", "swap"},
+                 {"reference,number\n", "no document"},
+                 {"reference,number,Series\na,R1,R.#\n", "no document"},
+                 {"number,date\nR1,13/1/2025\nR2,1/13/2025\nX3,\n", "above it\n  line 4: 'X3'"}},
+                rules);
+  rules.options.titles = {{ColumnRole::kNumber, "No"}};
+  CHECK(documents_in("Client,No,Reference\nTotal,R1,x\nTotal,7,\n", rules) == "/1=");
+  check_refused({{"No,No\nR1,R2\n", "no single column"},
+                 {"No,a,b\nR1,,\nR2;x y z;\n", "line 3"},
+                 {"No,a,b\nR1,,\nR 2,,\n", "line 3"}},
+                rules);
+}
+
+TEST_CASE("a long reason is cut between characters") {
+  const std::string kept(254, 'x');
+  CHECK(documents_in("reference,number,state,reason\na,,void," + kept + "ä\n") ==
+        "a (void: " + kept + ")");
 }
 
 TEST_CASE("a long list is read in parts, wherever they end") {

@@ -93,7 +93,8 @@ std::string outline_of(const Survey& survey, const Plan& plan) {
     out << ' ' << each.reference << '=' << each.place.number;
   }
   if (plan.skipped > 0) out << " skip:" << plan.skipped;
-  for (const std::string& each : plan.voids) out << " void:" << each;
+  for (const auto& each : plan.voids) out << " void:" << each.first;
+  for (const std::string& each : plan.late_cancellations) out << " late:" << each;
   for (const std::string& each : plan.unnumbered_voids) out << " bar:" << each;
   if (plan.bad_details) out << " undated";
   for (const Objection& each : doubts_about(survey, plan, true)) out << " ?" << each.kind;
@@ -120,8 +121,6 @@ TEST_CASE("import and resume refuse the same contradictions") {
                                     {"a", "a,1 a,,void", "!issued-and-void"},
                                     {"a", "b,1000003", "!too-many-skipped"},
                                     {"a", "b,2", "!period-closed", Condition::kClosed},
-                                    {"a", "a,1,void", "!period-closed", Condition::kClosed},
-                                    {"a", "a,,void", "!period-closed", Condition::kClosed},
                                     {"a", "b,2,,2099-01-01", "!unfit", Condition::kOrdered},
                                     {"ab", "b,1 a,3", "!two-references !two-numbers"}};
   check_plans(series::Source::kImport, cases);
@@ -136,9 +135,14 @@ TEST_CASE("an import continues an unused period, and fills in the numbers from b
       {"ab", "a,1 b,2", ""},
       {"a", "b,3", "b=3 skip:1 ?extends-series"},
       {"a", "a,1,void", "void:a ?new-voids"},
-      {"", "a,1 b,24", "continue:24 a=1 b=24 skip:22"},
-      {"", "a,1 b,25", "continue:25 a=1 b=25 skip:23 ?many-skipped"},
-      {"", "a,4 b,5", "!below-start", Condition::kStartsAtFive},
+      {"", "a,1 b,22", "continue:22 a=1 b=22 skip:20"},
+      {"", "a,1 b,23", "continue:23 a=1 b=23 skip:21 ?many-skipped"},
+      {"", "a,4 b,5", "continue:5 a=4 b=5", Condition::kStartsAtFive},
+      {"", "a,2", "a=2 skip:2", Condition::kStartsAtFive},
+      {"", ",1 ,2,void", "continue:2 =1 =2"},
+      {"a", ",1,void", "void:a ?new-voids"},
+      {"a", "a,1,void", "!period-closed", Condition::kClosed},
+      {"a", "a,,void", "!period-closed", Condition::kClosed},
       {"", "a,1", "continue:1 a=1 ?dates-missing", Condition::kOrdered},
       {"", "a,1,,2020-02-02 b,2,,2020-02-01", "continue:2 a=1 b=2 ?date-out-of-order",
        Condition::kOrdered}};
@@ -156,6 +160,8 @@ TEST_CASE("resume adds what the register has lost, and doubts a list that looks 
       {"abc", "b,2 c,3", "", Condition::kPaused},
       {"abc", "a,1 b,2", "?list-ends-early", Condition::kPaused},
       {"abc", "c,3", "?list-lacks-numbers", Condition::kPaused},
+      {"a", "a,1,void", "late:1", Condition::kClosed},
+      {"a", "a,,void", "late:1", Condition::kClosed},
       {"a?c", "b,2", "b=2"},
       {"a", "b,2", "b=2 ?extends-series"},
       {"a", "b,,void", "bar:b ?new-voids"}};

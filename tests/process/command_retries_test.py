@@ -73,14 +73,14 @@ CHANGES = (
            read_back="/series/NAME", effect="paused", is_safe_to_repeat=False),
     Change("series resume NAME", setup=[DECLARE, DECLARE + "/pause"], prints="no number yet\n",
            read_back="/series/NAME", effect="no max\n", is_safe_to_repeat=False),
-    Change("series continue NAME 7", setup=[DECLARE], prints="last 7",
+    Change("series continue NAME 7", setup=[DECLARE], prints="last 7", reads_first=1,
            read_back="/series/NAME", effect="last 7", is_safe_to_repeat=False),
     Change("series continue NAME 7 --period 26 --instead-of 70",
            setup=[DECLARE + "?format=" + quote("{period}/{number}"),
                   DECLARE + "/periods/26?last=70"], is_safe_to_repeat=False,
-           prints="last 26/7,", read_back="/series/NAME", effect="last 26/7,"),
+           prints="last 26/7,", read_back="/series/NAME", effect="last 26/7,", reads_first=1),
     # The response for a series that does not exist suggests the command that creates it.
-    Change("series delete NAME", setup=[DECLARE], prints="^deleted",
+    Change("series delete NAME", setup=[DECLARE], prints="^deleted", reads_first=1,
            read_back="/series/NAME", effect="ticketd series create", is_safe_to_repeat=False),
 )
 
@@ -124,7 +124,8 @@ class SingleChanges(OneNode):
                 answer, after = run.answer(), self.read_back(change, name)
                 with self.noting(run):
                     if not change.is_safe_to_repeat:  # only its last request may have been done
-                        self.assertEqual(set(), set(run.injected[:-1]) - CERTAINLY_NOT_DONE)
+                        earlier = run.injected[change.reads_first:-1]
+                        self.assertEqual(set(), set(earlier) - CERTAINLY_NOT_DONE)
                     if answer.code == 0 or after != before:
                         self.assertRegex(after, change.effect)
                     if answer.code == 0:

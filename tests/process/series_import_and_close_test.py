@@ -151,7 +151,7 @@ class ImportAndClose(SeriesTest):  # pylint: disable=too-many-public-methods
                     self.succeed("reformat", "--format", lost)
                 has_file = index < len(KINDS)
                 # `resume` skips the documents below a continuation, but the file has them.
-                if not has_file or self.random.random() < 0.5:
+                if history.imported and (not has_file or self.random.random() < 0.5):
                     self.succeed("import", self.export(history.imported), "--yes")
                 if has_file:
                     saved = self.write(self.node, files[self.name])
@@ -350,9 +350,8 @@ class ImportAndClose(SeriesTest):  # pylint: disable=too-many-public-methods
         for pattern, lines in [("another reference", "a,2020-2,,"),
                                ("'own' has 2019-2", "own,2019-2,,"),
                                ("has both", "a,2019-2,,\na,2019-3,,"),
-                               ("below the start", "a,2019-1,,"),
                                ("cannot have the date", "a,2019-2,,2018-12-31"),
-                               ("YYYY-MM-DD", "a,2019-2,,31.12.2019"),
+                               ("YYYY-MM-DD", "a,2019-2,,31.13.2019"),
                                ("after the leader's date", "a,2999-2,,"),
                                ("more than 1000000", "a,2019-2,,\nb,2019-2000000,,"),
                                ("as gaps(?s:.*)--yes", "a,2019-2,,\nb,2019-99,,"),
@@ -364,9 +363,12 @@ class ImportAndClose(SeriesTest):  # pylint: disable=too-many-public-methods
                                 "a,2019-2,,2019-02-02\nb,2019-3,,2019-02-01")]:
             self.assert_refused(pattern, "import",
                                 f"reference,number,state,date\nvalid,2018-2,,2018-01-01\n{lines}\n")
+        self.assert_refused("later date(?s:.*)--yes", "import", "number,date\n2020-1,2020-01-03\n")
         # A continuation must not hide gaps.
-        self.succeed("import", self.write(self.node, "reference,number\n,2017-5\n"))
-        self.assert_exit(1, self.series(self.node, "continue", 9, "--period", 2017), "up to 5")
+        self.succeed("import", self.write(self.node, "reference,number,state\n,2017-5,gap\n"))
+        self.succeed("continue", 6, "--period", 2017)
+        self.assertEqual([("2017-5", "gap"), ("2017-6", "gap")],
+                         self.register("text", "state")[1:3])
 
     def test_an_import_adds_only_texts_that_mean_their_own_number(self):
         self.succeed("create", "--format", "1{number}")
@@ -375,6 +377,18 @@ class ImportAndClose(SeriesTest):  # pylint: disable=too-many-public-methods
         self.succeed("import", self.write(self.node, "reference,number\na,19\nb,011\nc,14\n"))
         self.succeed("reformat", "--format", "R{month}-{number}")
         self.assert_refused("question marks", "import", "reference,number\nd,R??-12\n")
+
+    def test_a_restore_keeps_the_numbers_below_the_start_and_below_a_repeated_import(self):
+        self.succeed("create", "--format", "{period}-{number}", "--start", 500)
+        self.assert_exit(0, self.node.ticketd("backup", self.backup))
+        self.take(self.node, "own", period=1)
+        self.succeed("import", self.export(self.long_documents("1", range(300, 499))))
+        text = self.succeed("list", "--csv")
+        self.node = self.restore(self.cluster, self.backup)
+        self.assertIn(hashlib.sha256(text.encode()).hexdigest(), self.succeed(
+            "close", self.write(self.node, text), "--period=1", "--last=500", "--yes"))
+        self.succeed("import", self.write(self.node, "by-hand,2-501\n"))
+        self.assert_refused("2-500 .* would be left out", "resume", "lost,2-500\nby-hand,2-501\n")
 
     def test_a_short_year_stands_for_one_century(self):
         self.succeed("create", "--format", "{yy}-{number}")
@@ -389,7 +403,7 @@ class ImportAndClose(SeriesTest):  # pylint: disable=too-many-public-methods
                                 ("2020-01-01 00:00:00,two", "another fingerprint")):
             file = self.write(self.node, f"{header}a,1,,{details}\n")
             self.assertRegex(self.series(self.node, "check", file).out, f"^changed: .*has {change}")
-        self.assert_refused("YYYY-MM-DD", "check", f"{header}a,1,,1/1/2020,one\n")
+        self.assert_refused("YYYY-MM-DD", "check", f"{header}a,1,,1/2/2020,one\n")
         file = self.write(self.node, f"{header}a,1,void,2020-01-01,two\n")
         self.succeed("resume", file, "--yes")
         self.assertEqual([("void", "one")], self.register("state", "fingerprint"))
@@ -397,7 +411,7 @@ class ImportAndClose(SeriesTest):  # pylint: disable=too-many-public-methods
 
     def test_a_series_without_dates_ignores_a_column_date_with_another_meaning(self):
         self.succeed("create")
-        for number, other in enumerate(("31.03.2020", "2999-01-01"), 1):
+        for number, other in enumerate(("end of March", "2999-01-01"), 1):
             file = self.write(self.node, f"reference,number,date\nr{number},{number},{other}\n")
             self.assert_exit(0, self.series(self.node, "resume", file, "--yes"), "ignored the col")
             self.succeed("check", file)

@@ -69,7 +69,7 @@ class Register:
 
     def unlisted(self, documents, state):
         """Returns the numbers in this state that no document has."""
-        used = {line.number for line in documents.lines if line.reference}
+        used = {line.number for line in documents.lines}
         return [each for each in self.entries if self.state(each) == state and each not in used]
 
     def differences(self, documents):
@@ -80,14 +80,15 @@ class Register:
                 continue
             if line == documents.repeated:
                 yield Difference("listed twice", number)
-            if not line.reference and any(other.number == number and other.reference
-                                          for other in documents.lines):
+            has_named_twin = not line.reference and any(other.number == number and other.reference
+                                                        for other in documents.lines)
+            if has_named_twin:
                 yield Difference("listed twice", number)
-            if entry and not line.reference:
+            if entry and not line.reference and (has_named_twin or entry.state == "lost"):
                 continue
             if not entry or entry.state == "lost":
                 yield Difference("used but unknown", number)
-            elif entry.reference != line.reference:
+            elif line.reference and entry.reference != line.reference:
                 yield Difference("used for another reference", number)
             elif entry.state == "void" and line not in documents.voids:
                 yield Difference("void but used", number, entry.voided_s)

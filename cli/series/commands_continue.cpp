@@ -1,0 +1,87 @@
+// series continue and series delete: record and forget the last numbers of another system.
+#include <variant>
+
+#include "base/text/escaped.h"
+#include "cli/commands/table_line.h"
+#include "cli/console.h"
+#include "cli/options/values.h"
+#include "cli/series/commands_series.h"
+#include "cli/series/comparison.h"
+#include "services/series/text/views.h"
+#include "services/series/text/words.h"
+
+namespace ticketd::cli {
+namespace {
+
+/// With a narrower counter, digits that fit the format are as likely to be a counter.
+constexpr std::size_t kTellingWidth = 3;
+
+/// Returns the place that LAST means. `typed` is its meaning as a counter.
+Result<series::Place> last_place(const std::string& last, const series::Place& typed,
+                                 const series::Summary& summary) {
+  const series::Numbering numbering(summary.definition, summary.earlier);
+  const std::optional<series::PrintedNumber> printed = numbering.read(last);
+  const bool fits = printed && (typed.period.empty() || printed->place.period == typed.period);
+  if (!is_digits(last)) {
+    if (fits) return printed->place;
+    return Error{in_quotes(last) + (printed
+                                        ? " is not a number of period " + typed.period
+                                        : std::string(kNotInFormat) + summary.definition.format)};
+  }
+  if (!fits || printed->place == typed) return typed;
+  const std::string counter = std::to_string(printed->place.number);
+  if (numbering.has_periods() && numbering.format().width() >= kTellingWidth &&
+      !summary.is_paused) {
+    print_note(last + " is read as a whole number, whose counter is " + counter + ".");
+    return printed->place;
+  }
+  print_note(
+      "Warning: " + last + " is read as the counter. If it is a whole number, run " +
+      series::command_for("continue", summary.name, " " + counter,
+                          series::period_option(printed->place.period) + " --instead-of " + last));
+  return typed;
+}
+
+template <class Continuation>
+Result<series::Outcome> send_continuation(Continuation request, const std::string& last,
+                                          SeriesClient& client) {
+  const Result<series::Outcome> shown = client.show(request.series);
+  // A counter needs no permission to read.
+  if (!shown) return is_digits(last) && client.was_forbidden() ? client.ask(request) : shown;
+  const series::Summary& summary = shown->series.front();
+  const Result<series::Place> place = last_place(last, {request.period, request.last}, summary);
+  if (!place) return place.error();
+  request.period = place->period;
+  request.last = place->number;
+  if (const Status valid = check_new_period(*shown, request.period); !valid) return valid.error();
+  return client.ask(request);
+}
+
+}  // namespace
+
+int continue_series(const SeriesCommand& command, SeriesClient& client) {
+  const auto* correction = std::get_if<series::Correct>(&*command.request);
+  const Result<series::Outcome> outcome =
+      correction != nullptr
+          ? send_continuation(*correction, command.last, client)
+          : send_continuation(std::get<series::Continue>(*command.request), command.last, client);
+  if (!outcome) return fail(outcome.error());
+  const series::Summary& summary = outcome->series.front();
+  return print(command.json ? json_for(summary).text() + "\n" : line_for(summary));
+}
+
+int delete_series(const SeriesCommand& command, SeriesClient& client) {
+  const Result<series::Outcome> shown = client.show(command.name);
+  if (!shown && !client.was_forbidden()) return fail(shown.error());
+  if (const Status deleted = client.change(*command.request); !deleted)
+    return fail(deleted.error());
+  for (const series::Period& period : shown ? shown->periods : std::vector<series::Period>()) {
+    print_note("Forgot that the series continued after " + period.last_text +
+               ". If you declare it again, run " +
+               series::command_for("continue", command.name, " " + std::to_string(period.last),
+                                   series::period_option(period.label)));
+  }
+  return print("deleted " + escaped(command.name) + "\n");
+}
+
+}  // namespace ticketd::cli

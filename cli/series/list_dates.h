@@ -1,0 +1,46 @@
+// Reads dates as people and billing programs write them.
+#pragma once
+
+#include <array>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cli/options/list_options.h"
+#include "services/series/numbering/date.h"
+
+namespace ticketd::cli {
+
+/// The meanings of a text such as 03/04/2025, indexed by DateOrder. An impossible one is not set.
+using DateReadings = std::array<series::Date, kDateOrderWords.size()>;
+
+/// Returns nullopt unless the text is a date in some order. Ignores a time and a zone after it.
+std::optional<DateReadings> read_date(std::string_view text);
+
+/// Finds the order that all dates of a column have in common.
+class DateColumn {
+ public:
+  explicit DateColumn(std::optional<DateOrder> given = std::nullopt);
+
+  /// Returns false, and ignores the date, if it fits none of the orders that are left.
+  bool add(const DateReadings& readings, std::string_view text);
+  /// Returns the possible orders. There are several only if the choice matters.
+  std::vector<DateOrder> orders() const;
+  /// Returns text such as "'03/04/2025' is 2025-04-03". Requires a date.
+  std::string example(DateOrder order) const;
+  bool empty() const { return example_.empty(); }
+
+ private:
+  struct Candidate {
+    DateOrder order;
+    unsigned first_year = series::Date::kYearMax, last_year = 0;
+  };
+
+  std::vector<Candidate> candidates_;
+  /// The first date in which day and month could be confused, or else the first one.
+  std::string example_;
+  DateReadings readings_{};
+};
+
+}  // namespace ticketd::cli
