@@ -15,7 +15,7 @@ using CellTest = std::function<bool(const Cell&)>;
 
 struct PairSeparator {
   std::string_view separator;
-  /// Number of lines that end with a valid number.
+  /// Number of lines that have two cells, of which the second is a number.
   int valid = 0;
   bool is_tie = false;
 };
@@ -25,15 +25,17 @@ struct PairSeparator {
 PairSeparator best_separator(std::string_view text, const CellTest& is_number) {
   std::string_view best = " ";
   std::pair<int, int> most;
+  int best_pairs = 0;
   bool is_tie = false;
   for (const std::string_view separator : kListSeparators) {
-    int valid = 0, split = 0, decimals = 0;
+    int pairs = 0, valid = 0, split = 0, decimals = 0;
     std::string_view rest = text;
     for (int line = 0; line < kLayoutLines && !rest.empty(); ++line) {
       const auto cells = ListColumns(separator).split(take_line(rest));
       if (!cells || cells->size() < 2) continue;
       const std::string_view last = content_of(cells->back());
       valid += is_number(cells->back()) ? 1 : 0;
+      pairs += cells->size() == 2 && is_number(cells->back()) ? 1 : 0;
       decimals += last == "0" || last == "00" ? 1 : 0;  // as in 7,00
       ++split;
     }
@@ -43,9 +45,10 @@ PairSeparator best_separator(std::string_view text, const CellTest& is_number) {
     if (is_space ? valid == 0 || most.first > 0 : std::pair(valid, split) <= most) continue;
     best = separator;
     most = {valid, split};
+    best_pairs = pairs;
     is_tie = false;
   }
-  return {best, most.first, is_tie};
+  return {best, best_pairs, is_tie};
 }
 
 /// Returns the number of titles, or 0 if the line has a number or a date.
