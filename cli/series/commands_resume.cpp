@@ -144,6 +144,10 @@ class Insertion {
     if (const auto& bad = plan.bad_details)
       note("ignored the columns date and fingerprint: " + bad->message);
     if (!plan.late_cancellations.empty()) note(late_cancellations_text(plan.late_cancellations));
+    if (plan.postponed_voids > 0) {
+      note("Warning: the series is paused, so these voids must be in the list for `resume`: " +
+           std::to_string(plan.postponed_voids));
+    }
     if (survey.not_compared > 0)
       note("left out, because they are from before ticketd: " +
            std::to_string(survey.not_compared));

@@ -118,6 +118,7 @@ class DocumentReader {
     advice_.emplace(titles, options_, [this](std::string_view cell) {
       const NumberReader& numbers = series_.begin()->second.numbers;
       if (numbers.is_text(cell)) return ListAdvice::Fit::kFormat;
+      if (cell.ends_with(".0")) cell.remove_suffix(2);
       return is_digits(cell) ? ListAdvice::Fit::kDigits : ListAdvice::Fit::kNone;
     });
   }
@@ -180,6 +181,8 @@ class DocumentReader {
     const bool has_number =
         has_digit(number) || (!number.empty() && !is_missing(number) && !is_export());
     if (is_at_top() && has_number && !has_digit(number)) return skip_other_header(line);
+    if (!has_number && !number.empty() && !is_missing(number))
+      skipped_.add(at_line(in_quotes(number) + " is not a number"));
     return read_row(*row, has_number);
   }
 

@@ -20,8 +20,8 @@ constexpr std::string_view kOtherNumberStems =
     "|total|amount|quantity|betrag|ref";
 constexpr std::string_view kDateStems = "date|datum|fecha|data";
 constexpr std::string_view kOtherDateStems =
-    "due|fällig|échéance|venc|scadenz|verval|paid|pay|zahl|updat|modif|void|cancel|deliver|liefer|"
-    "leistung|ship|period|expect|planned|last";
+    "due|fällig|échéance|venc|scadenz|verval|paid|pay|zahl|updat|modif|void|cancel|"
+    "deliver|liefer|leistung|ship|period|expect|planned|last";
 constexpr std::string_view kStateStems = "status|statut|stato |estado| state ";
 constexpr std::string_view kVoidStems = " void| cancel| storniert| annul| anulad| geannul| deleted";
 constexpr std::string_view kDraftStems = " draft| entwurf| brouillon| borrador| bozza";
@@ -113,8 +113,9 @@ std::vector<std::string> ListAdvice::new_words(const Column& column, std::string
     const std::string words = words_of_title(value);
     const bool says_yes = has_stem(column.words, stems) && std::ranges::count(kYesWords, words) > 0;
     // Several words may be an item, such as "Cancellation fee".
-    if (says_yes || (has_stem(words, stems) && std::ranges::count(words, ' ') == 2))
-      found.push_back(value);
+    const bool is_state =
+        has_stem(column.words, kStateStems) || std::ranges::count(words, ' ') == 2;
+    if (says_yes || (has_stem(words, stems) && is_state)) found.push_back(value);
   }
   return found;
 }
@@ -153,8 +154,8 @@ int ListAdvice::score(ColumnRole role, const Column& column) const {
     }
     case ColumnRole::kReference: {
       // In an export, a Reference is usually the customer's note. Ours is a UUID.
-      const bool is_ours =
-          own > 0 && (std::ranges::count(column.example, '-') == 4 || column.title == "reference");
+      if (column.title == "reference") return 3;
+      const bool is_ours = own > 0 && std::ranges::count(column.example, '-') == 4;
       const bool is_id = std::ranges::count(kIdTitles, column.words) > 0 ||
                          (columns_.size() == 2 && has_stem(column.words, "id |ref|order|key"));
       return (is_ours || is_id) && identifies_documents(column) ? 1 + own : 0;
@@ -266,6 +267,7 @@ std::string ListAdvice::text() const {
         "\nNo column clearly has the numbers. Replace TITLE below. If they do not fit the format, "
         "declare the series with theirs first.";
   }
+  if (!dates) text += "\nNo column clearly has readable dates of issue, so the command names none.";
   if (options.titles.contains(ColumnRole::kState))
     text += "\nEach state that means void needs a --void. The others count as issued.";
   if (has_one_order)

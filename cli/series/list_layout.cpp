@@ -56,7 +56,8 @@ int count_titles(const ListColumns& line, const CellTest& is_number) {
   int count = 0;
   for (const std::string& title : line.titles()) {
     if (is_number({title}) || read_date(title)) return 0;
-    if (!has_digit(title)) ++count;
+    const std::string word = title.substr(0, title.rfind('#'));
+    if (!word.empty() && !has_digit(word)) ++count;
   }
   return count;
 }

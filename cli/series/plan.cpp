@@ -193,6 +193,10 @@ struct Planner {
     for (const auto& each : survey.completions) check_addition(lines[each.position]);
     check_references();
     settle_unnumbered_voids();
+    if (is_import() && survey.summary().is_paused) {
+      plan.postponed_voids =
+          std::exchange(plan.voids, {}).size() + std::exchange(plan.unnumbered_voids, {}).size();
+    }
     plan.documents = added.size();
     return std::move(plan);
   }

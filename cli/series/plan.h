@@ -41,6 +41,8 @@ struct Plan {
   std::vector<std::string> unnumbered_voids{};
   /// The numbers that are void only in the list, and stay issued because their books are closed.
   std::set<std::string> late_cancellations{};
+  /// Number of voids that an import leaves to `resume`, because a recovery has paused the series.
+  std::uint64_t postponed_voids = 0;
   /// True if numbers below the start of the series are added, which needs log format 8.
   bool goes_below_start = false;
   /// Counts of the new lines. Skipped numbers become gaps in an import, and are lost otherwise.

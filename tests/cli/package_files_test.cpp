@@ -57,6 +57,7 @@ TEST_CASE("an option accepts exactly the choices that the option table lists for
                                     ? "copy-tree --from a:1 --to b:2 --record f "
                                 : row == Option("peer_tls")   ? "--cluster-key k "
                                 : row == Option("client_tls") ? "--tls-cert c "
+                                : row == Option("date_order") ? "series import s f "
                                 : row == Option("separator")  ? "series list s --csv "
                                 : row.commands == only(CommandName::kSeries) ? "series create s "
                                                                              : "";

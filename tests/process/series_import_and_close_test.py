@@ -14,6 +14,7 @@ from support import isolation
 from support.faulty_proxy import Fault, ProxiedCommand
 from support.harness import main, seeded_random
 from support.series_case import SeriesTest
+from support.suggested_commands import follow
 
 # Use a private network, because a restore fails if anything listens at an old member's address.
 isolation.enter_namespaces(network=True)
@@ -388,7 +389,10 @@ class ImportAndClose(SeriesTest):  # pylint: disable=too-many-public-methods
         self.assertIn(hashlib.sha256(text.encode()).hexdigest(), self.succeed(
             "close", self.write(self.node, text), "--period=1", "--last=500", "--yes"))
         self.succeed("import", self.write(self.node, "by-hand,2-501\n"))
-        self.assert_refused("2-500 .* would be left out", "resume", "lost,2-500\nby-hand,2-501\n")
+        file = self.write(self.node, "lost,2-500\nby-hand,2-501\n")
+        asked = self.assert_exit(1, self.series(self.node, "resume", file), "2-500 .* be left out")
+        self.assert_exit(0, follow(asked.err, "series import", self.node, FILE=file))
+        self.assertEqual("2-500", self.take(self.node, "lost", period=2).text)
 
     def test_a_short_year_stands_for_one_century(self):
         self.succeed("create", "--format", "{yy}-{number}")

@@ -19,6 +19,7 @@ from support.harness import main, seeded_random
 from support.http_client import Connection
 from support.node import ticketd
 from support.series_case import SeriesTest
+from support.suggested_commands import follow
 
 Invoice = namedtuple("Invoice", "period counter text day is_void")
 # Each row has a format, its restart, and the period of a date, for strftime().
@@ -168,7 +169,10 @@ class MovingIn(SeriesTest):
     def test_import_continue_and_start_work_in_any_order(self):
         self.succeed("create", "--format", "R{number}", "--start", 5)
         self.succeed("continue", "R6")
-        self.assertIn("continued after R6", self.succeed("delete").err)
+        forgotten = self.succeed("delete").err
+        self.succeed("create")
+        self.assertIn("last 6", follow(forgotten, "series continue", self.node).out)
+        self.succeed("delete")
         self.succeed("create", "--format", "R{number}", "--start", 5)
         self.assertIn("documents 2 (void 0), gaps 2, next number R5",
                       self.succeed("import", self.write(self.node, "number\nR1\nR3\n")).err)

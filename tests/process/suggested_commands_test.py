@@ -46,10 +46,11 @@ NOT_FOLLOWED = {
     "durability_test.py runs it after a power cut": {"admission": "recover"},
     "repair_test.py runs it": {"repair": "join, recover, restore"},
     "cluster_test.py runs it": {"founding": "found"},
-    "upgrade_test.py runs it": {"membership": "upgrade"},
+    "upgrade_test.py runs it": {"membership": "upgrade", "execution": "upgrade"},
     "the tests of series run it": {
-        "commands_series": "series void",
-        "refusals": "series create, series list"},
+        "commands_series": "series void", "commands_continue": "series continue",
+        "doubts": "series import",
+        "refusals": "series create, series continue, series list"},
     "the data is damaged or lost": {
         "founding": "drop", "lmdb_disk": "drop", "peers": "drop, join", "schema": "drop",
         "suggested_commands": "drop"},
