@@ -73,7 +73,11 @@ std::string command_with(const ListOptions& options) {
 }  // namespace
 
 ListAdvice::ListAdvice(const ListColumns& header, const ListOptions& options, NumberTest fit)
-    : options_(options), fit_(std::move(fit)) {
+    : options_(options), fit_(std::move(fit)), current_(options) {
+  for (std::size_t i = 0; i < kColumnRoles.size() && header.uses_all(); ++i) {
+    const auto role = static_cast<ColumnRole>(i);
+    if (const auto at = header.position(role)) current_.titles[role] = header.titles()[*at];
+  }
   for (const std::string& title : header.titles()) {
     Column& column = columns_.emplace_back(Column{title, words_of_title(title)});
     for (const auto& [role, named] : options.titles) {
@@ -110,6 +114,9 @@ std::vector<std::string> ListAdvice::new_words(const Column& column, std::string
   if (column.values.size() > kStateWordsMax) return found;
   for (const auto& [value, count] : column.values) {
     if (is_among(value, options_.void_words) || is_among(value, options_.draft_words)) continue;
+    if (column.title == "state" && current_.titles.contains(ColumnRole::kState) &&
+        (value == "void" || value == "draft"))
+      continue;
     const std::string words = words_of_title(value);
     const bool says_yes = has_stem(column.words, stems) && std::ranges::count(kYesWords, words) > 0;
     // Several words may be an item, such as "Cancellation fee".
@@ -260,7 +267,7 @@ std::string ListAdvice::text() const {
   const std::optional<std::size_t> dates = choice(ColumnRole::kDate);
   const DateColumn order = dates && !options.date_order ? columns_[*dates].order : DateColumn();
   const bool has_one_order = order.orders().size() == 1;
-  if (has_one_order && command_with(options) == command_with(options_)) return {};
+  if (has_one_order && command_with(options) == command_with(current_)) return {};
   std::string text = table();
   if (!choice(ColumnRole::kNumber)) {
     text +=

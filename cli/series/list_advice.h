@@ -65,6 +65,8 @@ class ListAdvice {
 
   const ListOptions& options_;
   NumberTest fit_;
+  /// The options that would read the list in the same way as now.
+  ListOptions current_;
   std::vector<Column> columns_;
 };
 
