@@ -240,7 +240,7 @@ int close_books(const SeriesCommand& command, const series::CloseUntil& close,
   if (!summaries) return fail_unchanged(summaries.error());
   if (close.date > summaries->front().closed_until && !command.yes) {
     print_note("This closes the books of series " + series::in_single_quotes(close.series) +
-               " for ever: it will accept no take, void or import with a date up to " +
+               " forever: it will accept no take, void or import with a date up to " +
                close.date.text() + ".");
     if (Status agreed = ask_to_go_ahead(false); !agreed) return fail(agreed.error());
   }

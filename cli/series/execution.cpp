@@ -33,7 +33,7 @@ Status send_additions(const Survey& survey, const Plan& plan, LineSender& sender
   return sender.flush();
 }
 
-/// Before log format 8, the leader skips known lines, so this looks at the result.
+/// Before log format 8, the leader skips known lines, so the result is checked.
 Status send_completions(const Survey& survey, const Plan& plan, LineSender& sender,
                         SeriesClient& client) {
   if (survey.completions.empty()) return {};

@@ -15,7 +15,7 @@ inline constexpr int kLayoutLines = 200;
 
 struct ListLayout {
   enum class Kind : std::uint8_t {
-    /// A header has the default titles, or those of the options.
+    /// A header has the default titles, or the titles that --column names.
     kNamed,
     /// Each line has a reference and a number.
     kPairs,

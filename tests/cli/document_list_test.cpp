@@ -280,7 +280,7 @@ TEST_CASE("the whole column decides what its dates mean") {
     std::string meanings;
     for (const DateOrder order : column.orders())
       meanings += " " + read_date(cells.front()).value().at(static_cast<std::size_t>(order)).text();
-    const std::string wanted = expected;
+    const std::string& wanted = expected;
     CHECK(meanings.substr(1) == wanted);
   }
   for (const std::string text : {"45720", "1741046400", "2025-02-30", "Mar 2025", "Mar 4 10:30",

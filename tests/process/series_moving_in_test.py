@@ -146,15 +146,15 @@ class MovingIn(SeriesTest):
             self.blunder(invoices)
         moved = {each["period"] or ""
                  for each in json.loads(self.succeed("get", "-o", "json").out)["periods"]}
-        newest, held, wrong = invoices[-1], {each.text for each in invoices}, []
-        highest = {"highest": newest.text} if sends_highest else {}
+        held, wrong = {each.text for each in invoices}, []
+        highest = {"highest": invoices[-1].text} if sends_highest else {}
         with Connection(self.node.http_endpoint) as connection:
             for index, like in enumerate(self.random.sample(invoices * 2, 2 * len(invoices))):
                 query = urlencode({"date": like.day, **highest})
                 response = connection.request("PUT", f"/series/{self.name}/refs/n{index}?{query}")
                 self.assertIn(response.status, (200, 409), response)
                 is_shut = like.period not in moved and like.period < max(moved, default="")
-                is_repeated = like.period == newest.period and response.text in held
+                is_repeated = like.period == invoices[-1].period and response.text in held
                 if response.status == 200 and (is_shut or is_repeated):
                     wrong.append(response.text)
         return wrong
