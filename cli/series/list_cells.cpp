@@ -78,7 +78,7 @@ std::string reason_in(const ListRow& row, bool is_register, std::size_t& changed
 Result<std::optional<series::State>> state_in(const ListRow& row, const ListOptions& options) {
   using series::State;
   const std::string_view written = content_of(row.state);
-  const std::string word = access::to_lower_case(as_utf8(written));
+  const std::string word = in_lower_case(as_utf8(written));
   if (is_among(word, options.void_words)) return std::optional(State::kVoid);
   if (is_among(word, options.draft_words)) return std::optional<State>();
   if (word.empty() || word == "issued" || is_null(row.state, written)) {

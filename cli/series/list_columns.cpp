@@ -6,8 +6,8 @@
 #include <string>
 #include <utility>
 
+#include "base/text/ascii.h"
 #include "cli/options/values.h"
-#include "net/access/file.h"
 
 namespace ticketd::cli {
 namespace {
@@ -19,10 +19,10 @@ std::vector<std::string> titles_in(const std::vector<Cell>& header) {
   std::map<std::string, std::pair<std::size_t, std::size_t>> counts;
   for (const Cell& cell : header) {
     titles.push_back(as_utf8(without_padding(cell.text)));
-    ++counts[access::to_lower_case(titles.back())].first;
+    ++counts[in_lower_case(titles.back())].first;
   }
   for (std::string& title : titles) {
-    auto& [all, seen] = counts[access::to_lower_case(title)];
+    auto& [all, seen] = counts[in_lower_case(title)];
     if (all > 1 || title.empty()) title += "#" + std::to_string(++seen);
   }
   return titles;
@@ -66,9 +66,8 @@ std::optional<ListColumns> ListColumns::of_header(std::string_view line,
                                                   const ListOptions& options) {
   // Many lines of an export have no number. This spares them the search.
   const auto named = options.titles.find(ColumnRole::kNumber);
-  const std::string title =
-      named == options.titles.end() ? "number" : access::to_lower_case(named->second);
-  if (access::to_lower_case(as_utf8(line)).find(title.substr(0, title.find_first_of("#'\""))) ==
+  const std::string title = named == options.titles.end() ? "number" : in_lower_case(named->second);
+  if (in_lower_case(as_utf8(line)).find(title.substr(0, title.find_first_of("#'\""))) ==
       std::string::npos)
     return std::nullopt;
   for (const std::string_view separator : kListSeparators) {

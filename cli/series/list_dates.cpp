@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/text/ascii.h"
 #include "cli/commands/table_line.h"
 #include "cli/options/values.h"
-#include "net/access/file.h"
 
 namespace ticketd::cli {
 namespace {
@@ -55,7 +55,7 @@ std::optional<DatePart> take_date_part(std::string_view& text) {
     DatePart part{.digits = word.size()};
     if (std::from_chars(word.data(), word.data() + word.size(), part.value).ec == std::errc())
       return part;
-    const std::string name = access::to_lower_case(word);
+    const std::string name = in_lower_case(word);
     if (std::ranges::count(kDateFillers, name) > 0 || abbreviates(name, kWeekdays)) continue;
     const auto is_meant = [&name](std::string_view names) { return abbreviates(name, names); };
     if (std::ranges::count_if(kMonthNames, is_meant) != 1) break;
