@@ -50,7 +50,7 @@ NOT_FOLLOWED = {
     "the tests of series run it": {
         "commands_series": "series void", "commands_continue": "series continue",
         "doubts": "series import",
-        "refusals": "series create, series continue, series list"},
+        "refusals": "series create, series list"},
     "the data is damaged or lost": {
         "founding": "drop", "lmdb_disk": "drop", "peers": "drop, join", "schema": "drop",
         "suggested_commands": "drop"},
