@@ -4,6 +4,7 @@
 #include <cctype>
 #include <utility>
 
+#include "base/text/ascii.h"
 #include "cli/options/values.h"
 #include "cli/series/list_cells.h"
 #include "services/series/text/words.h"
@@ -81,7 +82,7 @@ ListAdvice::ListAdvice(const ListColumns& header, const ListOptions& options, Nu
   for (const std::string& title : header.titles()) {
     Column& column = columns_.emplace_back(Column{title, words_of_title(title)});
     for (const auto& [role, named] : options.titles) {
-      if (is_same_word(named, title) && !column.named_as) column.named_as = role;
+      if (equals_ignoring_case(named, title) && !column.named_as) column.named_as = role;
     }
   }
 }
@@ -147,7 +148,7 @@ int ListAdvice::score(ColumnRole role, const Column& column) const {
   const auto points = [&column](std::string_view stems, int worth) {
     return has_stem(column.words, stems) ? worth : 0;
   };
-  const int own = is_same_word(column.title, name_of(role)) ? 1 : 0;
+  const int own = equals_ignoring_case(column.title, name_of(role)) ? 1 : 0;
   switch (role) {
     case ColumnRole::kNumber: {
       // Quantities and ids are digits too, so digits count only under a fitting title.
@@ -209,7 +210,7 @@ std::string ListAdvice::overlooked_voids(const ListColumns& header) const {
   const std::optional<std::size_t> states = used ? used : choice(ColumnRole::kState);
   if (!states) return {};
   for (const std::string& word : new_words(columns_[*states], kVoidStems)) {
-    if (used && is_same_word(word, "void")) continue;
+    if (used && equals_ignoring_case(word, "void")) continue;
     return "Documents with " + in_quotes(word) + " in the column " +
            in_quotes(columns_[*states].title) + " would count as issued.";
   }

@@ -132,8 +132,8 @@ bool begins_with_sum(const std::vector<Cell>& cells) {
   if (first == cells.end()) return false;
   std::string_view label = content_of(*first);
   label = label.substr(0, std::min({label.find(':'), label.find(" for "), label.find(" (")}));
-  return std::ranges::any_of(kWords,
-                             [label](std::string_view word) { return is_same_word(word, label); });
+  return std::ranges::any_of(
+      kWords, [label](std::string_view word) { return equals_ignoring_case(word, label); });
 }
 
 std::string_view content_of(const Cell& cell) { return without_padding(cell.text); }

@@ -1,7 +1,6 @@
 #include "cli/series/list_columns.h"
 
 #include <algorithm>
-#include <cctype>
 #include <map>
 #include <string>
 #include <utility>
@@ -32,16 +31,9 @@ bool has_odd_quotes(std::string_view line) { return std::ranges::count(line, '"'
 
 }  // namespace
 
-bool is_same_word(std::string_view left, std::string_view right) {
-  return std::ranges::equal(left, right, [](char one, char other) {
-    return std::tolower(static_cast<unsigned char>(one)) ==
-           std::tolower(static_cast<unsigned char>(other));
-  });
-}
-
 bool is_among(std::string_view word, const std::vector<std::string>& words) {
-  return std::ranges::any_of(words,
-                             [word](const std::string& each) { return is_same_word(each, word); });
+  return std::ranges::any_of(
+      words, [word](const std::string& each) { return equals_ignoring_case(each, word); });
 }
 
 std::optional<ListColumns> ListColumns::with_titles(std::string_view line,
@@ -83,7 +75,7 @@ std::optional<ListColumns> ListColumns::of_header(std::string_view line,
 
 std::optional<std::size_t> ListColumns::find(std::string_view title) const {
   for (std::size_t i = 0; i < titles_.size(); ++i) {
-    if (is_same_word(titles_[i], title)) return i;
+    if (equals_ignoring_case(titles_[i], title)) return i;
   }
   return std::nullopt;
 }

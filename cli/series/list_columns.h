@@ -18,8 +18,7 @@ inline constexpr std::string_view kListSeparators[] = {"\t", "\u2502", "|", ";",
 inline std::string name_of(ColumnRole role) {
   return std::string(kColumnRoles.at(static_cast<std::size_t>(role)));
 }
-/// Both ignore the case of ASCII letters.
-bool is_same_word(std::string_view left, std::string_view right);
+/// Ignores the case of ASCII letters.
 bool is_among(std::string_view word, const std::vector<std::string>& words);
 
 /// The cells of a line that matter. A column that the list lacks is empty.
