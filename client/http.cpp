@@ -70,7 +70,7 @@ Parsed measure_chunks(std::string_view input, std::uint64_t& bytes) {
     const std::size_t end = rest.find(kLineEnd);
     if (end == std::string_view::npos) return Parsed::kNeedMore;
     const std::string_view digits = rest.substr(0, std::min(end, rest.find(';')));
-    const auto size = whole_number<std::uint64_t>(digits, 16);
+    const auto size = whole_number<std::uint64_t, 16>(digits);
     if (!size || *size > kTextBytesMax) return Parsed::kMalformed;
     const std::size_t step = end + kLineEnd.size() + static_cast<std::size_t>(*size);
     if (rest.size() < step + kLineEnd.size()) return Parsed::kNeedMore;

@@ -215,12 +215,14 @@ std::string encoded_entry(std::uint8_t service, std::uint8_t version, const T& c
   return writer.out.take();
 }
 
-/// `value` may have a version that decides which fields there are.
+/// The `initial` value, if any, may have a version that decides which fields there are.
 template <class T>
-std::optional<T> decoded(std::string_view bytes, T value = {}) {
+std::optional<T> decoded(std::string_view bytes, auto... initial) {
   FieldReader reader{ByteReader(bytes)};
-  reader.nested(value);
-  return reader.in.at_end() ? std::optional(std::move(value)) : std::nullopt;
+  std::optional<T> value(std::in_place, std::move(initial)...);
+  reader.nested(*value);
+  if (!reader.in.at_end()) value.reset();
+  return value;
 }
 
 }  // namespace ticketd::services

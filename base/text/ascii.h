@@ -11,17 +11,17 @@
 namespace ticketd {
 
 /// Returns nullopt unless the whole text is a number that fits into the type.
-template <class Number = std::uint64_t>
-std::optional<Number> whole_number(std::string_view text, int base = 10) {
+template <class Number = std::uint64_t, int kBase = 10>
+[[gnu::flatten]] std::optional<Number> whole_number(std::string_view text) {
   Number value{};
   const char* const end = text.data() + text.size();
-  const auto [stopped, fault] = std::from_chars(text.data(), end, value, base);
+  const auto [stopped, fault] = std::from_chars(text.data(), end, value, kBase);
   return fault == std::errc() && stopped == end ? std::optional(value) : std::nullopt;
 }
 
 /// Reads the two hexadecimal digits at the start of the text.
 inline std::optional<char> hexadecimal_byte(std::string_view text) {
-  const auto byte = whole_number<unsigned char>(text.substr(0, 2), 16);
+  const auto byte = whole_number<unsigned char, 16>(text.substr(0, 2));
   return byte && text.size() >= 2 ? std::optional(static_cast<char>(*byte)) : std::nullopt;
 }
 

@@ -62,7 +62,7 @@ Result<std::string> parse_server(std::string_view text) {
 }
 
 Result<std::uint16_t> parse_mode(std::string_view text) {
-  const auto mode = whole_number<std::uint16_t>(text, 8);
+  const auto mode = whole_number<std::uint16_t, 8>(text);
   if (text.size() < 3 || !mode || *mode > 0777) {
     return Error{"must be three octal digits, such as 660, not " + in_quotes(text)};
   }

@@ -418,11 +418,11 @@ std::string encode(const Batch& batch) {
 
 std::string encode(const Request& request) { return encoded(request); }
 std::string encode(const Outcome& outcome) { return encoded(outcome); }
-std::string encode(const Totals& totals) { return encoded(totals); }
-std::string encode(const StoredSeries& series) { return encoded(series); }
+[[gnu::flatten]] std::string encode(const Totals& totals) { return encoded(totals); }
+[[gnu::flatten]] std::string encode(const StoredSeries& series) { return encoded(series); }
 std::string encode(const StoredPeriod& period) { return encoded(period); }
 std::string encode(const Link& link) { return encoded(link); }
-std::string encode(const Line& line) { return encoded(line); }
+[[gnu::flatten]] std::string encode(const Line& line) { return encoded(line); }
 
 std::string encode_for_older_caller(const Outcome& outcome) {
   Outcome known = outcome;
@@ -437,8 +437,9 @@ Result<Batch> decode_batch(std::string_view entry) {
   if (version > kVersion) {
     return Error{"a series command that a newer ticketd has written: upgrade this node"};
   }
-  auto batch = version > 0 ? decoded(entry.substr(2), Batch{.requests = {}, .version = version})
-                           : std::nullopt;
+  auto batch = version > 0
+                   ? decoded<Batch>(entry.substr(2), Batch{.requests = {}, .version = version})
+                   : std::nullopt;
   const auto fits = [version](const Request& each) {
     const Description rules = describe(each);
     return !is_read(rules.effect) && version_in(rules.first_log_format) <= version &&

@@ -34,13 +34,13 @@ std::size_t find_brace(std::string_view text, std::size_t from) {
 
 }  // namespace
 
-Result<Format> Format::parse(std::string_view format) {
+[[gnu::flatten]] Result<Format> Format::parse(std::string_view format) {
   Format parsed;
   parsed.pieces_.reserve(kPlaceholders.size());
   while (true) {
     const std::size_t open = find_brace(format, 0);
     if (const std::string_view text = format.substr(0, open); !text.empty()) {
-      parsed.pieces_.push_back({Part::kText, std::string(text)});
+      parsed.pieces_.emplace_back().text.append(text);
       parsed.fixed_bytes_ += text.size();
     }
     if (open == std::string_view::npos) break;
@@ -64,7 +64,7 @@ Result<Format> Format::parse(std::string_view format) {
                        ? "the format may have {number} and {period} only once each"
                        : "the format may have {" + std::string(name) + "} only once"};
     }
-    parsed.pieces_.push_back({part});
+    parsed.pieces_.emplace_back().part = part;
     parsed.parts_ |= 1U << static_cast<unsigned>(part);
     parsed.fixed_bytes_ += digits_of(part);
     parsed.width_ = width.value_or(parsed.width_);

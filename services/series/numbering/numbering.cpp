@@ -64,7 +64,7 @@ std::optional<PrintedNumber> Numbering::read(std::string_view text) const {
   return std::nullopt;
 }
 
-const Place* Numbering::place_of(std::string_view text) const {
+[[gnu::flatten]] const Place* Numbering::place_of(std::string_view text) const {
   auto& [beginning, further_digits, lowest, place] = recent_;
   if (text.size() == beginning.size() + further_digits && text.starts_with(beginning)) {
     const auto rest = whole_number(text.substr(beginning.size()));
@@ -89,7 +89,7 @@ bool has_valid_formats(const Definition& definition, std::span<const Definition>
   return is_valid(definition) && std::ranges::all_of(earlier, is_valid);
 }
 
-std::string period_of(Date date, Restart restart) {
+[[gnu::flatten]] std::string period_of(Date date, Restart restart) {
   constexpr std::array<std::size_t, 4> kLengths{0, 4, 7, 10};
   return date.text().substr(0, kLengths.at(static_cast<std::size_t>(restart)));
 }

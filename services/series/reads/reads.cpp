@@ -44,10 +44,11 @@ class MissingRecords {
       add_period(stored_->last_period);
     }
     if constexpr (std::is_same_v<Typed, Void>) {
-      if (const auto place = opened().number_like(request.reference)) add_period(place->period);
+      if (const auto place = OpenSeries(name_, *stored_).number_like(request.reference))
+        add_period(place->period);
     }
     if constexpr (requires { request.text; }) {
-      if (const auto printed = opened().numbering.read(request.text)) {
+      if (const auto printed = numbering().read(request.text)) {
         add_period(printed->place.period);
         is_cached(line_key(*id_, printed->place.period, printed->place.number));
       }
@@ -101,17 +102,19 @@ class MissingRecords {
       restart_ = stored_ ? stored_->definition.restart : Restart::kNever;
       if (version_ > 2 && restart_ != Restart::kNever && stored_->past.newest_continued.empty())
         listed_.insert(*id_);
-      opened_.reset();
+      numbering_.reset();
       period_.reset();
     }
     return id_.has_value();
   }
-  const OpenSeries& opened() { return opened_ ? *opened_ : opened_.emplace(name_, *stored_); }
+  const Numbering& numbering() {
+    return numbering_ ? *numbering_ : numbering_.emplace(stored_->definition, stored_->earlier);
+  }
 
   /// Requires that the take's own period was added last. If that is empty, there is no other.
   void add_highest(std::string_view text) {
     if (text.empty() || period_->empty()) return;
-    if (const Place* place = opened().numbering.place_of(text)) add_period(place->period);
+    if (const Place* place = numbering().place_of(text)) add_period(place->period);
   }
 
   void add_period(const std::string& label) {
@@ -140,7 +143,7 @@ class MissingRecords {
   /// What the previous request has named.
   std::string_view name_;
   std::optional<StoredSeries> stored_;
-  std::optional<OpenSeries> opened_;
+  std::optional<Numbering> numbering_;
   std::optional<std::uint64_t> id_;
   Restart restart_ = Restart::kNever;
   std::optional<std::string> period_;
