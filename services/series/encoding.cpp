@@ -459,7 +459,7 @@ std::optional<Request> decode_request(std::string_view bytes) {
 std::optional<Outcome> decode_outcome(std::string_view bytes) { return decoded<Outcome>(bytes); }
 
 template <class Record>
-std::optional<Record> decode_record(std::string_view bytes) {
+[[gnu::flatten]] std::optional<Record> decode_record(std::string_view bytes) {
   return decoded<Record>(bytes);
 }
 template std::optional<Totals> decode_record(std::string_view);

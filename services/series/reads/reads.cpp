@@ -14,6 +14,18 @@ namespace {
 /// The element of Position::counters that holds the first number of new sequences.
 constexpr std::size_t kBeginningCounter = 3;
 
+/// The result is valid until the next call. Keeps it, because each round of loading needs it again,
+/// and so does the next entry.
+const Numbering& numbering_of(const StoredSeries& series) {
+  thread_local Numbering recent{Definition{}};
+  thread_local std::vector<Definition> earlier;
+  if (recent.definition() != series.definition || earlier != series.earlier) {
+    earlier = series.earlier;
+    recent = Numbering(series.definition, earlier);
+  }
+  return recent;
+}
+
 /// Follows requests to their records, as far as these are cached.
 class MissingRecords {
  public:
@@ -102,13 +114,14 @@ class MissingRecords {
       restart_ = stored_ ? stored_->definition.restart : Restart::kNever;
       if (version_ > 2 && restart_ != Restart::kNever && stored_->past.newest_continued.empty())
         listed_.insert(*id_);
-      numbering_.reset();
+      numbering_ = nullptr;
       period_.reset();
     }
     return id_.has_value();
   }
   const Numbering& numbering() {
-    return numbering_ ? *numbering_ : numbering_.emplace(stored_->definition, stored_->earlier);
+    if (numbering_ == nullptr) numbering_ = &numbering_of(*stored_);
+    return *numbering_;
   }
 
   /// Requires that the take's own period was added last. If that is empty, there is no other.
@@ -143,7 +156,7 @@ class MissingRecords {
   /// What the previous request has named.
   std::string_view name_;
   std::optional<StoredSeries> stored_;
-  std::optional<Numbering> numbering_;
+  const Numbering* numbering_ = nullptr;
   std::optional<std::uint64_t> id_;
   Restart restart_ = Restart::kNever;
   std::optional<std::string> period_;
