@@ -1,0 +1,51 @@
+// What the readers of a list have to tell the user about its lines.
+#pragma once
+
+#include <cstddef>
+#include <string>
+
+#include "base/result.h"
+
+namespace ticketd::cli {
+
+/// Keeps the first few messages of a kind, and counts the others.
+class SomeMessages {
+ public:
+  void add(const std::string& message) {
+    if (++count_ <= kShownMax) text_ += (count_ == 1 ? "" : "\n  ") + message;
+  }
+  bool empty() const { return count_ == 0; }
+  std::string text() const {
+    return count_ <= kShownMax
+               ? text_
+               : text_ + "\n  ... and " + std::to_string(count_ - kShownMax) + " more";
+  }
+
+ private:
+  static constexpr std::size_t kShownMax = 20;
+  std::string text_;
+  std::size_t count_ = 0;
+};
+
+struct ListNotes {
+  /// The line that is being read.
+  std::size_t line_number = 0;
+  SomeMessages errors, skipped;
+  /// Counts of skipped lines.
+  std::size_t empty = 0, unnumbered = 0, repeated = 0;
+  /// Number of documents without a reference.
+  std::size_t unnamed = 0;
+  std::size_t changed_reasons = 0;
+
+  std::string at_line(const std::string& text) const {
+    return "line " + std::to_string(line_number) + ": " + text;
+  }
+};
+
+/// Counts a skipped line, and returns success.
+inline Status skip_counted(std::size_t& lines) {
+  ++lines;
+  return {};
+}
+
+}  // namespace ticketd::cli

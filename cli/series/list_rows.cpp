@@ -1,0 +1,188 @@
+#include "cli/series/list_rows.h"
+
+#include <utility>
+
+#include "base/text/ascii.h"
+#include "cli/options/values.h"
+#include "cli/series/list_advice.h"
+#include "services/series/text/words.h"
+
+namespace ticketd::cli {
+
+RowReader::RowReader(const ListRules& rules, const ListLayout& layout, const ListColumns& columns,
+                     DocumentList& list, ListNotes& notes)
+    : rules_(rules), layout_(layout), columns_(columns), list_(list), notes_(notes) {
+  for (const auto& [name, numbering] : rules.numberings) {
+    series_.emplace(name, OneSeries{list_.series[name], numbering,
+                                    NumberReader(numbering, rules.format_advice)});
+  }
+}
+
+Status RowReader::read(const ListRow& row, bool has_number) {
+  if (is_aligned_ && row.number.is_blank() && row.state.is_blank()) {
+    // A line in which all of these are blank continues a column that does not matter.
+    if (row.reference.is_blank() && row.reason.is_blank() && row.series.is_blank()) return {};
+    return Error{
+        "this line has no number, so it may continue the reference above: export the list as "
+        "CSV, or leave out documents without a number"};
+  }
+  if (columns_.is_register() && !has_number) {
+    return Error{"the column text is empty: give the register's CSV as ticketd wrote it"};
+  }
+  if (has_number && merges_items() && continues_document(row)) return skip_counted(notes_.repeated);
+  const Result<std::optional<series::State>> state = state_in(row, options_);
+  if (!state && has_number) return state.error();
+  if (!has_number && !(state && *state == series::State::kVoid && !row.reference.is_blank()))
+    return skip_counted(notes_.unnumbered);
+  const Result<OneSeries*> one = series_of(row);
+  if (!one) return one.error();
+  is_aligned_ = row.is_padded && columns_.is_drawn();
+  list_.has_states = list_.has_states && columns_.has(ColumnRole::kState);
+  list_.is_register = list_.is_register && columns_.is_register();
+  ++count_;
+  if (*one == nullptr) return {};
+  return *state ? add(row, **state, has_number, **one) : read_draft(row, **one);
+}
+
+/// The lines of further items may repeat the number, and leave the other cells empty.
+bool RowReader::continues_document(const ListRow& row) {
+  const auto repeats = [](const std::optional<Cell>& cell, const std::optional<Cell>& above) {
+    return !cell || cell->is_blank() || (above && cell->text == above->text);
+  };
+  if (row.number.text == above_.number.text && row.series.text == above_.series.text &&
+      row.period.text == above_.period.text && repeats(row.reference, above_.reference) &&
+      repeats(row.state, above_.state) && repeats(row.date, above_.date) &&
+      repeats(row.fingerprint, above_.fingerprint))
+    return true;
+  above_ = row;
+  return false;
+}
+
+/// Returns null if the line belongs to another series.
+Result<RowReader::OneSeries*> RowReader::series_of(const ListRow& row) {
+  if (!columns_.has(ColumnRole::kSeries) && !rules_.is_for_all) return &series_.begin()->second;
+  const Result<std::string> name = reference_in(
+      {.reference = row.series, .number = {}, .is_padded = row.is_padded}, columns_.is_register());
+  if (!name) return Error{"in the column series: " + name.error().message};
+  if (name->empty()) return Error{"this line does not name its series"};
+  const auto found = series_.find(*name);
+  if (found != series_.end()) return &found->second;
+  list_.other_series.insert(*name);
+  return static_cast<OneSeries*>(nullptr);
+}
+
+Status RowReader::read_draft(const ListRow& row, OneSeries& one) {
+  if (!one.numbers.is_number(content_of(row.number), period_of(row)))
+    return skip_counted(notes_.unnumbered);
+  // Many billing programs number their drafts. Such a number is used, and must not come again.
+  if (options_.describes_export()) return add(row, series::State::kIssued, true, one);
+  return Error{"this draft has the number " + in_quotes(content_of(row.number)) +
+               ": if ticketd issued it, write the state issued. Otherwise leave the number out"};
+}
+
+Status RowReader::add(const ListRow& row, series::State state, bool has_number, OneSeries& one) {
+  std::optional<Listed> listed;
+  if (has_number) {
+    const std::string number = text_in(row.number, columns_.is_register());
+    Result<Listed> read = one.numbers.read(number, period_of(row));
+    if (columns_.is_plain() &&
+        (!read ? is_number(row.reference) : read->is_bare && is_swapped(row, one))) {
+      return Error{
+          "the number seems to come first: swap the columns, or name them reference and number"};
+    }
+    if (!read) return read.error();
+    const std::string& period = read->place.period;
+    if (is_digits(number) && !period.empty() && !row.period.is_blank() &&
+        period != period_of(row)) {
+      return Error{in_quotes(number) + " is a number of period " + period +
+                   ", but the column period has " + in_quotes(period_of(row)) +
+                   ": write the whole text of the number, and leave that column out"};
+    }
+    if (!rules_.period.empty() && period != rules_.period) return {};
+    listed = *std::move(read);
+  }
+  Result<std::string> reference = reference_in(row, columns_.is_register());
+  if (!reference) return reference.error();
+  if (reference->empty() && !listed) return skip_counted(notes_.unnumbered);
+  if (listed) {
+    listed->reference = *reference;
+    add_numbered(row, state, *listed, one);
+  } else {
+    one.list.unnumbered_voids.insert(*reference);
+  }
+  if (state == series::State::kVoid) {
+    one.list.reasons.emplace(listed ? listed->name(one.numbering) : *reference,
+                             reason_in(row, columns_.is_register(), notes_.changed_reasons));
+  }
+  return {};
+}
+
+/// Returns true if a pair without titles has a printed number first, and bare digits second.
+bool RowReader::is_swapped(const ListRow& row, const OneSeries& one) const {
+  const std::string_view first = content_of(row.reference);
+  return layout_.kind == ListLayout::Kind::kPairs &&
+         (!is_digits(first) || first.starts_with('0')) && one.numbers.is_text(first);
+}
+
+void RowReader::add_numbered(const ListRow& row, series::State state, Listed& listed,
+                             OneSeries& one) {
+  listed.line = notes_.line_number;
+  listed.state = state;
+  if (listed.reference.empty() && listed.is_document() && columns_.has(ColumnRole::kReference))
+    ++notes_.unnamed;
+  if (state == series::State::kIssued && options_.describes_export() && !row.state.is_blank() &&
+      issued_words_.size() <= kStateWordsMax)
+    issued_words_.insert(as_utf8(content_of(row.state)));
+  if (const Status read = read_details(row, columns_, dates_, listed); !read)
+    reject_details(one, notes_.at_line(read.error().message));
+  one.list.documents.add(listed);
+}
+
+void RowReader::reject_details(OneSeries& one, const std::string& why) {
+  (is_import_ || !options_.titles.empty() ? notes_.errors : one.bad_details).add(why);
+}
+
+void RowReader::finish() {
+  const std::vector<DateOrder> orders = dates_.orders();
+  for (auto& [name, one] : series_) {
+    if (orders.size() > 1)
+      reject_details(one,
+                     "the dates can be read in several orders: add --date-order, or write them "
+                     "as YYYY-MM-DD");
+    if (!one.bad_details.empty()) one.list.bad_details = Error{one.bad_details.text()};
+    one.list.documents.set_date_order(orders.front());
+    one.list.documents.sort();
+    if (merges_items()) notes_.repeated += one.list.documents.remove_repetitions();
+  }
+}
+
+void RowReader::describe() {
+  if (!dates_.empty() && dates_.orders().size() == 1)
+    list_.warnings.push_back("the date " + dates_.example(dates_.orders().front()));
+  if (!issued_words_.empty())
+    list_.warnings.push_back("states that count as issued: " + series::some_names(issued_words_));
+}
+
+bool RowReader::is_export() const {
+  return options_.describes_export() || !columns_.has(ColumnRole::kReference);
+}
+
+/// In an application's own list, a repeated line may be a copy of a document, which is a fault.
+bool RowReader::merges_items() const { return is_import_ || is_export(); }
+
+bool RowReader::is_number(const Cell& cell) const {
+  return !rules_.is_for_all &&
+         series_.begin()->second.numbers.is_number(content_of(cell), rules_.period);
+}
+
+std::string_view RowReader::period_of(const ListRow& row) const {
+  return row.period.is_blank() ? rules_.period : content_of(row.period);
+}
+
+bool RowReader::has_valid_number(const ListRow& row) const {
+  const auto one = rules_.is_for_all ? series_.find(content_of(row.series)) : series_.begin();
+  return one != series_.end() &&
+         one->second.numbers.is_number(content_of(row.number), period_of(row));
+}
+
+}  // namespace ticketd::cli
