@@ -106,7 +106,10 @@ class DocumentReader {
   bool has_unclear_pair() const {
     if (layout_.kind != ListLayout::Kind::kPairs || !advice_ || rows_.count() == 0) return false;
     const std::optional<std::size_t> numbers = advice_->choice(ColumnRole::kNumber);
-    return numbers == 0U || (is_import_ && (!numbers || !advice_->choice(ColumnRole::kReference)));
+    const bool has_references = advice_->choice(ColumnRole::kReference).has_value();
+    if (numbers != 0U) return is_import_ && (!numbers || !has_references);
+    // A check changes nothing, so one title is not enough to stop it.
+    return rules_.use != ListUse::kCheck || has_references || !notes_.errors.empty();
   }
 
   Error ask_for_columns() const {
@@ -211,8 +214,13 @@ class DocumentReader {
         in_quotes(line) + " has " + (size == 1 ? "one column" : std::to_string(size) + " columns");
     if (columns_.size() > 2) {
       return Error{"the header has " + std::to_string(columns_.size()) + " columns, but " + has +
-                   ": put cells that contain the separator in double quotes"};
+                   (size < columns_.size() ? ": give each line all of its cells, even empty ones"
+                                           : ": put cells that contain the separator in double "
+                                             "quotes, or add the missing titles")};
     }
+    if (size == 1 && is_at_top())
+      return Error{"expected a reference and a number, but " + has +
+                   ". Numbers alone need the header number"};
     return Error{
         "expected a reference and a number, but " + has +
         (size > 2 ? ". Further columns need a header with the names reference and number" : "")};
@@ -247,6 +255,8 @@ class DocumentReader {
 
   Status judge_import(const SeriesList& list) {
     if (list.documents.empty() && list.unnumbered_voids.empty()) {
+      if (!notes_.doubts.empty())
+        return Error{"the list has no document to import:\n  " + notes_.doubts.text()};
       return Error{"the list has no document to import" +
                    (list_.other_series.empty() ? ""
                                                : ": its column series has only " +
@@ -255,6 +265,10 @@ class DocumentReader {
     if (advice_ && !columns_.is_register()) list_.doubt = advice_->overlooked_voids(columns_);
     if (notes_.unnamed > 0 && options_.titles.empty() && !columns_.uses_all()) {
       list_.doubt = "The column reference has empty cells, so it may hold notes instead of ids.";
+    }
+    if (!notes_.doubts.empty()) {
+      if (!list_.doubt.empty()) list_.doubt += '\n';
+      list_.doubt += "Check these lines:\n  " + notes_.doubts.text();
     }
     return {};
   }

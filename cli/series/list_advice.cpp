@@ -14,17 +14,23 @@ namespace {
 
 // Parts of titles and states. A space stands for the beginning or the end of a word.
 constexpr std::string_view kInvoiceStems =
-    "invoice|rechnung|beleg|factu|fattur|faktur|doc|issue|posting|finalized|txn";
+    "invoice|rechnung|beleg|factu|fattur|faktur|doc|issue|posting|finalized|txn|emis|émis|wystaw";
 constexpr std::string_view kNumberStems = " num|nummer|number|nr | no |#|n°|núm";
 constexpr std::string_view kOtherNumberStems =
     " po |order|customer|client|kunde|account|phone|item|line|tax|vat "
-    "|total|amount|quantity|betrag|ref";
+    "|total|amount|quantity|betrag|ref|original|related";
 constexpr std::string_view kDateStems = "date|datum|fecha|data";
 constexpr std::string_view kOtherDateStems =
     "due|fällig|échéance|venc|scadenz|verval|paid|pay|zahl|updat|modif|void|cancel|"
     "deliver|liefer|leistung|ship|period|expect|planned|last";
-constexpr std::string_view kStateStems = "status|statut|stato |estado| state ";
-constexpr std::string_view kVoidStems = " void| cancel| storniert| annul| anulad| geannul| deleted";
+// "State" alone may be part of an address.
+constexpr std::string_view kStatusStems = "status|statut|stato |estado| état | État | etat ";
+constexpr std::string_view kOtherStatusStems =
+    "subscription|order|customer|client|deliver|ship|mail";
+constexpr std::string_view kNotYetStems =
+    " not | no | non | nicht | niet |request|pending|partial|teil";
+constexpr std::string_view kVoidStems =
+    " void| cancel| storniert| stornat| annul| anul| geannul| makul| abandon| deleted";
 constexpr std::string_view kDraftStems = " draft| entwurf| brouillon| borrador| bozza";
 constexpr std::string_view kYesWords[] = {" yes ", " y ",  " true ", " t ",   " 1 ",
                                           " x ",   " ja ", " wahr ", " oui ", " si "};
@@ -55,6 +61,10 @@ bool has_stem(std::string_view words, std::string_view stems) {
     stems.remove_prefix(std::min(stem.size() + 1, stems.size()));
   }
   return false;
+}
+
+bool is_state_title(std::string_view words) {
+  return has_stem(words, kStatusStems) || has_stem(words, " state ");
 }
 
 std::string command_with(const ListOptions& options) {
@@ -88,8 +98,10 @@ ListAdvice::ListAdvice(const ListColumns& header, const ListOptions& options, Nu
 }
 
 void ListAdvice::add(const std::vector<Cell>& cells) {
-  if (cells.size() != columns_.size()) return;
-  for (std::size_t i = 0; i < cells.size(); ++i) {
+  if (cells.size() < columns_.size() ||
+      (cells.size() > columns_.size() && !cells.back().is_blank()))
+    return;
+  for (std::size_t i = 0; i < columns_.size(); ++i) {
     Column& column = columns_[i];
     const bool is_sampled = column.hashes.size() < kSampleRows;
     const bool has_few_values = column.values.size() <= kStateWordsMax;
@@ -121,11 +133,27 @@ std::vector<std::string> ListAdvice::new_words(const Column& column, std::string
     const std::string words = words_of_title(value);
     const bool says_yes = has_stem(column.words, stems) && std::ranges::count(kYesWords, words) > 0;
     // Several words may be an item, such as "Cancellation fee".
-    const bool is_state =
-        has_stem(column.words, kStateStems) || std::ranges::count(words, ' ') == 2;
-    if (says_yes || (has_stem(words, stems) && is_state)) found.push_back(value);
+    const bool is_state = is_state_title(column.words) || std::ranges::count(words, ' ') == 2;
+    if (says_yes || (has_stem(words, stems) && is_state && !has_stem(words, kNotYetStems)))
+      found.push_back(value);
   }
   return found;
+}
+
+bool ListAdvice::Column::has_texts() const { return in_format > 0 && !is_digits(example); }
+
+bool ListAdvice::Column::has_categories() const {
+  constexpr std::size_t kCategoriesMax = 6;
+  return with_digits == 0 && values.size() > 1 && values.size() <= kCategoriesMax &&
+         std::ranges::any_of(values, [](const auto& each) { return each.second > 1; });
+}
+
+/// Returns true if another column has far more numbers. This one may then refer to other documents.
+bool ListAdvice::is_sparse(const Column& column) const {
+  return std::ranges::any_of(columns_, [&column](const Column& other) {
+    return other.has_texts() && other.dates == 0 && !has_stem(other.words, kOtherNumberStems) &&
+           other.in_format > 2 * column.in_format;
+  });
 }
 
 /// Returns true if the cells and the numbers correspond one to one.
@@ -152,8 +180,8 @@ int ListAdvice::score(ColumnRole role, const Column& column) const {
   switch (role) {
     case ColumnRole::kNumber: {
       // Quantities and ids are digits too, so digits count only under a fitting title.
-      const bool is_distinct = column.in_format > 0 && !is_digits(column.example);
-      if (!is_distinct && !column.is_mostly(column.counters)) return 0;
+      const bool is_distinct = column.has_texts();
+      if (is_distinct ? is_sparse(column) : !column.is_mostly(column.counters)) return 0;
       const int title = points(kInvoiceStems, 2) + points(kNumberStems, 3) -
                         points(kOtherNumberStems, 5) - points(" id ", 2);
       const bool is_padded =
@@ -175,12 +203,14 @@ int ListAdvice::score(ColumnRole role, const Column& column) const {
       return 3 + own + points(kInvoiceStems, 3) + points(kDateStems, 1) -
              points("creat|erstell", 2) - points(kOtherDateStems, 10);
     case ColumnRole::kState: {
+      // A canceled subscription does not cancel its invoices.
+      if (has_stem(column.words, kOtherStatusStems)) return 0;
       const bool has_voids = !new_words(column, kVoidStems).empty() ||
                              std::ranges::any_of(column.values, [this](const auto& each) {
                                return is_among(each.first, options_.void_words);
                              });
-      if (has_voids) return 4 + points(kStateStems, 2) - points("pay", 1);
-      return points("status|statut", 2) + (column.title == "state" ? 1 : 0) - points("pay", 1);
+      if (has_voids) return 4 + (is_state_title(column.words) ? 2 : 0) - points("pay", 1);
+      return points(kStatusStems, 2) + (column.title == "state" ? 1 : 0) - points("pay", 1);
     }
     case ColumnRole::kReason:
     case ColumnRole::kFingerprint:
@@ -208,6 +238,11 @@ std::optional<std::size_t> ListAdvice::choice(ColumnRole role) const {
 std::string ListAdvice::overlooked_voids(const ListColumns& header) const {
   const std::optional<std::size_t> used = header.position(ColumnRole::kState);
   const std::optional<std::size_t> states = used ? used : choice(ColumnRole::kState);
+  for (const Column& column : columns_) {
+    if (!states && column.dates > 0 && has_stem(column.words, kVoidStems))
+      return "Documents with a date in the column " + in_quotes(column.title) +
+             " would count as issued.";
+  }
   if (!states) return {};
   for (const std::string& word : new_words(columns_[*states], kVoidStems)) {
     if (used && equals_ignoring_case(word, "void")) continue;
@@ -250,7 +285,7 @@ std::string ListAdvice::table() const {
     }
     std::string line = in_quotes(column.title);
     line.resize(std::max(line.size(), kTitleWidth), ' ');
-    if (i == states) {
+    if (i == states || column.has_categories()) {
       for (const auto& [value, count] : column.values)
         line += " " + in_quotes(value) + " (" + std::to_string(count) + ")";
     } else {

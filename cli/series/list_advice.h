@@ -54,9 +54,14 @@ class ListAdvice {
     std::map<std::string, std::size_t, std::less<>> values{};
 
     bool is_mostly(std::size_t count) const { return count > 0 && 2 * count >= with_digits; }
+    /// Returns true if the cells fit the format, and are more than digits.
+    bool has_texts() const;
+    /// Returns true if a few words recur, such as states or types of documents.
+    bool has_categories() const;
   };
 
   int score(ColumnRole role, const Column& column) const;
+  bool is_sparse(const Column& column) const;
   bool identifies_documents(const Column& column) const;
   /// Returns the values that seem to say one of the `stems`, and that the user has not named.
   std::vector<std::string> new_words(const Column& column, std::string_view stems) const;

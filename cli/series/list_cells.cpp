@@ -23,6 +23,12 @@ bool is_converted_number(std::string_view text) {
          text.find_first_not_of("0123456789.,") == exponent;
 }
 
+std::string letters_in(std::string_view text) {
+  std::string letters = in_lower_case(text);
+  std::erase_if(letters, [](char each) { return each < 'a' || each > 'z'; });
+  return letters;
+}
+
 /// Other words for a missing value, such as NA, may be real text.
 bool is_null(const Cell& cell, std::string_view written) {
   return !cell.is_quoted && (written == "NULL" || written == "\\N");
@@ -150,6 +156,17 @@ std::string text_in(const Cell& cell, bool is_register) {
 
 bool NumberReader::is_number(std::string_view cell, std::string_view period) const {
   return as_text(cell) || as_digits(cell, period);
+}
+
+bool NumberReader::has_other_prefix(std::string_view cell) const {
+  const auto prefix = [](std::string_view text) {
+    return letters_in(text.substr(0, text.find_first_of("{0123456789")));
+  };
+  if (letters_in(cell).empty() || is_converted_number(cell) || numbering_.read(cell)) return false;
+  const std::string& format = numbering_.definition().format;
+  // A label may add any letters.
+  if (format.find("{period}") == format.find('{')) return !prefix(cell).starts_with(prefix(format));
+  return prefix(cell) != prefix(format);
 }
 
 Result<Listed> NumberReader::read(std::string_view cell, std::string_view period) {

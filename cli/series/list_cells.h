@@ -42,6 +42,8 @@ class NumberReader {
   bool is_number(std::string_view cell, std::string_view period) const;
   /// Returns true if the cell is a whole number in a format of the series.
   bool is_text(std::string_view cell) const { return as_text(cell).has_value(); }
+  /// Returns true if the cell begins with other letters than the format, as a credit note may.
+  bool has_other_prefix(std::string_view cell) const;
   /// Returns a line that has only its number. Fails if the cell is not a number, or if the cells so
   /// far make it ambiguous.
   Result<Listed> read(std::string_view cell, std::string_view period);

@@ -31,6 +31,8 @@ struct ListNotes {
   /// The line that is being read.
   std::size_t line_number = 0;
   SomeMessages errors, skipped;
+  /// Lines that an import asks about.
+  SomeMessages doubts;
   /// Counts of skipped lines.
   std::size_t empty = 0, unnumbered = 0, repeated = 0;
   /// Number of documents without a reference.

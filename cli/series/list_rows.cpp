@@ -41,7 +41,20 @@ Status RowReader::read(const ListRow& row, bool has_number) {
   list_.is_register = list_.is_register && columns_.is_register();
   ++count_;
   if (*one == nullptr) return {};
-  return *state ? add(row, **state, has_number, **one) : read_draft(row, **one);
+  if (!*state) return read_draft(row, **one);
+  if (!has_number || !is_of_another_kind(row, **one)) return add(row, **state, has_number, **one);
+  (is_import_ ? notes_.doubts : notes_.skipped)
+      .add(notes_.at_line(in_quotes(content_of(row.number)) +
+                          " is skipped, because it does not begin like the format " +
+                          (*one)->numbering.definition().format));
+  return {};
+}
+
+/// Exports mix invoices with credit notes. But after a recovery, such a number may have a format
+/// that was lost.
+bool RowReader::is_of_another_kind(const ListRow& row, const OneSeries& one) const {
+  return !options_.titles.empty() && rules_.use != ListUse::kResume &&
+         one.numbers.has_other_prefix(content_of(row.number));
 }
 
 /// The lines of further items may repeat the number, and leave the other cells empty.
@@ -135,6 +148,10 @@ void RowReader::add_numbered(const ListRow& row, series::State state, Listed& li
     issued_words_.insert(as_utf8(content_of(row.state)));
   if (const Status read = read_details(row, columns_, dates_, listed); !read)
     reject_details(one, notes_.at_line(read.error().message));
+  const std::string_view number = content_of(row.number);
+  if (is_export() && row.date && row.date->is_blank() && !dates_.empty() && row.state.is_blank() &&
+      row.reference.is_blank() && is_digits(number))
+    notes_.doubts.add(notes_.at_line(in_quotes(number) + " has no date, so it may be a sum"));
   one.list.documents.add(listed);
 }
 

@@ -49,6 +49,7 @@ class RowReader {
 
   bool continues_document(const ListRow& row);
   Result<OneSeries*> series_of(const ListRow& row);
+  bool is_of_another_kind(const ListRow& row, const OneSeries& one) const;
   Status read_draft(const ListRow& row, OneSeries& one);
   Status add(const ListRow& row, series::State state, bool has_number, OneSeries& one);
   bool is_swapped(const ListRow& row, const OneSeries& one) const;
