@@ -78,7 +78,9 @@ std::pair<ListLayout, int> likely_header(std::string_view text, const CellTest& 
       if (!line) continue;
       // Any line is one cell for a wrong separator.
       const bool is_single = line->size() == 1;
-      int& alike = lines_by_width[line->size()];
+      // Empty cells count here, or a table with two filled columns would pass for pairs.
+      const auto cells = cells_of(lines[i], separator, false);
+      int& alike = lines_by_width[cells ? cells->size() : line->size()];
       if (!is_single || is_number({line->titles().front()})) ++alike;
       const int score = alike * count_titles(*line, is_number);
       if (score <= most) continue;

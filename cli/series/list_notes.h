@@ -1,4 +1,4 @@
-// What the readers of a list have to tell the user about its lines.
+// Collects messages and counts about the lines of a list.
 #pragma once
 
 #include <cstddef>

@@ -296,6 +296,7 @@ TEST_CASE("an import reports all bad lines, and refuses what it could misread") 
   CHECK(documents_in("number\nR1\nR2\nR1\n", rules) == "/1= /2=");
   check_refused({{"invoice_no,id\nR3,1\n", "--column number=invoice_no --column reference=id"},
                  {"client,total\nAsh,100.00\n", "number=TITLE"},
+                 {"Invoice,Amount,Note\n1,10,\n2,12,\n", "number=Invoice"},
                  {"R3,1\n", "swap"},
                  {"reference,number\n", "no document"},
                  {"reference,number,Series\na,R1,R.#\n", "no document"},
@@ -309,7 +310,7 @@ TEST_CASE("an import reports all bad lines, and refuses what it could misread") 
                 rules);
 }
 
-TEST_CASE("an export may have numbers of another kind, but no misspelled ones") {
+TEST_CASE("an export may have credit notes, but no misspelled numbers") {
   ListRules rules = rules_for({"R{number:2}"});
   rules.options.titles = {{ColumnRole::kNumber, "No"}};
   const std::string mixed = "No,a,b\nR01,x,y\nRC02,x,y\n";
