@@ -82,7 +82,7 @@ struct VerdictRow {
 
 const VerdictRow& row_of(Verdict verdict);
 inline std::string_view name_of(Verdict verdict) { return row_of(verdict).name; }
-/// Returns all rows but those of kDone and kRepeated.
+/// Omits kDone and kRepeated.
 std::span<const VerdictRow> refusal_rows();
 /// Returns the first verdict with the same status. Older releases know a verdict of series by it.
 Verdict general(Verdict verdict);

@@ -105,7 +105,7 @@ std::optional<DateReadings> read_date(std::string_view text) {
                         date_of_parts(first, second, third)};
   const auto* possible = std::ranges::find_if(readings, &series::Date::is_set);
   if (possible == readings.end() || !is_time_or_nothing(text)) return std::nullopt;
-  // These spellings have only one meaning, and say nothing about the rest of the column.
+  // Such a spelling has only one meaning, and says nothing about the rest of the column.
   if (first.digits == 4 || first.digits == 0 || second.digits == 0)
     readings.fill(series::Date(*possible));
   return readings;

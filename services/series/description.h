@@ -1,4 +1,4 @@
-// What members and all front ends must know about each request of series.
+// Describes each request of series, for the members and all front ends.
 #pragma once
 
 #include "net/access/permission.h"
@@ -9,7 +9,7 @@ namespace ticketd::series {
 
 /// What the leader does with a request while space is low.
 enum class IfFull { kServed, kServedIfRepeated, kRefused };
-/// What the outcome has, unless it is a refusal.
+/// The content of an outcome that is not a refusal.
 enum class Returns { kNothing, kDocument, kSeries, kListOfSeries };
 
 struct Description {

@@ -68,7 +68,7 @@ struct Totals {
   Sample oldest{};
 };
 
-/// What a series must remember to leave its past alone. Needs log format 8.
+/// The facts that protect a series' earlier numbers. Needs log format 8.
 struct Past {
   Date closed_until{};
   /// In a series that restarts, the newest period that was continued or imported, or

@@ -64,7 +64,7 @@ class Numbering {
   /// would give an issued text another meaning.
   std::optional<PrintedNumber> read(std::string_view text) const;
   /// Returns the place of read(), or null. It is valid until the next call. Quick if only the last
-  /// digits differ from those of the previous text, as in the takes of one log entry.
+  /// digits differ from the previous text, as in the takes of one log entry.
   const Place* place_of(std::string_view text) const;
 
  private:
@@ -89,7 +89,7 @@ Restart default_restart(const Format& format);
 Status check_restart(const Format& format, Restart restart);
 /// Fails if the date is so far ahead of the leader's clock that it must be a typing error.
 Status check_not_future(const Definition& definition, Date date, std::uint64_t now_s);
-/// The same for a period that comes from dates, and begins more than a year ahead.
+/// Fails if the period comes from dates, and begins more than a year ahead.
 Status check_not_future(const Definition& definition, const std::string& period,
                         std::uint64_t now_s);
 /// Returns the definition that the request wants for a series that has `current`.

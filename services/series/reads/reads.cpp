@@ -153,7 +153,7 @@ class MissingRecords {
   std::set<std::uint64_t> listed_;
   /// Each with the id of its series.
   std::vector<std::pair<std::uint64_t, std::string_view>> references_;
-  /// What the previous request has named.
+  /// The series and the period of the previous request.
   std::string_view name_;
   std::optional<StoredSeries> stored_;
   const Numbering* numbering_ = nullptr;
