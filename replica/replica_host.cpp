@@ -261,6 +261,13 @@ void Replica::serve(const net::Call& call, net::Responder respond) {
 
 void Replica::answer(const net::ServiceCall& call, const net::Responder& respond) {
   if (auto refusal = not_leading()) return respond(*refusal);
+  // Until its first commit, the leader of a new cluster would assume the oldest log format.
+  if (node_.commit_index() == raft::Index(0)) {
+    return confirm_read([this, call, respond](bool confirmed) {
+      if (confirmed) return answer(call, respond);
+      respond(error(Reason::kNoLeader, "the leader is not ready yet; nothing was done"));
+    });
+  }
   const auto reply = [respond](services::LeaderReply answer) {
     if (std::holds_alternative<services::Refusal>(answer)) {
       return respond(error(Reason::kNoLeader, "leadership was lost; nothing was done"));

@@ -65,6 +65,7 @@ if(NOT TICKETD_SANITIZE)
   process_test(zookeeper_model long)
   # With sanitizers, credential_changes would take minutes. The others preload the shim.
   process_test(credential_changes long)
+  process_test(first_commit long)
   process_test(health long)
   process_test(one_bad_machine long)
   process_test(register_views long)
