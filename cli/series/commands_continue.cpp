@@ -47,7 +47,7 @@ Result<series::Outcome> send_continuation(Continuation request, const std::strin
                                           SeriesClient& client) {
   const Result<series::Outcome> shown = client.show(request.series);
   // A counter needs no permission to read.
-  if (!shown) return is_digits(last) && client.was_forbidden() ? client.ask(request) : shown;
+  if (!shown) return is_digits(last) && client.was_refused() ? client.ask(request) : shown;
   const series::Summary& summary = shown->series.front();
   const Result<series::Place> place = last_place(last, {request.period, request.last}, summary);
   if (!place) return place.error();
@@ -79,7 +79,7 @@ int continue_series(const SeriesCommand& command, SeriesClient& client) {
 
 int delete_series(const SeriesCommand& command, SeriesClient& client) {
   const Result<series::Outcome> shown = client.show(command.name);
-  if (!shown && !client.was_forbidden()) return fail(shown.error());
+  if (!shown && !client.was_refused()) return fail(shown.error());
   if (const Status deleted = client.change(*command.request); !deleted)
     return fail(deleted.error());
   for (const series::Period& period : shown ? shown->periods : std::vector<series::Period>()) {

@@ -55,8 +55,9 @@ series::Answer SeriesClient::attempt(series::Request& request) {
   const net::ServiceCall call{series::kServiceNumber, encode(request), timeout_us,
                               raft::kNewestLogFormat, net::protocol_version_of(format)};
   const Result<net::Reply> reply = rpc_.call_leader(contacts_, call);
-  was_forbidden_ = is_forbidden(reply);
   series::Answer answer = services::decode_answer(service_answer(reply), series::kOutcomeCodec);
+  const auto* outcome = std::get_if<series::Outcome>(&answer);
+  was_refused_ = is_forbidden(reply) || (outcome != nullptr && outcome->is_refused());
   auto* refusal = std::get_if<services::Refusal>(&answer);
   if (refusal == nullptr) return answer;
   if (refusal->why == Reason::kRefused) {

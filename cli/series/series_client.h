@@ -45,8 +45,8 @@ class SeriesClient {
                   const OnDocument& on_document);
   /// Returns true if the status shows an older log format. The user may not be allowed to see it.
   bool is_older_than(raft::LogFormat format);
-  /// Returns true if the last request failed for lack of a permission.
-  bool was_forbidden() const { return was_forbidden_; }
+  /// Returns true if the last request lacked a permission, or the series refused it.
+  bool was_refused() const { return was_refused_; }
 
  private:
   /// May rewrite the request for a leader of release 0.1.0+1517.
@@ -55,7 +55,7 @@ class SeriesClient {
   RpcClient& rpc_;
   const std::vector<std::string> contacts_;
   const std::chrono::milliseconds timeout_;
-  bool was_forbidden_ = false;
+  bool was_refused_ = false;
 };
 
 }  // namespace ticketd::cli

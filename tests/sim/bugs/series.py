@@ -68,7 +68,7 @@ BUGS = (
         Edit("services/series/changes/refusals.cpp", "if (!stored.highest) return",
              "if (stored.id != kNumberMax) return"),), test="test_series"),
     Bug("highest-may-be-the-next-number", "a take gets the number that it names as highest", (
-        Edit(MIGRATION, "place.number < edits.next_number", "place.number <= edits.next_number"),),
+        Edit(MIGRATION, "number < edits.next_number", "number <= edits.next_number"),),
         SERIES_CLIENTS),
     Bug("closed-date-accepts-void", "a document with a closed date can be voided", (
         Edit(CHANGES, "refuse_closed_date(series, line.date())",
