@@ -86,13 +86,14 @@ class Shares(unittest.TestCase):
     def count_in_four_commits(self, parts_of):
         return Counter(part for commit in SHARES for part in parts_of(self.calls(commit=commit)))
 
-    def test_each_listed_test_exists_and_runs_in_one_share_and_the_others_run_in_all(self):
-        rows = re.findall(r"(?m)^\d+ +(\w+) +(.*)", (ROOT / ".ci/shares").read_text("utf-8"))
-        listed = [(preset, name) for preset, names in rows for name in names.split()]
+    def test_each_listed_test_exists_and_runs_only_in_its_share_and_the_others_run_in_all(self):
+        rows = re.findall(r"(?m)^(\d+) +(\w+) +(.*)", (ROOT / ".ci/shares").read_text("utf-8"))
+        runs = {(preset, name): int(share != "0")
+                for share, preset, names in rows for name in names.split()}
         everything = tests_of(self.calls("--all"))
-        self.assertEqual(set(), set(listed) - set(everything))
-        self.assertEqual({test: 1 if test in listed else len(SHARES) for test in everything},
-                         dict(self.count_in_four_commits(tests_of)))
+        self.assertEqual(set(), set(runs) - set(everything))
+        self.assertEqual(Counter({test: runs.get(test, len(SHARES)) for test in everything}),
+                         self.count_in_four_commits(tests_of))
 
     def test_each_run_with_faults_is_in_one_share_but_damage_and_disasters_are_in_all(self):
         *others, damage, disasters = fault_runs_of(self.calls("--all"))
