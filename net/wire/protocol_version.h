@@ -20,6 +20,8 @@ inline constexpr std::uint8_t kOldestVersionOfForwardCalls = 4;
 inline constexpr std::uint8_t kOldestVersionOfAcknowledgments = 5;
 /// The first version that carries the changes of Redis counters.
 inline constexpr std::uint8_t kOldestVersionOfCounters = 5;
+/// The first version in which members report their clocks.
+inline constexpr std::uint8_t kOldestVersionOfClocks = 7;
 
 /// Returns the version of the first release that has this log format.
 constexpr std::uint8_t protocol_version_of(std::uint32_t log_format) {

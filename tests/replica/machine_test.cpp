@@ -1,6 +1,7 @@
 // One member's machine has a wrong clock, too little space, a bad disk, or no processor time.
 #include <doctest/doctest.h>
 
+#include "net/wire/protocol_version.h"
 #include "replica/machine/starvation.h"
 #include "replica/members/old_members.h"
 #include "tests/replica/cluster.h"
@@ -65,6 +66,18 @@ TEST_CASE_FIXTURE(ThreeWithClocks, "a restarted member compares its clock before
   for (std::uint64_t id = 1; id <= 2; ++id) restart(id);
   REQUIRE(world.run_until([this] { return at(3).replica->clocks().is_settled(); }));
   CHECK(used_error_s(3) == 0);
+}
+
+TEST_CASE_FIXTURE(Three, "an upgraded member does not wait for the clocks of older releases") {
+  for (std::uint8_t version = net::kOldestProtocolVersion; version <= net::kProtocolVersion;
+       ++version) {
+    CAPTURE(version);
+    crash(1);
+    network.version = version;
+    at(1).clock_origin_ms = kRightClockMs;
+    restart(1);
+    CHECK(at(1).replica->clocks().is_settled() == (version < net::kOldestVersionOfClocks));
+  }
 }
 
 TEST_CASE_FIXTURE(ThreeWithClocks, "a clock stays outvoted when one of the other two is gone") {
