@@ -1,6 +1,6 @@
 ticketd_library(series
-  SOURCES behind_watch.cpp checks.cpp description.cpp encoding.cpp open_series.cpp records.cpp
-          series.cpp state_machine.cpp
+  SOURCES behind_watch.cpp checks.cpp description.cpp encoding.cpp open_series.cpp
+          record_encoding.cpp records.cpp series.cpp state_machine.cpp
           changes/changes.cpp changes/edits.cpp changes/insertion.cpp changes/migration.cpp
           changes/refusals.cpp
           numbering/collisions.cpp numbering/date.cpp numbering/format.cpp numbering/numbering.cpp
