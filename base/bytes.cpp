@@ -13,20 +13,9 @@ void ByteWriter::little_endian(Unsigned value) {
   out_.append(encoded, sizeof(Unsigned));
 }
 
-void ByteWriter::u8(std::uint8_t value) { out_.push_back(static_cast<char>(value)); }
 void ByteWriter::u16(std::uint16_t value) { little_endian(value); }
 void ByteWriter::u32(std::uint32_t value) { little_endian(value); }
 void ByteWriter::u64(std::uint64_t value) { little_endian(value); }
-
-void ByteWriter::varint(std::uint64_t value) {
-  while (value >= 0x80) {
-    u8(static_cast<std::uint8_t>((value & 0x7f) | 0x80));
-    value >>= 7;
-  }
-  u8(static_cast<std::uint8_t>(value));
-}
-
-void ByteWriter::bytes(std::string_view value) { out_.append(value); }
 
 void ByteWriter::string(std::string_view value) {
   varint(value.size());
@@ -54,15 +43,6 @@ std::uint64_t ByteReader::long_varint() {
   }
   fail();
   return 0;
-}
-
-std::string_view ByteReader::string(std::size_t length_max) {
-  const std::uint64_t length = varint();
-  if (length > length_max) {
-    fail();
-    return {};
-  }
-  return bytes(static_cast<std::size_t>(length));
 }
 
 void ByteReader::fail() {

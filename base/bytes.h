@@ -19,20 +19,26 @@ class ByteWriter {
   /// Reuses the memory of `room`, and drops its contents.
   explicit ByteWriter(std::string room) : out_(std::move(room)) { out_.clear(); }
 
-  void u8(std::uint8_t value);
+  void u8(std::uint8_t value) { out_.push_back(static_cast<char>(value)); }
   void u16(std::uint16_t value);
   void u32(std::uint32_t value);
   void u64(std::uint64_t value);
-  void varint(std::uint64_t value);
+  void varint(std::uint64_t value) {
+    for (; value >= 0x80; value >>= 7) u8(static_cast<std::uint8_t>(value | 0x80));
+    u8(static_cast<std::uint8_t>(value));
+  }
 
   /// Appends the bytes without their length. The reader must know the length.
-  void bytes(std::string_view value);
+  void bytes(std::string_view value) { out_.append(value); }
 
   /// Appends the length as a varint, then the bytes.
   void string(std::string_view value);
 
   /// Reserves memory for a total of `bytes` bytes.
   void reserve(std::size_t bytes) { out_.reserve(bytes); }
+
+  /// Drops the contents, and keeps the memory.
+  void clear() { out_.clear(); }
 
   std::size_t size() const { return out_.size(); }
   std::string_view view() const { return out_; }
@@ -127,6 +133,15 @@ inline std::string_view ByteReader::bytes(std::size_t count) {
   const std::string_view result = rest_.substr(0, count);
   rest_.remove_prefix(count);
   return result;
+}
+
+inline std::string_view ByteReader::string(std::size_t length_max) {
+  const std::uint64_t length = varint();
+  if (length > length_max) {
+    fail();
+    return {};
+  }
+  return bytes(static_cast<std::size_t>(length));
 }
 
 }  // namespace ticketd

@@ -31,6 +31,7 @@ inline constexpr LogFormat kSegmentsSince = 7;
 inline constexpr LogFormat kNamedRefusalsSince = 8;
 /// Series commands of version 3.
 inline constexpr LogFormat kMovingInSince = 8;
+inline constexpr LogFormat kTakeManySince = 8;
 inline constexpr LogFormat kNewestLogFormat = 8;
 
 }  // namespace ticketd::raft

@@ -22,7 +22,7 @@ struct Save {
   SaveId id;
   std::optional<HardState> hard_state;
   Entries entries;
-  /// True if the disk may delay this save to slow down the sender of its entries. Never on a
+  /// True if this save may be delayed to slow down the sender of its entries. Never on a
   /// leader, which would step down because its disk seems to hang.
   bool may_wait = false;
 };

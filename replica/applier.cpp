@@ -20,6 +20,7 @@ constexpr int kRoundsMax = 6;
 /// this work, and grows by kDecodedPerEntry with each applied entry. Without the budget, a long
 /// queue would be decoded again each time its first entry has to wait for the disk.
 constexpr std::size_t kDecodedPerEntry = 24, kDecodedMax = 6 * kCachedAhead;
+constexpr std::size_t kDecodedBytesMax = 128 << 10;
 /// If the queued entries exceed this size, they are applied with blocking reads, which slows
 /// clients down.
 constexpr std::size_t kWaitingBytesMax = 32 << 20;
@@ -27,11 +28,12 @@ constexpr std::size_t kWaitingBytesMax = 32 << 20;
 }  // namespace
 
 Applier::Applier(const services::StateMachines& machines, store::Disk& disk, Loop& loop,
-                 const store::AppliedState& from, Owner& owner)
+                 const store::AppliedState& from, std::size_t bytes_per_turn, Owner& owner)
     : machines_(machines),
       disk_(disk),
       loop_(loop),
       owner_(owner),
+      bytes_per_turn_(bytes_per_turn),
       state_store_(disk.state(), from.position),
       configuration_(from.configuration),
       may_decode_(kDecodedMax) {}
@@ -69,12 +71,17 @@ void Applier::install_failed() {
 }
 
 void Applier::run() {
-  bool any = false;
-  while (!entries_.empty() && may_apply() && decode_next() && !cache_first()) {
+  std::size_t applied_bytes = 0;
+  while (!entries_.empty() && may_apply()) {
+    if (applied_bytes >= bytes_per_turn_ && bytes_ <= kWaitingBytesMax) {
+      loop_.defer(lifetime_.guard(begin_caching()));
+      break;
+    }
+    if (!decode_next() || cache_first()) break;
+    applied_bytes += entries_.front().charge();
     apply_next();
-    any = true;
   }
-  if (!any) return;
+  if (applied_bytes == 0) return;
   disk_.applied({state_store_.position(), configuration_});
   owner_.on_settled();
 }
@@ -130,8 +137,11 @@ bool Applier::cache_first() {
     rounds_ = kRoundsMax;
     return cache_first();
   }
+  std::size_t bytes_ahead = 0;
   for (std::size_t i = 1; i < entries_.size() && keys.size() < kCachedAhead && may_decode_ > 0;
        ++i) {
+    bytes_ahead += entries_[i].charge();
+    if (bytes_ahead > kDecodedBytesMax) break;
     --may_decode_;
     if (entries_[i].type != raft::EntryType::kCommand) continue;
     if (const auto ahead = machines_.decode(entries_[i].payload.view())) {

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "base/lifetime.h"
 #include "raft/configuration.h"
 #include "raft/entry.h"
 #include "replica/loop.h"
@@ -22,8 +23,9 @@ namespace ticketd::replica {
 /// Owner (the Replica).
 ///
 /// Applying must not block the event loop. So the records that an entry needs are first loaded from
-/// disk in the background, together with those of some later entries. If the queue grows too large,
-/// entries are applied with blocking reads, which slows clients down.
+/// disk in the background, together with those of some later entries, and a long queue is
+/// applied over several turns. If it grows too large, entries are applied at once with blocking
+/// reads, which slows clients down.
 ///
 /// Nothing is applied while a snapshot is being installed: call begin_install(), then installed()
 /// or install_failed(). Use only on the event loop's thread.
@@ -32,7 +34,7 @@ class Applier {
   enum class Stage {
     /// Entries are applied as soon as they are added.
     kReady,
-    /// The next entry waits for records from the disk.
+    /// The next entry waits for records from the disk, or for the next turn of the loop.
     kCaching,
     /// A snapshot is replacing the state.
     kInstalling,
@@ -47,7 +49,7 @@ class Applier {
     virtual void on_applied(const raft::Entry& entry, const services::Command* command) = 0;
     /// Called at the end of each series of on_applied() calls.
     virtual void on_settled() = 0;
-    /// Called after on_settled() if the Applier had to wait for records from the disk.
+    /// Called after on_settled() if the Applier had to wait.
     virtual void on_resumed() = 0;
     /// Loads records into the cache and then calls `done`. The records stay cached until `done`
     /// returns. `done` is not called after the replica has been closed.
@@ -62,12 +64,14 @@ class Applier {
 
   /// All arguments must outlive the Applier.
   Applier(const services::StateMachines& machines, store::Disk& disk, Loop& loop,
-          const store::AppliedState& from, Owner& owner);
+          const store::AppliedState& from, std::size_t bytes_per_turn, Owner& owner);
   Applier(const Applier&) = delete;
   Applier& operator=(const Applier&) = delete;
 
   const services::StateStore& state_store() const { return state_store_; }
   Stage stage() const { return stage_; }
+  /// Size of the committed entries that are not applied yet.
+  std::size_t waiting_bytes() const { return bytes_; }
   /// Returns the time at which the next entry began to wait for the disk, or nullopt if it is not
   /// waiting.
   std::optional<raft::Time> caching_since() const;
@@ -97,6 +101,7 @@ class Applier {
   store::Disk& disk_;
   Loop& loop_;
   Owner& owner_;
+  const std::size_t bytes_per_turn_;
   services::StateStore state_store_;
   raft::ConfigurationAt configuration_;
   Stage stage_ = Stage::kReady;
@@ -115,6 +120,7 @@ class Applier {
   std::size_t may_decode_;
   /// Number of the newest request to the disk. Answers to older requests are ignored.
   std::uint64_t asked_ = 0;
+  Lifetime lifetime_;
 };
 
 }  // namespace ticketd::replica

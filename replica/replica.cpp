@@ -45,7 +45,7 @@ Replica::Replica(ReplicaOptions options, Services& services, const store::Opened
                [this](End why, const std::string& message) { end(why, message); },
                node_.leader_heard_at(),
                lifetime_},
-      applier_(machines_, disk, loop, opened.applied, *this),
+      applier_(machines_, disk, loop, opened.applied, options_.applied_bytes_per_turn, *this),
       peers_(context_),
       reads_(node_),
       waits_(*this),
@@ -99,6 +99,7 @@ void Replica::turn() {
     carry_out(ready_);
     node_.recycle(ready_);
   }
+  if (!context_.has_ended() && next_save_) begin_save();
   if (!context_.has_ended()) follow_changes();
   if (!context_.has_ended()) waits_.attempt_all();
   if (!context_.has_ended()) membership_.follow();
@@ -119,7 +120,10 @@ void Replica::lead() {
 void Replica::carry_out(raft::Ready& ready) {
   // The disk and the peers work in parallel. The node withholds the messages that must wait for the
   // disk.
-  if (ready.save) save(std::move(*ready.save));
+  if (ready.save) {
+    next_save_ = std::move(ready.save);
+    begin_save();
+  }
   for (const raft::Envelope& envelope : ready.messages) {
     if (round_trips_.is_wanted(envelope)) round_trips_.sent(envelope, now());
     context_.transport.send(envelope);
@@ -139,7 +143,10 @@ void Replica::carry_out(raft::Ready& ready) {
   }
 }
 
-void Replica::save(raft::Save save) {
+/// A follower that saved faster than it applies would collect the leader's whole log in memory.
+void Replica::begin_save() {
+  if (next_save_->may_wait && applier_.waiting_bytes() > options_.unapplied_bytes_max) return;
+  raft::Save save = *std::exchange(next_save_, std::nullopt);
   ENSURE(!machine_.disk().is_saving());
   machine_.disk().begin_save();
   auto saved = report_as<Saved>(save.id, node_.last_index());

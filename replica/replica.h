@@ -86,6 +86,7 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   raft::LogFormat log_format() const override { return context_.committed_members().log_format(); }
   std::string why_closed() const override;
   std::string lack_of_space() override;
+  bool is_disk_busy() const override { return context_.disk.is_busy(); }
   raft::Micros timeout() const override {
     return options_.request_timeout - leader_calls_.timeout();
   }
@@ -154,7 +155,7 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   void turn();
   void lead();
   void carry_out(raft::Ready& ready);
-  void save(raft::Save save);
+  void begin_save();
   void fetch(const raft::Ready& ready);
 
   // Handlers for events from the disk
@@ -211,6 +212,8 @@ class Replica final : public services::Host, public net::TransportEvents, privat
 
   /// The work of the current turn. Empty between turns, and kept to reuse its memory.
   raft::Ready ready_;
+  /// A save that the disk has not got yet.
+  std::optional<raft::Save> next_save_;
   bool turn_scheduled_ = false;
   services::Life life_ = services::Life::kServing;
 

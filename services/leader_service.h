@@ -16,6 +16,7 @@
 
 #include "base/check.h"
 #include "base/lifetime.h"
+#include "services/bulk_gate.h"
 #include "services/call_encoding.h"
 #include "services/proposer.h"
 
@@ -68,17 +69,30 @@ class LeaderService : public Proposer<Request, Outcome> {
       done(Answers(asked.size(), Refusal{Reason::kBusy, std::string(kNeedsNewerFormat)}));
     } else if (is_read(effect_of(asked.front()))) {
       serve_reads(std::move(asked), caller.timeout, std::move(done));
+    } else if (bulk_weight(asked.front()) > 0) {
+      serve_bulk(std::move(asked), bytes.size(), host().now() + caller.timeout, std::move(done));
     } else {
       serve_changes(std::move(asked), bytes.size(), caller.timeout, std::move(done));
     }
     return true;
   }
+  void propose() override {
+    if (bulk_.waiting() > 0) host().is_disk_busy() ? bulk_.postpone(host().now()) : bulk_.admit();
+    Proposer<Request, Outcome>::propose();
+  }
+  void not_leading() override {
+    if (bulk_.waiting() > 0)
+      bulk_.refuse_all({Reason::kNoLeader, "leadership was lost; nothing was done"});
+    Proposer<Request, Outcome>::not_leading();
+  }
   std::optional<raft::Time> next_deadline() const override {
-    const std::optional<raft::Time> others = Proposer<Request, Outcome>::next_deadline();
+    std::optional<raft::Time> others = Proposer<Request, Outcome>::next_deadline();
+    if (bulk_.waiting() > 0) others = earliest({others, bulk_.next_deadline()});
     return loading_.empty() ? others : earliest({others, loading_.begin()->first.deadline});
   }
   void tick(raft::Time now) override {
     Proposer<Request, Outcome>::tick(now);
+    bulk_.expire(now);
     while (!loading_.empty() && loading_.begin()->first.deadline <= now) {
       loading_.extract(loading_.begin())
           .mapped()(Refusal{Reason::kBusy, "the disk did not answer in time; try again"});
@@ -86,6 +100,7 @@ class LeaderService : public Proposer<Request, Outcome> {
   }
   void close() override {
     lifetime_.end();
+    bulk_.refuse_all({Reason::kNoLeader, "this node is shutting down"});
     for (const auto& [load, waiting] : std::exchange(loading_, {})) {
       waiting(Refusal{Reason::kNoLeader, "this node is shutting down"});
     }
@@ -93,7 +108,8 @@ class LeaderService : public Proposer<Request, Outcome> {
   }
   bool holds_nothing() const override {
     return Service::holds_nothing() && pending_bytes_ == 0 && pending_reads_ == 0 &&
-           pending_long_reads_ == 0 && loading_.empty() && loading_records_ == 0;
+           pending_long_reads_ == 0 && loading_.empty() && loading_records_ == 0 &&
+           bulk_.holds_nothing();
   }
 
  protected:
@@ -120,6 +136,8 @@ class LeaderService : public Proposer<Request, Outcome> {
   virtual std::optional<std::size_t> size_in_group(const Request& /*request*/) const {
     return std::nullopt;
   }
+  /// Returns the weight of a large change for the BulkGate, or 0. Such a change is in no group.
+  virtual std::size_t bulk_weight(const Request& /*change*/) const { return 0; }
   /// Returns false if the leader's outcome lacks something that the request's callers rely on.
   virtual bool is_complete(const Request& /*request*/, const Outcome& /*outcome*/) const {
     return true;
@@ -327,6 +345,24 @@ class LeaderService : public Proposer<Request, Outcome> {
     if (has_keys) return host().cache(std::move(needs.keys), std::move(loaded));
     host().cache(*std::move(needs.range), std::move(loaded));
   }
+  void serve_bulk(std::vector<Request> one, std::size_t bytes, raft::Time deadline,
+                  GroupDone done) {
+    const std::size_t weight = bulk_weight(one.front());
+    auto turn = [=, this, one = std::move(one),
+                 done = std::move(done)](const std::optional<Refusal>& refusal) mutable {
+      if (refusal) return done({*refusal});
+      GroupDone finished = [this, weight, done = std::move(done)](Answers answers) {
+        bulk_.finished(weight);
+        host().wake();
+        done(std::move(answers));
+      };
+      if (auto closed = this->closed()) return finished({*closed});
+      serve_changes(std::move(one), bytes, deadline - std::min(deadline, host().now()),
+                    std::move(finished));
+    };
+    bulk_.add(weight, deadline, std::move(turn));
+    host().wake();
+  }
   void serve_changes(std::vector<Request> changes, std::size_t bytes, raft::Micros timeout,
                      GroupDone done) {
     const std::size_t count = changes.size();
@@ -354,6 +390,7 @@ class LeaderService : public Proposer<Request, Outcome> {
 
   const Codec<Request> requests_;
   const Codec<Outcome> outcomes_;
+  BulkGate bulk_;
   std::size_t pending_bytes_ = 0;
   std::size_t pending_reads_ = 0;
   std::size_t pending_long_reads_ = 0;

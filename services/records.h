@@ -33,7 +33,7 @@ class Records {
   virtual ~Records() = default;
   virtual std::optional<std::string> find(std::string_view key) = 0;
   virtual std::vector<Record> list(const Range& range) = 0;
-  virtual void put(std::string_view key, std::string value) = 0;
+  virtual void put(std::string_view key, std::string_view value) = 0;
   /// Does nothing if there is no such record.
   virtual void remove(std::string_view key) = 0;
   /// Returns true if find(key) will not block on the disk. Any record can be evicted at any time,

@@ -47,8 +47,8 @@ void StateStore::found_damage(const std::string& what) const {
   check_detail::fail(__FILE__, __LINE__, "the records are damaged", what, {});
 }
 
-void StateStore::change(std::string_view key, const std::optional<std::string>& before,
-                        std::optional<std::string> after) {
+void StateStore::change(std::string_view key, std::optional<std::string_view> before,
+                        std::optional<std::string_view> after) {
   const std::uint64_t difference =
       (after ? record_hash(key, *after) : 0) - (before ? record_hash(key, *before) : 0);
   position_.digest += difference;
@@ -60,7 +60,7 @@ void StateStore::change(std::string_view key, const std::optional<std::string>& 
     }
   }
   if (after) {
-    records_.put(key, *std::move(after));
+    records_.put(key, *after);
   } else if (before) {
     records_.remove(key);
   }

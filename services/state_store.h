@@ -51,8 +51,8 @@ class StateStore {
   // --- For commands, while they are applied ------------------------------------------------------
   /// Replaces `before`, the value last returned by find(key), with `after`. Removes the record if
   /// `after` is nullopt.
-  void change(std::string_view key, const std::optional<std::string>& before,
-              std::optional<std::string> after);
+  void change(std::string_view key, std::optional<std::string_view> before,
+              std::optional<std::string_view> after);
   /// Sets Position::counters. `hash_change` is the hash of the new counters minus the hash of the
   /// old ones.
   void set_counters(const std::array<std::uint64_t, 4>& counters, std::uint64_t hash_change);

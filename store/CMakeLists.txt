@@ -12,7 +12,7 @@ ticketd_library(store
           lmdb/schema.cpp lmdb/scrubber.cpp lmdb/verify.cpp lmdb/verify_records.cpp
           offline/as_owner.cpp offline/read_only.cpp offline/restoration.cpp
           records/checked_engine.cpp records/deferred_changes.cpp records/known_keys.cpp
-          records/merged_walk.cpp records/segments.cpp records/sorted_run.cpp
+          records/lookup.cpp records/merged_walk.cpp records/segments.cpp records/sorted_run.cpp
           snapshot/backup_format.cpp snapshot/directory_snapshots.cpp snapshot/snapshot_format.cpp
           snapshot/snapshots.cpp snapshot/staging.cpp
   LINKS base metrics raft services LMDB::LMDB)

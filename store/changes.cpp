@@ -28,7 +28,7 @@ class HeapWalk final : public RecordWalk {
     std::ranges::pop_heap(heap_, Later());
     const Changes::Entry& entry = *heap_.back();
     heap_.pop_back();
-    return Change{entry.key.text, entry.value};
+    return Change{entry.key.text, entry.value()};
   }
 
  private:
@@ -53,7 +53,7 @@ class Changes::Walk final : public RecordWalk {
   std::optional<Change> next() override {
     if (at_ == changes_.sorted_.end()) return std::nullopt;
     const Entry& entry = changes_.entries_[at_++->second];
-    return Change{entry.key.text, entry.value};
+    return Change{entry.key.text, entry.value()};
   }
 
  private:
@@ -75,25 +75,33 @@ std::size_t Changes::slot_of(const HashedKey& key) const {
   }
 }
 
-const Changes::Value* Changes::find(const HashedKey& key) const {
+const Changes::Entry* Changes::find(const HashedKey& key) const {
   const Slot& slot = slots_[slot_of(key)];
-  return slot.entry == 0 ? nullptr : &entries_[slot.entry - 1].value;
+  return slot.entry == 0 ? nullptr : &entries_[slot.entry - 1];
 }
 
 void Changes::set(const HashedKey& key, Value value) {
   if (2 * entries_.size() == slots_.size()) grow();
   Slot& slot = slots_[slot_of(key)];
   if (slot.entry == 0) {
-    auto* copy = static_cast<char*>(keys_.allocate(key.text.size(), 1));
-    entries_.push_back({key, std::nullopt});
+    char* const copy = allocate(key.text.size());
+    entries_.push_back({key, copy});
     entries_.back().key.text = {copy, key.text.copy(copy, key.text.size())};
     slot = {static_cast<std::uint32_t>(key.hash), static_cast<std::uint32_t>(entries_.size())};
-    bytes_ += key.text.size();
   }
-  Value& stored = entries_[slot.entry - 1].value;
-  bytes_ -= stored ? stored->size() : 0;
-  bytes_ += value ? value->size() : 0;
-  stored = std::move(value);
+  Entry& entry = entries_[slot.entry - 1];
+  entry.value_bytes = value ? static_cast<std::uint32_t>(value->size()) : Entry::kRemoved;
+  if (!value) return;
+  if (entry.value_bytes > entry.room_bytes) {
+    entry.room_bytes = std::max(entry.value_bytes, 2 * entry.room_bytes);
+    entry.room = allocate(entry.room_bytes);
+  }
+  value->copy(entry.room, value->size());
+}
+
+char* Changes::allocate(std::size_t bytes) {
+  bytes_ += bytes;
+  return static_cast<char*>(memory_.allocate(bytes, 1));
 }
 
 void Changes::grow() {

@@ -22,22 +22,28 @@ namespace ticketd::store {
 class Changes {
  public:
   /// nullopt if the record was removed.
-  using Value = std::optional<std::string>;
+  using Value = std::optional<std::string_view>;
   struct Entry {
+    static constexpr std::uint32_t kRemoved = 0xffff'ffff;
+
     HashedKey key;
-    Value value;
+    /// The memory of the value, which a later value reuses if it fits.
+    char* room = nullptr;
+    std::uint32_t room_bytes = 0, value_bytes = kRemoved;
+
+    Value value() const { return value_bytes == kRemoved ? Value() : Value({room, value_bytes}); }
   };
 
   /// Reserves room for this many keys.
   explicit Changes(std::size_t expected = 0);
 
   /// Returns null if the key has not changed. The result is valid until set().
-  const Value* find(const HashedKey& key) const;
+  const Entry* find(const HashedKey& key) const;
   void set(const HashedKey& key, Value value);
   /// Lets the processor load the memory that set() will need for this key.
   void expect(const HashedKey& key) const { load_early(&slots_[key.hash & (slots_.size() - 1)]); }
   std::size_t size() const { return entries_.size(); }
-  /// Total size of the keys and values.
+  /// Memory for the keys and values, including that of replaced values.
   std::size_t bytes() const { return bytes_; }
 
   /// In the order in which the keys first changed.
@@ -57,8 +63,9 @@ class Changes {
   /// Returns the position of the key's slot, or of the free slot that it would get.
   std::size_t slot_of(const HashedKey& key) const;
   void grow();
+  char* allocate(std::size_t bytes);
 
-  std::pmr::monotonic_buffer_resource keys_;
+  std::pmr::monotonic_buffer_resource memory_;
   std::vector<Entry> entries_;
   /// The size is a power of two, and at most half of the slots are used.
   std::vector<Slot> slots_;

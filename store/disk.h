@@ -134,8 +134,10 @@ class Disk {
   /// Call this after applying entries to state(). The next checkpoint stores the state with this
   /// position. All entries up to that position must have been saved.
   virtual void applied(const AppliedState& applied) = 0;
-  /// Returns true while too many changes wait for a checkpoint. Prefetches, and saves that
-  /// `may_wait`, wait until that ends, and further entries should too.
+  /// Returns true while the next checkpoint is due, and the previous one still runs.
+  virtual bool is_busy() const = 0;
+  /// Returns true while too many changes wait for a checkpoint. Prefetches wait until that ends,
+  /// and further entries should too.
   virtual bool is_behind() const = 0;
 
   /// Reads the entries [from, to] for a follower. A large range is cut short, but `done` gets at

@@ -1,7 +1,7 @@
 // Loads records before they are needed.
 //
-// The prefetcher reads records only to bring their pages into memory, and discards the values. The
-// event loop then reads the records from its own view, so it never sees outdated values.
+// The prefetcher reads a range only to bring its pages into memory. The event loop then lists the
+// records from its own view, so it never sees outdated values.
 #include <utility>
 
 #include "base/check.h"
@@ -24,9 +24,7 @@ void bring_into_memory(std::string_view value) {
   if (!value.empty()) (void)*static_cast<const volatile char*>(&value.back());
 }
 
-void page_in(const StateView& table, const std::vector<std::string>& keys,
-             const std::optional<services::Range>& range) {
-  for (const std::string& key : keys) bring_into_memory(table.get(key).value_or(""));
+void page_in(const StateView& table, const std::optional<services::Range>& range) {
   if (!range) return;
   const std::unique_ptr<RecordWalk> walk = table.walk(*range);
   for (std::size_t count = 0, bytes = 0; count < range->limit && bytes < range->bytes_max;
@@ -59,26 +57,26 @@ void JournaledDisk::post_prefetch() {
     return;
   }
   prefetching_ = true;
-  const auto all =
-      std::make_shared<const std::vector<Prefetch>>(std::exchange(waiting_prefetches_, {}));
-  // If a snapshot is installed in the meantime, this job reads the wrong tables. The event loop
-  // then loads the records from the new tables itself.
+  const auto all = std::make_shared<std::vector<Prefetch>>(std::exchange(waiting_prefetches_, {}));
+  for (Prefetch& each : *all) each.lookup = overlay_->begin_lookup(std::move(each.keys));
+  // If a snapshot is installed in the meantime, the event loop loads the records itself.
   prefetcher_.post([this, all, generation = overlay_->generation()] {
-    for (const Prefetch& prefetch : *all) {
-      page_in(*engine_.view(generation), prefetch.keys, prefetch.range);
+    for (Prefetch& prefetch : *all) {
+      const std::unique_ptr<StateView> table = engine_.view(generation);
+      if (!table->checksum()) break;
+      prefetch.lookup.run(*table);
+      page_in(*table, prefetch.range);
     }
     post_to_loop([this, all] { prefetched(*all); });
   });
 }
 
-void JournaledDisk::prefetched(const std::vector<Prefetch>& all) {
+void JournaledDisk::prefetched(std::vector<Prefetch>& all) {
   const auto open = lifetime_.token();
   prefetching_ = false;
-  for (const Prefetch& prefetch : all) {
+  for (Prefetch& prefetch : all) {
     overlay_->hold();
-    for (const std::string& key : prefetch.keys) {
-      overlay_->prefetch(key);
-    }
+    overlay_->end_lookup(std::move(prefetch.lookup));
     prefetch.done();
     if (!open) {
       return;

@@ -81,14 +81,11 @@ void JournaledDisk::start_waiting_save() {
     }
     return;
   }
-  const auto can_write = [this, &save = waiting_save_->save] {
-    return journal_.fits(save) && !(save.may_wait && is_behind());
-  };
-  if (!can_write()) {
+  if (!journal_.fits(waiting_save_->save)) {
     checkpoint_due_ = true;
     begin_if_due();
   }
-  if (can_write()) {
+  if (journal_.fits(waiting_save_->save)) {
     write_waiting_save();
   }
 }

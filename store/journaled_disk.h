@@ -88,6 +88,7 @@ class JournaledDisk final : public Disk {
   void prefetch(std::vector<std::string> keys, Done done) override;
   void prefetch(services::Range range, Done done) override;
   void applied(const AppliedState& applied) override;
+  bool is_busy() const override { return changes_fill(1) && !space_.full; }
   bool is_behind() const override;
   void fetch(const raft::FetchEntries& request, std::function<void(raft::Entries)> done) override;
   void fetch(const raft::FetchChunk& request,
@@ -154,6 +155,8 @@ class JournaledDisk final : public Disk {
     std::vector<std::string> keys;
     std::optional<services::Range> range;
     Done done;
+    /// Takes over the keys when the prefetcher begins.
+    Lookup lookup{};
   };
 
   /// Posts the function to the event loop. The function does not run if the disk has been closed in
@@ -217,7 +220,7 @@ class JournaledDisk final : public Disk {
   // --- Prefetching (disk_prefetch.cpp) -----------------------------------------------------------
   void start_prefetch(Prefetch prefetch);
   void post_prefetch();
-  void prefetched(const std::vector<Prefetch>& all);
+  void prefetched(std::vector<Prefetch>& all);
   void scan_if_due();
   void post_scan_step(std::shared_ptr<KnownKeys::Scan> scan, std::uint64_t generation);
 

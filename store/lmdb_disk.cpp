@@ -74,6 +74,7 @@ class Impl final : public LmdbDisk {
     disk_->prefetch(std::move(range), std::move(done));
   }
   void applied(const AppliedState& applied) override { disk_->applied(applied); }
+  bool is_busy() const override { return disk_->is_busy(); }
   bool is_behind() const override { return disk_->is_behind(); }
   void fetch(const raft::FetchEntries& request, std::function<void(raft::Entries)> done) override {
     disk_->fetch(request, std::move(done));

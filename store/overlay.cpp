@@ -1,5 +1,6 @@
 #include "store/overlay.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/check.h"
@@ -35,8 +36,11 @@ std::optional<std::string> Overlay::find(std::string_view key) {
   if (known_keys_.is_absent(hashed)) {
     return std::nullopt;
   }
-  if (const std::optional<std::string>* changed = find_change(hashed)) {
-    return *changed;
+  if (const Changes::Entry* changed = find_change(hashed)) {
+    return std::optional<std::string>(changed->value());
+  }
+  if (is_in_gap(key)) {
+    return std::nullopt;
   }
   if (const std::optional<std::string>* cached = cache_.find(hashed)) {
     return *cached;
@@ -44,8 +48,12 @@ std::optional<std::string> Overlay::find(std::string_view key) {
   return find_stored(hashed);
 }
 
-const std::optional<std::string>* Overlay::find_change(const HashedKey& key) const {
-  const std::optional<std::string>* changed = current_->find(key);
+bool Overlay::is_in_gap(std::string_view key) const {
+  return std::ranges::any_of(gaps_, [key](const Gap& gap) { return gap.contains(key); });
+}
+
+const Changes::Entry* Overlay::find_change(const HashedKey& key) const {
+  const Changes::Entry* changed = current_->find(key);
   return changed != nullptr || frozen_ == nullptr ? changed : frozen_->find(key);
 }
 
@@ -56,20 +64,20 @@ std::optional<std::string> Overlay::find_stored(const HashedKey& key) {
   return std::optional<std::string>(stored);
 }
 
-void Overlay::put(std::string_view key, std::string value) {
+void Overlay::put(std::string_view key, std::string_view value) {
   ENSURE_LE(value.size(), services::kMaxValueBytes);
-  change(key, std::move(value));
+  change(key, value);
 }
 
 void Overlay::remove(std::string_view key) { change(key, std::nullopt); }
 
-void Overlay::change(std::string_view key, std::optional<std::string> value) {
+void Overlay::change(std::string_view key, Changes::Value value) {
   ENSURE(!key.empty() && key.front() != kReservedKind && !key.starts_with(kSegmentRows));
   ENSURE_LE(key.size(), services::kMaxKeyBytes);
   unsettled_ = true;
   const HashedKey hashed(key);
   value ? known_keys_.add(hashed) : known_keys_.remove(key);
-  current_->set(hashed, std::move(value));
+  current_->set(hashed, value);
 }
 
 void Overlay::found_damage(const std::string& what) {
@@ -98,7 +106,8 @@ std::vector<services::Record> Overlay::list(const services::Range& range) {
 
 bool Overlay::is_cached(std::string_view key) {
   const HashedKey hashed(key);
-  return known_keys_.is_absent(hashed) || find_change(hashed) != nullptr || cache_.holds(hashed);
+  return known_keys_.is_absent(hashed) || is_in_gap(key) || find_change(hashed) != nullptr ||
+         cache_.holds(hashed);
 }
 
 void Overlay::expect(std::string_view key) {
@@ -107,11 +116,25 @@ void Overlay::expect(std::string_view key) {
   current_->expect(hashed);
 }
 
-void Overlay::prefetch(std::string_view key) {
-  if (const HashedKey hashed(key); cache_.find(hashed) == nullptr) {
-    const std::optional<std::string>* changed = find_change(hashed);
-    cache_.keep(hashed, changed != nullptr ? *changed : find_stored(hashed));
+/// The lookup may have seen the table after the running checkpoint. That table differs only in keys
+/// that the frozen set or the deferred changes override.
+void Overlay::end_lookup(Lookup lookup) {
+  if (!lookup.has_run || lookup.version != version_) {
+    lookup = begin_lookup(std::move(lookup.keys));
+    lookup.run(*view_);
   }
+  for (auto& [position, value] : lookup.found) {
+    const HashedKey key(lookup.keys[position]);
+    if (const Changes::Entry* changed = find_change(key)) {
+      value = changed->value();
+    } else if (!value) {
+      ++misses_;
+      known_keys_.missed(key.text);
+    }
+    cache_.keep(key, std::move(value));
+  }
+  gaps_.insert(gaps_.begin(), lookup.gaps.begin(), lookup.gaps.end());
+  gaps_.resize(std::min(gaps_.size(), 2 * Lookup::kGapsMax));
 }
 
 std::shared_ptr<KnownKeys::Scan> Overlay::begin_scan(std::uint64_t misses) {
@@ -122,6 +145,11 @@ std::shared_ptr<KnownKeys::Scan> Overlay::begin_scan(std::uint64_t misses) {
     for (const Changes::Entry& entry : changes->entries()) known_keys_.add(entry.key);
   }
   return scan;
+}
+
+void Overlay::end_scan(KnownKeys::Scan& scan) {
+  known_keys_.end_scan(scan);
+  gaps_.clear();
 }
 
 void Overlay::let_go() {
@@ -152,7 +180,13 @@ std::shared_ptr<const Changes> Overlay::freeze() {
 
 void Overlay::committed(DeferredChanges deferred) {
   // In one loop, these lookups are much faster than one with each change.
-  for (const Changes::Entry& entry : frozen_->entries()) cache_.renew(entry.key, entry.value);
+  for (const Changes::Entry& entry : frozen_->entries()) cache_.renew(entry.key, entry.value());
+  for (Gap& gap : gaps_) {
+    for (auto entry = frozen_->entries().rbegin(); entry != frozen_->entries().rend(); ++entry) {
+      if (gap.contains(entry->key.text)) gap.first.assign(entry->key.text) += '\0';
+    }
+  }
+  ++version_;
   trim();
   deferred_ = std::move(deferred);
   frozen_ = nullptr;
@@ -164,6 +198,8 @@ void Overlay::reset(std::uint64_t generation) {
   current_ = std::make_unique<Changes>();
   deferred_ = {};
   known_keys_ = {};
+  gaps_.clear();
+  ++version_;
   cache_.clear();
   unsettled_ = false;
   generation_ = generation;

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "services/records.h"
@@ -13,6 +14,7 @@
 #include "store/record_cache.h"
 #include "store/records/deferred_changes.h"
 #include "store/records/known_keys.h"
+#include "store/records/lookup.h"
 #include "store/state_view.h"
 
 namespace ticketd::store {
@@ -20,8 +22,8 @@ namespace ticketd::store {
 /// Changes are collected in the current set. A checkpoint freezes this set and starts a new one.
 /// The frozen set stays readable until the checkpoint is complete and the view of the database is
 /// renewed. Below both sets lie the deferred changes, and then the table. A cache holds records
-/// that were recently read from these two, and may evict any of them at any time. A filter knows
-/// that most new keys have no record. Use this class only on the event loop's thread.
+/// that were recently read from these two, and may evict any of them at any time. A filter and
+/// some gaps show that most new keys have no record. Use only on the event loop's thread.
 class Overlay : public services::Records {
  public:
   /// Approximate size of the cache.
@@ -32,16 +34,19 @@ class Overlay : public services::Records {
           std::size_t cache_bytes = kCacheBytes);
 
   std::optional<std::string> find(std::string_view key) override;
-  void put(std::string_view key, std::string value) override;
+  void put(std::string_view key, std::string_view value) override;
   void remove(std::string_view key) override;
   std::vector<services::Record> list(const services::Range& range) override;
   bool is_cached(std::string_view key) override;
   void expect(std::string_view key) override;
   void found_damage(const std::string& what) override;
 
-  /// Loads the record into the cache. If it does not exist, the cache remembers that. Nothing is
-  /// evicted between hold() and let_go().
-  void prefetch(std::string_view key);
+  Lookup begin_lookup(std::vector<std::string> keys) const {
+    return {std::move(keys), deferred_, known_keys_.covered(), misses_, version_};
+  }
+  /// Caches the records, or that they do not exist. Reads them again if a checkpoint has ended in
+  /// the meantime. Nothing is evicted between hold() and let_go().
+  void end_lookup(Lookup lookup);
   void hold() { held_ = true; }
   void let_go();
 
@@ -71,13 +76,14 @@ class Overlay : public services::Records {
 
   /// Returns null unless the filter needs a scan (see KnownKeys::needs_scan()).
   std::shared_ptr<KnownKeys::Scan> begin_scan(std::uint64_t misses);
-  void end_scan(KnownKeys::Scan& scan) { known_keys_.end_scan(scan); }
+  void end_scan(KnownKeys::Scan& scan);
 
  private:
-  void change(std::string_view key, std::optional<std::string> value);
+  void change(std::string_view key, Changes::Value value);
   /// Returns the newest change of the key, or null if neither set contains the key.
-  const std::optional<std::string>* find_change(const HashedKey& key) const;
+  const Changes::Entry* find_change(const HashedKey& key) const;
   std::optional<std::string> find_stored(const HashedKey& key);
+  bool is_in_gap(std::string_view key) const;
   void trim();
 
   const std::unique_ptr<StateView> view_;
@@ -86,6 +92,9 @@ class Overlay : public services::Records {
   std::shared_ptr<const Changes> frozen_;
   DeferredChanges deferred_;
   KnownKeys known_keys_;
+  /// The newest comes first.
+  std::vector<Gap> gaps_;
+  std::uint64_t misses_ = 0, version_ = 0;
   RecordCache cache_;
   bool held_ = false;
   bool unsettled_ = false;

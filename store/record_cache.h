@@ -30,7 +30,7 @@ class RecordCache {
   /// Caches the value, and replaces the cached value of this key if there is one.
   void keep(const HashedKey& key, std::optional<std::string> value);
   /// Like keep(), but only if the key is cached already.
-  void renew(const HashedKey& key, const std::optional<std::string>& value);
+  void renew(const HashedKey& key, std::optional<std::string_view> value);
   /// Evicts the least recently used records if the cache is too large. No other function evicts.
   void trim();
   void clear();
@@ -57,7 +57,7 @@ class RecordCache {
     std::size_t bytes = 0;
   };
 
-  static std::size_t bytes_of(std::string_view key, const std::optional<std::string>& value) {
+  static std::size_t bytes_of(std::string_view key, std::optional<std::string_view> value) {
     return kRecordBytes + key.size() + (value ? value->size() : 0);
   }
   /// Finds a record in either generation, and moves it to the recent one.

@@ -1,6 +1,7 @@
 // A consistent view of the records in a database.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -39,6 +40,8 @@ class StateView {
   virtual std::optional<std::string_view> get(std::string_view key) const = 0;
   /// `range.limit` is ignored.
   virtual std::unique_ptr<RecordWalk> walk(const services::Range& range) const = 0;
+  /// Guesses how many keys begin with this byte, without reading them. 0 if that is not possible.
+  virtual std::size_t estimate_records(char /*kind*/) const { return 0; }
   /// Switches to the newest state of that generation.
   virtual void renew(std::uint64_t generation) = 0;
   /// Returns MetaRecord::segments, or nullopt if the view's generation is not the current one.

@@ -243,13 +243,13 @@ class Execution {
       Summary summary = summary_of(std::string(name), loaded.lock);
       auto record = summary.has_record ? std::optional(encode(loaded.lock)) : std::nullopt;
       if (record == loaded.stored) continue;
-      state_.change(key_of(name), loaded.stored, std::move(record));
+      state_.change(key_of(name), loaded.stored, record);
       effects_.changed.push_back(std::move(summary));
     }
     // Do not create the kNumberKey record until the first fencing number is issued.
     if (!stored_number_ && effects_.granted == 0) return;
     std::string number = encode_number(last_number_);
-    if (number != stored_number_) state_.change(kNumberKey, stored_number_, std::move(number));
+    if (number != stored_number_) state_.change(kNumberKey, stored_number_, number);
   }
 
   services::StateStore& state_;

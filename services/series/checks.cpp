@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 #include <string>
+#include <utility>
 #include <variant>
 
 #include "base/text/composed.h"
@@ -10,6 +11,7 @@
 #include "base/text/text_file.h"
 #include "base/utf8.h"
 #include "services/series/numbering/numbering.h"
+#include "services/series/records.h"
 #include "services/series/text/words.h"
 
 namespace ticketd::series {
@@ -78,10 +80,23 @@ Status check_own(const Reformat& reformat) {
   return Error{"max must be at most " + std::to_string(kNumberMax)};
 }
 
-Status check_own(const Take& take) {
-  Status valid = check_date(take.date);
-  if (valid && !take.highest.empty()) valid = check_text("highest", take.highest, kTextBytesMax);
-  return valid;
+Status check_own(const Take& take) { return check_date(take.date); }
+
+/// A TakeList has only texts of a valid length and encoding.
+Status check_own(const TakeMany& request) {
+  if (request.takes.size() == 0) return Error{"the batch is empty: it needs at least one take"};
+  PackedTake last;
+  for (const PackedTake& take : request.takes.read()) {
+    Status valid;
+    if (take.reference.starts_with('.')) valid = check_reference(take.reference);
+    if (valid && take.date != last.date) valid = check_date(take.date);
+    if (valid && !take.period.empty() && take.period != last.period) {
+      valid = check_period(take.period);
+    }
+    if (!valid) return valid;
+    last = take;
+  }
+  return {};
 }
 
 Status check_own(const CloseUntil& close) {
@@ -170,7 +185,13 @@ Status check_typed(const Typed& request) {
   if constexpr (requires { request.after; }) {
     if (valid && !request.after.empty()) valid = check_text("after", request.after, kTextBytesMax);
   }
-  return valid ? check_own(request) : valid;
+  if (valid) valid = check_own(request);
+  if constexpr (requires { request.highest; }) {
+    if (valid && !request.highest.empty()) {
+      valid = check_text("highest", request.highest, kTextBytesMax);
+    }
+  }
+  return valid;
 }
 
 Result<Restart> parse_restart(std::string_view word) {
@@ -201,11 +222,35 @@ Status check(const Request& request) {
   return std::visit([](const auto& typed) { return check_typed(typed); }, request);
 }
 
+Result<bool> add_take(TakeList& takes, std::string_view reference, Date date,
+                      std::string_view fingerprint, std::string_view period) {
+  Status valid = check_reference(reference);
+  if (valid && !fingerprint.empty()) valid = check_fingerprint(fingerprint);
+  if (valid && !period.empty()) valid = check_period(period);
+  if (!valid) return valid.error();
+  return takes.add({packed(reference), date, PackedFingerprint::of(fingerprint).bytes, period});
+}
+
+Error too_large(const TakeList& takes) {
+  const std::string limit = takes.size() == TakeList::kTakesMax
+                                ? grouped(TakeList::kTakesMax) + " takes"
+                                : "1 MiB of references, fingerprints and periods";
+  return {"a batch may have " + limit + ": send the first " + grouped(takes.size()) +
+          " takes, and the others in further batches"};
+}
+
 std::vector<std::string> uncomposed_periods(const std::vector<Request>& requests) {
   std::set<std::string> labels;
   const auto add = [&labels](const auto& typed) {
     if constexpr (requires { typed.period; }) {
       if (!is_composed(typed.period)) labels.insert(typed.period);
+    } else if constexpr (requires { typed.takes; }) {
+      std::string_view last;
+      for (const PackedTake& take : typed.takes.read()) {
+        if (std::exchange(last, take.period) != take.period && !is_composed(take.period)) {
+          labels.emplace(take.period);
+        }
+      }
     }
   };
   for (const Request& request : requests) std::visit(add, request);

@@ -19,6 +19,13 @@ Status check_fingerprint(std::string_view fingerprint);
 /// Checks all that does not depend on the state.
 Status check(const Request& request);
 
+/// Checks a take and appends it. An empty fingerprint or period stands for none. Returns false if
+/// the list is full.
+Result<bool> add_take(TakeList& takes, std::string_view reference, Date date = {},
+                      std::string_view fingerprint = {}, std::string_view period = {});
+/// Returns the error for a batch that does not end with this full list.
+Error too_large(const TakeList& takes);
+
 /// Returns the value of Batch::uncomposed_periods.
 std::vector<std::string> uncomposed_periods(const std::vector<Request>& requests);
 

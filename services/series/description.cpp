@@ -35,6 +35,9 @@ struct Descriptions {
     const raft::LogFormat format = !take.highest.empty() ? kMoving : is_newer ? kDates : kAlways;
     return {kTake, format, kRepeatable, kServedIfRepeated, kDocument};
   }
+  static Description of(const TakeMany&) {
+    return {kTake, raft::kTakeManySince, kRepeatable, kServedIfRepeated, kSeries};
+  }
   static Description of(const Void& request) {
     const bool is_newer = !request.fingerprint.empty();
     return {kTake, is_newer ? kDates : kAlways, kRepeatable, kServedIfRepeated, kDocument};

@@ -90,6 +90,23 @@ void fields(auto& io, Is<Take> auto& take) {
   io.added(take.date, take.fingerprint, take.highest);
 }
 
+static void fields(services::FieldWriter& io, const TakeList& takes) {
+  io.out.string(takes.bytes());
+}
+
+static void fields(services::FieldReader& io, TakeList& takes) {
+  std::optional<TakeList> read = TakeList::decode(io.in.string(TakeList::kBytesMax));
+  io.require(read.has_value());
+  if (read) takes = *std::move(read);
+}
+
+void fields(auto& io, Is<TakeMany> auto& request) {
+  io.name(request.series);
+  fields(io, request.takes);
+  io.text(request.user);
+  io.text(request.highest);
+}
+
 void fields(auto& io, Is<Void> auto& request) {
   io.name(request.series);
   io.name(request.reference);
@@ -198,7 +215,9 @@ void fields(auto& io, Is<Batch> auto& batch) {
   io.number(batch.time_us);
   io.number(batch.wall_clock_s);
   io.list(batch.requests, services::RequestQueue<Request, Answer>::kMaxGroup);
-  if (batch.version > 2) io.list(batch.uncomposed_periods, batch.requests.size());
+  if (batch.version > 2) {
+    io.list(batch.uncomposed_periods, batch.requests.size() * TakeList::kTakesMax);
+  }
 }
 
 // --- Outcomes ------------------------------------------------------------------------------------
@@ -243,6 +262,17 @@ void fields(auto& io, Is<Detail> auto& detail) {
 
 void fields(auto& io, Is<std::vector<Detail>> auto& details) { io.list(details, kDetailsMax); }
 
+void fields(auto& io, Is<NumberRun> auto& run) {
+  io.text(run.period, kPeriodBytesMax);
+  io.number(run.first);
+  io.number(run.count, 1, TakeList::kTakesMax);
+  io.nested(run.date);
+  io.number(run.format, 0, kReformatsMax);
+  io.flag(run.is_new);
+}
+
+void fields(auto& io, Is<std::vector<NumberRun>> auto& runs) { io.list(runs, TakeList::kTakesMax); }
+
 /// A reader that does not know the exact verdict keeps the general one.
 template <Is<Outcome> Typed>
 void fields(auto& io, Typed& outcome) {
@@ -256,7 +286,7 @@ void fields(auto& io, Typed& outcome) {
   io.list(outcome.documents, kPageMax);
   io.flag(outcome.more);
   io.number(outcome.now_s);
-  io.added(outcome.paused_s, exact, outcome.details);
+  io.added(outcome.paused_s, exact, outcome.details, outcome.runs);
   if constexpr (!std::is_const_v<Typed>) {
     const bool is_known =
         exact <= static_cast<std::uint64_t>(services::refusal_rows().back().verdict) &&

@@ -13,6 +13,10 @@
 #include "services/series/description.h"
 #include "services/series/records.h"
 
+namespace ticketd::services {
+struct FieldWriter;
+}
+
 namespace ticketd::series {
 
 /// The first byte of the service's log entries.
@@ -53,6 +57,9 @@ std::string encode(const StoredSeries& series);
 std::string encode(const StoredPeriod& period);
 std::string encode(const Link& link);
 std::string encode(const Line& line);
+/// Both replace the contents of `out`, and so need no new memory.
+void encode(const Link& link, services::FieldWriter& out);
+void encode(const Line& line, services::FieldWriter& out);
 
 // The decoders accept untrusted bytes.
 Result<Batch> decode_batch(std::string_view entry);

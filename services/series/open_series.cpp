@@ -147,6 +147,18 @@ std::optional<Outcome> OpenSeries::repeat(const services::StateStore& state,
   return with_document(Verdict::kRepeated, *std::move(known));
 }
 
+std::optional<Outcome> OpenSeries::add_known(const services::StateStore& state, const Take& take,
+                                             std::vector<NumberRun>& runs) const {
+  if (auto refusal = refuse_period(take)) return refusal;
+  Outcome outcome = repeat(state, take).value();
+  if (outcome.is_refused()) return outcome;
+  const Document& known = outcome.documents.front();
+  const Imprint imprint =
+      find_record<Line>(state, line_key(stored.id, known.period, *known.number)).value().imprint;
+  runs.push_back({known.period, *known.number, 1, imprint.date, imprint.format});
+  return std::nullopt;
+}
+
 std::optional<Outcome> OpenSeries::refuse_period(std::string_view period) const {
   if (numbering.is_period(period)) return std::nullopt;
   const Restart restart = stored.definition.restart;
@@ -181,6 +193,14 @@ Outcome with_document(Verdict verdict, Document document, std::string message) {
   Outcome outcome{verdict, std::move(message)};
   outcome.documents.push_back(std::move(document));
   return outcome;
+}
+
+Outcome refuse_batch(Outcome refusal, std::size_t index, std::string_view reference) {
+  refusal.message = "nothing was taken, because of take " + std::to_string(index + 1) + " (" +
+                    in_single_quotes(reference) + "): " + refusal.message;
+  refusal.details.push_back({"index", std::to_string(index)});
+  refusal.details.push_back({"reference", std::string(reference)});
+  return refusal;
 }
 
 Outcome no_series(std::string_view name) {

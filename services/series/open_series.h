@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/check.h"
 #include "services/series/encoding.h"
@@ -52,6 +53,10 @@ struct OpenSeries {
   /// Both return the outcome of the request if the document of its reference decides it.
   std::optional<Outcome> repeat(const services::StateStore& state, const Take& take) const;
   std::optional<Outcome> repeat(const services::StateStore& state, const Void& request) const;
+  /// For a take of a batch whose reference has a link: adds its number to `runs`, or returns its
+  /// refusal.
+  std::optional<Outcome> add_known(const services::StateStore& state, const Take& take,
+                                   std::vector<NumberRun>& runs) const;
   /// Both return a refusal unless the series can have this period.
   std::optional<Outcome> refuse_period(std::string_view period) const;
   std::optional<Outcome> refuse_period(const Take& take) const;
@@ -67,6 +72,8 @@ struct OpenSeries {
 };
 
 Document void_without_number(std::string_view reference, const Link& link);
+/// Turns the refusal of the take at `index` into that of its batch.
+Outcome refuse_batch(Outcome refusal, std::size_t index, std::string_view reference);
 Outcome no_series(std::string_view name);
 Outcome with_document(Verdict verdict, Document document, std::string message = {});
 

@@ -101,7 +101,17 @@ bool is_simply_issued(std::string_view line) {
 [[gnu::flatten]] std::string encode(const StoredSeries& series) { return encoded(series); }
 std::string encode(const StoredPeriod& period) { return encoded(period); }
 std::string encode(const Link& link) { return encoded(link); }
-[[gnu::flatten]] std::string encode(const Line& line) { return encoded(line); }
+std::string encode(const Line& line) { return encoded(line); }
+
+[[gnu::flatten]] void encode(const Link& link, services::FieldWriter& out) {
+  out.out.clear();
+  out.nested(link);
+}
+
+[[gnu::flatten]] void encode(const Line& line, services::FieldWriter& out) {
+  out.out.clear();
+  out.nested(line);
+}
 
 template <class Record>
 [[gnu::flatten]] std::optional<Record> decode_record(std::string_view bytes) {

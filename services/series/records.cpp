@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/utf8.h"
 
 namespace ticketd::series {
 
@@ -90,6 +91,12 @@ Key link_key(std::uint64_t id, std::string_view reference) {
   return key;
 }
 
+Key link_key(std::uint64_t id, const PackedTake& take) {
+  Key key(kLinkTag, id);
+  key.append(take.reference);
+  return key;
+}
+
 Key lines_prefix(std::uint64_t id, std::string_view period) {
   Key key(kLineTag, id);
   key.append_varint(period.size());
@@ -161,6 +168,33 @@ std::string PackedFingerprint::text() const {
     return digits;
   }
   return bytes;
+}
+
+bool is_packed_reference(std::string_view bytes) {
+  if (bytes.size() == kPackedUuidBytes && bytes[0] == kDigitCases[0].tag) return true;
+  const std::string text = unpacked(bytes);
+  PackedUuid room;
+  return !text.empty() && is_utf8(text) && pack_into(room, text) == bytes;
+}
+
+bool is_packed_fingerprint(std::string_view bytes) {
+  if (bytes.empty()) return true;
+  if (bytes[0] == kDigitCases[0].tag) {
+    return bytes.size() > 1 && 2 * (bytes.size() - 1) <= kFingerprintBytesMax;
+  }
+  const std::string text = PackedFingerprint{std::string(bytes)}.text();
+  return text.size() <= kFingerprintBytesMax && is_utf8(text) &&
+         PackedFingerprint::of(text).bytes == bytes;
+}
+
+Take single_take(const TakeMany& request, const PackedTake& take) {
+  return {.series = request.series,
+          .reference = unpacked(take.reference),
+          .period = std::string(take.period),
+          .user = request.user,
+          .date = take.date,
+          .fingerprint = PackedFingerprint{std::string(take.fingerprint)}.text(),
+          .highest = request.highest};
 }
 
 }  // namespace ticketd::series

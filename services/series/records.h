@@ -110,6 +110,9 @@ struct StoredSeries {
   bool is_paused(const Totals& totals) const {
     return totals.is_paused && resumed != totals.pauses;
   }
+  bool issues_numbers(const Totals& totals) const {
+    return !is_paused(totals) && !is_paused_by_operator;
+  }
 };
 
 struct Link {
@@ -189,6 +192,7 @@ class Key {
 std::string series_key(std::string_view name);
 std::string period_key(std::uint64_t id, std::string_view period);
 Key link_key(std::uint64_t id, std::string_view reference);
+Key link_key(std::uint64_t id, const PackedTake& take);
 /// Returns the part that the keys of all lines of a period share.
 Key lines_prefix(std::uint64_t id, std::string_view period);
 Key line_key(std::uint64_t id, std::string_view period, std::uint64_t number);
@@ -199,5 +203,11 @@ std::uint64_t number_in_key(std::string_view rest);
 /// so any other reference can stay as it is.
 std::string packed(std::string_view reference);
 std::string unpacked(std::string_view bytes);
+/// Both return true if packing some text in UTF-8 yields these bytes. Any other spelling would give
+/// a document a second record.
+bool is_packed_reference(std::string_view bytes);
+bool is_packed_fingerprint(std::string_view bytes);
+/// Returns one take of the batch as a request of its own.
+Take single_take(const TakeMany& request, const PackedTake& take);
 
 }  // namespace ticketd::series

@@ -12,6 +12,7 @@
 #include "base/metrics/requests.h"
 #include "services/answer.h"
 #include "services/series/register.h"
+#include "services/series/take_list.h"
 #include "services/verdict.h"
 
 namespace ticketd::series {
@@ -19,9 +20,11 @@ namespace ticketd::series {
 /// Maximum number of elements in a list of a request or an outcome.
 inline constexpr std::size_t kPageMax = 1'000;
 
-/// For the metrics: a take, any other change, and a read.
+/// For the metrics: a take, a batch, any other change, and a read.
 inline constexpr metrics::Operation kTakeOperation{"series_take", metrics::Operation::Type::kChange,
                                                    true};
+inline constexpr metrics::Operation kBatchOperation{"series_batch",
+                                                    metrics::Operation::Type::kChange, true};
 inline constexpr metrics::Operation kChangeOperation{"series_change",
                                                      metrics::Operation::Type::kChange};
 inline constexpr metrics::Operation kReadOperation{"series_read"};
@@ -86,6 +89,16 @@ struct Take {
   Date date{};
   std::string fingerprint{};
   /// The text of the newest number that the caller has stored. The series must have reached it.
+  std::string highest{};
+};
+
+/// A client's batch. Has the effect of its takes in this order, or none if one of them is refused.
+/// That refusal gets the details `index`, from 0, and `reference`. A new reference that comes again
+/// must have the same date, fingerprint and period.
+struct TakeMany {
+  std::string series;
+  TakeList takes{};
+  std::string user{};
   std::string highest{};
 };
 
@@ -248,7 +261,7 @@ struct ShowPause {
 using Request = std::variant<Declare, Delete, Take, Void, Continue, LegacyInsert, EndRecoveryPause,
                              EndAllRecoveryPauses, BeginRecoveryPause, Find, Numbers, Show, List,
                              Correct, ShowPause, Reformat, VoidNumber, Insert, Close,
-                             SetOperatorPause, FindNumber, CloseUntil>;
+                             SetOperatorPause, FindNumber, CloseUntil, TakeMany>;
 
 template <class... Kinds>
 bool is_one_of(const Request& request) {
@@ -276,6 +289,20 @@ struct Detail {
   bool operator==(const Detail&) const = default;
 };
 
+/// Consecutive numbers that were printed with the same date and format.
+struct NumberRun {
+  std::string period;
+  std::uint64_t first = 0;
+  std::uint64_t count = 1;
+  Date date{};
+  /// See Imprint::format.
+  std::uint64_t format = 0;
+  /// False if the references had these numbers already.
+  bool is_new = false;
+
+  bool operator==(const NumberRun&) const = default;
+};
+
 struct Outcome {
   Verdict verdict = Verdict::kDone;
   /// The reason for a refusal, in one line with users' text escaped.
@@ -294,6 +321,8 @@ struct Outcome {
   std::uint64_t now_s = 0;
   /// For a ShowPause, Totals::paused_s.
   std::uint64_t paused_s = 0;
+  /// For a TakeMany, a number for each take. The outcome also has the series, for texts_of().
+  std::vector<NumberRun> runs{};
 
   bool is_refused() const { return verdict > Verdict::kRepeated; }
   bool operator==(const Outcome&) const = default;

@@ -25,6 +25,14 @@ namespace {
 constexpr std::size_t kTakeFramingBytesMax = 17;
 constexpr std::size_t kScansMax = 128;
 
+bool has_numbers(const Outcome& outcome, std::uint64_t count) {
+  for (const NumberRun& run : outcome.runs) {
+    if (run.format > outcome.series.front().earlier.size()) return false;
+    count -= run.count;
+  }
+  return count == 0;
+}
+
 }  // namespace
 
 Series::Series(Options options)
@@ -85,6 +93,12 @@ std::optional<std::size_t> Series::size_in_group(const Request& request) const {
          take->user.size() + take->fingerprint.size() + take->highest.size();
 }
 
+std::size_t Series::bulk_weight(const Request& change) const {
+  constexpr std::size_t kTakeWeight = 32;
+  const auto* batch = std::get_if<TakeMany>(&change);
+  return batch == nullptr ? 0 : batch->takes.bytes().size() + kTakeWeight * batch->takes.size();
+}
+
 bool Series::adapt_to_log_format(Request& request) const {
   return rewrite_for(host().log_format(), request);
 }
@@ -99,9 +113,10 @@ bool Series::is_complete(const Request& request, const Outcome& outcome) const {
 }
 
 /// The first attempt may still be on its way, and succeed once the reason for this refusal is gone.
-/// But if the reference has a document, nothing can change the answer.
-bool Series::hides_first_attempt(const Request& /*change*/, const Outcome& outcome) const {
-  return outcome.documents.empty();
+/// But if the reference has a document, nothing can change the answer. A batch, however, may
+/// have got its numbers before one of them was voided.
+bool Series::hides_first_attempt(const Request& change, const Outcome& outcome) const {
+  return is_one_of<TakeMany>(change) ? outcome.is_refused() : outcome.documents.empty();
 }
 
 std::optional<services::Refusal> Series::refuse(const Request& change) const {
@@ -143,7 +158,7 @@ void Series::on_applied(services::LogPosition place, const services::Command& co
   const Effects& effects = batch.effects();
   totals_ = effects.totals;
   numbers_applied_ += effects.taken;
-  if (effects.taken < effects.decisions.size()) watch_refusals(batch);
+  watch_refusals(batch);
   answer_entry(place, effects.decisions, [&](std::span<const Decision> own) {
     return batch.outcome(static_cast<std::size_t>(own.data() - effects.decisions.data()));
   });
@@ -202,6 +217,9 @@ bool has_promised_parts(const Request& request, const Outcome& outcome) {
   };
   if (!std::ranges::all_of(outcome.series, is_valid)) return false;
   if (returns == Returns::kListOfSeries) return !outcome.more || !outcome.series.empty();
+  if (const auto* batch = std::get_if<TakeMany>(&request)) {
+    return outcome.series.size() == 1 && has_numbers(outcome, batch->takes.size());
+  }
   const auto* close = std::get_if<Close>(&request);
   if (close != nullptr && close->last && outcome.periods.size() != 1) return false;
   const auto has_number = [](const Document& document) { return document.number.has_value(); };
@@ -226,6 +244,7 @@ Outcome as_lookup(Outcome found) {
 
 const metrics::Operation* operation_of(const Request& request) {
   if (is_one_of<Take>(request)) return &kTakeOperation;
+  if (is_one_of<TakeMany>(request)) return &kBatchOperation;
   return is_change(request) ? &kChangeOperation : &kReadOperation;
 }
 

@@ -66,6 +66,7 @@ class Series final : public services::LeaderService<Request, Outcome> {
 
   services::Effect effect_of(const Request& request) const override;
   std::optional<std::size_t> size_in_group(const Request& request) const override;
+  std::size_t bulk_weight(const Request& change) const override;
   bool adapt_to_log_format(Request& request) const override;
   services::Codec<Outcome> codec_for(raft::LogFormat callers_format) const override;
   bool is_complete(const Request& request, const Outcome& outcome) const override;

@@ -61,7 +61,7 @@ void Draft<Value>::finish() {
     if (!slot.content.is_changed) continue;
     std::optional<std::string> after;
     if (slot.content.now) after = to_stored(*std::move(slot.content.now));
-    if (after != slot.before) state_.change(key, slot.before, std::move(after));
+    if (after != slot.before) state_.change(key, slot.before, after);
   }
 }
 

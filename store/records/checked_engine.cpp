@@ -111,6 +111,10 @@ class CheckedEngine::View final : public StateView {
     return std::make_unique<CheckedWalk>(*table_, *segments_, range);
   }
 
+  std::size_t estimate_records(char kind) const override {
+    return segments_->estimate_records(kind);
+  }
+
   void renew(std::uint64_t generation) override {
     const RestartOnCrash guard;
     const std::lock_guard lock(engine_.mutex_);

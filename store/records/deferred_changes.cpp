@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <span>
 #include <utility>
 
 #include "base/hash.h"
@@ -13,6 +14,8 @@ namespace {
 
 /// Changes are dense if the table has at most this many records between them for each change.
 constexpr std::size_t kRecordsPerDenseChange = 4;
+/// Changes are judged in parts, because one kind may grow densely in several places.
+constexpr std::size_t kJudgedTogether = 512;
 /// A checkpoint may have one scattered change for this many of Policy::bytes_max, and still count
 /// as quiet. Then writing is cheap, so merging begins.
 constexpr std::uint64_t kBytesPerQuietChange = 1 << 20;
@@ -58,8 +61,9 @@ std::optional<std::string> read_checked(const Change& first, RecordWalk& rows, s
 /// Groups the changes by the first byte of their keys, and sorts each group.
 std::map<unsigned char, std::vector<Change>> by_kind(const Changes& changes) {
   std::map<unsigned char, std::vector<Change>> kinds;
-  for (const auto& [key, value] : changes.entries()) {
-    kinds[static_cast<unsigned char>(key.text.front())].push_back({key.text, value});
+  for (const Changes::Entry& entry : changes.entries()) {
+    const std::string_view key = entry.key.text;
+    kinds[static_cast<unsigned char>(key.front())].push_back({key, entry.value()});
   }
   for (auto& [kind, group] : kinds) {
     if (std::ranges::is_sorted(group, kKeyLess, &Change::key)) continue;
@@ -69,7 +73,7 @@ std::map<unsigned char, std::vector<Change>> by_kind(const Changes& changes) {
 }
 
 /// Returns true if the sorted changes share few pages, like the new lines of a register.
-bool are_dense(const std::vector<Change>& changes, const StateView& table) {
+bool are_dense(std::span<const Change> changes, const StateView& table) {
   const auto between = table.walk({{}, std::string(changes.front().key)});
   for (std::size_t seen = 0; seen <= kRecordsPerDenseChange * changes.size(); ++seen) {
     const std::optional<Change> record = between->next();
@@ -130,12 +134,10 @@ void DeferredChanges::Round::add_walks(const services::Range& range, Walks& walk
   for (const auto& run : runs) walks.push_back(SortedRun::walk(run, range));
 }
 
-bool DeferredChanges::has_kind(char kind) const {
-  const services::Range range{std::string(1, kind), {}};
-  Walks walks;
-  merging_.add_walks(range, walks);
-  collecting_.add_walks(range, walks);
-  return MergedWalk(std::move(walks), range.prefix).next().has_value();
+bool DeferredChanges::has_key_between(std::string_view first, std::string_view last) const {
+  const auto has_one = [&](const auto& run) { return run->has_key_between(first, last); };
+  return std::ranges::any_of(collecting_.runs, has_one) ||
+         std::ranges::any_of(merging_.runs, has_one);
 }
 
 // --- Checkpoints ---------------------------------------------------------------------------------
@@ -170,10 +172,15 @@ std::string DeferredChanges::advance(const Changes& changes, const StateView& ta
   ByteWriter run;
   std::uint64_t scattered = 0;
   for (const auto& [kind, sorted] : by_kind(changes)) {
-    // A change must not overtake a deferred change of its key.
-    const bool defers = has_kind(static_cast<char>(kind)) || !are_dense(sorted, table);
-    for (const Change& change : sorted) write_change(defers ? run : writes, change);
-    scattered += defers ? sorted.size() : 0;
+    for (std::span rest(sorted); !rest.empty();) {
+      const auto part = rest.size() < 2 * kJudgedTogether ? rest : rest.first(kJudgedTogether);
+      rest = rest.subspan(part.size());
+      // A change must not overtake a deferred change of its key.
+      const bool defers =
+          has_key_between(part.front().key, part.back().key) || !are_dense(part, table);
+      for (const Change& change : part) write_change(defers ? run : writes, change);
+      scattered += defers ? part.size() : 0;
+    }
   }
   if (run.size() > 0) collecting_.add(SortedRun::of(std::string(run.view())));
 

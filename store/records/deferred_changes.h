@@ -67,7 +67,7 @@ class DeferredChanges {
     void add_walks(const services::Range& range, Walks& walks) const;
   };
 
-  bool has_kind(char kind) const;
+  bool has_key_between(std::string_view first, std::string_view last) const;
   bool merge_slice(std::uint64_t bytes, ByteWriter& writes);
   void write_run(std::string_view run, ByteWriter& writes);
 

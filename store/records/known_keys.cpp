@@ -20,10 +20,20 @@ bool KnownKeys::Scan::step(const StateView& table, std::size_t limit) {
     if (!kinds_[kind_] || read_kind(table, limit, hashes)) ++kind_;
   }
   // In a loop of their own, the cache misses of the filter overlap.
-  if (!filter_) filter_.emplace(capacity_);
+  if (!filter_) filter_.emplace(capacity_ + 2 * estimate_new_keys(table));
   for (const std::uint64_t hash : hashes) filter_->add(hash);
   keys_ += hashes.size();
   return kind_ == kinds_.size();
+}
+
+/// If the result is far too low, the filter is full at once, and is built again.
+std::size_t KnownKeys::Scan::estimate_new_keys(const StateView& table) const {
+  constexpr std::size_t kUsualChangeBytes = 25;
+  std::size_t keys = new_kinds_.any() ? deferred_.bytes() / kUsualChangeBytes : 0;
+  for (std::size_t kind = 0; kind < new_kinds_.size(); ++kind) {
+    if (new_kinds_[kind]) keys += table.estimate_records(static_cast<char>(kind));
+  }
+  return keys;
 }
 
 bool KnownKeys::Scan::read_kind(const StateView& table, std::size_t limit,
@@ -62,9 +72,8 @@ std::shared_ptr<KnownKeys::Scan> KnownKeys::begin_scan(std::uint64_t misses,
   for (std::size_t kind = 0; kind < kinds.size(); ++kind) {
     if (misses_[kind] > misses) kinds.set(kind);
   }
-  // The size of a new kind is unknown. If it is large, the filter is full at once, and built again.
   const std::size_t expected = std::max<std::size_t>(keys_ - std::min(keys_, removed_), misses);
-  scan_ = std::make_shared<Scan>(kinds, kGrowth * expected, deferred);
+  scan_ = std::make_shared<Scan>(kinds, kinds & ~covered_, kGrowth * expected, deferred);
   removed_ = 0;
   return scan_;
 }

@@ -32,8 +32,11 @@ class KnownKeys {
   /// Reads the keys that existed when the scan began. May run on any thread.
   class Scan {
    public:
-    Scan(const Kinds& kinds, std::size_t capacity, DeferredChanges deferred)
-        : kinds_(kinds), capacity_(capacity), deferred_(std::move(deferred)) {}
+    Scan(const Kinds& kinds, const Kinds& new_kinds, std::size_t capacity, DeferredChanges deferred)
+        : kinds_(kinds),
+          new_kinds_(new_kinds),
+          capacity_(capacity),
+          deferred_(std::move(deferred)) {}
 
     /// Reads at most `limit` keys. Returns true when there are no more. `table` must be at least as
     /// new as the scan, and may be newer with each step.
@@ -44,8 +47,10 @@ class KnownKeys {
 
     /// Appends to `hashes` until it has `limit` elements. Returns true at the end of kind_.
     bool read_kind(const StateView& table, std::size_t limit, std::vector<std::uint64_t>& hashes);
+    std::size_t estimate_new_keys(const StateView& table) const;
 
-    const Kinds kinds_;
+    const Kinds kinds_, new_kinds_;
+    /// Leaves out the new kinds.
     const std::size_t capacity_;
     const DeferredChanges deferred_;
     std::optional<KeyFilter> filter_;
@@ -54,6 +59,7 @@ class KnownKeys {
     std::string last_key_;
   };
 
+  const Kinds& covered() const { return covered_; }
   bool is_absent(const HashedKey& key) const {
     return covered_[kind_of(key.text)] && !filter_.may_contain(key.hash);
   }

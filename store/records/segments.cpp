@@ -143,6 +143,14 @@ std::optional<Segments::Segment> Segments::find(std::string_view key) const {
   return segment;
 }
 
+std::size_t Segments::estimate_records(char kind) const {
+  std::size_t segments = 0;
+  for (const std::shared_ptr<Block>& block : blocks_) {
+    for (const Row& row : *block) segments += row.last.starts_with(kind) ? 1U : 0U;
+  }
+  return segments * kSegmentWeight / (2 * kRecordWeight);
+}
+
 // --- Changing ------------------------------------------------------------------------------------
 
 void Segments::extend(const StateView& table, std::size_t bytes, ByteWriter& rows) {

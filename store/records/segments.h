@@ -51,6 +51,8 @@ class Segments {
   /// Returns nullopt if `key` comes after last().
   std::optional<Segment> find(std::string_view key) const;
   std::optional<Segment> after(std::string_view key) const { return find(std::string(key) + '\0'); }
+  /// See StateView::estimate_records(). Assumes that the records are small.
+  std::size_t estimate_records(char kind) const;
 
   /// Adds segments for about `bytes` of the records after last(), which it cannot check.
   void extend(const StateView& table, std::size_t bytes, ByteWriter& rows);

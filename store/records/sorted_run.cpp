@@ -64,6 +64,12 @@ std::optional<Change> SortedRun::find(const HashedKey& key) const {
   return change && change->key == key.text ? change : std::nullopt;
 }
 
+bool SortedRun::has_key_between(std::string_view first, std::string_view last) const {
+  ByteReader in(from(first));
+  const std::optional<Change> change = read_change(in);
+  return change && change->key <= last;
+}
+
 std::unique_ptr<RecordWalk> SortedRun::walk(std::shared_ptr<const SortedRun> run,
                                             const services::Range& range) {
   const std::string_view bytes = run->from(std::max(range.prefix, range.after + '\0'));

@@ -28,6 +28,8 @@ class SortedRun {
 
   std::string_view bytes() const { return bytes_; }
   std::optional<Change> find(const HashedKey& key) const;
+  /// Includes both ends.
+  bool has_key_between(std::string_view first, std::string_view last) const;
   /// Starts at the beginning of `range`, but does not stop at its end.
   static std::unique_ptr<RecordWalk> walk(std::shared_ptr<const SortedRun> run,
                                           const services::Range& range);

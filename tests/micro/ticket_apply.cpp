@@ -17,8 +17,8 @@ class MemoryRecords : public services::Records {
     const auto found = records_.find(std::string(key));
     return found == records_.end() ? std::nullopt : std::optional(found->second);
   }
-  void put(std::string_view key, std::string value) override {
-    records_.insert_or_assign(std::string(key), std::move(value));
+  void put(std::string_view key, std::string_view value) override {
+    records_.insert_or_assign(std::string(key), value);
   }
   void remove(std::string_view key) override { records_.erase(std::string(key)); }
   std::vector<services::Record> list(const services::Range&) override { return {}; }

@@ -85,8 +85,8 @@ std::vector<services::Record> FakeDisk::Memory::list(const services::Range& rang
   return listed;
 }
 
-void FakeDisk::Memory::put(std::string_view key, std::string value) {
-  MapRecords::put(key, std::move(value));
+void FakeDisk::Memory::put(std::string_view key, std::string_view value) {
+  MapRecords::put(key, value);
   if (cached) cached->emplace(key);
 }
 

@@ -105,7 +105,7 @@ class FakeDisk : public store::Disk {
   }
   raft::Micros flush = 300;
   store::DiskCounters counted;
-  bool behind = false;
+  bool busy = false, behind = false;
 
   void save(raft::Save save, Done done) override;
   void ping(Done done) override { later(flush, std::move(done)); }
@@ -113,6 +113,7 @@ class FakeDisk : public store::Disk {
   void prefetch(std::vector<std::string> keys, Done done) override;
   void prefetch(services::Range range, Done done) override;
   void applied(const store::AppliedState& applied) override { applied_ = applied; }
+  bool is_busy() const override { return busy; }
   bool is_behind() const override { return behind; }
   void fetch(const raft::FetchEntries& request, std::function<void(raft::Entries)> done) override;
   void fetch(const raft::FetchChunk& request,
@@ -139,7 +140,7 @@ class FakeDisk : public store::Disk {
   struct Memory : services::MapRecords {
     std::optional<std::string> find(std::string_view key) override;
     std::vector<services::Record> list(const services::Range& range) override;
-    void put(std::string_view key, std::string value) override;
+    void put(std::string_view key, std::string_view value) override;
     bool is_cached(std::string_view key) override { return !cached || cached->contains(key); }
     /// Keys of the cached records. Unset if all are cached.
     std::optional<std::set<std::string, std::less<>>> cached;

@@ -32,8 +32,8 @@ class MapRecords : public Records {
     }
     return listed;
   }
-  void put(std::string_view key, std::string value) override {
-    records.insert_or_assign(std::string(key), std::move(value));
+  void put(std::string_view key, std::string_view value) override {
+    records.insert_or_assign(std::string(key), value);
   }
   void remove(std::string_view key) override { records.erase(std::string(key)); }
   bool is_cached(std::string_view key) override { return !uncached.contains(key); }

@@ -118,7 +118,7 @@ class RandomDeferring : public DeferringTable {
     for (int i = 0; i < 10; ++i) {
       const std::string key = any_key();
       const bool prefetches = random.chance(1, 4);
-      if (prefetches) overlay->prefetch(key);
+      if (prefetches) overlay->end_lookup(overlay->begin_lookup({key}));
       const bool is_cached = overlay->is_cached(key);
       table_reads = 0;
       REQUIRE(overlay->find(key) == model_.find(key));
@@ -262,7 +262,7 @@ TEST_CASE_FIXTURE(DeferringTable, "after many failed lookups, new keys of that k
   };
   for (int i = 0; i <= 100; ++i) {
     CHECK(overlay->begin_scan(100) == nullptr);
-    overlay->prefetch(random_key('k'));
+    overlay->end_lookup(overlay->begin_lookup({random_key('k')}));
   }
   scan(100);
   CHECK(uncached('k') <= 2);

@@ -140,7 +140,7 @@ TEST_CASE_FIXTURE(
   CHECK_FALSE(overlay->is_cached("a"));
   CHECK(overlay->find("a") == "1");
   for (const char* key : {"a", "b"}) {
-    overlay->prefetch(key);
+    overlay->end_lookup(overlay->begin_lookup({key}));
     CHECK(overlay->is_cached(key));
   }
   CHECK(overlay->find("a") == "1");
@@ -157,8 +157,8 @@ TEST_CASE_FIXTURE(LoneOverlay, "cached records are never out of date") {
   put("a", "1");
   store();
   drop_memory();
-  overlay->prefetch("a");
-  overlay->prefetch("b");
+  overlay->end_lookup(overlay->begin_lookup({"a"}));
+  overlay->end_lookup(overlay->begin_lookup({"b"}));
   put("a", "2");
   put("b", "2");
   CHECK(overlay->find("a") == "2");
@@ -181,7 +181,7 @@ TEST_CASE_FIXTURE(LoneOverlay,
   for (int round = 0; round < 100; ++round) {
     for (int i = 0; i < 1000; ++i) {
       const std::string key = next();
-      overlay->prefetch(key);
+      overlay->end_lookup(overlay->begin_lookup({key}));
       put(key, value);
     }
     store();
@@ -190,7 +190,7 @@ TEST_CASE_FIXTURE(LoneOverlay,
   for (int round = 0; round < 400; ++round) {
     overlay->hold();
     for (int i = 0; i < 1000; ++i) {
-      overlay->prefetch(next());
+      overlay->end_lookup(overlay->begin_lookup({next()}));
     }
     overlay->let_go();
     REQUIRE(overlay->cached_bytes() < Overlay::kCacheBytes + (1 << 20));
@@ -204,7 +204,7 @@ TEST_CASE_FIXTURE(LoneOverlay,
   constexpr std::uint64_t kKeys = 300'000;  // more than the cache keeps
   overlay->hold();
   for (std::uint64_t i = 0; i < kKeys; ++i) {
-    overlay->prefetch("s" + std::to_string(i));
+    overlay->end_lookup(overlay->begin_lookup({"s" + std::to_string(i)}));
   }
   CHECK(overlay->cached_bytes() > Overlay::kCacheBytes);
   overlay->settle();  // as if an entry were applied in the meantime
@@ -212,7 +212,7 @@ TEST_CASE_FIXTURE(LoneOverlay,
   CHECK(overlay->is_cached("s0"));
   overlay->let_go();
   for (std::uint64_t i = 0; i < kKeys; ++i) {
-    overlay->prefetch("t" + std::to_string(i));
+    overlay->end_lookup(overlay->begin_lookup({"t" + std::to_string(i)}));
     overlay->let_go();
   }
   CHECK(overlay->cached_bytes() <= Overlay::kCacheBytes + 1000);

@@ -142,7 +142,7 @@ TEST_CASE("any number of prefetches can be pending, and they complete in order")
   CHECK(done == expected);
 }
 
-TEST_CASE("a follower's saves and all prefetches wait while too many changes wait for a checkpoint") {
+TEST_CASE("prefetches wait while too many changes wait for a checkpoint") {
   TemporaryDirectory directory;
   DiskOptions options = small_options(directory.path());
   options.map_bytes = 100 << 20;
@@ -157,17 +157,16 @@ TEST_CASE("a follower's saves and all prefetches wait while too many changes wai
   // The checkpoint that this begins cannot end until the loop runs.
   change(65'536);
   const std::uint64_t checkpoints = disk.counters().checkpoints;
+  CHECK_FALSE(disk.is_busy());
   change(131'071);
+  CHECK(disk.is_busy());
   CHECK_FALSE(disk.is_behind());
   change(131'072);
   CHECK(disk.is_behind());
   std::vector<std::uint64_t> checkpoints_when_done;
   const auto note = [&] { checkpoints_when_done.push_back(disk.counters().checkpoints); };
-  raft::Save of_follower = save_of({take_entry(2, 1, {"a"})});
-  of_follower.may_wait = true;
-  disk.save(std::move(of_follower), note);
   disk.prefetch(Keys{"sa"}, note);
-  replica.loop().run_until([&] { return checkpoints_when_done.size() == 2; });
+  replica.loop().run_until([&] { return checkpoints_when_done.size() == 1; });
   CHECK(std::ranges::min(checkpoints_when_done) > checkpoints);
   CHECK_FALSE(disk.is_behind());
 }

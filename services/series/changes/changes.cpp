@@ -35,7 +35,7 @@ class Execution {
     }
     effects.series = edits_.finish();
     effects.totals = totals_;
-    effects.taken = taken_;
+    effects.taken = edits_.taken();
     return effects;
   }
 
@@ -62,9 +62,6 @@ class Execution {
     return {.verdict = verdict, .series = {series.summary(totals_)}};
   }
   Outcome paused(const OpenSeries& series) const { return series::paused(series.summary(totals_)); }
-  bool issues_numbers(const StoredSeries& series) const {
-    return !series.is_paused(totals_) && !series.is_paused_by_operator;
-  }
 
   // --- Definitions -------------------------------------------------------------------------------
 
@@ -133,7 +130,7 @@ class Execution {
               name_of(series) + " has closed numbers, so it cannot be deleted"};
     }
     --totals_.series;
-    if (!issues_numbers(series.stored)) --totals_.paused_series;
+    if (!series.stored.issues_numbers(totals_)) --totals_.paused_series;
     if (series.stored.is_paused_by_operator) --totals_.series_paused_by_operator;
     forget_nearly_full(series, "");
     edits_.series_named(request.series).reset();
@@ -142,41 +139,10 @@ class Execution {
 
   // --- Takes and voids ---------------------------------------------------------------------------
 
-  Decision apply(OpenSeries& series, const Take& take) {
-    const Key link = link_key(series.stored.id, take.reference);
-    if (state_.find(link)) return series.repeat(state_, take).value();
-    if (auto refusal = refuse_date(series, take.date, batch_.wall_clock_s))
-      return *std::move(refusal);
-    if (auto refusal = refuse_closed_date(series, take.date)) return *std::move(refusal);
-    Place place{series.period_of(take)};
-    if (edits_.is_closed(series, place.period)) return closed(series, place.period);
-    if (!issues_numbers(series.stored)) return paused(series);
-    if (!take.highest.empty()) {
-      if (auto refusal = refuse_if_behind(edits_, series, take.highest)) return *std::move(refusal);
-    }
-    const std::optional<StoredPeriod>& period = edits_.period_of(series, place.period);
-    if (!period) {
-      auto refusal = refuse_new_label(edits_, series, place.period);
-      if (!refusal) refusal = refuse_if_before_migration(edits_, series, place.period);
-      if (refusal) return *std::move(refusal);
-    }
-    if (series.stored.definition.has_ordered_dates && period &&
-        take.date < period->contents.latest_date) {
-      return date_out_of_order(series, period->contents.latest_date);
-    }
-    place.number = edits_.next_number(series, place.period);
-    if (place.number > series.stored.definition.max) return reached_max(series, place.period);
-    const Imprint imprint{take.date, series.numbering.current_format()};
-    edits_.set_last(series, place, imprint, true);
-    edits_.put_line(series, place,
-                    {.packed_reference = std::string(link.rest()),
-                     .recorded = edits_.stamp(take.user),
-                     .imprint = imprint,
-                     .fingerprint = PackedFingerprint::of(take.fingerprint)});
-    if (series.stored.past.newest_continued.empty())
-      update_newest_continued(edits_, series, place.period);
-    ++taken_;
-    return NewNumber{place.number, imprint.format};
+  Decision apply(OpenSeries& series, const Take& take) { return apply_take(edits_, series, take); }
+
+  Outcome apply(OpenSeries& series, const TakeMany& request) {
+    return apply_takes(edits_, series, request);
   }
 
   Outcome apply(OpenSeries& series, const Void& request) {
@@ -318,7 +284,7 @@ class Execution {
   Outcome apply(OpenSeries& series, const EndRecoveryPause& /*resume*/) {
     if (!series.stored.is_paused(totals_)) return {Verdict::kRepeated};
     series.stored.resumed = totals_.pauses;
-    if (issues_numbers(series.stored)) --totals_.paused_series;
+    if (series.stored.issues_numbers(totals_)) --totals_.paused_series;
     return {};
   }
 
@@ -339,7 +305,6 @@ class Execution {
   const services::StateStore& state_;
   const Batch& batch_;
   Totals& totals_;
-  std::uint64_t taken_ = 0;
 };
 
 }  // namespace

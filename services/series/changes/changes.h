@@ -3,24 +3,14 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <variant>
 #include <vector>
 
 #include "services/series/changes/edits.h"
+#include "services/series/changes/taking.h"
 #include "services/series/encoding.h"
 #include "services/state_store.h"
 
 namespace ticketd::series {
-
-struct NewNumber {
-  std::uint64_t number = 0;
-  /// See Imprint::format.
-  std::uint64_t format = 0;
-};
-
-/// The new number of a take, or the outcome of any other request. Only the member with the client
-/// needs the document of a new number, so outcome_of() builds it on demand.
-using Decision = std::variant<NewNumber, Outcome>;
 
 struct Effects {
   /// One decision for each request.

@@ -133,20 +133,39 @@ void Edits::put_line(OpenSeries& series, const Place& place, const Line& line,
   series.note_use_of(line.imprint);
   if (known) count(series, period, *known, false);
   count(series, period, line, true);
-  period.contents.latest_date = std::max(period.contents.latest_date, line.date());
-  if (!line.fingerprint.bytes.empty()) period.contents.has_fingerprints = true;
   if (place.number != period.last) return;
   period.last_imprint = line.imprint;
   if (place.period == stored.last_period) stored.last_imprint = line.imprint;
 }
 
-void Edits::insert_link(std::string_view key, const Link& link) {
-  insert(key, encode(link), kLinkPagePercent);
+void Edits::append_lines(OpenSeries& series, const Place& first, std::span<const PackedTake> takes,
+                         const std::string& user) {
+  const std::uint64_t id = series.stored.id;
+  Line line{.recorded = stamp(user),
+            .imprint = {takes.front().date, series.numbering.current_format()}};
+  StoredPeriod& period =
+      set_last(series, {first.period, first.number + takes.size() - 1}, line.imprint, true);
+  Link link{first.number, first.period};
+  for (const PackedTake& take : takes) {
+    line.packed_reference = take.reference;
+    line.fingerprint.bytes = take.fingerprint;
+    encode(line, record_);
+    insert(line_key(id, link.period, *link.number), record_.out.view());
+    insert_link(link_key(id, take), link);
+    count(series, period, line, true);
+    ++*link.number;
+  }
+  taken_ += takes.size();
 }
 
-void Edits::write(std::string_view key, std::optional<std::string> value) {
+void Edits::insert_link(std::string_view key, const Link& link) {
+  encode(link, record_);
+  insert(key, record_.out.view(), kLinkPagePercent);
+}
+
+void Edits::write(std::string_view key, const std::optional<std::string>& value) {
   const std::optional<std::string> before = state_.find(key);
-  if (before != value) state_.change(key, before, std::move(value));
+  if (before != value) state_.change(key, before, value);
 }
 
 void Edits::write_periods(const std::string& prefix) {
@@ -157,13 +176,17 @@ void Edits::write_periods(const std::string& prefix) {
   }
 }
 
-void Edits::insert(std::string_view key, std::string value, std::uint64_t page_percent) {
+void Edits::insert(std::string_view key, std::string_view value, std::uint64_t page_percent) {
   totals_.bytes += (key.size() + value.size() + kRecordOverheadBytes) * 100 / page_percent;
-  state_.change(key, std::nullopt, std::move(value));
+  state_.change(key, std::nullopt, value);
 }
 
 void Edits::count(OpenSeries& series, StoredPeriod& period, const Line& line, bool is_added) {
   const auto change = [is_added](std::uint64_t& count) { is_added ? ++count : --count; };
+  if (is_added) {
+    period.contents.latest_date = std::max(period.contents.latest_date, line.date());
+    if (!line.fingerprint.bytes.empty()) period.contents.has_fingerprints = true;
+  }
   if (line.state == State::kGap) return change(period.contents.gaps);
   if (line.is_imported) change(period.contents.imported);
   for (Counts* counts : {&period.counts, &series.stored.counts, &totals_.counts}) {

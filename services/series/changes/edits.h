@@ -5,11 +5,13 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "services/fields.h"
 #include "services/series/open_series.h"
 #include "services/state_store.h"
 
@@ -57,14 +59,20 @@ class Edits {
   /// that it replaces.
   void put_line(OpenSeries& series, const Place& place, const Line& line,
                 const std::optional<Line>& known = std::nullopt);
+  /// Gives the takes the numbers from `first` on, which must be the period's next one. Requires
+  /// new references, and one date for all.
+  void append_lines(OpenSeries& series, const Place& first, std::span<const PackedTake> takes,
+                    const std::string& user);
+  /// Number of takes that append_lines() has got.
+  std::uint64_t taken() const { return taken_; }
   void insert_link(std::string_view key, const Link& link);
 
  private:
-  void write(std::string_view key, std::optional<std::string> value);
+  void write(std::string_view key, const std::optional<std::string>& value);
   /// Writes the periods whose keys begin with `prefix`.
   void write_periods(const std::string& prefix);
   /// Writes a record that is known not to exist.
-  void insert(std::string_view key, std::string value, std::uint64_t page_percent = 100);
+  void insert(std::string_view key, std::string_view value, std::uint64_t page_percent = 100);
   void count(OpenSeries& series, StoredPeriod& period, const Line& line, bool is_added);
   void take_sample();
 
@@ -72,6 +80,9 @@ class Edits {
   const Batch& batch_;
   Totals totals_;
   const std::uint64_t bytes_before_;
+  std::uint64_t taken_ = 0;
+  /// Kept to reuse its memory.
+  services::FieldWriter record_;
   SeriesByName series_;
   std::map<std::string, std::optional<StoredPeriod>> periods_;
   std::map<std::uint64_t, std::string> newest_continued_;

@@ -84,6 +84,17 @@ std::optional<PrintedNumber> Numbering::read(std::string_view text) const {
   return &place;
 }
 
+std::vector<std::string> texts_of(const Outcome& outcome) {
+  const Numbering numbering(outcome.series.at(0).definition, outcome.series[0].earlier);
+  std::vector<std::string> texts;
+  for (const NumberRun& run : outcome.runs) {
+    for (std::uint64_t i = 0; i < run.count; ++i) {
+      texts.push_back(numbering.text(run.period, run.first + i, {run.date, run.format}));
+    }
+  }
+  return texts;
+}
+
 bool has_valid_formats(const Definition& definition, std::span<const Definition> earlier) {
   const auto is_valid = [](const Definition& each) { return Format::parse(each.format).ok(); };
   return is_valid(definition) && std::ranges::all_of(earlier, is_valid);

@@ -80,6 +80,8 @@ class Numbering {
   } recent_;
 };
 
+/// Returns the text of each number of a TakeMany that was not refused.
+std::vector<std::string> texts_of(const Outcome& outcome);
 bool has_valid_formats(const Definition& definition, std::span<const Definition> earlier);
 /// Returns the period of a date, such as 2026-03. It is empty for Restart::kNever.
 std::string period_of(Date date, Restart restart);

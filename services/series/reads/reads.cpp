@@ -41,8 +41,9 @@ class MissingRecords {
       if (!open(request.series)) return;
     }
     if constexpr (std::is_same_v<Typed, Take>) {
-      add_period(restart_ == Restart::kNever ? request.period : period_of(request.date, restart_));
-      add_highest(request.highest);
+      add_take(request.period, request.date, request.highest);
+    } else if constexpr (std::is_same_v<Typed, TakeMany>) {
+      add_takes(request.takes.read(), request.highest);
     } else if constexpr (requires { request.period; }) {
       add_period(request.period);
       // An earlier request of the entry may continue the period that a Correct removes.
@@ -81,12 +82,7 @@ class MissingRecords {
 
   /// Call this after the last add().
   void follow_references() {
-    for (const auto& [id, reference] : references_) {
-      const auto link = cached<Link>(link_key(id, reference));
-      if (!link || !link->number) continue;
-      is_cached(line_key(id, link->period, *link->number));
-      is_cached(period_key(id, link->period));
-    }
+    for (const auto& [id, reference] : references_) follow_link(id, link_key(id, reference));
   }
 
   std::vector<services::Range> ranges() const {
@@ -124,10 +120,31 @@ class MissingRecords {
     return *numbering_;
   }
 
-  /// Requires that the take's own period was added last. If that is empty, there is no other.
-  void add_highest(std::string_view text) {
-    if (text.empty() || period_->empty()) return;
-    if (const Place* place = numbering().place_of(text)) add_period(place->period);
+  void add_take(std::string_view period, Date date, std::string_view highest) {
+    add_period(restart_ == Restart::kNever ? std::string(period) : period_of(date, restart_));
+    // If the take's own period is empty, there is no other.
+    if (highest.empty() || period_->empty()) return;
+    if (const Place* place = numbering().place_of(highest)) add_period(place->period);
+  }
+
+  void add_takes(const std::vector<PackedTake>& takes, std::string_view highest) {
+    constexpr std::size_t kExpectedAhead = 8;
+    for (std::size_t i = 0; i < takes.size(); ++i) {
+      const PackedTake& take = takes[i];
+      if (i == 0 || take.date != takes[i - 1].date || take.period != takes[i - 1].period) {
+        add_take(take.period, take.date, highest);
+      }
+      if (i + kExpectedAhead < takes.size())
+        state_.expect(link_key(*id_, takes[i + kExpectedAhead]));
+      follow_link(*id_, link_key(*id_, take));
+    }
+  }
+
+  void follow_link(std::uint64_t id, std::string_view key) {
+    const auto link = cached<Link>(key);
+    if (!link || !link->number) return;
+    is_cached(line_key(id, link->period, *link->number));
+    is_cached(period_key(id, link->period));
   }
 
   void add_period(const std::string& label) {
@@ -241,6 +258,20 @@ Outcome answer_with(const services::StateStore& state, const OpenSeries& /*serie
   return {.paused_s = totals_of(state).paused_s};
 }
 
+std::optional<Outcome> repeat_batch(const services::StateStore& state, const OpenSeries& series,
+                                    const TakeMany& request) {
+  Outcome outcome{.verdict = Verdict::kRepeated, .series = {series.summary(totals_of(state))}};
+  const std::vector<PackedTake> takes = request.takes.read();
+  for (std::size_t i = 0; i < takes.size(); ++i) {
+    if (!state.find(link_key(series.stored.id, takes[i]))) return std::nullopt;
+    const Take take = single_take(request, takes[i]);
+    if (auto refusal = series.add_known(state, take, outcome.runs)) {
+      return refuse_batch(*std::move(refusal), i, take.reference);
+    }
+  }
+  return outcome;
+}
+
 template <class Read>
 Outcome answer_in_series(const services::StateStore& state, const Read& read) {
   auto stored = find_record<StoredSeries>(state, series_key(read.series));
@@ -314,6 +345,8 @@ std::optional<Outcome> answer_repetition(const services::StateStore& state, cons
     auto refusal = series.refuse_period(*take);
     return refusal ? refusal : series.repeat(state, *take);
   }
+  if (const auto* batch = std::get_if<TakeMany>(&change))
+    return repeat_batch(state, series, *batch);
   if (const auto* declare = std::get_if<Declare>(&change)) {
     if (!series.has_had(*declare)) return std::nullopt;
     return Outcome{.verdict = Verdict::kRepeated, .series = {series.summary(totals_of(state))}};

@@ -24,7 +24,8 @@ std::vector<services::Range> add_missing(const services::StateStore& state,
 std::optional<services::Range> range_of(const services::StateStore& state, const Request& read);
 services::Range all_periods(std::uint64_t id);
 Outcome answer_read(const services::StateStore& state, const Request& read);
-/// Returns the outcome of a Declare, a Take or a void if an earlier request has decided it.
+/// Returns the outcome of a Declare, a take, a batch or a void if an earlier request has decided
+/// it.
 std::optional<Outcome> answer_repetition(const services::StateStore& state, const Request& change);
 
 /// Returns the totals, or their initial value if no series command has been applied yet.

@@ -24,9 +24,9 @@ struct ColdRecords : services::MapRecords {
     blocking_reads += loaded_prefixes.contains(range.prefix) ? 0 : 1;
     return MapRecords::list(range);
   }
-  void put(std::string_view key, std::string value) override {
+  void put(std::string_view key, std::string_view value) override {
     loaded.emplace(key);
-    MapRecords::put(key, std::move(value));
+    MapRecords::put(key, value);
   }
   bool is_cached(std::string_view key) override { return loaded.contains(key); }
 

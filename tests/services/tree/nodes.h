@@ -23,9 +23,9 @@ class CachedRecords final : public services::MapRecords {
     uncached_reads += is_cached(key) ? 0U : 1U;
     return MapRecords::find(key);
   }
-  void put(std::string_view key, std::string value) override {
+  void put(std::string_view key, std::string_view value) override {
     cached.emplace(key);
-    MapRecords::put(key, std::move(value));
+    MapRecords::put(key, value);
   }
   bool is_cached(std::string_view key) override { return cached.contains(key); }
 

@@ -34,8 +34,8 @@ class CopiedRecords final : public services::Records {
     }
     return found;
   }
-  void put(std::string_view key, std::string value) override {
-    records_.insert_or_assign(std::string(key), std::move(value));
+  void put(std::string_view key, std::string_view value) override {
+    records_.insert_or_assign(std::string(key), value);
   }
   void remove(std::string_view key) override { records_.erase(std::string(key)); }
   bool is_cached(std::string_view) override { return true; }

@@ -25,10 +25,10 @@ std::vector<services::Record> ReferenceLog::Records::list(const services::Range&
   return found;
 }
 
-void ReferenceLog::Records::put(std::string_view key, std::string value) {
+void ReferenceLog::Records::put(std::string_view key, std::string_view value) {
   const auto found = records_.find(key);
   if (found != records_.end()) {
-    found->second = std::move(value);
+    found->second = value;
   } else {
     records_.emplace(key, std::move(value));
   }

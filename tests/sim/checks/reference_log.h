@@ -82,7 +82,7 @@ class ReferenceLog {
   class Records : public services::Records {
    public:
     std::optional<std::string> find(std::string_view key) override;
-    void put(std::string_view key, std::string value) override;
+    void put(std::string_view key, std::string_view value) override;
     void remove(std::string_view key) override;
     std::vector<services::Record> list(const services::Range& range) override;
     bool is_cached(std::string_view) override { return true; }

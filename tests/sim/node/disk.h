@@ -74,6 +74,7 @@ class SimulatedDisk : public store::Disk {
     disk_.prefetch(std::move(range), std::move(done));
   }
   void applied(const store::AppliedState& applied) override;
+  bool is_busy() const override { return disk_.is_busy(); }
   bool is_behind() const override { return disk_.is_behind(); }
   void fetch(const raft::FetchEntries& request, std::function<void(raft::Entries)> done) override;
   void fetch(const raft::FetchChunk& request,

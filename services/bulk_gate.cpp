@@ -1,0 +1,59 @@
+#include "services/bulk_gate.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace ticketd::services {
+namespace {
+
+constexpr raft::Micros kPostponedFor = 2'000;
+
+Refusal too_many_batches() {
+  return {Reason::kBusy, "too many batches are waiting; send fewer at once, and try again"};
+}
+
+}  // namespace
+
+void BulkGate::add(std::size_t weight, raft::Time deadline, Turn turn) {
+  if (waiting_.size() == kWaitingMax || waiting_weight_ + weight > kWaitingWeightMax) {
+    return turn(too_many_batches());
+  }
+  waiting_weight_ += weight;
+  waiting_.emplace(deadline, Waiting{weight, std::move(turn)});
+}
+
+void BulkGate::admit() {
+  while (!waiting_.empty()) {
+    const std::size_t weight = waiting_.begin()->second.weight;
+    if (admitted_weight_ > 0 && admitted_weight_ + weight > kAdmittedWeightMax) return;
+    admitted_weight_ += weight;
+    end_first(std::nullopt);
+  }
+}
+
+void BulkGate::postpone(raft::Time now) {
+  if (!retry_at_) retry_at_ = now + kPostponedFor;
+}
+
+std::optional<raft::Time> BulkGate::next_deadline() const {
+  if (waiting_.empty()) return std::nullopt;
+  const raft::Time deadline = waiting_.begin()->first;
+  return std::min(deadline, retry_at_.value_or(deadline));
+}
+
+void BulkGate::expire(raft::Time now) {
+  retry_at_.reset();
+  while (!waiting_.empty() && waiting_.begin()->first <= now) end_first(too_many_batches());
+}
+
+void BulkGate::refuse_all(const Refusal& refusal) {
+  while (!waiting_.empty()) end_first(refusal);
+}
+
+void BulkGate::end_first(std::optional<Refusal> refusal) {
+  const auto first = waiting_.extract(waiting_.begin());
+  waiting_weight_ -= first.mapped().weight;
+  first.mapped().turn(std::move(refusal));
+}
+
+}  // namespace ticketd::services

@@ -1,0 +1,183 @@
+#include "services/series/changes/taking.h"
+
+#include <algorithm>
+#include <bit>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/hash.h"
+#include "services/series/changes/migration.h"
+#include "services/series/changes/refusals.h"
+
+namespace ticketd::series {
+namespace {
+
+/// The state of a period that changes from one take to the next.
+struct PeriodEnd {
+  PeriodEnd(Edits& edits, const OpenSeries& series, const std::string& label)
+      : next(edits.next_number(series, label)) {
+    if (const auto& period = edits.period_of(series, label)) {
+      latest_date = period->contents.latest_date;
+    }
+  }
+
+  std::uint64_t next;
+  Date latest_date;
+};
+
+/// Returns a refusal unless a new reference with this date may get a number in the period.
+std::optional<Outcome> refuse_new_take(Edits& edits, const OpenSeries& series,
+                                       const std::string& label, Date date,
+                                       const std::string& highest) {
+  if (auto refusal = refuse_date(series, date, edits.batch().wall_clock_s)) return refusal;
+  if (auto refusal = refuse_closed_date(series, date)) return refusal;
+  if (edits.is_closed(series, label)) return closed(series, label);
+  if (!series.stored.issues_numbers(edits.totals())) return paused(series.summary(edits.totals()));
+  if (!highest.empty()) {
+    if (auto refusal = refuse_if_behind(edits, series, highest)) return refusal;
+  }
+  if (edits.period_of(series, label)) return std::nullopt;
+  if (auto refusal = refuse_new_label(edits, series, label)) return refusal;
+  return refuse_if_before_migration(edits, series, label);
+}
+
+std::optional<Outcome> refuse_after(const PeriodEnd& end, const OpenSeries& series,
+                                    const std::string& label, Date date) {
+  const Definition& definition = series.stored.definition;
+  if (definition.has_ordered_dates && date < end.latest_date) {
+    return date_out_of_order(series, end.latest_date);
+  }
+  if (end.next > definition.max) return reached_max(series, label);
+  return std::nullopt;
+}
+
+void issue(Edits& edits, OpenSeries& series, const Place& first, std::span<const PackedTake> takes,
+           const std::string& user) {
+  edits.append_lines(series, first, takes, user);
+  if (series.stored.past.newest_continued.empty()) {
+    update_newest_continued(edits, series, first.period);
+  }
+}
+
+/// Finds the numbers of a batch without changing a record.
+class BatchPlan {
+ public:
+  BatchPlan(Edits& edits, const OpenSeries& series, const TakeMany& request,
+            std::span<const PackedTake> takes)
+      : edits_(edits),
+        series_(series),
+        request_(request),
+        takes_(takes),
+        new_takes_(std::bit_ceil(2 * takes.size()), kNoTake),
+        numbers_(takes.size()) {}
+
+  /// Adds the number of the next take to `runs`, or returns its refusal.
+  std::optional<Outcome> add(std::size_t index, std::vector<NumberRun>& runs) {
+    const PackedTake& take = takes_[index];
+    if (edits_.state().find(link_key(series_.stored.id, take))) {
+      return series_.add_known(edits_.state(), single_take(request_, take), runs);
+    }
+    const std::size_t first = first_with_reference(index);
+    if (first == index) return add_new(index, runs);
+    if (takes_[first] != take) {
+      return Outcome{Verdict::kInvalidRequest,
+                     "take " + std::to_string(first + 1) +
+                         " has the same reference, but another date, fingerprint or period"};
+    }
+    runs.push_back({series_.period_of(single_take(request_, take)), numbers_[first], 1, take.date,
+                    series_.numbering.current_format()});
+    return std::nullopt;
+  }
+
+ private:
+  static constexpr std::uint16_t kNoTake = 0xffff;
+  static_assert(TakeList::kTakesMax <= kNoTake);
+
+  std::size_t first_with_reference(std::size_t index) {
+    for (std::size_t at = quick_hash(takes_[index].reference);; ++at) {
+      std::uint16_t& slot = new_takes_[at & (new_takes_.size() - 1)];
+      if (slot == kNoTake) slot = static_cast<std::uint16_t>(index);
+      if (slot == index || takes_[slot].reference == takes_[index].reference) return slot;
+    }
+  }
+
+  std::optional<Outcome> add_new(std::size_t index, std::vector<NumberRun>& runs) {
+    const PackedTake& take = takes_[index];
+    const bool continues_run = index > 0 && runs.back().is_new &&
+                               take.date == takes_[index - 1].date &&
+                               take.period == takes_[index - 1].period;
+    if (!continues_run) {
+      const Take bare{
+          .series = {}, .reference = {}, .period = std::string(take.period), .date = take.date};
+      if (auto refusal = series_.refuse_period(bare)) return refusal;
+      std::string label = series_.period_of(bare);
+      if (auto refusal = refuse_new_take(edits_, series_, label, take.date, request_.highest)) {
+        return refusal;
+      }
+      end_ = &ends_.try_emplace(label, edits_, series_, label).first->second;
+      runs.push_back(
+          {std::move(label), end_->next, 0, take.date, series_.numbering.current_format(), true});
+    }
+    if (auto refusal = refuse_after(*end_, series_, runs.back().period, take.date)) return refusal;
+    ++runs.back().count;
+    numbers_[index] = end_->next++;
+    end_->latest_date = std::max(end_->latest_date, take.date);
+    return std::nullopt;
+  }
+
+  Edits& edits_;
+  const OpenSeries& series_;
+  const TakeMany& request_;
+  const std::span<const PackedTake> takes_;
+  /// A hash table with linear probing, from a new reference to the index of its first take.
+  std::vector<std::uint16_t> new_takes_;
+  std::vector<std::uint64_t> numbers_;
+  /// The periods after the planned takes, and the one of the last new take.
+  std::map<std::string, PeriodEnd> ends_;
+  PeriodEnd* end_ = nullptr;
+};
+
+}  // namespace
+
+Decision apply_take(Edits& edits, OpenSeries& series, const Take& take) {
+  const Key link = link_key(series.stored.id, take.reference);
+  if (edits.state().find(link)) return series.repeat(edits.state(), take).value();
+  Place place{series.period_of(take)};
+  if (auto refusal = refuse_new_take(edits, series, place.period, take.date, take.highest)) {
+    return *std::move(refusal);
+  }
+  const PeriodEnd end(edits, series, place.period);
+  if (auto refusal = refuse_after(end, series, place.period, take.date)) return *std::move(refusal);
+  place.number = end.next;
+  const PackedFingerprint fingerprint = PackedFingerprint::of(take.fingerprint);
+  const PackedTake only{link.rest(), take.date, fingerprint.bytes};
+  issue(edits, series, place, {&only, 1}, take.user);
+  return NewNumber{place.number, series.numbering.current_format()};
+}
+
+Outcome apply_takes(Edits& edits, OpenSeries& series, const TakeMany& request) {
+  const std::vector<PackedTake> takes = request.takes.read();
+  Outcome outcome{Verdict::kRepeated};
+  BatchPlan plan(edits, series, request, takes);
+  for (std::size_t i = 0; i < takes.size(); ++i) {
+    if (auto refusal = plan.add(i, outcome.runs)) {
+      return refuse_batch(*std::move(refusal), i, unpacked(takes[i].reference));
+    }
+  }
+  std::span rest(takes);
+  for (const NumberRun& run : outcome.runs) {
+    if (run.is_new) {
+      issue(edits, series, {run.period, run.first}, rest.first(run.count), request.user);
+      outcome.verdict = Verdict::kDone;
+    }
+    rest = rest.subspan(run.count);
+  }
+  outcome.series.push_back(series.summary(edits.totals()));
+  return outcome;
+}
+
+}  // namespace ticketd::series

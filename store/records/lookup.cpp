@@ -1,0 +1,33 @@
+#include "store/records/lookup.h"
+
+#include <algorithm>
+
+#include "store/records/merged_walk.h"
+
+namespace ticketd::store {
+namespace {
+
+Gap gap_from(const std::string& key, const StateView& table, const DeferredChanges& deferred) {
+  const services::Range rest{key.substr(0, 1), key};
+  MergedWalk walk(deferred.on_top_of(table.walk(rest), rest), rest.prefix);
+  const std::optional<Change> next = walk.next();
+  return {key, next ? std::string(next->key) : std::string(1, static_cast<char>(key[0] + 1))};
+}
+
+}  // namespace
+
+void Lookup::run(const StateView& table) {
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    const std::string& key = keys[i];
+    if (std::ranges::any_of(gaps, [&key](const Gap& gap) { return gap.contains(key); })) continue;
+    const std::optional<Change> change = deferred.find(HashedKey(key));
+    found.push_back({i, std::optional<std::string>(change ? change->value : table.get(key))});
+    if (found.back().value || ++misses % kMissesPerGap != 0) continue;
+    if (gaps.size() < kGapsMax && !filtered[static_cast<unsigned char>(key[0])]) {
+      gaps.push_back(gap_from(key, table, deferred));
+    }
+  }
+  has_run = true;
+}
+
+}  // namespace ticketd::store
