@@ -79,6 +79,7 @@ class RandomDeferring : public DeferringTable {
     random = Random(seed);
     policy.bytes_max = 1ULL << random.between(6, 14);
     keys_ = seed % 2 == 0 ? 300 : 40;
+    has_filter_ = seed % 3 != 0;
   }
 
   void step() {
@@ -87,7 +88,8 @@ class RandomDeferring : public DeferringTable {
     for (std::uint64_t i = random.below(changes_max_); i > 0; --i) change();
     read();
     if (random.chance(1, 2)) frozen == nullptr ? freeze_model() : commit_model();
-    if (scan_ == nullptr) scan_ = overlay->begin_scan(random.between(1, 20));
+    step_lookup();
+    if (scan_ == nullptr && has_filter_) scan_ = overlay->begin_scan(random.between(1, 20));
     if (scan_ != nullptr && scan_->step(MapView(table), random.between(1, 200))) {
       overlay->end_scan(*std::exchange(scan_, nullptr));
     }
@@ -98,6 +100,7 @@ class RandomDeferring : public DeferringTable {
 
   int deferring_checkpoints = 0;
   int filtered_lookups = 0;
+  std::size_t gaps = 0;
 
  private:
   std::string any_key() {
@@ -129,6 +132,27 @@ class RandomDeferring : public DeferringTable {
                                 random.chance(1, 2) ? any_key() : "", random.below(30)};
     REQUIRE(overlay->list(range) == model_.list(range));
   }
+  /// Takes one step of a lookup, so that changes and checkpoints come in between.
+  void step_lookup() {
+    if (!lookup_) {
+      lookup_ = overlay->begin_lookup({any_key(), any_key(), any_key(), any_key()});
+      lookup_->misses = Lookup::kMissesPerGap - 1;
+    }
+    if (!lookup_->has_run && random.chance(3, 4)) {
+      // The running checkpoint may be in the table before the overlay hears of it.
+      MapTable seen = table;
+      if (frozen != nullptr && random.chance(1, 2)) {
+        write_into(seen,
+                   DeferredChanges(overlay->deferred()).advance(*frozen, MapView(table), policy));
+      }
+      lookup_->run(MapView(seen));
+    }
+    if (random.chance(1, 4)) return;
+    const std::vector<std::string> keys = lookup_->keys;
+    gaps += lookup_->gaps.size();
+    overlay->end_lookup(*std::exchange(lookup_, std::nullopt));
+    for (const std::string& key : keys) REQUIRE(overlay->is_cached(key));
+  }
   void freeze_model() {
     freeze();
     frozen_model_ = model_.records;
@@ -156,6 +180,7 @@ class RandomDeferring : public DeferringTable {
   void crash() {
     frozen = nullptr;
     model_.records = stored_model_;
+    lookup_.reset();
     restart();
   }
 
@@ -166,6 +191,8 @@ class RandomDeferring : public DeferringTable {
   MapTable frozen_model_;
   MapTable stored_model_;
   std::shared_ptr<KnownKeys::Scan> scan_;
+  bool has_filter_ = true;
+  std::optional<Lookup> lookup_;
 };
 
 }  // namespace
@@ -173,15 +200,18 @@ class RandomDeferring : public DeferringTable {
 TEST_CASE("deferring, merging, filtering, restarts and snapshots never change what is read") {
   int deferring_checkpoints = 0;
   int filtered_lookups = 0;
+  std::size_t gaps = 0;
   for (std::uint64_t seed = 0; seed < 20; ++seed) {
     CAPTURE(seed);
     RandomDeferring run(seed);
     for (int i = 0; i < 400; ++i) run.step();
     deferring_checkpoints += run.deferring_checkpoints;
     filtered_lookups += run.filtered_lookups;
+    gaps += run.gaps;
   }
   CHECK(deferring_checkpoints > 1'000);
   CHECK(filtered_lookups > 1'000);
+  CHECK(gaps > 1'000);
 }
 
 TEST_CASE_FIXTURE(DeferringTable, "scattered changes are deferred, and appended ones are not") {
@@ -192,6 +222,50 @@ TEST_CASE_FIXTURE(DeferringTable, "scattered changes are deferred, and appended 
   CHECK(deferred_bytes() > 0);
   CHECK(std::ranges::count(table, 'k', [](const auto& each) { return each.first[0]; }) == 5'000);
   CHECK(table.contains("o3"));
+}
+
+TEST_CASE_FIXTURE(DeferringTable, "ascending keys need neither the disk, the filter, nor runs") {
+  fill('k');
+  std::uint64_t next = 1'000'000;
+  for (int round = 0; round < 5; ++round) {
+    CAPTURE(round);
+    std::vector<std::string> keys(1'000);
+    for (std::string& key : keys) key = "k5-" + std::to_string(next++);
+    if (round == 0) overlay->end_lookup(overlay->begin_lookup(keys));
+    table_reads = 0;
+    for (const std::string& key : keys) REQUIRE((overlay->is_cached(key) && !overlay->find(key)));
+    CHECK(table_reads == 0);
+    for (const std::string& key : keys) overlay->put(key, "v");
+    checkpoint();
+    CHECK(deferred_bytes() == 0);
+    CHECK(overlay->begin_scan(100) == nullptr);
+    for (const std::string& key : keys) REQUIRE(overlay->find(key) == "v");
+  }
+}
+
+TEST_CASE_FIXTURE(DeferringTable, "dense changes pass scattered ones, but none of their own keys") {
+  fill('k');
+  put_scattered('k', 10);
+  overlay->put("kz11000", "old");
+  checkpoint();
+  REQUIRE_FALSE(table.contains("kz11000"));
+  for (int i = 10'000; i < 15'000; ++i) overlay->put("kz" + std::to_string(i), "new");
+  checkpoint();
+  CHECK(table.contains("kz14000"));
+  CHECK(overlay->find("kz11000") == "new");
+}
+
+TEST_CASE("a value that is replaced again and again takes little memory") {
+  Changes changes;
+  const HashedKey key("k");
+  for (std::size_t bytes = 0; bytes <= 1'000; ++bytes) {
+    const std::string value(bytes, static_cast<char>(bytes));
+    changes.set(key, value);
+    REQUIRE(changes.find(key)->value() == value);
+    changes.set(key, std::nullopt);
+    REQUIRE_FALSE(changes.find(key)->value());
+  }
+  CHECK(changes.bytes() < 4'000);
 }
 
 TEST_CASE_FIXTURE(DeferringTable, "without a size for deferred changes, no row is ever written") {
