@@ -23,6 +23,7 @@ endfunction()
 # Makes imported targets visible outside of this directory.
 set(CMAKE_FIND_PACKAGE_TARGETS_GLOBAL ON)
 ticketd_find_config(CLI11 libcli11-dev)
+ticketd_find_config(simdjson libsimdjson-dev)
 ticketd_find_config(spdlog libspdlog-dev)
 ticketd_find_config(nlohmann_json nlohmann-json3-dev)
 

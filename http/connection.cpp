@@ -1,6 +1,7 @@
 #include "http/connection.h"
 
 #include <algorithm>
+#include <functional>
 #include <optional>
 #include <utility>
 #include <variant>
@@ -65,26 +66,62 @@ std::optional<Response> check_permission(const Exchange& exchange, const Route& 
   return exchange.refuse(*route.needs, {name});
 }
 
+Response refuse_batch_body(const Result<std::string>& name, std::uint64_t bytes,
+                           std::size_t limit) {
+  if (!name) return bad_request({"the name " + name.error().message});
+  if (bytes <= limit) return nothing_done(Verdict::kBusy, serve::Budget::kUsedUp);
+  return bad_request({"the body is larger than " + std::to_string(limit) +
+                      " bytes: send the takes in several smaller batches"},
+                     Status::kContentTooLarge);
+}
+
 }  // namespace
 
 Connection::Connection(serve::Connection& connection, Owner& owner)
     : connection_(connection),
       owner_(owner),
       principal_(*owner.options().guard, connection.client().address().to_string()),
+      share_(owner.options().budget),
       parser_(owner.options().message,
-              [&owner](const Request& request) { return wants_body(owner.routes(), request); }) {}
+              [&owner](const Request& request) { return wants_body(owner.routes(), request); },
+              std::bind_front(&Connection::admit_large, this)) {}
 
 void Connection::take(std::string_view& input) {
   Parsed parsed = parser_.next(input);
   if (auto* request = std::get_if<Request>(&parsed)) {
     request->secure = is_secure();
     begin(*request);
+    if (!share_.empty()) {
+      parser_.release_memory();
+      share_.release();
+    }
   } else if (const auto* error = std::get_if<RequestError>(&parsed)) {
-    push(refused(*error), {.site = known_site(error->origin)});
+    share_.release();
+    if (!body_refusal_) push(refused(*error), {.site = known_site(error->origin)});
     connection_.end_input();
   } else if (std::holds_alternative<ExpectsContinue>(parsed)) {
     pipeline_.push_written(std::string(kContinue), {.persistent = true});
   }
+}
+
+/// Only a batch may be large. A batch that is not admitted gets its response here.
+bool Connection::admit_large(const Request& head, std::uint64_t bytes) {
+  const auto routed = find_route(owner_.routes(), head);
+  const auto* found = std::get_if<const Route*>(&routed);
+  if (found == nullptr || !(*found)->takes_batch) return false;
+  const Route& route = **found;
+  const auto name = percent_decoded(key_segment(route, head.path()), Plus::kPlus);
+  const std::size_t limit = owner_.options().message.batch_bytes;
+  const bool is_allowed = name && route.needs && principal_of(head).may(*route.needs, {*name});
+  if (is_allowed && bytes <= limit && share_.resize(bytes)) return true;
+
+  body_refusal_ = std::make_unique<Response>(refuse_batch_body(name, bytes, limit));
+  Request last = head;
+  last.secure = is_secure();
+  last.persistent = false;
+  begin(last);
+  connection_.end_large_input();
+  return false;
 }
 
 [[gnu::flatten]] void Connection::begin(const Request& request) {
@@ -123,6 +160,7 @@ void Connection::answer(const Request& request, const Route& route, Framing fram
   if (connection_.refusal() && !route.is_essential) {
     return push(words_for(*connection_.refusal()), framing);
   }
+  if (body_refusal_) return exchange.answer(*body_refusal_, route.counted);
   route.answer(exchange);
 }
 

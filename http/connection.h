@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -75,6 +76,7 @@ class Connection final : public serve::Protocol {
   bool is_secure() const { return connection_.transport() == serve::Transport::kTls; }
   /// Returns the site in --web-pages that equals `origin`, or an empty string.
   std::string_view known_site(std::string_view origin) const;
+  bool admit_large(const Request& head, std::uint64_t bytes);
   void begin(const Request& request);
   void begin_refused(const Request& request, Framing framing);
   void answer(const Request& request, const Route& route, Framing framing);
@@ -102,6 +104,10 @@ class Connection final : public serve::Protocol {
   /// The last Authorization header that was passed to principal_. Most requests repeat the header,
   /// and comparing it with this copy avoids hashing the token again.
   std::string authorization_;
+  serve::BudgetShare share_;
+  /// Set once a batch was refused before the end of its body. This is the response, unless the head
+  /// gives another reason.
+  std::unique_ptr<Response> body_refusal_;
   Parser parser_;
   Pipeline pipeline_;
   /// The responses in parts that are not asking for a part at the moment, by their places.

@@ -10,6 +10,7 @@
 
 #include "base/version.h"
 #include "net/access/guard.h"
+#include "net/serve/budget.h"
 #include "net/serve/limits.h"
 #include "net/serve/slow_requests.h"
 
@@ -24,6 +25,8 @@ inline constexpr std::size_t kBodyBytesMax = 64 * 1024;
 struct MessageLimits {
   std::size_t header_bytes = kHeaderBytesMax;
   std::size_t body_bytes = kBodyBytesMax;
+  /// Replaces body_bytes for a route that takes a batch.
+  std::size_t batch_bytes = std::size_t{4} << 20;
 };
 
 /// Default idle timeout. It must exceed the load balancer's: 60 s for nginx and AWS, and up to
@@ -60,6 +63,8 @@ struct Options {
   serve::SlowRequests* slow_requests = nullptr;
   /// The access rules.
   std::shared_ptr<access::Guard> guard = std::make_shared<access::Guard>();
+  /// The memory for batches that are larger than other requests may be.
+  std::shared_ptr<serve::Budget> budget = std::make_shared<serve::Budget>();
   /// Value of the Server header: NAME/VERSION in visible ASCII.
   std::string server = "ticketd/" + std::string(version());
 };

@@ -29,6 +29,8 @@ struct Route {
   std::function<void(Exchange&)> answer;
   /// If true, the parser keeps the bodies of requests to this route.
   bool takes_body = false;
+  /// If true, a client with the permission `needs` may send MessageLimits::batch_bytes.
+  bool takes_batch = false;
   /// The permission that is checked before `answer` parses anything. It applies to the name at the
   /// path's first parameter, or to the empty name if there is none.
   std::optional<access::Permission> needs{};

@@ -37,6 +37,7 @@ const auto kCommands = std::to_array<Command>({
     {CommandId::kTicketGet, "TICKET.GET", kRead, 2, 2, "readonly fast", read_last, Keys::kFirst},
     {CommandId::kTicketMget, "TICKET.MGET", kRead, 2, kAny, "readonly fast", read_each, Keys::kAll},
     of_series("SERIES.TAKE", 3, 11, "write denyoom fast", series::Take{}, series_take),
+    of_series(kBatchCommand, 4, kAny, "write denyoom", series::TakeMany{}, series_take_many),
     of_series("SERIES.GET", 3, 3, "readonly fast", series::Find{}, series_get),
     of_series("SERIES.VOID", 4, 7, "write denyoom fast", series::Void{}, series_void),
     of_series("SERIES.CREATE", 2, 12, "write denyoom", series::Declare{}, series_create),

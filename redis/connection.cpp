@@ -1,6 +1,7 @@
 #include "redis/connection.h"
 
 #include <algorithm>
+#include <functional>
 #include <typeinfo>
 #include <utility>
 #include <variant>
@@ -16,7 +17,8 @@ Connection::Connection(serve::Connection& connection, Server& server)
       server_(server),
       if_follower_(server.options().forward || connection.is_unix() ? ticket::IfFollower::kForward
                                                                   : ticket::IfFollower::kRefuse),
-      parser_(server.options().request),
+      share_(server.options().budget),
+      parser_(server.options().request, std::bind_front(&Connection::admit_batch, this)),
       dispatcher_(*this, connection, server) {}
 
 void Connection::take(std::string_view& input) {
@@ -25,10 +27,26 @@ void Connection::take(std::string_view& input) {
     connection_.note_request();
     server_.count_commands(1);
     dispatcher_.dispatch(*arguments, input);
+    if (share_.empty() && arguments->size() <= RequestLimits().arguments) return;
   } else if (const auto* error = std::get_if<ProtocolError>(&parsed)) {
     reply_error("ERR Protocol error: " + error->message);
     connection_.end_input();
+  } else if (const auto* refused = std::get_if<RefusedBatch>(&parsed)) {
+    dispatcher_.refuse(*find_command(kBatchCommand), refused->reply);
+    connection_.end_large_input();
+  } else {
+    return;
   }
+  parser_.release_memory();
+  share_.release();
+}
+
+Status Connection::admit_batch(std::string_view series, std::size_t bytes) {
+  if (const auto refusal = dispatcher_.principal().authorize(access::Permission::kTake, {series})) {
+    return Error{denied(*refusal)};
+  }
+  if (share_.resize(bytes)) return {};
+  return Error{error_text(Verdict::kBusy, serve::Budget::kUsedUp)};
 }
 
 void Connection::write_ready(std::string& out) {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/metrics/requests.h"
+#include "net/serve/budget.h"
 #include "net/serve/connection.h"
 #include "net/serve/protocol.h"
 #include "redis/call.h"
@@ -90,6 +91,8 @@ class Connection final : public serve::Protocol {
     pipeline_.release_memory();
   }
 
+  Status admit_batch(std::string_view series, std::size_t bytes);
+
   std::size_t& running(Order order) { return running_[static_cast<std::size_t>(order)]; }
   bool may_start(Order order);
   bool has_to_ask();
@@ -105,6 +108,7 @@ class Connection final : public serve::Protocol {
   serve::Connection& connection_;
   Server& server_;
   ticket::IfFollower if_follower_;
+  serve::BudgetShare share_;
   Parser parser_;
   Pipeline pipeline_;
   Dispatcher dispatcher_;

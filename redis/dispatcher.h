@@ -28,6 +28,8 @@ class Dispatcher final : public Clients {
 
   /// `input` is the unparsed data that follows the command (see Connection::add()).
   void dispatch(Arguments arguments, std::string_view& input);
+  /// Replies with an error, and counts the command as refused.
+  void refuse(const Command& command, std::string_view text);
 
   const Session& session() const { return session_; }
   access::Principal& principal() { return principal_; }
@@ -46,7 +48,6 @@ class Dispatcher final : public Clients {
   void end_if_guessing();
 
   void refuse(std::string_view text);
-  void refuse(const Command& command, std::string_view text);
 
   bool is_queued(const Command& command) const;
   void queue(const Command& command, Arguments arguments);

@@ -3,8 +3,11 @@
 
 #include <chrono>
 #include <cstddef>
+#include <string_view>
 
 namespace ticketd::redis {
+
+inline constexpr std::string_view kBatchCommand = "SERIES.MTAKE";
 
 /// Limits for one request.
 struct RequestLimits {
@@ -13,6 +16,10 @@ struct RequestLimits {
   /// Maximum size of a request, including the framing of its arguments. Excludes the newline of an
   /// inline command.
   std::size_t request_bytes = 64 * 1024;
+  /// These replace `arguments` and `request_bytes` for kBatchCommand. They allow for 10,000 takes
+  /// with all their keywords.
+  std::size_t batch_arguments = 80'004;
+  std::size_t batch_bytes = std::size_t{4} << 20;
 };
 
 /// Limits for the commands between MULTI and EXEC.

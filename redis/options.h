@@ -10,6 +10,7 @@
 #include "base/text/times.h"
 #include "base/version.h"
 #include "net/access/guard.h"
+#include "net/serve/budget.h"
 #include "net/serve/limits.h"
 #include "net/serve/slow_requests.h"
 #include "redis/counters/counter_keys.h"
@@ -38,6 +39,8 @@ struct Options {
   serve::SlowRequests* slow_requests = nullptr;
   /// The access rules.
   std::shared_ptr<access::Guard> guard = std::make_shared<access::Guard>();
+  /// The memory for batches that are larger than other requests may be.
+  std::shared_ptr<serve::Budget> budget = std::make_shared<serve::Budget>();
   /// Returns the Unix time from which EXPIREAT counts, or 0 if it is not known yet.
   std::function<std::uint64_t()> wall_clock_ms = now_ms;
   std::string version{ticketd::version()};

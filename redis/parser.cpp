@@ -1,6 +1,7 @@
 #include "redis/parser.h"
 
 #include <algorithm>
+#include <limits>
 #include <optional>
 #include <utility>
 
@@ -14,11 +15,15 @@ namespace {
 
 /// Maximum size of a line that contains a count or a length, including the newline.
 constexpr std::size_t kNumberLineBytes = 32;
-/// Number of bytes to copy into the buffer at a time. Kept small, to avoid copying much data that
-/// belongs to the next request.
+/// Number of bytes to copy into the buffer at a time. It grows only with the request, to avoid
+/// copying much data that belongs to the next one.
 constexpr std::size_t kPieceBytes = 256;
 /// Buffers that have grown beyond this size are freed after use.
 constexpr std::size_t kBytesKept = 4096;
+/// The memory of an argument, apart from its text.
+constexpr std::size_t kWordBytes = sizeof(Word) + sizeof(std::string_view);
+/// Redis refuses a higher count without reading on.
+constexpr std::size_t kCountMax = std::numeric_limits<std::int32_t>::max();
 
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
 bool is_visible(char c) { return c > ' ' && c <= '~'; }
@@ -34,13 +39,15 @@ Parsed Parser::next(std::string_view& input) {
   while (!input.empty()) {
     const bool fresh = held_.empty();
     const std::size_t before = held_.size();
-    const std::string_view piece = fresh ? input : input.substr(0, kPieceBytes);
+    const std::string_view piece = fresh ? input : input.substr(0, std::max(kPieceBytes, before));
     if (!fresh) {
       held_.append(piece);
     }
     const std::string_view text = fresh ? piece : std::string_view(held_);
     const Step step = scan(text);
-    if (step == Step::kWrong) {
+    if (step >= Step::kWrong) {
+      reset();
+      if (step == Step::kRefused) return RefusedBatch{std::move(fault_)};
       return ProtocolError{std::move(fault_)};
     }
     if (step == Step::kMore) {
@@ -90,6 +97,10 @@ void Parser::reset() {
   inline_ = false;
   expected_ = Expected::kAny;
   at_ = searched_ = 0;
+  if (words_.capacity() > kBytesKept / kWordBytes) {
+    words_ = std::vector<Word>();
+    arguments_ = std::vector<std::string_view>();
+  }
   words_.clear();
 }
 
@@ -150,10 +161,11 @@ Parser::Step Parser::scan_count(std::string_view text) {
   if (step != Step::kWhole) {
     return step;
   }
-  if (!count || *count > static_cast<std::int64_t>(limits_.arguments)) {
+  if (!count || *count > static_cast<std::int64_t>(admit_ ? kCountMax : limits_.arguments)) {
     return wrong("invalid multibulk length");
   }
   arguments_left_ = static_cast<std::size_t>(std::max<std::int64_t>(*count, 0));
+  room_ = arguments_left_ > limits_.arguments ? 0 : limits_.request_bytes;
   expected_ = arguments_left_ > 0 ? Expected::kLength : Expected::kAny;
   return Step::kWhole;
 }
@@ -174,10 +186,40 @@ Parser::Step Parser::scan_length(std::string_view text) {
     return wrong("invalid bulk length");
   }
   length_ = static_cast<std::size_t>(*length);
-  if (at_ + length_ + 2 > limits_.request_bytes) {
-    return wrong("too big request");
-  }
   expected_ = Expected::kData;
+  return at_ + length_ + 2 > room_ ? make_room(text) : Step::kWhole;
+}
+
+bool Parser::is_batch(std::string_view text) const {
+  return admit_ && !words_.empty() &&
+         equals_ignoring_case(text.substr(words_[0].at, words_[0].size), kBatchCommand);
+}
+
+Parser::Step Parser::make_room(std::string_view text) {
+  const std::size_t count = words_.size() + arguments_left_, size = at_ + length_ + 2;
+  if (words_.empty() && length_ == kBatchCommand.size() && admit_) return Step::kWhole;
+  if (!is_batch(text)) {
+    return wrong(count > limits_.arguments ? "invalid multibulk length" : "too big request");
+  }
+  if (count > limits_.batch_arguments || size > limits_.batch_bytes) {
+    fault_ = "ERR a batch may have " + std::to_string(limits_.batch_arguments) + " arguments and " +
+             std::to_string(limits_.batch_bytes) +
+             " bytes: send the takes in several smaller batches";
+    return Step::kRefused;
+  }
+  if (words_.size() == 1) return Step::kWhole;  // the series comes next
+  const std::size_t overhead = count * kWordBytes;
+  if (size + overhead <= limits_.request_bytes) {
+    room_ = limits_.request_bytes - overhead;
+    return Step::kWhole;
+  }
+  room_ = std::min(size + limits_.request_bytes, limits_.batch_bytes);
+  const Status admitted = admit_(text.substr(words_[1].at, words_[1].size), room_ + overhead);
+  if (!admitted) {
+    fault_ = admitted.error().message;
+    return Step::kRefused;
+  }
+  words_.reserve(count);
   return Step::kWhole;
 }
 
@@ -216,7 +258,7 @@ Parser::Step Parser::scan_inline(std::string_view text) {
   if (!split_words(line, inline_text_, words_)) {
     return wrong("unbalanced quotes in request");
   }
-  if (words_.size() > limits_.arguments) {
+  if (words_.size() > limits_.arguments && !is_batch(inline_text_)) {
     return wrong("too many arguments in an inline request");
   }
   at_ = end + 1;

@@ -3,13 +3,16 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <variant>
 #include <vector>
 
+#include "base/result.h"
 #include "redis/inline_words.h"
 #include "redis/limits.h"
 
@@ -28,14 +31,25 @@ struct ProtocolError {
   std::string message;
 };
 
-using Parsed = std::variant<NeedMore, Arguments, ProtocolError>;
+/// A batch was refused before its end. This is as fatal as a ProtocolError.
+struct RefusedBatch {
+  std::string reply;
+};
+
+using Parsed = std::variant<NeedMore, Arguments, ProtocolError, RefusedBatch>;
 
 /// Parses the requests of one connection, in pieces of any size. If a request arrives in one piece,
 /// its arguments point into the input. Otherwise it is buffered, and each byte is still parsed only
 /// once. Skips empty requests (`*0`, `*-1`, an empty line) like Redis.
 class Parser {
  public:
-  explicit Parser(const RequestLimits& limits) : limits_(limits) {}
+  /// Called whenever a batch for `series` needs more memory, beyond that of other requests. `bytes`
+  /// is the total. An error is the complete reply, and ends the parsing with a RefusedBatch.
+  using AdmitBatch = std::function<Status(std::string_view series, std::size_t bytes)>;
+
+  /// If `admit` is null, a batch has the limits of other requests.
+  explicit Parser(const RequestLimits& limits, AdmitBatch admit = nullptr)
+      : limits_(limits), admit_(std::move(admit)) {}
 
   /// Removes the next request from the front of `input`, or all of `input` if the request is not
   /// complete. Do not call this again after a ProtocolError.
@@ -56,7 +70,7 @@ class Parser {
 
  private:
   enum class Expected : std::uint8_t { kAny, kCount, kLength, kData, kInline };
-  enum class Step : std::uint8_t { kMore, kWhole, kWrong };
+  enum class Step : std::uint8_t { kMore, kWhole, kWrong, kRefused };
 
   /// Parses the request at the start of `text`, resuming where the previous call stopped.
   Step scan(std::string_view text);
@@ -69,11 +83,15 @@ class Parser {
   /// if the line is too long.
   Step take_number(std::string_view text, std::string_view fault,
                    std::optional<std::int64_t>& number);
+  /// Decides on a request that exceeds room_ with its next argument.
+  [[gnu::noinline]] Step make_room(std::string_view text);
+  bool is_batch(std::string_view text) const;
   Step wrong(std::string message);
   Parsed result(std::string_view text);
   void reset();
 
   const RequestLimits limits_;
+  const AdmitBatch admit_;
   /// Collects a request that arrives in pieces. The parsed arguments then point into this buffer.
   std::string held_;
   bool whole_ = false;
@@ -88,6 +106,8 @@ class Parser {
   std::size_t searched_ = 0;
   std::size_t arguments_left_ = 0;
   std::size_t length_ = 0;
+  /// The size that the current request may reach before make_room() must be called.
+  std::size_t room_ = 0;
   std::vector<Word> words_;
   /// The words of an inline command, without quotes.
   std::string inline_text_;

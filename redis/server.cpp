@@ -33,7 +33,8 @@ void Server::start(ticket::Api& service, Operations& operations, Transact transa
   operations_ = &operations;
   transact_ = std::move(transact);
   series_ = std::move(series);
-  count({&series::kChangeOperation, &series::kReadOperation, &series::kTakeOperation});
+  count({&series::kChangeOperation, &series::kReadOperation, &series::kTakeOperation,
+         &series::kBatchOperation});
   serve::Server::start();
 }
 

@@ -1,5 +1,6 @@
 #include "http/parser/parser.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/check.h"
@@ -18,8 +19,8 @@ int to_llhttp(bool accepted) { return accepted ? 0 : kStop; }
 
 }  // namespace
 
-Parser::Parser(const MessageLimits& limits, WantsBody wants_body)
-    : limits_(limits), wants_body_(std::move(wants_body)) {
+Parser::Parser(const MessageLimits& limits, WantsBody wants_body, AdmitsLarge admits_large)
+    : limits_(limits), wants_body_(std::move(wants_body)), admits_large_(std::move(admits_large)) {
   llhttp_init(&llhttp_, HTTP_REQUEST, &callbacks());
   llhttp_.data = this;
 }
@@ -206,6 +207,7 @@ Parsed Parser::complete() {
 
 Parsed Parser::fail(Status status, std::string_view message) {
   phase_ = Phase::kFailed;
+  clear_keeping(body_, 0);
   return RequestError{status, std::string(message), fields_.request.origin};
 }
 
@@ -231,13 +233,20 @@ bool Parser::refuse(Status status, std::string_view message) {
   return false;
 }
 
-bool Parser::on_chunk_header() {
-  chunk_bytes_left_ = llhttp_.content_length;
-  if (chunk_bytes_left_ > limits_.body_bytes - fields_.body_bytes) {
+bool Parser::check_body_size(std::uint64_t bytes) {
+  if (bytes <= limits_.body_bytes) return true;
+  if (admits_large_ != nullptr && admits_large_(fields_.request, bytes)) {
+    body_.reserve(bytes);
+    return true;
+  }
     return refuse(Status::kContentTooLarge,
                   "the body is larger than " + std::to_string(limits_.body_bytes) + " bytes");
-  }
-  return true;
+}
+
+bool Parser::on_chunk_header() {
+  chunk_bytes_left_ = llhttp_.content_length;
+  // The sum may wrap around.
+  return check_body_size(std::max(chunk_bytes_left_, fields_.body_bytes + chunk_bytes_left_));
 }
 
 bool Parser::on_body(std::string_view data) {

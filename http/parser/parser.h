@@ -4,6 +4,7 @@
 #include <llhttp.h>
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <string>
 #include <string_view>
@@ -36,9 +37,13 @@ class Parser {
  public:
   /// Called once the head has been parsed. The request has no body yet.
   using WantsBody = std::function<bool(const Request&)>;
+  /// Called whenever the body is announced to reach `bytes`, if that exceeds the limit. Returns
+  /// true to accept it anyway. The request has no body yet.
+  using AdmitsLarge = std::function<bool(const Request&, std::uint64_t bytes)>;
 
   /// If `wants_body` is null, no bodies are kept.
-  explicit Parser(const MessageLimits& limits, WantsBody wants_body = nullptr);
+  explicit Parser(const MessageLimits& limits, WantsBody wants_body = nullptr,
+                  AdmitsLarge admits_large = nullptr);
   Parser(const Parser&) = delete;
   Parser& operator=(const Parser&) = delete;
 
@@ -106,6 +111,7 @@ class Parser {
   static const llhttp_t& after_request_line();
   bool on_header_field(std::string_view name);
   bool on_header_value(std::string_view value);
+  bool check_body_size(std::uint64_t bytes);
   bool on_chunk_header();
   bool on_body(std::string_view data);
   /// Checks the chunk framing between the end of the previous chunk data and `end`.
@@ -113,6 +119,7 @@ class Parser {
 
   const MessageLimits limits_;
   const WantsBody wants_body_;
+  const AdmitsLarge admits_large_;
   llhttp_t llhttp_;
   Phase phase_ = Phase::kHead;
   LineScanner lines_;

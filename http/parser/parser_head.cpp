@@ -214,12 +214,8 @@ void Parser::read_connection(std::string_view value) {
   request.origin = fields_.cross_site.origin();
   request.persistent = !fields_.close && (!request.http10 || fields_.keep_alive);
   // llhttp_.content_length is the declared length, unless the body is chunked.
-  if (!fields_.chunked && llhttp_.content_length > limits_.body_bytes) {
-    return refuse(Status::kContentTooLarge,
-                  "the body is larger than " + std::to_string(limits_.body_bytes) + " bytes");
-  }
   fields_.has_body = fields_.chunked || llhttp_.content_length > 0;
-  return true;
+  return !fields_.has_body || fields_.chunked || check_body_size(llhttp_.content_length);
 }
 
 }  // namespace ticketd::http

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "http/exchange.h"
+#include "http/routes/series_batch.h"
 #include "http/routes/series_csv.h"
 #include "http/routes/series_responses.h"
 #include "http/routes/strict_parameters.h"
@@ -21,6 +22,8 @@ namespace {
 using access::Permission;
 
 constexpr std::uint64_t kPageDefault = 100;
+/// Upper bound for a take of a batch, and for its number with all characters escaped.
+constexpr std::size_t kBatchTakeBytes = 1 << 10;
 
 /// One request, from its parameters to the call of the service.
 class Call : public StrictParameters {
@@ -120,6 +123,29 @@ void take(const Exchange& exchange, series::Series& service) {
            series::Take{call.name(), call.reference(), call.period(), call.user(), call.date(),
                         call.fingerprint(), call.text("highest").value_or("")},
            numbered);
+}
+
+/// Unlike for a single take, a refusal is never a bare document, which would not name the take.
+void take_many(const Exchange& exchange, series::Series& service) {
+  StrictParameters path(Request{}, {});
+  series::Request request =
+      series::TakeMany{.series = path.segment(exchange.key(), "the name of the series"),
+                       .user = exchange.principal().user_name()};
+  auto& batch = std::get<series::TakeMany>(request);
+  if (!exchange.request().query().empty())
+    path.fail("a batch has no query: put all fields in the body");
+  if (const auto refusal = read_batch(exchange.request().body, batch)) {
+    return exchange.answer(*refusal, &series::kBatchOperation);
+  }
+  path.require(series::check(request));
+  if (const auto& refusal = path.refusal())
+    return exchange.answer(*refusal, &series::kBatchOperation);
+  const Reply reply = exchange.later(&series::kBatchOperation,
+                                     kElementBytes + batch.takes.size() * kBatchTakeBytes);
+  const services::Effect effect = describe(request).effect;
+  service.ask(std::move(request), [reply, effect](const series::Answer& answer) {
+    respond(reply, answer, effect, numbered_batch, false);
+  });
 }
 
 void make_void(const Exchange& exchange, series::Series& service) {
@@ -235,13 +261,15 @@ std::vector<Route> series_routes(series::Series& service) {
         .takes_body = true,
         .needs = describe(kind).permission,
         .counted = operation_of(kind),
-        .operations = {&series::kTakeOperation, &series::kChangeOperation,
+        .operations = {&series::kTakeOperation, &series::kBatchOperation, &series::kChangeOperation,
                        &series::kReadOperation}};
   };
   Route declare = route(kPut, "/series/{name}", series::Declare{}, handlers::declare);
   declare.or_needs = describe(series::Declare{.series = "", .may_take = false}).permission;
   Route list = route(kGet, "/series", series::List{}, handlers::list);
   list.has_names_in_parameters = true;
+  Route batch = route(kPost, "/series/{name}/takes", series::TakeMany{}, handlers::take_many);
+  batch.takes_batch = true;
   return {
       route(kPut, "/series/{name}/refs/{reference}", series::Take{}, handlers::take),
       route(kGet, "/series/{name}/refs/{reference}", series::Find{}, handlers::look_up),
@@ -258,6 +286,7 @@ std::vector<Route> series_routes(series::Series& service) {
       route(kPut, "/series/{name}/close", series::Close{}, handlers::close<false>),
       route(kPut, "/series/{name}/periods/{period}/close", series::Close{}, handlers::close<true>),
       route(kPut, "/series/{name}/periods/{period}", series::Continue{}, handlers::continue_period),
+      std::move(batch),
       std::move(declare),
       route(kGet, "/series/{name}", series::Show{}, handlers::show),
       route(kDelete, "/series/{name}", series::Delete{}, handlers::remove),

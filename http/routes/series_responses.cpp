@@ -4,6 +4,7 @@
 
 #include "base/text/json.h"
 #include "http/answers.h"
+#include "services/series/numbering/numbering.h"
 #include "services/series/text/views.h"
 #include "services/series/text/words.h"
 
@@ -12,7 +13,8 @@ namespace {
 
 Response as_text(std::string text) { return {.body = std::move(text), .type = ContentType::kUtf8}; }
 
-/// A refusal that is about a document describes it, if the client prefers JSON.
+}  // namespace
+
 Response not_done(const Outcome& outcome, bool wants_json) {
   Response response = outcome.verdict == Verdict::kPaused
                           ? nothing_done(outcome.verdict, outcome.message)
@@ -26,8 +28,6 @@ Response not_done(const Outcome& outcome, bool wants_json) {
   document.add("error", outcome.message);
   return wants_json ? with_json(document, std::move(response)) : response;
 }
-
-}  // namespace
 
 Response defined(const Outcome& outcome, bool wants_json) {
   const series::Summary& summary = outcome.series.front();
@@ -55,6 +55,12 @@ Response deleted(const Outcome& /*outcome*/, bool wants_json) {
 Response numbered(const Outcome& outcome, bool wants_json) {
   const series::Document& document = outcome.documents.front();
   return wants_json ? with_json(json_for(document)) : as_text(document.text);
+}
+
+Response numbered_batch(const Outcome& outcome, bool /*wants_json*/) {
+  Json all = Json::array();
+  for (const std::string& text : series::texts_of(outcome)) all.push_back(text);
+  return with_json({{"numbers", std::move(all)}});
 }
 
 Response voided(const Outcome& outcome, bool wants_json) {

@@ -16,7 +16,9 @@ using series::Outcome;
 using Describe = Response(const Outcome& outcome, bool wants_json);
 using Format = std::function<Describe>;
 
-Describe defined, summarized, closed, deleted, numbered, voided, page_of_numbers;
+Describe defined, summarized, closed, deleted, numbered, voided, page_of_numbers, numbered_batch;
+/// A refusal that is about a document describes it, if the client prefers JSON.
+Response not_done(const Outcome& outcome, bool wants_json);
 /// `has_after` is true if the request has the parameter `after`.
 Response with_periods(const Outcome& outcome, bool wants_json, bool has_after);
 Response page_of_series(const Outcome& page, bool wants_json, bool has_after);

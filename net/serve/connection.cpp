@@ -340,7 +340,7 @@ void Connection::linger() {
     close();
     return;
   }
-  linger_until_ = Clock::now() + limits_.linger_time;
+  linger_until_ = Clock::now() + (lingers_long_ ? limits_.request_time : limits_.linger_time);
   wait_readable();
 }
 
@@ -463,7 +463,7 @@ void Connection::on_failure() {
 /// Drops input after the last response, up to Limits::linger_bytes.
 void Connection::drop(std::size_t bytes) {
   lingered_bytes_ += bytes;
-  if (lingered_bytes_ > limits_.linger_bytes) {
+  if (lingered_bytes_ > limits_.linger_bytes && !lingers_long_) {
     close();
   } else {
     wait_readable();

@@ -123,6 +123,9 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   void note_request();
   /// Accepts no more requests, and closes when the pending ones are answered.
   void end_input() { input_ended_ = true; }
+  /// Like end_input(), for a large request that was refused before its end. Most clients read only
+  /// after they have sent everything. So input of any size is dropped, for Limits::request_time.
+  void end_large_input() { input_ended_ = lingers_long_ = true; }
   /// Drops unsent responses, and closes the connection soon.
   void discard();
   /// Returns the output buffer. A protocol may append a response directly if no earlier response is
@@ -217,6 +220,7 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   std::optional<Clock::time_point> request_began_;
   Clock::time_point linger_until_{};
   std::size_t lingered_bytes_ = 0;
+  bool lingers_long_ = false;
 
   /// Must be the last member, because the protocol's constructor may use the other members.
   const std::unique_ptr<Protocol> protocol_;

@@ -12,7 +12,9 @@
 #include "redis/replies/replies.h"
 #include "redis/server.h"
 #include "services/series/checks.h"
+#include "services/series/numbering/numbering.h"
 #include "services/series/series.h"
+#include "services/series/text/written_take.h"
 
 namespace ticketd::redis {
 
@@ -20,6 +22,8 @@ namespace {
 
 /// Upper bound for a request and its reply, with all texts escaped.
 constexpr std::size_t kSeriesCallBytes = 4 << 10;
+/// The same for each take of a batch.
+constexpr std::size_t kBatchTakeBytes = 1 << 10;
 
 Error invalid(const Error& error) {
   return Error{error_text(Verdict::kInvalidRequest, error.message)};
@@ -73,10 +77,31 @@ Result<std::optional<std::string_view>> read_reason(Arguments arguments, std::st
   return given->back();
 }
 
+/// Reads the take at the front of `pairs`, and removes it. Returns false if it is malformed.
+bool read_take(Arguments& pairs, series::WrittenTake& take) {
+  if (pairs.size() < 2 || !equals_ignoring_case(pairs[0], "REF")) return false;
+  take.reference = pairs[1];
+  std::size_t end = 2;
+  while (end < pairs.size() && !equals_ignoring_case(pairs[end], "REF")) end += 2;
+  if (end > pairs.size()) return false;
+  const auto given = keywords_of(pairs.subspan(2, end - 2), {"DATE", "FINGERPRINT", "PERIOD"});
+  if (!given) return false;
+  const auto& [date, fingerprint, period] = *given;
+  take = {pairs[1], date, fingerprint, period};
+  pairs = pairs.subspan(end);
+  return true;
+}
+
 void reply_number(const series::Outcome& outcome, ReplyWriter& reply) {
   if (outcome.documents.empty()) return reply.null();
   const series::Document& document = outcome.documents.front();
   document.number ? reply.bulk(document.text) : reply.null();
+}
+
+void reply_batch(const series::Outcome& outcome, ReplyWriter& reply) {
+  const std::vector<std::string> texts = series::texts_of(outcome);
+  reply.array(texts.size());
+  for (const std::string& text : texts) reply.bulk(text);
 }
 
 void reply_done(const series::Outcome& /*outcome*/, ReplyWriter& reply) { reply.ok(); }
@@ -118,9 +143,14 @@ void reply_series(const series::Answer& answer, services::Effect effect, ReplyOu
   outcome.is_refused() ? reply_refused(outcome, reply) : write(outcome, reply);
 }
 
+std::size_t call_bytes(const series::Request& request) {
+  const auto* batch = std::get_if<series::TakeMany>(&request);
+  return kSeriesCallBytes + (batch == nullptr ? 0 : batch->takes.size() * kBatchTakeBytes);
+}
+
 struct SeriesCall : Call {
   SeriesCall(series::Request&& its_request, ReplyOutcome* its_write)
-      : Call(Order::kAlone, series::operation_of(its_request), kSeriesCallBytes),
+      : Call(Order::kAlone, series::operation_of(its_request), call_bytes(its_request)),
         request(std::move(its_request)),
         effect(describe(request).effect),
         write(its_write) {}
@@ -216,6 +246,26 @@ ParsedCall series_take(Arguments arguments, access::Principal& principal) {
   take.reference = arguments[2];
   take.user = principal.user_name();
   return series_call<TakeCall>(std::move(request), reply_number);
+}
+
+ParsedCall series_take_many(Arguments arguments, access::Principal& principal) {
+  constexpr const char* kSyntax =
+      "syntax error: a take is REF reference [DATE date] [FINGERPRINT text] [PERIOD label], and "
+      "HIGHEST comes before the first one";
+  series::TakeMany batch{.series = std::string(arguments[1]), .user = principal.user_name()};
+  Arguments pairs = arguments.subspan(2);
+  if (equals_ignoring_case(pairs[0], "HIGHEST")) {
+    batch.highest = pairs[1];
+    pairs = pairs.subspan(2);
+  }
+  while (!pairs.empty()) {
+    series::WrittenTake take;
+    const Result<bool> fits =
+        read_take(pairs, take) ? add_written(batch.takes, take) : Error{kSyntax};
+    if (!fits) return invalid({refuse_written(take, batch.takes.size(), fits.error()).message});
+    if (!*fits) return invalid(series::too_large(batch.takes));
+  }
+  return series_call(std::move(batch), reply_batch);
 }
 
 ParsedCall series_get(Arguments arguments, access::Principal& /*principal*/) {

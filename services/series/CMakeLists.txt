@@ -6,4 +6,5 @@ ticketd_library(series
           numbering/collisions.cpp numbering/date.cpp numbering/format.cpp numbering/numbering.cpp
           reads/accounts.cpp reads/reads.cpp reads/scan.cpp reads/searches.cpp
           text/register_csv.cpp text/views.cpp text/words.cpp
+          text/written_take.cpp
   LINKS services raft metrics base)
