@@ -57,6 +57,9 @@ std::string line(const std::string& name, const std::string& value, const std::s
 
 std::string bench_text(const load::Options& options, const load::Report& report) {
   std::string load = grouped(options.clients) + " clients, pipeline " + grouped(options.pipeline);
+  if (options.work.batch != 0) {
+    load += ", " + grouped(options.work.batch) + " operations in a request";
+  }
   if (options.rate != 0) {
     load += ", " + grouped(options.rate) + " requests a second";
   }
@@ -94,6 +97,7 @@ std::string bench_json(const load::Options& options, const load::Report& report)
   json.add("protocol", protocol_name(options.work.protocol));
   json.add("clients", options.clients);
   json.add("pipeline", options.pipeline);
+  if (options.work.batch != 0) json.add("batch", options.work.batch);
   json.add("rate", options.rate == 0 ? Json() : Json(options.rate));
   json.add("seconds", seconds(report.duration));
   json.add("operations", report.done());

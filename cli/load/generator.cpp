@@ -75,6 +75,7 @@ Generator::Generator(const Options& options, Watch watch, Nodes nodes, int epoll
       writer_(options.work, nodes_.host()),
       opening_(opening(options.work, nodes_.host())),
       opening_work_(opening_work(options.work)),
+      tally_(options.work.operations_per_request()),
       closed_(options.clients),
       never_open_(options.clients) {
   asked_clients_.reserve(options.clients);

@@ -20,16 +20,42 @@ bool take_tickets(const Work& work, std::uint64_t first, std::uint64_t last, Rep
   return first <= last && last - first == std::max<std::uint64_t>(work.count, 1) - 1;
 }
 
-/// The format of a series may put any text around the number.
-bool take_series_number(const Work& work, std::string_view text, Reply& reply) {
+/// Call this for each number of a reply. The format of a series may put any text around a number.
+/// Numbers with only digits must increase, but may skip, because the format may end in digits.
+bool take_series_number(std::string_view text, Reply& reply) {
   const auto number = whole_number<std::uint64_t>(text);
-  return number ? take_tickets(work, *number, *number, reply)
-                : text.find_first_of("0123456789") != std::string_view::npos;
+  if (!number) return std::ranges::any_of(text, [](char c) { return c >= '0' && c <= '9'; });
+  if (reply.has_tickets && *number <= reply.last) return false;
+  if (!reply.has_tickets) reply.first = *number;
+  reply.has_tickets = true;
+  reply.last = *number;
+  return true;
 }
 
 Outcome outcome_of(bool is_expected) { return is_expected ? Outcome::kDone : Outcome::kUnexpected; }
 
 // --- HTTP ----------------------------------------------------------------------------------------
+
+/// Removes white space and `token` from the front of `json`. Returns false if the token is missing.
+bool skip_token(std::string_view& json, std::string_view token) {
+  while (json.starts_with(' ') || json.starts_with('\n')) json.remove_prefix(1);
+  if (!json.starts_with(token)) return false;
+  json.remove_prefix(token.size());
+  return true;
+}
+
+/// Reads {"numbers":[...]} in place. A general parser would slow down the benchmark.
+bool read_json_batch(const Work& work, std::string_view json, Reply& reply) {
+  if (!skip_token(json, "{") || !skip_token(json, R"("numbers":)")) return false;
+  for (std::uint64_t i = 0; i < work.batch; ++i) {
+    if (!skip_token(json, i == 0 ? "[" : ",") || !skip_token(json, "\"")) return false;
+    std::size_t end = 0;
+    while (end < json.size() && json[end] != '"') end += json[end] == '\\' ? 2U : 1U;
+    if (end >= json.size() || !take_series_number(json.substr(0, end), reply)) return false;
+    json.remove_prefix(end + 1);
+  }
+  return skip_token(json, "]");
+}
 
 Outcome outcome_of_http(const Work& work, const client::HttpAnswer& answer, Reply& reply) {
   if (answer.status >= 400) {
@@ -47,7 +73,8 @@ Outcome outcome_of_http(const Work& work, const client::HttpAnswer& answer, Repl
     return outcome_of(answer.body.find(work.expect) != std::string_view::npos);
   }
   if (answer.is_replayed) return Outcome::kUnexpected;
-  if (!work.series.empty()) return outcome_of(take_series_number(work, answer.body, reply));
+  if (work.batch != 0) return outcome_of(read_json_batch(work, answer.body, reply));
+  if (!work.series.empty()) return outcome_of(take_series_number(answer.body, reply));
   const auto tickets = client::parse_tickets(answer.body);
   return outcome_of(tickets && tickets->is_range == (work.count != 0) &&
                     take_tickets(work, tickets->first, tickets->last, reply));
@@ -78,10 +105,22 @@ Outcome outcome_of_error(std::string_view text, Reply& reply) {
   return code == "UNKNOWN" ? Outcome::kUnknown : Outcome::kRefused;
 }
 
+bool read_redis_batch(const Work& work, std::string_view elements, Reply& reply) {
+  for (std::uint64_t i = 0; i < work.batch; ++i) {
+    client::RedisReply number;
+    if (take_redis_reply(elements, number) != Parsed::kWhole || number.type != '$' ||
+        !take_series_number(number.text, reply)) {
+      return false;
+    }
+  }
+  return elements.empty();
+}
+
 /// Reads the tickets in a reply. The reply is a single number, or the array [first, last] if the
 /// request had a COUNT.
 bool read_tickets(const Work& work, const client::RedisReply& said, Reply& reply) {
-  if (!work.series.empty()) return said.type == '$' && take_series_number(work, said.text, reply);
+  if (work.batch != 0) return said.type == '*' && read_redis_batch(work, said.text, reply);
+  if (!work.series.empty()) return said.type == '$' && take_series_number(said.text, reply);
   if (work.count == 0) {
     const auto ticket = whole_number<std::uint64_t>(said.text);
     return ticket && take_tickets(work, *ticket, *ticket, reply);

@@ -15,14 +15,11 @@
 namespace ticketd::load {
 namespace {
 
-/// A UUID of version 4. Each x stands for a random hexadecimal digit, and y for 8, 9, a or b.
-constexpr std::string_view kUuidPattern = "xxxxxxxx-xxxx-4xxx-yxxx-xxxxxxxxxxxx";
-
 /// Stand-ins for the parts that differ between requests.
 struct Placeholders {
   /// Every digit of the key index.
   char digit = '0';
-  std::string uuid = std::string(kUuidPattern.size(), '0');
+  std::string uuid = std::string(UuidWriter::kBytes, '0');
 };
 
 /// Returns the sequence name. If there are several keys, appends `digit` kKeyDigits times as a
@@ -41,7 +38,18 @@ std::string http_put(const Work& work, std::string_view host, std::string_view t
       .method = "PUT", .target = target, .host = host, .token = work.token, .body = body});
 }
 
+std::string http_batch(const Work& work, std::string_view host, const std::string& uuid) {
+  const std::string target = series_path(work) + "/takes";
+  const std::string take = R"({"reference":")" + uuid + R"("})";
+  std::string body = R"({"takes":[)" + take;
+  for (std::uint64_t i = 1; i < work.batch; ++i) body.append(",").append(take);
+  body += "]}";
+  return to_string(client::HttpRequest{
+      .method = "POST", .target = target, .host = host, .token = work.token, .body = body});
+}
+
 std::string http_request(const Work& work, std::string_view host, const Placeholders& with) {
+  if (work.batch != 0) return http_batch(work, host, with.uuid);
   if (!work.series.empty()) return http_put(work, host, series_path(work) + "/refs/" + with.uuid);
   client::HttpRequest request{.host = host, .token = work.token};
   if (!work.takes_tickets()) {
@@ -67,7 +75,14 @@ std::vector<std::string> words_of(const std::string& command) {
   return {std::istream_iterator<std::string>(in), {}};
 }
 
+std::string redis_batch(const Work& work, const std::string& uuid) {
+  std::vector<std::string> words{"SERIES.MTAKE", work.series};
+  for (std::uint64_t i = 0; i < work.batch; ++i) words.insert(words.end(), {"REF", uuid});
+  return client::redis_command(words);
+}
+
 std::string redis_request(const Work& work, const Placeholders& with) {
+  if (work.batch != 0) return redis_batch(work, with.uuid);
   if (!work.series.empty()) return client::redis_command({"SERIES.TAKE", work.series, with.uuid});
   if (!work.takes_tickets()) return client::redis_command(words_of(work.command));
   std::vector<std::string> words{"TICKET"};
@@ -102,18 +117,6 @@ std::uint64_t fresh_seed() {
   return std::uint64_t{device()} << 32 | device();
 }
 
-/// Overwrites kUuidPattern.size() bytes at `out`.
-void write_uuid(Random& random, char* out) {
-  constexpr std::string_view kHexDigits = "0123456789abcdef";
-  std::uint64_t bits = 0;
-  for (std::size_t i = 0; i < kUuidPattern.size(); ++i, bits >>= 4) {
-    if (i % 16 == 0) bits = random.next();
-    const char wanted = kUuidPattern[i];
-    const std::uint64_t digit = wanted == 'y' ? 8 + bits % 4 : bits % 16;
-    out[i] = wanted == 'x' || wanted == 'y' ? kHexDigits[digit] : wanted;
-  }
-}
-
 std::uint64_t scattering_stride(std::uint64_t keys) {
   std::uint64_t stride = keys * 618 / 1000 + 1;
   while (std::gcd(stride, keys) != 1) {
@@ -128,7 +131,8 @@ RequestWriter::RequestWriter(const Work& work, std::string_view host)
     : keys_(work.keys),
       stride_(scattering_stride(work.keys)),
       request_(request_with(work, host, {})),
-      random_(fresh_seed()) {
+      is_ascending_(work.ascending),
+      uuids_(fresh_seed()) {
   ENSURE(keys_ >= 1 && keys_ <= kKeysMax);
   if (keys_ > 1) {
     ENSURE(work.takes_tickets() && !work.sequence.empty());
@@ -136,8 +140,11 @@ RequestWriter::RequestWriter(const Work& work, std::string_view host)
   }
   if (work.idempotent || !work.series.empty()) {
     ENSURE(work.takes_tickets() && work.protocol != Protocol::kZookeeper);
-    const Placeholders other{.uuid = std::string(kUuidPattern)};
-    uuid_at_ = first_difference(request_, request_with(work, host, other));
+    const std::string other =
+        request_with(work, host, {.uuid = std::string(UuidWriter::kBytes, 'f')});
+    for (std::size_t at = 1; at < other.size(); ++at) {
+      if (other[at] != request_[at] && other[at - 1] == request_[at - 1]) uuids_at_.push_back(at);
+    }
   }
 }
 
@@ -149,8 +156,11 @@ std::uint64_t RequestWriter::next_key() {
 void RequestWriter::append_to(std::string& out) {
   const std::size_t begin = out.size();
   out += request_;
-  if (uuid_at_) {
-    write_uuid(random_, &out[begin + *uuid_at_]);
+  if (is_ascending_) {
+    const auto time = std::chrono::system_clock::now();
+    for (const std::size_t at : uuids_at_) uuids_.write_ascending(time, &out[begin + at]);
+  } else {
+    for (const std::size_t at : uuids_at_) uuids_.write_random(&out[begin + at]);
   }
   if (keys_ == 1) {
     return;

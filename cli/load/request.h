@@ -3,12 +3,11 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "base/random.h"
+#include "cli/load/uuid_writer.h"
 #include "cli/load/work.h"
 
 namespace ticketd::load {
@@ -32,9 +31,10 @@ class RequestWriter {
   std::string request_;
   /// Position of the key's index in request_, if there are several keys.
   std::size_t digits_at_ = 0;
-  /// Position of the idempotency key or the reference in request_, if it has one.
-  std::optional<std::size_t> uuid_at_;
-  Random random_;
+  /// Positions of the idempotency key or the references in request_.
+  std::vector<std::size_t> uuids_at_;
+  bool is_ascending_;
+  UuidWriter uuids_;
 };
 
 /// Returns a harmless request that makes a follower redirect to the leader. Returns an empty string

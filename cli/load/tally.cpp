@@ -23,12 +23,12 @@ void Tally::add(Outcome outcome, Nanos due, Nanos at) {
   if (outcome == Outcome::kDone) {
     recent_.record(latency);
   } else {
-    ++recently_failed_;
+    recently_failed_ += weight_;
   }
   if (due < start_) {
     return;
   }
-  ++report_.outcomes[static_cast<std::size_t>(outcome)];
+  report_.outcomes[static_cast<std::size_t>(outcome)] += weight_;
   if (outcome == Outcome::kDone) {
     report_.latency.record(latency);
     report_.longest_silence = std::max(report_.longest_silence, between(last_done_, at));
@@ -44,7 +44,7 @@ void Tally::note_failure(std::string_view text) {
 
 Progress Tally::take_progress() {
   Progress progress;
-  progress.done = recent_.count();
+  progress.done = recent_.count() * weight_;
   progress.p50 = recent_.at(0.5);
   progress.p99 = recent_.at(0.99);
   progress.failed = recently_failed_;

@@ -12,7 +12,8 @@
 
 namespace ticketd::load {
 
-/// The results of a benchmark. Requests that were due during the warm-up are not counted.
+/// The results of a benchmark. Requests that were due during the warm-up are not counted. A
+/// batch counts as one request for each of its numbers, but has only one latency.
 struct Report {
   /// Length of the measurement: from the end of the warm-up until the last request or answer.
   Nanos duration = 0;
@@ -52,12 +53,15 @@ struct Progress {
 
 class Tally {
  public:
+  /// Each request counts `weight` times, except in the latencies.
+  explicit Tally(std::uint64_t weight = 1) : weight_(weight) {}
+
   /// Starts the measurement. Requests that were due before `start` do not count.
   void begin(Nanos start);
 
   /// Counts a request that was due at `due` and ended at `at`.
   void add(Outcome outcome, Nanos due, Nanos at);
-  void add_unsent() { ++report_.unsent; }
+  void add_unsent() { report_.unsent += weight_; }
   void add_connect() { ++report_.connects; }
   /// Keeps only the first failure, even if it is from the warm-up.
   void note_failure(std::string_view text);
@@ -69,6 +73,7 @@ class Tally {
   Report finish(Nanos sent_until);
 
  private:
+  std::uint64_t weight_;
   Nanos start_ = ~Nanos{0};
   /// Time of the last successful reply in the measurement.
   Nanos last_done_ = 0;

@@ -8,8 +8,8 @@ namespace ticketd::load {
 
 enum class Protocol : std::uint8_t { kHttp, kRedis, kZookeeper };
 
-/// Describes the request to send. Successive requests differ at most in the sequence name and in a
-/// UUID. If `command` and `target` are empty, the requests take tickets. Otherwise the given
+/// Describes the request to send. Successive requests differ at most in the sequence name and in
+/// UUIDs. If `command` and `target` are empty, the requests take tickets. Otherwise the given
 /// command or target is sent, and the answer is only checked for the text `expect`.
 struct Work {
   Protocol protocol = Protocol::kHttp;
@@ -29,6 +29,10 @@ struct Work {
   /// Name of a series to use instead of a sequence. Each request has a random UUID as its
   /// reference. Excludes the four fields above.
   std::string series{};
+  /// Number of references in each request for a series. If 0, the requests are single takes.
+  std::uint64_t batch = 0;
+  /// If true, the references ascend with the time, instead of being random.
+  bool ascending = false;
 
   /// For Redis, the command to send, with spaces between the words. For ZooKeeper, either
   /// "create PATH" to create sequential nodes, or "get PATH" to read a node.
@@ -45,6 +49,8 @@ struct Work {
   std::uint64_t locks = 0;
 
   bool takes_tickets() const { return command.empty() && target.empty() && locks == 0; }
+  /// Each number of a batch counts as an operation.
+  std::uint64_t operations_per_request() const { return batch == 0 ? 1 : batch; }
 };
 
 inline constexpr std::uint64_t kKeysMax = 100'000'000;

@@ -214,6 +214,7 @@ they expire. A series is declared if it is missing, and can never be deleted aft
 
   ticketd bench --clients 64
   ticketd bench --clients 64 --series test
+  ticketd bench --clients 4 --series test --batch 1000 --ascending
   ticketd bench --clients 64 --rate 20000 --time 60 --sequence orders -o json
   ticketd bench --redis 127.0.0.1:6379 --command "INCR k" --clients 64 --pipeline 64
 )"},

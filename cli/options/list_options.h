@@ -1,4 +1,4 @@
-// The options that tell `series import`, `check` and `resume` how to read a list.
+// The options that tell `series take`, `import`, `check` and `resume` how to read a list.
 #pragma once
 
 #include <array>
@@ -37,6 +37,8 @@ struct ListOptions {
   std::optional<DateOrder> date_order{};
   /// The user's command for a shell, before and after the place of these options.
   std::string command_head{}, command_tail{};
+  /// Only for `take`: true if the user says that every line is one reference.
+  bool has_no_header = false;
 
   /// Returns true if the list was not written for ticketd.
   bool describes_export() const {

@@ -263,6 +263,10 @@ inline constexpr OptionRow kOptions[] = {
      "prints only the year]"},
     {kOfSeries, "dates", 0, "ORDER", nullptr, kDateOrders,
      "create: with ordered, dates never go back as numbers rise [any]"},
+    {kOfSeries, "file", 0, "FILE", nullptr, kNoField,
+     "take: a list or a table of references; - is standard input"},
+    {kOfSeries, "no_header", 0, nullptr, nullptr, kNoField,
+     "with --file: every line is one reference, even the first"},
     {kOfSeries, "date", 0, "YYYY-MM-DD", nullptr, kNoField, "take: the date of the document"},
     {kOfSeries, "fingerprint", 0, "TEXT", nullptr, kNoField,
      "take, void: what tells documents apart, such as a SHA-256"},
@@ -283,12 +287,12 @@ inline constexpr OptionRow kOptions[] = {
     {kOfSeries, "nearly_full", 0, nullptr, nullptr, kNoField,
      "list: the open periods that have used 90% of their numbers"},
     {kOfSeries, "separator", 0, "WHICH", "comma", kSeparators,
-     "with --csv: comma, or semicolon for spreadsheets that use a decimal comma"},
+     "of the printed CSV: comma, or semicolon for spreadsheets that use a decimal comma"},
     {kOfSeries, "ignore_last", 0, "TIME", "10m", kNoField,
      "check: ignore numbers that were issued or voided this recently, because the application may "
      "not have stored that yet"},
     {kOfSeries, "column", 0, "ROLE=TITLE", nullptr, kManyTexts,
-     "import, check, resume: which column is the number, reference, date, state, reason, "
+     "take, import, check, resume: which column is the number, reference, date, state, reason, "
      "fingerprint, series or period"},
     {kOfSeries, "void", 0, "WORD", nullptr, kManyTexts,
      "a state in FILE that means void; may be repeated"},
@@ -353,6 +357,11 @@ inline constexpr OptionRow kOptions[] = {
      "send a random UUID as the idempotency key of each request"},
     {kBenchmark, "series", 0, "NAME", nullptr, FIELD(bench.load.work.series),
      "use this series, with a random UUID as each reference; it keeps these numbers forever"},
+    {kBenchmark, "batch", 0, "N", nullptr,
+     FIELD(bench.load.work.batch, .least = 1, .most = series::TakeList::kTakesMax),
+     "with --series: take N numbers in each request, up to 10000, and count each as an operation"},
+    {kBenchmark, "ascending", 0, nullptr, nullptr, FIELD(bench.load.work.ascending),
+     "with --series: use ascending UUIDs (version 7) instead of random ones"},
     {kBenchmark, "locks", 0, "N", nullptr,
      FIELD(bench.load.work.locks, .least = 1, .most = load::kClientsMax),
      "benchmark locks instead of tickets, with N locks shared by the clients; add --target /v3 for "

@@ -158,9 +158,11 @@ struct SeriesCommand {
   SeriesAction action = SeriesAction::kList;
   /// Empty for all series, and for all periods.
   std::string name{}, period{};
-  /// Unset for `list`, `check`, `resume` and `import`, which send many.
+  /// Unset for `list`, `check`, `resume` and `import`, which send many. For `take` with a file,
+  /// a Take without a reference, whose values apply to all lines.
   std::optional<series::Request> request{};
-  /// The list for `check`, `resume` and `import`, or the CSV for `close`. "-" means standard input.
+  /// The list for `take`, `check`, `resume` and `import`, or the CSV for `close`. "-" means
+  /// standard input.
   std::string file{};
   ListOptions list{};
   /// The LAST of `continue`, as typed. Only the series can tell the counter in a whole number.

@@ -55,6 +55,8 @@ void check_together(Values& values) {
 void check_series(const std::string& name, Values& values) {
   constexpr Option kOthers[] = {"sequence", "keys", "count", "idempotent", "command", "target"};
   for (const Option other : kOthers) exclude("series", other, values);
+  require("batch", "series", values);
+  require("ascending", "series", values);
   if (name.empty()) return;
   if (const Status valid = series::check(series::Declare{name}); !valid) {
     values.wrong("--series: " + valid.error().message);
