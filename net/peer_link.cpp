@@ -337,9 +337,46 @@ void PeerLink::fail(TransportCore& core, std::vector<PendingCalls::Done> calls) 
 }
 
 void PeerLink::call(Call call, Clock::time_point deadline, PendingCalls::Done done) {
-  const auto not_sent = [this](PendingCalls::Done waiting) {
-    core_->later([waiting = std::move(waiting)] { waiting(CallFailure::kNotSent); });
-  };
+  auto* service_call = std::get_if<ServiceCall>(&call);
+  if (service_call == nullptr || service_call->request.size() < kLargeCallBytes) {
+    return send_call(std::move(call), deadline, std::move(done));
+  }
+  if (held_.size() >= kHeldCallsMax) return not_sent(std::move(done));
+  const Clock::time_point now = Clock::now();
+  held_.push_back({std::move(*service_call), now, deadline, std::move(done)});
+  release_held(now);
+}
+
+void PeerLink::release_held(Clock::time_point now) {
+  for (HeldCall& held : held_) {
+    const std::uint8_t service = held.call.service;
+    if (!is_ready() || now >= held.deadline) {
+      not_sent(std::exchange(held.done, nullptr));
+    } else if (large_bytes_[service] < kLargeBytesMax) {
+      const auto waited_us =
+          static_cast<std::uint64_t>((now - held.since) / std::chrono::microseconds(1));
+      held.call.timeout_us -= std::min(held.call.timeout_us, waited_us);
+      const std::size_t bytes = held.call.request.size();
+      large_bytes_[service] += bytes;
+      send_call(std::move(held.call), held.deadline,
+                [link = weak_from_this(), service, bytes,
+                 done = std::exchange(held.done, nullptr)](CallResult result) {
+                  if (const std::shared_ptr<PeerLink> self = link.lock()) {
+                    self->large_bytes_[service] -= bytes;
+                    self->release_held(Clock::now());
+                  }
+                  done(std::move(result));
+                });
+    }
+  }
+  std::erase_if(held_, [](const HeldCall& held) { return !held.done; });
+}
+
+void PeerLink::not_sent(PendingCalls::Done done) {
+  core_->later([done = std::move(done)] { done(CallFailure::kNotSent); });
+}
+
+void PeerLink::send_call(Call call, Clock::time_point deadline, PendingCalls::Done done) {
   if (state_ != State::kReady || pending_.size() >= kPendingCallsMax || !check(call, version_)) {
     return not_sent(std::move(done));
   }
@@ -394,6 +431,7 @@ void PeerLink::sweep(Clock::time_point now) {
     return;
   }
   fail(*core_, pending_.take_expired(now));
+  release_held(Clock::now());
   connection_->sweep(now);
 }
 
@@ -424,6 +462,7 @@ void PeerLink::close() {
     let_go();
   }
   fail(*core_, pending_.take_all());
+  release_held(Clock::now());
 }
 
 }  // namespace ticketd::net

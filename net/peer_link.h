@@ -2,6 +2,8 @@
 #pragma once
 
 #include <asio/ip/tcp.hpp>
+#include <deque>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -22,6 +24,10 @@ class PeerLink : public ConnectionHandler, public std::enable_shared_from_this<P
   /// and heartbeats.
   static constexpr std::size_t kSmallReserve = 64 << 10;
   static constexpr std::size_t kPendingCallsMax = 100'000;
+  /// A ServiceCall of this size is large. It is held back while kLargeBytesMax of such calls await
+  /// their replies, so that small calls and Raft messages never queue behind many of them.
+  static constexpr std::size_t kLargeCallBytes = 64 << 10, kLargeBytesMax = 2 << 20;
+  static constexpr std::size_t kHeldCallsMax = 1'024;
 
   PeerLink(std::shared_ptr<TransportCore> core, Peer peer, Lane lane);
 
@@ -38,7 +44,7 @@ class PeerLink : public ConnectionHandler, public std::enable_shared_from_this<P
   /// See protection_of() in net/security.h. Requires is_ready().
   std::string protection() const { return protection_of(connection_->channel()); }
   /// Number of pending calls.
-  std::size_t calls() const { return pending_.size(); }
+  std::size_t calls() const { return pending_.size() + held_.size(); }
   /// Takes over the counters of `before`, the link that this one replaces.
   void succeed(const PeerLink& before);
   /// Closes the connection, and handles that like a connection failure with the given reason.
@@ -95,6 +101,12 @@ class PeerLink : public ConnectionHandler, public std::enable_shared_from_this<P
     kClosed,
   };
 
+  struct HeldCall {
+    ServiceCall call;
+    Clock::time_point since, deadline;
+    PendingCalls::Done done;
+  };
+
   template <class Message>
   bool queue(const Message& message, std::size_t queue_max) {
     last_sent_ = Clock::now();
@@ -112,6 +124,11 @@ class PeerLink : public ConnectionHandler, public std::enable_shared_from_this<P
     }
     return true;
   }
+
+  void send_call(Call call, Clock::time_point deadline, PendingCalls::Done done);
+  /// Sends the held calls that fit, and fails those that can no longer be sent.
+  void release_held(Clock::time_point now);
+  void not_sent(PendingCalls::Done done);
 
   // The steps of a connection attempt.
   void dial();
@@ -181,6 +198,10 @@ class PeerLink : public ConnectionHandler, public std::enable_shared_from_this<P
   Clock::time_point ready_at_;
   Clock::time_point last_sent_;
   PendingCalls pending_;
+  std::deque<HeldCall> held_;
+  /// Size of the large calls that were sent, and whose callbacks have not run yet. Counted for
+  /// each service, so that batches of takes cannot hold up the sessions of the tree.
+  std::map<std::uint8_t, std::size_t> large_bytes_;
 };
 
 }  // namespace ticketd::net

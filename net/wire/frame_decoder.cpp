@@ -12,8 +12,11 @@ namespace ticketd::net {
 
 namespace {
 
-/// A buffer that has grown beyond this size is freed as soon as it is empty.
-constexpr std::size_t kKeptBufferBytes = 1 << 20;
+/// A buffer that has grown beyond this size is freed as soon as it is empty. Clients keep less,
+/// because there may be many of them.
+std::size_t kept_bytes_max(Expected expected) {
+  return expected == Expected::kRequests ? kClientBytesMax : std::size_t{1} << 20;
+}
 
 bool may_come(Expected expected, FrameType type) {
   switch (expected) {
@@ -40,7 +43,7 @@ bool may_come(Expected expected, FrameType type) {
   UNREACHABLE("unknown value of Expected");
 }
 
-std::size_t payload_max(Expected expected) {
+std::size_t payload_max(Expected expected, std::uint8_t version) {
   switch (expected) {
     case Expected::kHello:
     case Expected::kHelloAnswer:
@@ -50,7 +53,7 @@ std::size_t payload_max(Expected expected) {
     case Expected::kBulk:
       return kMemberBytesMax;
     case Expected::kRequests:
-      return kClientBytesMax;
+      return version >= kOldestVersionOfLargeRequests ? kLargeRequestBytesMax : kClientBytesMax;
     case Expected::kResponses:
     case Expected::kControlResponses:
       return kResponseBytesMax;
@@ -131,9 +134,10 @@ Status FrameDecoder::check_header(std::string_view bytes) const {
   if (!may_come(expected_, static_cast<FrameType>(type))) {
     return Error{std::string("a ") + name + " is not allowed at this point"};
   }
-  if (length > payload_max(expected_)) {
+  const std::size_t length_max = payload_max(expected_, byte_at(bytes, kVersionOffset));
+  if (length > length_max) {
     return Error{std::string("a ") + name + " of " + std::to_string(length) +
-                 " bytes exceeds the limit of " + std::to_string(payload_max(expected_))};
+                 " bytes exceeds the limit of " + std::to_string(length_max)};
   }
   return {};
 }
@@ -157,7 +161,7 @@ Status FrameDecoder::take(std::optional<Frame>& frame) {
     return status;
   }
   if (bytes.size() < kHeaderBytes || bytes.size() - kHeaderBytes < length_in(bytes)) {
-    if (bytes.empty() && capacity_ > kKeptBufferBytes) {
+    if (bytes.empty() && capacity_ > kept_bytes_max(expected_)) {
       buffer_.reset();
       capacity_ = begin_ = end_ = 0;
     }

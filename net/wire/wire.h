@@ -63,8 +63,11 @@ const char* to_string(FrameType type);
 
 // Maximum payload sizes, depending on the sender. Larger frames are refused before they are read.
 inline constexpr std::size_t kHandshakeBytesMax = 4 << 10;
-/// Limit for requests from clients.
+/// Limit for requests from clients that every release accepts.
 inline constexpr std::size_t kClientBytesMax = 128 << 10;
+/// From this protocol version on, a client may send a request as large as any ServiceCall.
+inline constexpr std::uint8_t kOldestVersionOfLargeRequests = 7;
+inline constexpr std::size_t kLargeRequestBytesMax = services::kMaxCallBytes + 64;
 /// Limit for responses to clients and members.
 inline constexpr std::size_t kResponseBytesMax = 1536 << 10;
 inline constexpr std::size_t kMemberBytesMax = 8 << 20;

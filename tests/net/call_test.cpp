@@ -1,6 +1,8 @@
 // Each request between members gets exactly one result, even if the connection breaks.
 #include <doctest/doctest.h>
 
+#include <algorithm>
+
 #include "tests/net/network.h"
 
 namespace ticketd::net {
@@ -290,6 +292,39 @@ TEST_CASE("the event loop may be destroyed while handlers are pending") {
   a->stop();
   b->stop();
   loop.reset();
+}
+
+TEST_CASE("dozens of large calls take turns, and other calls and heartbeats pass them") {
+  constexpr std::size_t kCalls = 24;
+  const std::string request(1 << 20, 'x');
+  CallResults batches, others, hasty;
+  TcpOptions patient = TestNode::defaults();
+  patient.election_timeout = 5'000'000;
+  asio::io_context loop;
+  TestNode a(loop, 1, patient);
+  TestNode b(loop, 2, patient);
+  a.connect_to(b);
+  REQUIRE(run_until(loop, [&] { return a.ready(); }));
+  for (std::size_t i = 0; i < kCalls; ++i) {
+    a.transport().call(b.id(), ServiceCall{'s', request, kLong}, kLong, batches.callback());
+  }
+  a.transport().call(b.id(), ServiceCall{'s', request, 1'000}, 1'000, hasty.callback());
+  a.transport().call(b.id(), ServiceCall{'s', "small", kLong}, kLong, others.callback());
+  a.transport().call(b.id(), ServiceCall{'z', request, kLong}, kLong, others.callback());
+  a.send(b.id(), numbered(1));
+  REQUIRE(run_until(loop, [&] { return !b.messages.empty() && hasty.done(); }));
+  CHECK(hasty.failed_as(CallFailure::kNotSent));
+  REQUIRE(b.requests.size() == 4);
+
+  b.requests[0].second(ServiceReply{"done"});
+  REQUIRE(run_until(loop, [&] { return b.requests.size() == 5; }));
+  CHECK(std::get<ServiceCall>(b.requests[4].first).timeout_us < kLong);
+
+  SUBCASE("the peer stops") { b.stop(); }
+  SUBCASE("the caller stops") { a.stop(); }
+  REQUIRE(run_until(loop, [&] { return batches.results.size() == kCalls; }));
+  CHECK(std::ranges::count(batches.results, CallResult(CallFailure::kNoReply)) == 2);
+  CHECK(std::ranges::count(batches.results, CallResult(CallFailure::kNotSent)) == 21);
 }
 
 }  // namespace

@@ -18,10 +18,12 @@ std::string fault_after(Expected expected, std::string_view bytes) {
 
 /// Returns a frame header with this type and length, a valid header check, and the checksum of an
 /// empty payload.
-std::string header(std::uint8_t type, std::uint32_t length) {
+std::string header(std::uint8_t type, std::uint32_t length,
+                   std::uint8_t version = kProtocolVersion) {
   std::string bytes = encoded(ClientHello{});
   bytes[kTypeOffset] = static_cast<char>(type);
-  const std::uint16_t check = header_check(kProtocolVersion, type, length);
+  bytes[kVersionOffset] = static_cast<char>(version);
+  const std::uint16_t check = header_check(version, type, length);
   for (std::size_t i = 0; i < 4; ++i) {
     bytes[kLengthOffset + i] = static_cast<char>(length >> (8 * i));
   }
@@ -108,19 +110,21 @@ TEST_CASE("a frame above the size limit is refused as soon as its header arrives
     Expected expected;
     FrameType type;
     std::size_t max;
+    std::uint8_t version = kProtocolVersion;
   };
   for (const Bound& bound :
        {Bound{Expected::kHello, FrameType::kHello, kHandshakeBytesMax},
         Bound{Expected::kHelloAnswer, FrameType::kRefused, kHandshakeBytesMax},
-        Bound{Expected::kRequests, FrameType::kRequest, kClientBytesMax},
+        Bound{Expected::kRequests, FrameType::kRequest, kClientBytesMax, 6},
+        Bound{Expected::kRequests, FrameType::kRequest, kLargeRequestBytesMax},
         Bound{Expected::kResponses, FrameType::kResponse, kResponseBytesMax},
         Bound{Expected::kControl, FrameType::kAppendRequest, kMemberBytesMax},
         Bound{Expected::kBulk, FrameType::kSnapshotRequest, kMemberBytesMax}}) {
     const auto type = static_cast<std::uint8_t>(bound.type);
     const auto max = static_cast<std::uint32_t>(bound.max);
-    CHECK(fault_after(bound.expected, header(type, max)) == "");
-    CHECK(fault_after(bound.expected, header(type, max + 1)).find("exceeds the limit of") !=
-          std::string::npos);
+    CHECK(fault_after(bound.expected, header(type, max, bound.version)) == "");
+    CHECK(fault_after(bound.expected, header(type, max + 1, bound.version))
+              .find("exceeds the limit of") != std::string::npos);
     CHECK(fault_after(bound.expected, header(type, 0xffffffff)).find("exceeds the limit of") !=
           std::string::npos);
   }
@@ -165,6 +169,16 @@ TEST_CASE("the decoder's buffer stays small, and shrinks again after a large fra
     CHECK(decoder.next()->has_value());
   }
   CHECK(decoder.capacity() < 1000);
+}
+
+TEST_CASE("a client may send the largest service call, and keeps no buffer of that size") {
+  for (const std::size_t bytes : {kClientBytesMax, services::kMaxCallBytes}) {
+    FrameDecoder decoder(Expected::kRequests);
+    decoder.feed(encoded(Request{~0ull, ServiceCall{'s', std::string(bytes, 'x'), ~0ull, 8}}));
+    CHECK(decoder.next()->has_value());
+    CHECK_FALSE(decoder.next()->has_value());
+    CHECK(decoder.capacity() == 0);
+  }
 }
 
 }  // namespace
