@@ -83,6 +83,16 @@ class Loads(ProcessTest):
             self.assert_exit(0, shown := self.cluster[1].ticketd("series", "get", name))
             self.assertIn("last 100, 100 issued", shown.out)
 
+    def test_bench_counts_the_numbers_of_batches_and_its_references_ascend_across_runs(self):
+        for option, address in self.followers_addresses():
+            for batch, numbers in ((["--batch", 20], 60), ([], 3)):
+                found = self.measure(option, address, "--series", "run", "--requests", 3,
+                                     "--ascending", *batch)
+                self.assertEqual(numbers, found["operations"])
+        listed = json.loads(self.cluster[1].ticketd("series", "list", "run", "-o", "json").out)
+        references = [each["reference"] for each in listed["numbers"]]
+        self.assertEqual((126, sorted(references)), (len(references), references))
+
     def test_bench_keeps_the_definition_of_an_existing_series(self):
         node = self.cluster[1]
         for option, address in self.followers_addresses():

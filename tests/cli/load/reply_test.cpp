@@ -185,5 +185,28 @@ TEST_CASE("a reply that exceeds the size limit is malformed") {
         Parsed::kMalformed);
 }
 
+TEST_CASE("the reply to a batch needs an increasing number for each take") {
+  const auto is_done = [](Work work, const std::string& bytes) {
+    work.series = "s";
+    work.batch = 2;
+    Reply reply;
+    REQUIRE(parse_reply(work, bytes, reply) == Parsed::kWhole);
+    return reply.outcome == Outcome::kDone;
+  };
+  const auto accepts = [&is_done](const std::string& numbers) {
+    const std::string body = R"({"numbers":[)" + numbers + "]}";
+    return is_done(http(), "HTTP/1.1 200 OK\r\nContent-Length: " + std::to_string(body.size()) +
+                               "\r\n\r\n" + body);
+  };
+  CHECK(accepts(R"("9","10")"));
+  CHECK(accepts("\"A\\\"1\", \"A\\\"2\""));
+  for (const char* wrong : {R"("1")", R"("1","1")", R"("1","2","3")", R"("1","")", R"("1","2)"}) {
+    CHECK_FALSE(accepts(wrong));
+  }
+  CHECK(is_done(redis(), "*2\r\n$1\r\n1\r\n$1\r\n2\r\n"));
+  CHECK_FALSE(is_done(redis(), "*2\r\n$1\r\n2\r\n$1\r\n1\r\n"));
+  CHECK_FALSE(is_done(redis(), "*1\r\n$1\r\n1\r\n"));
+}
+
 }  // namespace
 }  // namespace ticketd::load

@@ -173,5 +173,17 @@ TEST_CASE(
   CHECK(opening(work, "h:1").size() == 2);
 }
 
+TEST_CASE("UUIDs of version 7 begin with the time, and ascend even if the clock goes back") {
+  const std::chrono::system_clock::time_point start(std::chrono::milliseconds(0x017f22e279b0));
+  UuidWriter writer(1);
+  std::string last, uuid(UuidWriter::kBytes, ' ');
+  for (const int micros : {0, 0, 0, 1, -5'000, 1, 500}) {
+    writer.write_ascending(start + std::chrono::microseconds(micros), uuid.data());
+    CHECK(uuid > last);
+    last = uuid;
+  }
+  CHECK(uuid.starts_with("017f22e2-79b0-7800-8000-0000"));
+}
+
 }  // namespace
 }  // namespace ticketd::load
