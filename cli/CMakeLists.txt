@@ -30,7 +30,7 @@ ticketd_library(cli COLD
           series/doubts.cpp series/execution.cpp series/plan.cpp series/survey.cpp series/json_report.cpp
           series/line_sender.cpp series/list_cells.cpp series/list_columns.cpp series/list_text.cpp
           series/commands_continue.cpp series/list_advice.cpp series/list_dates.cpp series/list_layout.cpp
-          series/list_rows.cpp
+          series/list_rows.cpp series/commands_take.cpp series/take_file.cpp
           series/packed_list.cpp series/register_file.cpp series/series_client.cpp
   LINKS cli_options copy load server status net tls store raft services ticket lock series base spdlog::spdlog)
 

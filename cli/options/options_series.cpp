@@ -17,7 +17,8 @@ bool is_list_option(Option option) {
 struct ActionRow {
   SeriesAction action;
   std::string_view word;
-  /// The number of arguments after the word. --all counts as a NAME, and --number as a REFERENCE.
+  /// The number of arguments after the word. --all counts as a NAME, and --number or --file as a
+  /// REFERENCE.
   std::size_t least, most;
   std::vector<Option> options;
   /// Only for messages.
@@ -27,7 +28,7 @@ struct ActionRow {
 
   bool reads_list() const { return takes_file && action != SeriesAction::kClose; }
   bool takes(Option option) const {
-    return is_list_option(option) ? reads_list() : std::ranges::count(options, option) > 0;
+    return (is_list_option(option) && reads_list()) || std::ranges::count(options, option) > 0;
   }
 };
 
@@ -37,8 +38,10 @@ const std::vector<ActionRow>& action_rows() {
   static const std::vector<ActionRow> kRows{
       {kCreate, "create", 1, 1, {"format", "start", "max", "restart", "dates", "output"},
        "NAME [--format FORMAT] [--start N] [--max N] [--restart WHEN] [--dates ordered]"},
-      {kTake, "take", 2, 2, {"date", "fingerprint", "period", "highest", "output"},
-       "NAME REFERENCE [--date YYYY-MM-DD] [--fingerprint TEXT] [--period LABEL] [--highest TEXT]"},
+      {kTake, "take", 2, 2, {"date", "fingerprint", "period", "highest", "output", "file",
+                             "no_header", "column", "date_order", "separator"},
+       "NAME REFERENCE [--date YYYY-MM-DD] [--fingerprint TEXT] [--period LABEL] [--highest TEXT]"
+       ", or take NAME --file FILE [--no-header | --column ROLE=TITLE...]"},
       {kGet, "get", 1, 2, {"number", "output"}, "NAME [REFERENCE | --number TEXT]"},
       {kVoid, "void", 2, 2, {"fingerprint", "number", "reason", "output"},
        "NAME (REFERENCE [--fingerprint TEXT] | --number TEXT) --reason TEXT"},
@@ -78,6 +81,7 @@ Result<ActionRow> action_in(const Given& given) {
   std::size_t count = given.further.size();
   if (action->takes("all") && given.flag("all")) ++count;
   if (action->takes("number") && given.has("number") && count > 0) ++count;
+  if (action->takes("file") && given.has("file")) ++count;
   if (count < action->least || count > action->most)
     return Error{"wrong number of arguments" + usage};
   for (const OptionRow& row : kOptions) {
@@ -184,6 +188,39 @@ ListOptions list_options(Values& values) {
   return list;
 }
 
+void read_options_of_take(SeriesCommand& command, Values& values) {
+  const Given& given = values.given;
+  if (!given.has("file")) {
+    constexpr Option kOfFiles[] = {"no_header", "column", "date_order", "separator"};
+    for (const Option option : kOfFiles) {
+      if (given.has(option))
+        values.wrong("series take does not take " + spelled(option) + " without --file");
+    }
+    return;
+  }
+  command.file = values.text("file");
+  command.list = list_options(values);
+  command.list.has_no_header = given.flag("no_header");
+  if (given.has("fingerprint"))
+    values.wrong("--fingerprint cannot be combined with --file: add the column fingerprint");
+  if (command.list.has_no_header && given.has("column"))
+    values.wrong("--no-header cannot be combined with --column");
+  if (given.has("separator") && values.is_json())
+    values.wrong("--separator cannot be combined with --output");
+  using enum ColumnRole;
+  for (const ColumnRole role : {kNumber, kState, kReason, kSeries}) {
+    if (command.list.titles.contains(role))
+      values.wrong("--column: the roles for a take are reference, date, fingerprint and period");
+  }
+}
+
+Status check_request(const SeriesCommand& command, const Given& given) {
+  series::Request request = command.request.value_or(series::Numbers{command.name, command.period});
+  // The references of a file are checked when it is read.
+  if (given.has("file")) std::get<series::Take>(request).reference = "any";
+  return series::check(request);
+}
+
 std::optional<series::Request> request_for(const SeriesCommand& command, Values& values) {
   const Given& given = values.given;
   const std::vector<std::string>& words = given.further;
@@ -195,7 +232,8 @@ std::optional<series::Request> request_for(const SeriesCommand& command, Values&
       if (!given.has("format")) values.wrong("series reformat needs --format FORMAT");
       return value_of(values, series::reformatting(name, named_parts(values)));
     case SeriesAction::kTake: {
-      series::Take take{.series = name, .reference = words[1], .period = period};
+      series::Take take{.series = name, .reference = {}, .period = period};
+      if (!given.has("file")) take.reference = words[1];
       if (given.has("date")) take.date = value_of(values, series::Date::parse(values.text("date")));
       take.fingerprint = fingerprint_in(values);
       take.highest = values.text("highest");
@@ -245,8 +283,7 @@ SeriesCommand series_command(Values& values, Target target) {
   if (has_name) {
     command.name = given.further.front();
     command.request = request_for(command, values);
-    const Status valid =
-        series::check(command.request.value_or(series::Numbers{command.name, command.period}));
+    const Status valid = check_request(command, given);
     if (!valid) values.wrong(valid.error().message);
   }
   if (row->takes_file && given.further.size() > (has_name ? 1U : 0U)) {
@@ -254,6 +291,7 @@ SeriesCommand series_command(Values& values, Target target) {
     if (command.file.empty()) values.wrong("FILE is empty: give the name of a file");
   }
   if (row->reads_list()) command.list = list_options(values);
+  if (command.action == SeriesAction::kTake) read_options_of_take(command, values);
   if (command.action == SeriesAction::kContinue) command.last = given.further.back();
   command.ignore_last = std::chrono::seconds(values.number("ignore_last"));
   command.json = values.is_json();
@@ -262,7 +300,7 @@ SeriesCommand series_command(Values& values, Target target) {
   command.nearly_full = given.flag("nearly_full");
   if (command.nearly_full && !given.further.empty()) values.wrong("--nearly-full takes no NAME");
   const char separator = values.choice("separator") == 0 ? ',' : ';';
-  if (given.flag("csv")) command.csv_separator = separator;
+  if (given.flag("csv") || (given.has("file") && !command.json)) command.csv_separator = separator;
   if (given.has("separator") && !command.csv_separator) values.wrong("--separator needs --csv");
   if (command.csv_separator && command.json) values.wrong("--csv cannot be combined with --output");
   if (given.flag("all") && given.has("period"))

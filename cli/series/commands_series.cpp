@@ -202,6 +202,7 @@ int run_series(const SeriesCommand& command, RpcClient& rpc) {
     case kPause:
       return change_series(command, client, series::line_for);
     case kTake:
+      return command.file.empty() ? take_or_void(command, client) : take_from_file(command, client);
     case kVoid:
       return take_or_void(command, client);
     case kGet:

@@ -27,6 +27,9 @@ int close_series(const SeriesCommand& command, SeriesClient& client);
 int continue_series(const SeriesCommand& command, SeriesClient& client);
 int delete_series(const SeriesCommand& command, SeriesClient& client);
 
+// Defined in commands_take.cpp.
+int take_from_file(const SeriesCommand& command, SeriesClient& client);
+
 // Defined in commands_resume.cpp.
 int import_or_resume(const SeriesCommand& command, SeriesClient& client);
 /// Returns the text about series that `recover` and `restore` print before they ask.

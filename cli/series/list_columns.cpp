@@ -73,6 +73,32 @@ std::optional<ListColumns> ListColumns::of_header(std::string_view line,
   return std::nullopt;
 }
 
+std::optional<ListColumns> ListColumns::of_takes_header(std::string_view line,
+                                                        const ListOptions& options) {
+  for (const std::string_view separator : kListSeparators) {
+    if (separator == " ") continue;
+    std::optional<ListColumns> columns = with_titles(line, separator);
+    if (!columns || !columns->assign_roles_of_takes(options)) continue;
+    columns->has_borders_ = columns->has_borders(line);
+    return columns;
+  }
+  return std::nullopt;
+}
+
+bool ListColumns::assign_roles_of_takes(const ListOptions& options) {
+  using enum ColumnRole;
+  for (const auto& [role, title] : options.titles) {
+    positions_.at(static_cast<std::size_t>(role)) = find(title);
+    if (!has(role)) return false;
+  }
+  for (const ColumnRole role : {kReference, kDate, kFingerprint, kPeriod}) {
+    const std::optional<std::size_t> found = find(name_of(role));
+    if (!has(role) && std::ranges::count(positions_, found) == 0)
+      positions_.at(static_cast<std::size_t>(role)) = found;
+  }
+  return has(kReference);
+}
+
 std::optional<std::size_t> ListColumns::find(std::string_view title) const {
   for (std::size_t i = 0; i < titles_.size(); ++i) {
     if (equals_ignoring_case(titles_[i], title)) return i;
@@ -113,7 +139,7 @@ bool ListColumns::uses_all() const {
 }
 
 std::vector<std::string> ListColumns::description() const {
-  if (!has(ColumnRole::kNumber)) return {};
+  if (!has(ColumnRole::kNumber) && !has(ColumnRole::kReference)) return {};
   if (titles_.empty()) return {"columns used: the first as reference, the second as number"};
   std::string used, ignored;
   for (std::size_t i = 0; i < positions_.size(); ++i) {

@@ -44,6 +44,10 @@ class ListColumns {
   /// Returns nullopt unless the line has all titles of the options. Without any, it must have
   /// `number`, and either `reference` or only default titles.
   static std::optional<ListColumns> of_header(std::string_view line, const ListOptions& options);
+  /// Like of_header(), for a file of takes, which needs only a reference. Roles that the options do
+  /// not name keep their default titles.
+  static std::optional<ListColumns> of_takes_header(std::string_view line,
+                                                    const ListOptions& options);
 
   /// Removes the next line from `text`. A quoted cell may continue it on further lines.
   std::string_view take_record(std::string_view& text) const;
@@ -84,6 +88,7 @@ class ListColumns {
   std::optional<std::size_t> find(std::string_view title) const;
   /// Returns false if the titles are not a header.
   bool assign_roles(const ListOptions& options);
+  bool assign_roles_of_takes(const ListOptions& options);
   bool has_borders(std::string_view line) const;
 
   std::string_view separator_;

@@ -38,13 +38,25 @@ Result<series::Outcome> SeriesClient::ask(series::Request request) {
 }
 
 Result<series::Outcome> SeriesClient::ask_for_verdict(series::Request request) {
+  const bool is_batch = series::is_one_of<series::TakeMany>(request);
+  // A frozen leader uses up the timeout. That must not end a long run, so a batch gets it twice.
+  bool may_renew = is_batch;
   auto [outcome, was_unanswered, is_final] =
-      repeat<series::Outcome>(rpc_, describe(request).effect, [&] { return attempt(request); });
+      repeat<series::Outcome>(rpc_, describe(request).effect, [&] {
+        series::Answer answer = attempt(request);
+        if (std::holds_alternative<services::Unknown>(answer) && std::exchange(may_renew, false))
+          rpc_.renew();
+        return answer;
+      });
   if (outcome && !has_promised_parts(request, *outcome)) return Error{services::kUndecodableReply};
-  // If the reference has a document, an earlier attempt cannot change the answer.
-  const bool is_decided = outcome && (!outcome->is_refused() || !outcome->documents.empty());
+  // If the reference has a document, an earlier attempt cannot change the answer. But a batch may
+  // have got its numbers before one of them was voided.
+  const bool is_decided =
+      outcome && (!outcome->is_refused() || (!outcome->documents.empty() && !is_batch));
   if (is_decided || !was_unanswered || !is_change(request)) return std::move(outcome);
-  const std::string& why = outcome ? outcome->message : outcome.error().message;
+  std::string why = outcome ? outcome->message : outcome.error().message;
+  // The refusal of a batch says that nothing was taken, which may be wrong here.
+  if (outcome && is_batch) why = "a reply was lost, and the repeated batch was refused";
   return Error{"outcome unknown: " + why + ". " + advice_for(request)};
 }
 

@@ -137,6 +137,8 @@ bool is_plain_cell(std::string_view text) {
   return is_time || !looks_like_a_value(text);
 }
 
+}  // namespace
+
 std::string csv_row(std::initializer_list<std::string_view> cells, char separator) {
   constexpr std::size_t kUsualRowBytes = 200;
   std::string row;
@@ -148,8 +150,6 @@ std::string csv_row(std::initializer_list<std::string_view> cells, char separato
   row.pop_back();
   return row;
 }
-
-}  // namespace
 
 std::string explanation(const Document& document) {
   if (document.state == State::kVoid) return document.reason;

@@ -2,6 +2,7 @@
 // change a byte of it.
 #pragma once
 
+#include <initializer_list>
 #include <span>
 #include <string>
 #include <string_view>
@@ -9,6 +10,9 @@
 #include "services/series/register.h"
 
 namespace ticketd::series {
+
+/// Returns a line without its end, with the marks and quotes of the register.
+std::string csv_row(std::initializer_list<std::string_view> cells, char separator);
 
 /// Returns what an auditor must know about the number. May be empty. It is part of the CSV.
 std::string explanation(const Document& document);

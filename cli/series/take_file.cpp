@@ -1,0 +1,319 @@
+#include "cli/series/take_file.h"
+
+#include <algorithm>
+#include <iterator>
+#include <numeric>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "base/text/ascii.h"
+#include "cli/options/values.h"
+#include "cli/series/list_cells.h"
+#include "cli/series/list_layout.h"
+#include "cli/series/list_notes.h"
+#include "services/series/checks.h"
+
+namespace ticketd::cli {
+namespace {
+
+constexpr const char* kSayIfHeader =
+    "If every line is a reference, add --no-header. If the file has a header, add --column "
+    "reference=TITLE";
+
+bool has_space(std::string_view text) { return text.find(' ') != std::string_view::npos; }
+
+bool looks_like_uuid(std::string_view text) {
+  return text.size() == 36 && std::ranges::count(text, '-') == 4 &&
+         text.find_first_not_of("0123456789abcdefABCDEF-") == std::string_view::npos;
+}
+
+/// Replaces each run of digits with one zero.
+std::string shape_of(std::string_view text) {
+  std::string shape;
+  for (const char each : text) {
+    const bool is_numeral = each >= '0' && each <= '9';
+    if (!is_numeral || !shape.ends_with('0')) shape += is_numeral ? '0' : each;
+  }
+  return shape;
+}
+
+/// Returns true if both are ids of one kind: long ones of the same length, or equal but for their
+/// numbers. Data frames give a column the title 0.
+bool are_alike(std::string_view first, std::string_view other) {
+  constexpr std::size_t kRandomIdBytesMin = 20;
+  if (!has_digit(first) || first == "0" || has_space(first) || has_space(other)) return false;
+  return (first.size() >= kRandomIdBytesMin && first.size() == other.size()) ||
+         shape_of(first) == shape_of(other);
+}
+
+/// Reads the text once. If it then knows a better_order(), the dates are wrong, and another reader
+/// must begin with that order.
+class TakeReader {
+ public:
+  TakeReader(const ListOptions& options, const series::Take& defaults,
+             std::optional<DateOrder> order)
+      : options_(options), defaults_(defaults), order_(order), dates_(order) {}
+
+  Result<TakeFile> read(std::string_view text) {
+    if (Status found = find_header(text); !found) return found.error();
+    const bool ends_with_newline = text.ends_with('\n');
+    while (!text.empty()) {
+      // Files that were joined with `cat` have a byte order mark in the middle.
+      if (text.starts_with("\ufeff")) text.remove_prefix(3);
+      const std::string_view record = columns_.take_record(text);
+      ++notes_.line_number;
+      if (Status used = read_record(record, text.empty() && !ends_with_newline); !used)
+        notes_.errors.add(notes_.at_line(used.error().message));
+      notes_.line_number += static_cast<std::size_t>(std::ranges::count(record, '\n'));
+    }
+    if (Status complete = finish(); !complete) return complete.error();
+    return std::move(file_);
+  }
+
+  std::optional<DateOrder> better_order() const {
+    if (order_ || open_dates_.empty()) return std::nullopt;
+    return dates_.orders().front();
+  }
+
+ private:
+  Status find_header(std::string_view text) {
+    for (std::size_t number = 1; number <= kLayoutLines && !options_.has_no_header; ++number) {
+      const std::string_view line = take_line(text);
+      const std::optional<ListColumns> named = ListColumns::of_takes_header(line, options_);
+      if (!named) continue;
+      columns_ = *named;
+      header_ = line;
+      header_line_ = number;
+      if (columns_.uses_all()) return {};
+      file_.notes = columns_.description();
+      if (!options_.titles.empty()) return {};
+      // Such a column may have the dates, or say that a document must not get a number.
+      return Error{"the header has titles other than reference, date, fingerprint and period (" +
+                   file_.notes.back() +
+                   "). Name them with --column ROLE=TITLE, or ignore them with --column "
+                   "reference=reference"};
+    }
+    if (options_.titles.empty()) return {};
+    return Error{"no line has the title " + in_quotes(reference_title()) +
+                 " and all other titles that --column names, each once"};
+  }
+
+  Status read_record(std::string_view record, bool may_be_cut) {
+    if (without_padding(record).empty() || record == header_ || is_decoration(record)) return {};
+    const Result<std::vector<Cell>> cells = columns_.split(record);
+    if (!cells) return cells.error();
+    if (std::ranges::all_of(*cells, &Cell::is_blank)) return {};
+    if (notes_.line_number < header_line_)
+      return Error{"this line is above the header: delete it, or move it down"};
+    const std::optional<ListRow> row = columns_.pick(*cells);
+    if (!row || (columns_.size() == 1 && may_be_several_cells(cells->front())))
+      return wrong_columns(record);
+    if (const char* other = other_meaning(record, *cells, *row)) {
+      return Error{in_quotes(record) + " may be " + other +
+                   ": delete the line, or write its first character as \\xHH"};
+    }
+    if (swallows_rows(record)) {
+      return Error{"a quoted cell continues on lines that look like rows: check its quotes"};
+    }
+    if (may_be_cut && !cells->back().is_quoted && !looks_like_uuid(cells->back().text)) {
+      return Error{
+          "the last line does not end with a newline, so it may be truncated. If it is complete, "
+          "add the newline"};
+    }
+    return read_row(*row);
+  }
+
+  /// The first reference shows whether references have spaces.
+  bool may_be_several_cells(const Cell& cell) const {
+    const bool allows_spaces = options_.has_no_header || first_.empty() || has_space(first_);
+    const std::string_view text = content_of(cell);
+    const auto splits = [&](std::string_view separator) {
+      return text.find(separator) != std::string_view::npos && (separator != " " || !allows_spaces);
+    };
+    return !cell.is_quoted && std::ranges::any_of(kListSeparators, splits);
+  }
+
+  Error wrong_columns(std::string_view record) const {
+    if (columns_.size() == 1) {
+      return Error{in_quotes(record) +
+                   " may have several columns: a table needs the title reference, or --column "
+                   "reference=TITLE. If this is one reference, put it in double quotes"};
+    }
+    return Error{in_quotes(record) + " does not have the header's " +
+                 std::to_string(columns_.size()) +
+                 " columns: write even empty cells, and quote cells that contain the separator"};
+  }
+
+  /// Returns what else than a document the line may be, or null.
+  const char* other_meaning(std::string_view record, const std::vector<Cell>& cells,
+                            const ListRow& row) const {
+    if (is_comment(record)) return "a comment";
+    const std::string_view reference = content_of(row.reference);
+    const bool has_date = row.date && has_digit(row.date->text);
+    if (!has_date && begins_with_sum(cells) &&
+        (is_digits(reference) || begins_with_sum({row.reference})))
+      return "a sum";
+    if (equals_ignoring_case(reference, reference_title()) ||
+        is_among(reference, columns_.titles()))
+      return "a header";
+    return nullptr;
+  }
+
+  /// In an export that does not escape quotes, a quote in a text can swallow the following lines.
+  bool swallows_rows(std::string_view record) const {
+    const std::string_view first = take_line(record);
+    return !record.empty() && columns_.has_all_cells(first) && columns_.has_all_cells(record);
+  }
+
+  Status read_row(const ListRow& row) {
+    const Result<std::string> reference = reference_in(row, false);
+    if (!reference) return reference.error();
+    if (row.reference.is_blank() || is_missing(content_of(row.reference)))
+      return Error{"the reference is missing"};
+    compare_with_first(*reference);
+    Listed details;
+    if (Status valid = read_details(row, columns_, dates_, details); !valid) return valid;
+    const series::Date date = date_in(details);
+    if (row.date && !date.is_set()) return Error{"the date is missing: fill it in, or add --date"};
+    std::string_view period = content_of(row.period);
+    if (period.empty() || is_missing(period)) period = defaults_.period;
+    if (columns_.has(ColumnRole::kPeriod) && period.empty())
+      return Error{"the period is missing: fill it in, or add --period"};
+    if (without_zero_places(period) != period && period != defaults_.period) {
+      return Error{"the period " + in_quotes(period) +
+                   " looks like a number that a spreadsheet has changed. If it is right, give it "
+                   "with --period too"};
+    }
+    return add(*reference, date, details.fingerprint.value_or(""), period);
+  }
+
+  /// A list without a known header may have an unknown one, a title or a footer.
+  void compare_with_first(const std::string& reference) {
+    if (first_.empty()) {
+      first_ = reference;
+    } else if (may_have_unknown_header() && unlike_.empty() && !are_alike(first_, reference)) {
+      unlike_ = notes_.at_line(in_quotes(reference));
+    }
+  }
+
+  series::Date date_in(const Listed& details) {
+    if (!details.readings)
+      return details.date && details.date->is_set() ? *details.date : defaults_.date;
+    open_dates_.insert(*details.readings);
+    return order_ ? details.readings->at(static_cast<std::size_t>(*order_))
+                  : std::ranges::max(*details.readings);
+  }
+
+  Status add(std::string_view reference, series::Date date, std::string_view fingerprint,
+             std::string_view period) {
+    const auto add_to = [&](series::TakeList& batch) {
+      return series::add_take(batch, reference, date, fingerprint, period);
+    };
+    Result<bool> fits = file_.batches.empty() ? Result<bool>(false) : add_to(file_.batches.back());
+    if (fits && !*fits) fits = add_to(file_.batches.emplace_back());
+    if (!fits) return fits.error();
+    file_.lines.push_back(notes_.line_number);
+    return {};
+  }
+
+  Status finish() {
+    if (!notes_.errors.empty()) return Error{notes_.errors.text()};
+    if (file_.lines.empty() && header_line_ == 0)
+      return Error{"the file has no reference: check the command that wrote it"};
+    if (!unlike_.empty()) {
+      return Error{unlike_ + " and " + in_quotes(first_) +
+                   " at the top may not both be references. " + kSayIfHeader};
+    }
+    if (may_have_unknown_header() && file_.lines.size() == 1 && !looks_like_uuid(first_))
+      return Error{in_quotes(first_) + " may be a header. " + kSayIfHeader};
+    if (!order_ && has_ambiguous_dates()) {
+      return Error{
+          "the dates can be read in several orders: add --date-order, or write them as YYYY-MM-DD"};
+    }
+    if (order_ && !open_dates_.empty())
+      file_.notes.push_back("the date " + dates_.example(*order_));
+    return {};
+  }
+
+  /// Stricter than DateColumn, which relies on dates that are spread out. A billing run may have
+  /// only one date, such as 26-03-15.
+  bool has_ambiguous_dates() const {
+    std::set<std::vector<series::Date>> meanings;
+    for (std::size_t order = 0; order < kDateOrderWords.size(); ++order) {
+      std::vector<series::Date> dates;
+      dates.reserve(open_dates_.size());
+      for (const DateReadings& readings : open_dates_) dates.push_back(readings.at(order));
+      if (std::ranges::all_of(dates, &series::Date::is_set)) meanings.insert(std::move(dates));
+    }
+    return meanings.size() > 1;
+  }
+
+  bool may_have_unknown_header() const { return header_line_ == 0 && !options_.has_no_header; }
+  std::string_view reference_title() const {
+    const auto named = options_.titles.find(ColumnRole::kReference);
+    return named == options_.titles.end() ? "reference" : std::string_view(named->second);
+  }
+
+  const ListOptions& options_;
+  const series::Take& defaults_;
+  const std::optional<DateOrder> order_;
+  DateColumn dates_;
+  /// The dates whose meaning depends on the order.
+  std::set<DateReadings> open_dates_;
+  ListColumns columns_ = ListColumns::of_takes_header("reference", {}).value();
+  std::string_view header_;
+  /// 0 without a header.
+  std::size_t header_line_ = 0;
+  /// The first reference, and the first line that does not resemble it.
+  std::string first_, unlike_;
+  ListNotes notes_;
+  TakeFile file_;
+};
+
+/// The series would notice a contradiction only after it has numbered the earlier batches.
+Status check_repetitions(TakeFile& file) {
+  std::vector<series::PackedTake> takes;
+  takes.reserve(file.lines.size());
+  for (const series::TakeList& batch : file.batches)
+    std::ranges::copy(batch.read(), std::back_inserter(takes));
+  std::vector<std::size_t> order(takes.size());
+  std::iota(order.begin(), order.end(), std::size_t{0});
+  std::ranges::sort(order, [&takes](std::size_t left, std::size_t right) {
+    const int compared = takes[left].reference.compare(takes[right].reference);
+    return compared != 0 ? compared < 0 : left < right;
+  });
+  ListNotes notes;
+  for (std::size_t i = 1; i < order.size(); ++i) {
+    const std::size_t earlier = order[i - 1], later = order[i];
+    if (takes[earlier].reference != takes[later].reference) continue;
+    ++notes.repeated;
+    if (takes[earlier] == takes[later]) continue;
+    notes.line_number = file.lines[later];
+    notes.errors.add(
+        notes.at_line("line " + std::to_string(file.lines[earlier]) +
+                      " has the same reference, but another date, fingerprint or period"));
+  }
+  if (notes.repeated > 0) {
+    file.notes.push_back("lines that repeat a reference, and share its number: " +
+                         std::to_string(notes.repeated));
+  }
+  return notes.errors.empty() ? Status() : Error{notes.errors.text()};
+}
+
+}  // namespace
+
+Result<TakeFile> parse_takes(std::string_view saved, const ListOptions& options,
+                             const series::Take& defaults) {
+  const Result<std::string> text = table_text(saved);
+  if (!text) return text.error();
+  TakeReader reader(options, defaults, options.date_order);
+  Result<TakeFile> file = reader.read(*text);
+  if (file && reader.better_order())
+    file = TakeReader(options, defaults, reader.better_order()).read(*text);
+  if (!file) return file;
+  if (Status consistent = check_repetitions(*file); !consistent) return consistent.error();
+  return file;
+}
+
+}  // namespace ticketd::cli

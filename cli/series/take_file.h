@@ -1,0 +1,29 @@
+// The file of `ticketd series take --file`. docs/cli.md describes it.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+#include "cli/options/list_options.h"
+#include "services/series/request.h"
+
+namespace ticketd::cli {
+
+struct TakeFile {
+  /// In the order of the file. Empty if the file has only a header.
+  std::vector<series::TakeList> batches;
+  /// The line number of each take, across all batches.
+  std::vector<std::size_t> lines;
+  /// Messages that say how the file was understood.
+  std::vector<std::string> notes;
+};
+
+/// Lines without a date or a period get those of `defaults`. A take cannot be undone, so this
+/// function fails, and names the lines, wherever it would have to guess.
+Result<TakeFile> parse_takes(std::string_view saved, const ListOptions& options,
+                             const series::Take& defaults);
+
+}  // namespace ticketd::cli

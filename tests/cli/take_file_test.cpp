@@ -1,0 +1,159 @@
+// `ticketd series take --file`: how the file is read, and what is sent.
+#include "cli/series/take_file.h"
+
+#include <doctest/doctest.h>
+
+#include "cli/series/commands_series.h"
+#include "services/call_encoding.h"
+#include "services/series/records.h"
+#include "services/series/series.h"
+#include "tests/cli/captured.h"
+#include "tests/cli/parsed.h"
+#include "tests/cli/scripted_cluster.h"
+
+namespace ticketd::cli {
+namespace {
+
+struct TakesCase {
+  std::string file, expected, options{};
+};
+
+/// Returns "LINE:REFERENCE DATE FINGERPRINT PERIOD;" for each take, or the error.
+std::string takes_in(const TakesCase& each) {
+  const auto command = parsed<SeriesCommand>("series take s --file f " + each.options);
+  const auto file = parse_takes(each.file, command.list, std::get<series::Take>(*command.request));
+  if (!file) return file.error().message;
+  std::string text;
+  std::size_t index = 0;
+  for (const series::TakeList& batch : file->batches) {
+    for (const series::PackedTake& take : batch.read()) {
+      text += std::to_string(file->lines[index++]) + ":" + series::unpacked(take.reference);
+      if (take.date.is_set()) text += " " + take.date.text();
+      if (!take.fingerprint.empty())
+        text += " " + series::single_take(series::TakeMany{"s"}, take).fingerprint;
+      if (!take.period.empty()) text.append(" ").append(take.period);
+      text += ";";
+    }
+  }
+  return text;
+}
+
+TEST_CASE("a file of takes is a list of similar references, or a table with a header") {
+  const std::string uuid = "6f1c2a7e-5b0d-4c3e-9a41-2d8e7f60b1c9";
+  const std::vector<TakesCase> cases{
+      {"a-9\n\na-10\n", "1:a-9;3:a-10;"},
+      {uuid, "1:" + uuid + ";"},
+      {"\ufeffReference\r\nx\r\n\ufeffReference\r\ny\r\n", "2:x;4:y;"},
+      {"reference\n", ""},
+      {"id\n\"a,b\"\nc d\n", "1:id;2:a,b;3:c d;", "--no-header"},
+      {" id \n----\n  7\n(1 row)\n", "3:7;", "--column reference=id"},
+      {"+----+\n| id |\n+----+\n|  7 |\n", "4:7;", "--column reference=id"},
+      {"period;fingerprint;reference\nA;f;x\n;;y\n", "2:x f A;3:y B;", "--period B"},
+      {"reference,date\nx,03/04/2025\ny,03/14/2025\nz,\n",
+       "2:x 2025-03-04;3:y 2025-03-14;4:z 2025-01-01;", "--date 2025-01-01"},
+      {"reference,date\nx,26-03-15\n", "2:x 2026-03-15;", "--date-order ymd"},
+      {"id,to,date\nx,\"a\nb\",1 May 2025\ny,,2025-05-02\n", "2:x 2025-05-01;4:y 2025-05-02;",
+       "--column reference=id"}};
+  for (const TakesCase& each : cases) CHECK(takes_in(each) == each.expected);
+}
+
+TEST_CASE("a file of takes is refused wherever a line could be misread") {
+  const std::vector<TakesCase> cases{
+      {"", "has no reference"},
+      {"id\n1\n2\n", "add --no-header"},
+      {"Column1\na-1\n", "add --no-header"},
+      {"0\n4711\n", "add --no-header"},
+      {"id1\n", "may be a header"},
+      {"a-1\na-2\nend\n", "line 3: 'end'"},
+      {"a-1 2025-03-31\na-2 2025-03-31\n", "add --no-header"},
+      {"reference\nx\n", "may be a header", "--no-header"},
+      {"a-1\nreference\na-2\n", "line 1: this line is above the header"},
+      {"a-1,2025-03-31\n", "several columns", "--no-header"},
+      {"reference\nx\nERROR: no connection\n", "line 3"},
+      {"reference,Datum\nx,1.1.2025\n", "columns ignored: 'Datum'"},
+      {"x\n", "no line has the title 'id'", "--column reference=id"},
+      {"reference,period\nx,A\nperiod,reference\nA,y\n", "may be a header"},
+      {"reference\nx\nTotal\n", "may be a sum"},
+      {"reference,period\n# x,A\n", "may be a comment"},
+      {"reference\n#N/A\n", "reference is missing"},
+      {"reference\n1.2E+17\n", "spreadsheet"},
+      {"reference,period\nx,2026.0\n", "spreadsheet"},
+      {"a-10\na-1", "truncated"},
+      {"id,a,b\nx,,\"\ny,,\"\n", "look like rows", "--column reference=id"},
+      {"reference,date\nx\n", "2 columns"},
+      {"reference,date\nx,\n", "date is missing"},
+      {"reference,period\nx,\n", "period is missing"},
+      {"reference,date\nx,03/04/2025\n", "--date-order"},
+      {"reference,date\nx,26-03-15\n", "--date-order"},
+      {"reference,period\nx,A\ny,A\nx,B\n", "line 4: line 2 has the same reference"}};
+  for (const TakesCase& each : cases) {
+    const std::string message = takes_in(each);
+    CAPTURE(each.file);
+    CAPTURE(message);
+    CHECK(contains(message, each.expected));
+  }
+}
+
+/// Gives the scripted replies to the batches of a file with 10,001 lines.
+class BatchLeader : public ScriptedCluster {
+ public:
+  explicit BatchLeader(std::vector<net::Reply> replies)
+      : ScriptedCluster(kTwo), replies_(std::move(replies)) {}
+
+  static net::Reply reply_with(const series::Outcome& outcome) {
+    return net::ServiceReply{std::get<std::string>(
+        services::encode_answer(series::Answer(outcome), series::kOutcomeCodec))};
+  }
+  static net::Reply numbers(std::uint64_t first, std::uint64_t count, bool is_new) {
+    series::Outcome outcome{.runs = {{"", first, count, {}, 0, is_new}}};
+    outcome.series.emplace_back().name = "s";
+    return reply_with(outcome);
+  }
+
+  Answer take() {
+    const TemporaryDirectory directory;
+    std::ofstream file(directory / "list");
+    for (int line = 1; line <= 10'001; ++line) file << line << '\n';
+    file.close();
+    const auto command = parsed<SeriesCommand>("series take s --peer h:1 --highest 7 --file " +
+                                               (directory / "list"));
+    return captured([&] { return run_series(command, *this); });
+  }
+
+  Result<net::Reply> call_leader(const std::vector<std::string>& /*addresses*/,
+                                 const net::Call& sent) override {
+    const auto request = series::decode_request(std::get<net::ServiceCall>(sent).request);
+    highest.push_back(std::get<series::TakeMany>(request.value()).highest);
+    return replies_.at(highest.size() - 1);
+  }
+
+  std::vector<std::string> highest;
+
+ private:
+  std::vector<net::Reply> replies_;
+};
+
+TEST_CASE("a batch passes its newest number on, once the series has checked the user's") {
+  for (const bool is_new : {true, false}) {
+    BatchLeader leader(
+        {BatchLeader::numbers(8, 10'000, is_new), BatchLeader::numbers(10'008, 1, true)});
+    CHECK(leader.take().out.ends_with("\n10000,10007\n10001,10008\n"));
+    CHECK(leader.highest == std::vector<std::string>{"7", is_new ? "10007" : "7"});
+  }
+}
+
+TEST_CASE("a batch that is refused after a lost reply has an unknown outcome") {
+  series::Outcome voided{series::Verdict::kVoid, "is void"};
+  voided.documents.emplace_back().reference = "1";
+  BatchLeader leader({refusal(services::Reason::kUnknown, ""), BatchLeader::reply_with(voided)});
+  CHECK(contains(leader.take().err, "outcome unknown"));
+}
+
+TEST_CASE("a cluster that is too old for batches gets the advice to upgrade") {
+  const Answer answer = BatchLeader({refusal(services::Reason::kRefused, "")}).take();
+  CHECK(contains(answer.err, std::string(services::kNeedsNewerFormat)));
+  CHECK(answer.out.empty());
+}
+
+}  // namespace
+}  // namespace ticketd::cli
