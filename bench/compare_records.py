@@ -1,4 +1,4 @@
-"""The first table of bench/compare: numbers that each leave a record, in ticketd and PostgreSQL."""
+"""A table of bench/compare: series and idempotency keys, over both protocols."""
 
 import argparse
 import statistics
@@ -6,7 +6,6 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from clusters import CLUSTERS, Cluster
-from postgresql import PostgreSQL
 from records import KEYS, SERIES, Kind, Records, room_for
 from servers import Failed
 from tables import markdown, say
@@ -24,7 +23,6 @@ class Load(NamedTuple):
 
 # One client would need minutes for a cycle. It comes last, because it leaves the nodes busy.
 MANY, PIPELINED, ONE = LOADS = Load(64, cycles=1), Load(64, 16, cycles=2), Load(1)
-POSTGRESQL_LOADS = ONE, Load(2), Load(4), Load(8), MANY
 
 
 class Row(NamedTuple):
@@ -60,46 +58,40 @@ def without_records(cluster: Cluster, load: Load, *limit: Any) -> Any:
     return {**found, "written_bytes": written() / found["operations"]}
 
 
+def is_wanted(given: argparse.Namespace, label: str, lacking: str) -> bool:
+    words = [word for word in given.only.lower().split(",") if word]
+    if given.locks or given.redis_benchmark or (
+            words and not any(word in label.lower() for word in words)):
+        return False
+    if lacking:
+        say(f"skipped: {label} (needs {lacking})")
+    return not lacking
+
+
 class RecordTable:
     """Chooses the rows that --only names, measures them, and formats the results."""
 
     def __init__(self, given: argparse.Namespace) -> None:
         self.given = given
         self.rows = [row for cluster in CLUSTERS.values() for kind in (KEYS, SERIES)
-                     if self._is_wanted(str(row := Row(cluster, kind)), cluster.missing())]
+                     if is_wanted(given, str(row := Row(cluster, kind)), cluster.missing())]
         if given.quick:  # the first and the last row cover both protocols and both kinds
             del self.rows[1:-1]
-        self.has_postgresql = self._is_wanted(PostgreSQL.label, PostgreSQL.missing())
         # The results of all rounds, by the label of the row.
         self.found: dict[str, dict[Load, list[Any]]] = {}
         self.rounds = given.rounds if given.records else 1
         self.troubles: list[str] = []
-        # True if a measurement of ticketd did not finish.
+        # True if a measurement did not finish.
         self.has_failed = False
 
-    def _is_wanted(self, label: str, lacking: str) -> bool:
-        words = [word for word in self.given.only.lower().split(",") if word]
-        if self.given.locks or self.given.redis_benchmark or (
-                words and not any(word in label.lower() for word in words)):
-            return False
-        if lacking:
-            say(f"skipped: {label} (needs {lacking})")
-        return not lacking
-
     def measure(self, directory: Path) -> None:
-        rows: list[Row | str] = list(self.rows)
-        if self.has_postgresql:
-            rows.append(PostgreSQL.label)
         for turn in range(1, self.rounds + 1):
-            for row in rows:
+            for row in self.rows:
                 say(f"round {turn} of {self.rounds}: {row}")
                 try:
-                    if isinstance(row, Row):
-                        self._measure_ticketd(row, directory / "records")
-                    else:
-                        self._measure_postgresql(directory / "postgresql")
+                    self._measure_row(row, directory / "records")
                 except (Failed, OSError) as failure:
-                    self.has_failed |= isinstance(row, Row)
+                    self.has_failed = True
                     self.troubles.append(f"{row}: {failure}")
 
     def _add(self, label: str, load: Load, result: Any) -> None:
@@ -108,7 +100,7 @@ class RecordTable:
         if failed := {reason: count for reason, count in result["failures"].items() if count}:
             self.troubles.append(f"{label}, {load} clients: {failed}")
 
-    def _measure_ticketd(self, row: Row, directory: Path) -> None:
+    def _measure_row(self, row: Row, directory: Path) -> None:
         assert row.kind
         given = self.given
         cycle = given.cycle * row.kind.cycle
@@ -122,13 +114,6 @@ class RecordTable:
                 self._add(str(Row(row.cluster, None)), load, without_records(cluster, load, *timed))
                 self._add(str(row), load, records.measure(*load) if load.cycles
                           else records.take(load.clients, load.pipeline, *timed))
-
-    def _measure_postgresql(self, directory: Path) -> None:
-        with PostgreSQL(directory) as server:
-            server.fill(self.given.filled)
-            server.take(2, self.given.seconds / 2)  # warms up
-            for load in (ONE,) if self.given.quick else POSTGRESQL_LOADS:
-                self._add(server.label, load, server.take(load.clients, self.given.seconds))
 
     def lines(self) -> list[str]:
         """Returns the table, and the notes below it."""
@@ -144,7 +129,4 @@ class RecordTable:
         lines += ["", f"- rounds: {self.rounds}; {self.given.filled:,} records at the start of a "
                   f"row; cycles of {self.given.cycle:,} keys; other loads run for "
                   f"{self.given.seconds:g} s"]
-        if loads := self.found.get(PostgreSQL.label, {}):
-            best = max(loads, key=lambda load: rate(loads[load]))
-            lines.append(f"- PostgreSQL at its best: {cell(loads[best])}, with clients: {best}")
         return lines

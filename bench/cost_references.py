@@ -7,7 +7,7 @@ from typing import Any
 
 import usage
 from cost_damage import cost_of_damage
-from records import DEFERRED, SERIES, Records, room_for
+from records import APPLIED, DEFERRED, SERIES, Records, room_for
 from servers import http, wait_until
 from tables import say, show
 
@@ -26,10 +26,10 @@ def restart_under_load(records: Records) -> tuple[float, float]:
         wait_until(lambda: records.count() > count + CLIENTS, "the load to begin")
         leader = cluster.leader()
         deferred = cluster.metric(leader, DEFERRED)
-        applied = cluster.metric(leader, "ticketd_applied_index")
+        applied = cluster.metric(leader, APPLIED)
         killed_at = time.monotonic()
         cluster.kill_and_restart(leader)
-        wait_until(lambda: cluster.metric(leader, "ticketd_applied_index") >= applied and
+        wait_until(lambda: cluster.metric(leader, APPLIED) >= applied and
                    http(cluster.http[leader], "/series"), "the restarted node to serve")
         return time.monotonic() - killed_at, deferred
 

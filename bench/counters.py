@@ -1,19 +1,11 @@
-"""Processor time, system calls and allocations of a process."""
+"""System calls and allocations of a process."""
 
-import os
 import shutil
 import struct
 import subprocess
 from pathlib import Path
 
-TICK_US = 1_000_000 / os.sysconf("SC_CLK_TCK")
 CALLS_EVENT = "raw_syscalls:sys_enter"
-
-
-def cpu_us(pid):
-    """Processor time of all threads so far. The resolution is a clock tick, some milliseconds."""
-    fields = Path(f"/proc/{pid}/stat").read_text(encoding="utf-8").rsplit(")", 1)[1].split()
-    return (int(fields[11]) + int(fields[12])) * TICK_US
 
 
 def allocations(path):

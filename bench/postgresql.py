@@ -1,5 +1,6 @@
 """A single PostgreSQL that issues numbers without gaps, from a counter row."""
 
+import contextlib
 import os
 import pwd
 import re
@@ -7,25 +8,62 @@ import secrets
 import shutil
 import subprocess
 from pathlib import Path
-from typing import Any
+from typing import Any, Iterator, NamedTuple
 
 from servers import HOST, Failed, Server, free_ports
 
-# The table has only the index that finds a reference, and stores UUIDs in 16 bytes.
-SCHEMA = """
-    CREATE TABLE counters (series int PRIMARY KEY, last bigint NOT NULL);
-    CREATE TABLE refs (series int, reference uuid, number bigint NOT NULL);
-    INSERT INTO counters VALUES (1, {count});
-    INSERT INTO refs SELECT 1, gen_random_uuid(), n FROM generate_series(1, {count}) n;
-    ALTER TABLE refs ADD PRIMARY KEY (series, reference);
-    VACUUM ANALYZE;
-"""
+RANDOM_UUID = "gen_random_uuid()"
+# PostgreSQL 15 has no UUIDv7. This is the statement's time in microseconds, then the row's number.
+ASCENDING_UUID = """encode(
+    (SELECT timestamptz_send(statement_timestamp())) || int8send(n), 'hex')::uuid"""
 # One prepared statement is the whole transaction, so the row is never locked during a round trip.
 # A known reference violates the primary key, which also rolls back the counter.
 TAKE = """
     WITH next AS (UPDATE counters SET last = last + 1 WHERE series = 1 RETURNING last)
-    INSERT INTO refs SELECT 1, gen_random_uuid(), last FROM next RETURNING number;
+    INSERT INTO refs SELECT 1, {uuid}, last FROM next RETURNING number"""
+# Counting the references first makes them before the counter row is locked.
+TAKE_MANY = """
+    WITH given AS (SELECT n, {uuid} AS reference FROM generate_series(1, {count}) n),
+         next AS (UPDATE counters SET last = last + (SELECT count(*) FROM given)
+                  WHERE series = 1 RETURNING last - {count} AS previous)
+    INSERT INTO refs SELECT 1, reference, previous + n FROM next, given RETURNING number"""
+# The table has only the index that finds a reference, and stores UUIDs in 16 bytes.
+#
+# The procedure unlocks the counter row before the flush, so that clients share flushes. Its second
+# transaction must write to the log: the commit of an empty one would not wait for the disk.
+SCHEMA = f"""
+    CREATE TABLE counters (series int PRIMARY KEY, last bigint NOT NULL);
+    CREATE TABLE refs (series int, reference uuid, number bigint NOT NULL);
+    INSERT INTO counters VALUES (1, {{count}});
+    INSERT INTO refs SELECT 1, {{uuid}}, n FROM generate_series(1, {{count}}) n;
+    ALTER TABLE refs ADD PRIMARY KEY (series, reference);
+    VACUUM ANALYZE counters, refs;
+    CREATE OR REPLACE PROCEDURE take(given uuid, INOUT taken bigint) LANGUAGE plpgsql AS $$
+    BEGIN
+        SET LOCAL synchronous_commit = off;
+        {TAKE.format(uuid="given")} INTO taken;
+        COMMIT;
+        PERFORM pg_logical_emit_message(true, '', '');
+    END $$;
 """
+
+
+class Statement(NamedTuple):
+    """A way to take numbers."""
+
+    sql: str
+    # The numbers of clients to try.
+    clients: tuple[int, ...]
+    numbers: int = 1
+
+
+SINGLE = Statement(TAKE.format(uuid=RANDOM_UUID), (1, 2, 4, 64))
+PROCEDURE = Statement(f"CALL take({RANDOM_UUID}, NULL)", (1, 2, 4, 8, 16, 64))
+
+
+def batch_of(count: int, ascending: bool) -> Statement:
+    uuid = ASCENDING_UUID if ascending else RANDOM_UUID
+    return Statement(TAKE_MANY.format(uuid=uuid, count=count), (1, 2, 4), count)
 
 
 def programs() -> Path | None:
@@ -41,7 +79,7 @@ def programs() -> Path | None:
 class PostgreSQL(Server):
     """Flushes each commit, as it does by default. The client is pgbench."""
 
-    label = "PostgreSQL, 1 node, counter row"
+    label = "PostgreSQL, 1 node"
     protocol = "SQL"
     package = "postgresql"
 
@@ -73,7 +111,7 @@ class PostgreSQL(Server):
                   "--pwfile", f"{inside}/password", "--no-locale", "--no-sync", **as_owner)
         self.processes.start("postgres", [
             self.programs / "postgres", "-D", f"{inside}/data", "-h", HOST, "-p", self.port,
-            "-k", "", "-c", "shared_buffers=512MB"], **as_owner)
+            "-k", "", "-c", "shared_buffers=512MB", "-c", "max_wal_size=8GB"], **as_owner)
         self.processes.wait_for_log("postgres", "ready to accept connections")
 
     def bench_options(self) -> list[Any]:
@@ -88,21 +126,30 @@ class PostgreSQL(Server):
             raise Failed(f"{program} failed: {done.stderr.strip()}")
         return str(done.stdout)
 
-    def fill(self, count: int) -> None:
-        """Creates the tables, with `count` references. Call this once, before take()."""
-        self._run("psql", "--no-psqlrc", "--set", "ON_ERROR_STOP=1",
-                  input=SCHEMA.format(count=count))
+    def query(self, sql: str) -> list[str]:
+        """Runs statements on one connection, and returns their rows."""
+        return self._run("psql", "--no-psqlrc", "--quiet", "--tuples-only", "--no-align", "--set",
+                         "ON_ERROR_STOP=1", input=sql).splitlines()
 
-    def take(self, clients: int, seconds: float) -> Any:
+    @contextlib.contextmanager
+    def filled(self, count: int, ascending: bool = False) -> Iterator[None]:
+        """Creates the tables for take(), with `count` references. Drops them after the `with`
+        block, so that no vacuum disturbs the next measurement."""
+        self.query(SCHEMA.format(count=count, uuid=ASCENDING_UUID if ascending else RANDOM_UUID))
+        yield
+        self.query("DROP TABLE counters, refs")
+
+    def take(self, statement: Statement, clients: int, seconds: float) -> Any:
         """Returns the results as in the JSON of `ticketd bench`. pgbench takes only whole seconds,
         so a shorter run has a few transactions instead."""
         limit = ["--time", round(seconds)] if seconds >= 1 else ["--transactions", 2]
         said = self._run("pgbench", "--no-vacuum", "--protocol", "prepared", "--client", clients,
-                         *limit, "--file", "-", "--log", input=TAKE, cwd=self.directory)
+                         *limit, "--file", "-", "--log", input=statement.sql, cwd=self.directory)
         [log] = self.directory.glob("pgbench_log.*")
         latencies_us = sorted(int(line.split()[2]) for line in log.read_text().splitlines())
         log.unlink()
         if not (rate := re.search(r"^tps = ([\d.]+)", said, re.MULTILINE)) or not latencies_us:
             raise Failed(f"pgbench finished no transaction in {seconds:g} s: raise --seconds")
-        return {"operations_per_second": float(rate[1]), "failures": {},
+        return {"operations_per_second": float(rate[1]) * statement.numbers, "failures": {},
+                "clients": clients,
                 "latency_us": {"p99": latencies_us[len(latencies_us) * 99 // 100]}}

@@ -14,6 +14,7 @@ from servers import Failed, wait_until
 CYCLE = 700_000
 # The bytes that a node has yet to merge. Older nodes lack this metric, and defer nothing.
 DEFERRED = "ticketd_deferred_bytes"
+APPLIED = "ticketd_applied_index"
 IDLE_TIMEOUT_S = 120
 # Bytes of --db-size for a record. This leaves room for the log, and for copies of changed pages.
 RECORD_BYTES = 600
@@ -49,11 +50,11 @@ class Records:
         self.cluster, self.kind, self.waits = cluster, kind, waits
         self.cycle = cycle * kind.cycle
 
-    def _highest(self, metric: str) -> float:
+    def highest(self, metric: str) -> float:
         return max(self.cluster.metric(place, metric) for place in range(self.cluster.size))
 
     def count(self) -> int:
-        return int(self._highest(self.kind.metric))
+        return int(self.highest(self.kind.metric))
 
     def take(self, clients: int, pipeline: int, *limit: Any) -> Any:
         """Runs `ticketd bench`, and returns its JSON. Fails if a number got no new record."""
@@ -75,9 +76,13 @@ class Records:
         self.add(count - self.count())
         self.wait_until_idle()
 
+    def _is_idle(self) -> bool:
+        applied = {self.cluster.metric(place, APPLIED) for place in range(self.cluster.size)}
+        return len(applied) == 1 and self.highest(DEFERRED) == 0
+
     def wait_until_idle(self) -> None:
-        wait_until(lambda: self._highest(DEFERRED) == 0 or not self.waits,
-                   "the nodes to merge their records", IDLE_TIMEOUT_S, interval_s=0.2)
+        wait_until(lambda: not self.waits or self._is_idle(), "the nodes to merge their records",
+                   IDLE_TIMEOUT_S, interval_s=0.05)
 
     def measure(self, clients: int, pipeline: int, cycles: int) -> Any:
         """Measures whole cycles on idle nodes, and leaves them idle. Returns the JSON of `ticketd

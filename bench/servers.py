@@ -203,9 +203,9 @@ class Ticketd(Server):
 
     @staticmethod
     @functools.cache
-    def has_option(option: str) -> bool:
+    def has_option(*words: str) -> bool:
         # The option lacks its value, so no node starts.
-        said = subprocess.run([Ticketd.binary, option], capture_output=True, check=False)
+        said = subprocess.run([Ticketd.binary, *words], capture_output=True, check=False)
         return b"unknown option" not in said.stderr
 
     def start(self) -> None:
@@ -236,8 +236,14 @@ class Ticketd(Server):
     def kill_and_restart(self, place: int, *options: str) -> None:
         """Ends a node with SIGKILL, and starts it again with the same data and ports, and with
         these additional options."""
+        self.kill(place)
+        self.restart(place, *options)
+
+    def kill(self, place: int) -> None:
+        self.processes.kill(f"node{place + 1}")
+
+    def restart(self, place: int, *options: str) -> None:
         label = f"node{place + 1}"
-        self.processes.kill(label)
         self.pids[place] = self.processes.start(
             label, [self.binary, *self._options[place], *options]).pid
         self.processes.wait_for_log(label, "serving:")

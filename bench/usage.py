@@ -1,6 +1,7 @@
-"""What processes use, according to the kernel: written bytes, memory and TCP segments."""
+"""What processes use, according to the kernel: processor time, writes, memory and TCP segments."""
 
 import contextlib
+import os
 import re
 import subprocess
 import threading
@@ -8,7 +9,14 @@ from pathlib import Path
 from typing import Iterator
 
 MIB = 1 << 20
+TICK_US = 1_000_000 / os.sysconf("SC_CLK_TCK")
 SAMPLE_S = 0.02
+
+
+def cpu_us(pid: int) -> float:
+    """Processor time of all threads so far. The resolution is a clock tick, some milliseconds."""
+    fields = Path(f"/proc/{pid}/stat").read_text(encoding="utf-8").rsplit(")", 1)[1].split()
+    return (int(fields[11]) + int(fields[12])) * TICK_US
 
 
 def written_bytes(pid: int) -> int:

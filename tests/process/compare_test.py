@@ -1,11 +1,15 @@
 #!/usr/bin/python3
 """The parts of bench/compare and bench/cost that their smoke tests in CI do not reach."""
 
+import importlib
 import subprocess
 import sys
 
-from support.harness import TICKETD, ProcessTest, main
+from support.harness import TICKETD, ProcessTest, absent, main
 from support.node import ROOT
+
+sys.path.append(str(ROOT / "bench"))
+postgresql = importlib.import_module("postgresql")
 
 
 class Compare(ProcessTest):
@@ -41,6 +45,32 @@ class Compare(ProcessTest):
             capture_output=True, text=True, check=False)
         self.assertEqual(0, done.returncode, done.stderr)
         self.assertRegex(done.stdout, r"\| Result \|\n.*\n(\| [^|]+ \| [\d.]+ \|\n){8}$")
+
+    def test_cost_measures_each_goal_of_batches(self):
+        done = subprocess.run(
+            [sys.executable, "-B", ROOT / "bench/cost", "--only", "batches", "--filled", "200",
+             "--cycle", "100", "--seconds", "0.1", "--ticketd", TICKETD,
+             "--directory", self.new_cluster().directory / "cost"],
+            capture_output=True, text=True, check=False)
+        self.assertEqual(0, done.returncode, done.stderr)
+        self.assertRegex(done.stdout, r"\| Goal \|\n.*\n(\| [^|]+ \| [\d–][^|]* \|.*\n){10}\n")
+        self.assertRegex(done.stdout,
+                         r"\n(\| ticketd, \w+, batches .*( \| -?[\d.,]+){8} \|\n){4}")
+
+    def test_postgresql_flushes_before_it_answers_and_leaves_no_gaps(self):
+        if postgresql.PostgreSQL.missing():
+            self.skipTest(absent("postgresql"))
+        with (postgresql.PostgreSQL(self.new_cluster().directory / "postgresql") as server,
+              server.filled(0)):
+            numbers = []
+            for statement in (postgresql.SINGLE, postgresql.batch_of(3, False),
+                              postgresql.batch_of(3, True), *[postgresql.PROCEDURE] * 3):
+                *taken, is_flushed = server.query(
+                    f"SELECT pg_current_wal_insert_lsn() AS start \\gset\n{statement.sql};"
+                    "SELECT pg_current_wal_flush_lsn() > :'start'")
+                self.assertEqual("t", is_flushed, statement.sql)
+                numbers += map(int, taken)
+        self.assertEqual(list(range(1, 11)), numbers)
 
     def test_cost_loads_each_page_of_the_register(self):
         done = subprocess.run(

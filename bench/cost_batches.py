@@ -1,0 +1,227 @@
+"""The table `batches` of bench/cost: billing runs, set against their goals and PostgreSQL.
+
+Nodes without batches get pipelines and single takes instead."""
+
+import argparse
+import contextlib
+import json
+import time
+import uuid
+from http.client import HTTPConnection
+from pathlib import Path
+from typing import Any, Iterator
+
+from batches import (LARGEST_BATCH, PIPELINES, USUAL_BATCH, Load, Series, filled_series,
+                     has_batches, order_name)
+from postgresql import PostgreSQL, batch_of
+from records import APPLIED
+from servers import Failed, wait_until
+from tables import say, show
+
+GOALS = ["ascending", "postgresql", "random", "largest", "beside", "follower", "python", "restart"]
+RATE = "operations_per_second"
+SINGLES_PER_SECOND = 100
+# The references at the first restart, as a multiple of --filled.
+RESTART_FACTOR = 2.7
+POLL_S = 0.005
+
+Rows = list[list[str]]
+
+
+def postgresql_at_its_best(given: argparse.Namespace, directory: Path) -> dict[bool, Any]:
+    """Returns the results of PostgreSQL's batches, by whether the references ascend."""
+    if lacking := PostgreSQL.missing():
+        say(f"skipped: {PostgreSQL.label} (needs {lacking})")
+        return {}
+    say("batches: PostgreSQL")
+    best = {}
+    with PostgreSQL(directory / "postgresql") as server:
+        for ascending in (True, False):
+            statement = batch_of(USUAL_BATCH, ascending)
+            with server.filled(given.filled, ascending):
+                trials = [server.take(statement, clients, given.seconds * 2 / 3)
+                          for clients in statement.clients]
+            best[ascending] = max(trials, key=lambda found: float(found[RATE]))
+    return best
+
+
+def rates(given: argparse.Namespace, series: Series) -> list[Any]:
+    """Returns the results of the usual batches, and then those of the largest."""
+    has_largest = "largest" in given.goals and has_batches()
+    results = []
+    for size in (USUAL_BATCH, LARGEST_BATCH) if has_largest else (USUAL_BATCH,):
+        load = series.bulk(size)
+        label = f"ticketd, {order_name(series.ascending)}, {load}"
+        found = series.run_until_idle(load)
+        say(f"batches: {label}: {found[RATE]:,.0f} per second, {found['cpu_us']:.1f} µs each, "
+            f"{sum(found['failures'].values())} failures")
+        results.append({**found, "label": label})
+    return results
+
+
+@contextlib.contextmanager
+def under_load(series: Series, load: Load) -> Iterator[None]:
+    cluster, leader = series.cluster, series.cluster.leader()
+    count = cluster.metric(leader, series.kind.metric)
+    with cluster.loaded(*series.options(load)) as process:
+        wait_until(lambda: cluster.metric(leader, series.kind.metric) > count, "the load to begin")
+        yield
+        if process.poll() is not None:
+            raise Failed(f"the load of {load} has ended early")
+
+
+def singles_beside(given: argparse.Namespace, series: Series) -> Rows:
+    rows = []
+    for load in dict.fromkeys((series.bulk(), series.bulk(LARGEST_BATCH, clients=1))):
+        say(f"batches: single takes beside {load}")
+        with under_load(series, load):
+            # With fewer connections, a take would also wait for the one before it.
+            found = series.cluster.bench(*series.options(Load(16)), "--rate", SINGLES_PER_SECOND,
+                                         "--warmup", 0, "--time", 2 * given.seconds)
+        rows.append([f"99th percentile of {SINGLES_PER_SECOND} single takes per second, beside "
+                     f"{load}", f"{found['latency_us']['p99'] / 1000:,.0f} ms", "50 ms"])
+    return rows
+
+
+def follower_stall(given: argparse.Namespace, series: Series) -> Rows:
+    """The follower misses --filled numbers: half in pipelines, and half in batches."""
+    say("batches: a follower catches up")
+    cluster, leader = series.cluster, series.cluster.leader()
+    follower = 1 if leader == 2 else 2  # leader() asks the first node
+    cluster.kill(follower)
+    for load in (PIPELINES, series.bulk()):
+        cluster.bench(*series.options(load), "--warmup", 0, *load.limit(given.filled // 2),
+                      strict=False)
+    waits_s = []
+
+    def applied() -> float:
+        asked = time.monotonic()
+        index = cluster.metric(follower, APPLIED)
+        waits_s.append(time.monotonic() - asked)
+        return index
+
+    with under_load(series, series.bulk()):
+        cluster.restart(follower)
+        missed = cluster.metric(leader, APPLIED)
+        wait_until(lambda: applied() >= missed, "the follower to catch up", interval_s=POLL_S)
+    if cluster.metric(follower, 'ticketd_snapshots_total{action="installed"}'):
+        raise Failed("the follower got a snapshot instead of the log")
+    return [["Longest stall of a follower that catches up under load", f"{max(waits_s):.2f} s",
+             "0.1 s"]]
+
+
+def from_python(given: argparse.Namespace, series: Series) -> Rows:
+    """Takes --filled numbers in batches, or single numbers for --seconds."""
+    say("batches: one connection from Python")
+    references = [str(uuid.uuid4()) for _ in range(given.filled)]
+    connection = HTTPConnection(series.cluster.http[series.cluster.leader()], timeout=60)
+
+    def ask(method: str, path: str, body: Any = None) -> bytes:
+        connection.request(method, f"/series/a/{path}", body and json.dumps(body),
+                           {"Content-Type": "application/json"} if body else {})
+        response = connection.getresponse()
+        if response.status >= 300:
+            raise Failed(f"{method} {path} got {response.status}: {response.read().decode()}")
+        return response.read()
+
+    numbers: list[str] = []
+    begun = time.monotonic()
+    with contextlib.closing(connection):
+        while (done := len(numbers)) < len(references):
+            if has_batches():
+                takes = [{"reference": each} for each in references[done:done + LARGEST_BATCH]]
+                numbers += json.loads(ask("POST", "takes", {"takes": takes}))["numbers"]
+            else:
+                numbers.append(ask("PUT", f"refs/{references[done]}").decode())
+                if time.monotonic() - begun > given.seconds:
+                    break
+    seconds = (time.monotonic() - begun) * 1_000_000 / len(numbers)
+    if len(set(numbers)) != len(numbers):
+        raise Failed("two references got the same number")
+    note = "" if len(numbers) == 1_000_000 else f", extrapolated from {len(numbers):,}"
+    return [["One HTTP connection from Python, a million numbers", f"{seconds:,.1f} s{note}",
+             "20 s"]]
+
+
+def after_restart(given: argparse.Namespace, series: Series) -> Rows:
+    say("batches: all nodes restart")
+    cluster = series.cluster
+    # Measure all usual rates first, because a restart slows down the loads after it.
+    usual = {}
+    for load in dict.fromkeys((PIPELINES, series.bulk())):
+        series.fill(2 * given.filled)
+        usual[load] = series.run(load, "--time", given.seconds)[RATE]
+    rows = []
+    for load, before in usual.items():
+        series.fill(round(RESTART_FACTOR * given.filled))
+        count = series.count()
+        for place in range(cluster.size):
+            cluster.kill(place)
+        for place in range(cluster.size):
+            cluster.restart(place)
+        cluster.leader()
+        after = series.run(load, "--time", given.seconds)[RATE]
+        rows.append([f"Share of the rate in the first {given.seconds:g} s after all nodes restart "
+                     f"with {count / 1e6:.1f} million references, {load}",
+                     f"{after / before:.2f} ({after:,.0f} of {before:,.0f})", "0.5"])
+    return rows
+
+
+def rate_goals(ours: dict[bool, list[Any]], theirs: dict[bool, Any]) -> Rows:
+    def ratio(we_ascend: bool, they_ascend: bool, goal: str) -> list[str]:
+        return [f"Rate with {order_name(we_ascend)} UUIDs, times PostgreSQL's batches with "
+                f"{order_name(they_ascend)} ones",
+                f"{ours[we_ascend][0][RATE] / theirs[they_ascend][RATE]:.1f}" if theirs else "–",
+                goal]
+    rows = []
+    if True in ours:
+        rows += [ratio(True, True, "4"), ratio(True, False, "4"),
+                 ["Processor time for a number with an ascending UUID, on all nodes together",
+                  f"{ours[True][0]['cpu_us']:.1f} µs", "7 µs"]]
+    if False in ours:
+        rows.append(ratio(False, False, "2.5"))
+    return rows
+
+
+def show_rates(given: argparse.Namespace, ours: dict[bool, list[Any]],
+               theirs: dict[bool, Any]) -> None:
+    columns = {"clients": "Clients", "references": "References at the start", RATE: "Numbers/s",
+               "rate_under_load": "without the last merge", "cpu_us": "Processor µs",
+               "peak_mib": "Peak MiB", "database_bytes": "Database bytes",
+               "written_bytes": "Written bytes"}
+    results = [found for each in ours.values() for found in each]
+    results += [{**found, "references": given.filled,
+                 "label": f"PostgreSQL, {order_name(ascending)}, batches of {USUAL_BATCH:,}"}
+                for ascending, found in theirs.items()]
+    show(given, "Rates, and costs per number", ["Load", *columns.values()],
+         [[found["label"], *(f"{found[key]:,.{1 if key == 'cpu_us' else 0}f}" if key in found
+                             else "–" for key in columns)] for found in results])
+
+
+def cost_of_batches(given: argparse.Namespace, directory: Path) -> None:
+    goals = set(given.goals)
+    ours: dict[bool, list[Any]] = {}
+    theirs: dict[bool, Any] = {}
+    rows: Rows = []
+    try:
+        # The speed of a machine drifts, so PostgreSQL runs between its two counterparts.
+        if "ascending" in goals:
+            with filled_series(given, given.cluster, directory, ascending=True) as series:
+                ours[True] = rates(given, series)
+        if "postgresql" in goals:
+            theirs = postgresql_at_its_best(given, directory)
+        if goals & {"random", "beside", "follower"}:
+            with filled_series(given, given.cluster, directory) as series:
+                if "random" in goals:
+                    ours[False] = rates(given, series)
+                rows += singles_beside(given, series) if "beside" in goals else []
+                rows += follower_stall(given, series) if "follower" in goals else []
+        if goals & {"python", "restart"}:
+            with filled_series(given, given.cluster, directory) as series:
+                rows += from_python(given, series) if "python" in goals else []
+                rows += after_restart(given, series) if "restart" in goals else []
+    finally:  # a failure does not discard the earlier results
+        show(given, "Batches" if has_batches() else "Pipelines and single takes instead",
+             ["", "Result", "Goal"], rate_goals(ours, theirs) + rows)
+        if ours or theirs:
+            show_rates(given, ours, theirs)
