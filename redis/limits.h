@@ -16,7 +16,7 @@ struct RequestLimits {
   /// Maximum size of a request, including the framing of its arguments. Excludes the newline of an
   /// inline command.
   std::size_t request_bytes = 64 * 1024;
-  /// These replace `arguments` and `request_bytes` for kBatchCommand. They allow for 10,000 takes
+  /// kBatchCommand has higher limits than `arguments` and `request_bytes`, enough for 10,000 takes
   /// with all their keywords.
   std::size_t batch_arguments = 80'004;
   std::size_t batch_bytes = std::size_t{4} << 20;

@@ -43,7 +43,7 @@ using Parsed = std::variant<NeedMore, Arguments, ProtocolError, RefusedBatch>;
 /// once. Skips empty requests (`*0`, `*-1`, an empty line) like Redis.
 class Parser {
  public:
-  /// Called whenever a batch for `series` needs more memory, beyond that of other requests. `bytes`
+  /// Called whenever a batch for `series` grows and needs more memory than a request may. `bytes`
   /// is the total. An error is the complete reply, and ends the parsing with a RefusedBatch.
   using AdmitBatch = std::function<Status(std::string_view series, std::size_t bytes)>;
 

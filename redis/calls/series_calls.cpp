@@ -22,7 +22,7 @@ namespace {
 
 /// Upper bound for a request and its reply, with all texts escaped.
 constexpr std::size_t kSeriesCallBytes = 4 << 10;
-/// The same for each take of a batch.
+/// Upper bound for a take of a batch and its number.
 constexpr std::size_t kBatchTakeBytes = 1 << 10;
 
 Error invalid(const Error& error) {

@@ -73,6 +73,8 @@ TEST_CASE("docs/http-api.md lists every limit with its value") {
   const serve::Limits limits = Options().limits;
   CHECK(limit(text, "request line and headers") == bytes(message.header_bytes));
   CHECK(limit(text, "body") == bytes(message.body_bytes));
+  CHECK(limit(text, "the body of a batch") == bytes(message.batch_bytes));
+  CHECK(limit(text, "all large batches that are arriving") == bytes(serve::Budget().free_bytes));
   CHECK(limit(text, "time to receive a request") == seconds(limits.request_time));
   CHECK(limit(text, "time without a request") == seconds(limits.idle_time));
   CHECK(limit(text, "time in which the client reads nothing of a response") ==
@@ -120,6 +122,7 @@ TEST_CASE("docs/series.md lists every limit with its value") {
   CHECK(limit(text, "a date") == "from " + std::to_string(series::Date::kYearMin) + " on");
   CHECK(limit(text, "a fingerprint") == bytes(series::kFingerprintBytesMax));
   CHECK(limit(text, "a number") == std::to_string(series::kNumberMax));
+  CHECK(limit(text, "takes in a batch") == std::to_string(series::TakeList::kTakesMax));
   CHECK(limit(text, "numbers, periods or series on a page") == std::to_string(series::kPageMax));
 }
 

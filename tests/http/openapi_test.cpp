@@ -123,6 +123,7 @@ void check_series_operation(const Route& route, const Json& operation) {
       {"GET /series/{name}", {"404"}},
       {"DELETE /series/{name}", {"404", "409", "504"}},
       {"PUT /series/{name}/refs/{reference}", {"404", "409", "410", "422", "504", "507"}},
+      {"POST /series/{name}/takes", {"404", "409", "410", "413", "422", "504", "507"}},
       {"GET /series/{name}/refs/{reference}", {"404", "410"}},
       {"PUT /series/{name}/refs/{reference}/void", {"404", "409", "422", "504", "507"}},
       {"GET /series/{name}/numbers", {"404"}},
@@ -137,7 +138,8 @@ void check_series_operation(const Route& route, const Json& operation) {
       {"GET /series", {}}};
   std::set<std::string> expected =
       own.at(std::string(method_name(route.method)) + " " + std::string(route.path));
-  expected.insert({"200", "400", "401", "403", "415", "503"});
+  expected.insert({"200", "400", "401", "403", "503"});
+  if (!route.takes_batch) expected.insert("415");
   CHECK(difference(statuses_of(operation), expected) == "");
 }
 

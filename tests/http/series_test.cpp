@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "http/routes/series_batch.h"
 #include "http/routes/strict_parameters.h"
 #include "services/series/text/register_csv.h"
 #include "services/series/text/views.h"
@@ -49,6 +50,48 @@ TEST_CASE("no parameter is ignored") {
   }
   CHECK(period_in("/", "period=26", false).starts_with("415 "));
   CHECK(period_in("/", R"({"period": )" + std::string(60'000, '[')).starts_with("400 "));
+}
+
+/// Returns the packed takes, or the text of the refusal.
+std::string batch_in(const std::string& body) {
+  series::TakeMany batch;
+  const auto refusal = series_handlers::read_batch(body, batch);
+  return refusal ? refusal->body : std::string(batch.takes.bytes());
+}
+
+TEST_CASE("in a batch, a whole number stands for its digits, and null for a missing field") {
+  CHECK(batch_in(R"({"takes":[{"period":-1,"reference":18446744073709551615,"date":null}]})") ==
+        batch_in(R"({"takes":[{"reference":"18446744073709551615","period":"-1"}]})"));
+}
+
+TEST_CASE("a malformed take of a batch is named") {
+  const std::vector<std::pair<std::string, std::string>> cases{
+      {R"("b")", ": expected a JSON object"},
+      {R"({"reference":null})", ": reference is missing"},
+      {R"({"reference":1.0})", ": reference must be a string or a whole number"},
+      {R"({"reference":")" + std::string(256, 'x') + "\"}", ": the reference must be 1 to 255"},
+      {R"({"dat":null,"reference":"b"})", " ('b'): unknown field 'dat'"},
+      {R"({"reference":"b","date":null,"date":null})", " ('b'): date is given more than once"},
+      {R"({"reference":"b","period":[]})", " ('b'): period must be a string"},
+      {R"({"reference":"b","fingerprint":""})", " ('b'): the fingerprint must be 1 to"}};
+  for (const auto& each : cases) {
+    const std::string text = batch_in(R"({"takes":[{"reference":"a"},)" + each.first + "]}");
+    CHECK_MESSAGE(text.starts_with("nothing was taken, because of take 2" + each.second), text);
+  }
+}
+
+TEST_CASE("the body of a batch is one JSON object with known fields") {
+  CHECK(batch_in("").starts_with("the body is missing"));
+  CHECK(batch_in("[]").starts_with("expected a JSON object"));
+  CHECK(batch_in("{}").starts_with("takes must be an array"));
+  CHECK(batch_in(R"({"takes":{}})").starts_with("takes must be an array"));
+  CHECK(batch_in(R"({"takes":[],"takes":[]})").starts_with("takes is given more than once"));
+  CHECK(batch_in(R"({"takes":[],"date":1})").starts_with("unknown field 'date'"));
+  CHECK(batch_in(R"({"takes":[],"highest":true})").starts_with("highest must be a string"));
+  for (const std::string& body : std::vector<std::string>{
+           "a=b", "{}{}", "[\"\xff\"]", std::string(9'000, '[') + std::string(9'000, ']')}) {
+    CHECK(batch_in(body).starts_with("the body is not valid JSON"));
+  }
 }
 
 TEST_CASE("without a list of names, only the parameters that are read are checked") {

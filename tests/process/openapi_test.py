@@ -196,6 +196,8 @@ class OpenApi(ProcessTest):
 
     def bodies(self, operation):
         content = operation.get("requestBody", {}).get("content", {})
+        if example := content.get("application/json", {}).get("example"):
+            return [json.dumps(example), '{"takes":[{"reference":"first","period":"2026"}]}']
         if "text/plain" in content:
             return ["0", "41", "18446744073709551615", ""]
         if "application/x-www-form-urlencoded" in content:

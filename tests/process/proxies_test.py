@@ -72,6 +72,15 @@ class Proxies(ProcessTest):
                 self.assertEqual({proxy.http_endpoint}, {each.server for each in load.history()},
                                  "a client was redirected past the proxy")
 
+    def test_the_largest_body_of_a_batch_reaches_the_node(self):
+        node = self.cluster.add(1).start()
+        curl("-X", "PUT", node.url + "series/s")
+        body = b'{"takes":[{"reference":"a"}]}'.ljust(4 << 20)
+        for kind in PROXIES:
+            with Connection(self.in_front_of(kind, [node.http] * 3).http_endpoint) as connection:
+                self.assertEqual('{"numbers":["1"]}',
+                                 connection.post("/series/s/takes", body=body).text, kind.title)
+
     def test_a_request_that_got_503_goes_to_another_node_unchanged(self):
         for kind in PROXIES:
             with self.subTest(kind.title):

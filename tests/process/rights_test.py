@@ -27,7 +27,7 @@ ROUTES = {
     "GET /lock/{key}": "lock", "HEAD /lock/{key}": "lock",
     "GET /lock": "lock", "HEAD /lock": "lock",
     "PUT /series/{name}": "take", "DELETE /series/{name}": "delete",
-    "PUT /series/{name}/refs/{reference}": "take",
+    "PUT /series/{name}/refs/{reference}": "take", "POST /series/{name}/takes": "take",
     "PUT /series/{name}/refs/{reference}/void": "take",
     "PUT /series/{name}/numbers/{number}/void": "take",
     "PUT /series/{name}/periods/{period}": "advance", "PUT /series/{name}/format": "advance",
@@ -46,7 +46,7 @@ COMMANDS = {
     "SERIES.CREATE a": "take", "SERIES.TAKE a b": "take", "SERIES.GET a b": "read",
     "SERIES.VOID a b c": "take", "SERIES.GETNUMBER a 1": "read", "SERIES.VOIDNUMBER a 1 c": "take",
     "SERIES.REFORMAT a FORMAT A{number}": "advance", "SERIES.CLOSE a LAST 9": "advance",
-    "SERIES.PAUSE a": "advance", "SERIES.RESUME a": "advance",
+    "SERIES.PAUSE a": "advance", "SERIES.RESUME a": "advance", "SERIES.MTAKE a REF b": "take",
     "SET a b": "lock", "SETNX a b": "lock", "GET a": "lock", "EXISTS a": "lock", "DEL a": "lock",
     "PEXPIRE a 1": "lock", "EXPIRE a 1": "lock", "PTTL a": "lock", "TTL a": "lock",
     "LOCK.NUMBER a b": "lock", "SREM a b": "lock", "EVAL return 1 a": "lock",
@@ -137,7 +137,8 @@ class EveryRequest(ProcessTest):
             query = {"/seq/": "?key=a", "/lock/a": "?owner=ann&number=1"}.get(path, "")
             body = b"7" if method == "PUT" else b""
             if path.startswith("/series"):
-                body = {"void": b"reason=a", "format": b"format=A{number}", "close": b"last=9"}.get(
+                body = {"void": b"reason=a", "format": b"format=A{number}", "close": b"last=9",
+                        "takes": b'{"takes":[{"reference":"a"}]}'}.get(
                     path.rpartition("/")[2], b"last=1" if "/periods" in path else b"")
                 path = path.replace("/of-", "/unknown-") if "/periods" in path else path
             status = connection.request(method, path + query, self.users.bearer(user), body).status

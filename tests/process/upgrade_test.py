@@ -25,6 +25,13 @@ def put(node, path):
     return f"{response.status} {response.text}"
 
 
+def post_batch(node, series):
+    """Takes numbers for order-1 and order-4. Returns the status and the text of the response."""
+    response = curl("-d", '{"takes":[{"reference":"order-1"},{"reference":"order-4"}]}',
+                    f"{node.url}series/{series}/takes")
+    return f"{response.status} {response.text}"
+
+
 class Takes:
     """Takes numbers of the period 26 of "invoices" at each node in turn, and repeats a take until
     it succeeds. The reference of the nth take is n, so it must get the number n."""
@@ -175,6 +182,7 @@ class Cluster(ProcessTest):
                     self.assertLess(longest_s, 1.0)
 
     def assert_old_series(self, node, release):
+        self.assertRegex(post_batch(node, "invoices"), "^503 .*`ticketd upgrade`")
         if release in ("a9af12c", "e35b860"):
             wait_until(lambda: put(node, "early?start=5").startswith("200"), "a declaration")
             self.assertEqual("200 5", put(node, "early/refs/a"))
@@ -191,6 +199,8 @@ class Cluster(ProcessTest):
             self.assertRegex(put(node, "invoices"), "^200 ")
             self.assertEqual(f"200 {node.id}", put(node, f"invoices/refs/order-{node.id}"))
             self.assertEqual("200 1", put(node, "invoices/refs/order-1"))
+        for node in cluster.nodes.values():
+            self.assertEqual('200 {"numbers":["1","4"]}', post_batch(node, "invoices"))
 
     def test_a_new_log_format_is_activated_only_after_all_members_are_upgraded(self):
         cluster, old = self.old_cluster(release="a9af12c")
@@ -318,6 +328,8 @@ class Cluster(ProcessTest):
         digest = self.assert_exit(0, node.ticketd(*close, program=old)).out.split()[-1]
         take = "dated/refs/d?date=2025-01-03&highest=D2025-"
         self.assertRegex(put(node, take + "1"), "^400 .*highest")
+        self.assertRegex(post_batch(node, "dated"), "^404 ")
+        batch = "SERIES.MTAKE dated REF g DATE 2025-01-03".split()
         with Takes(nodes).running() as takes:
             for each in nodes:
                 self.change(each, TICKETD, takes)
@@ -327,6 +339,8 @@ class Cluster(ProcessTest):
                     self.assertEqual("old-log-format", response.headers.get("ticketd-error"), path)
                 self.assertIn("[old-log-format]", redis_cli(
                     each, *"SERIES.TAKE dated d DATE 2025-01-03 HIGHEST D2025-1".split()))
+                self.assertRegex(post_batch(each, "dated"), "^503 .*`ticketd upgrade`")
+                self.assertIn("[old-log-format]", redis_cli(each, *batch))
             self.assertEqual("200 D2022-1", put(node, "dated/refs/e?date=2022-01-01"))
             wait_until(lambda: node.ticketd("upgrade").code == 0, "the upgrade")
             takes.wait_done(20)
@@ -338,6 +352,7 @@ class Cluster(ProcessTest):
                               (take + "2", "^409 .*is behind"), (take + "1", "^200 D2025-2"),
                               ("dated/close?until=2024-12-31", "^200 .*closed until")):
             self.assertRegex(put(node, path), pattern)
+        self.assertEqual('1) "D2025-3"', redis_cli(node, *batch))
         cluster.wait_equal()
         self.assertEqual(["dated"], node.status()["series"]["behind"])
         self.assertIn("2 declared", node.ticketd("status", program=old).out)

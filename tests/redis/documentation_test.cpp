@@ -60,6 +60,10 @@ TEST_CASE("docs/redis-api.md lists every limit with its value") {
   CHECK(limit(text, "an argument") == bytes(options.request.argument_bytes));
   CHECK(limit(text, "a request, including the framing of its arguments") ==
         bytes(options.request.request_bytes));
+  CHECK(limit(text, "`SERIES.MTAKE`, instead") ==
+        std::to_string(options.request.batch_arguments) + " arguments, " +
+            bytes(options.request.batch_bytes));
+  CHECK(limit(text, "all large batches that are arriving") == bytes(options.budget->free_bytes));
   CHECK(limit(text, "a key") == bytes(ticket::kMaxNameBytes));
   CHECK(limit(text, "commands of a transaction") == std::to_string(options.transaction.commands));
   CHECK(limit(text, "arguments of a transaction") ==

@@ -26,8 +26,8 @@ struct Read {
 /// Feeds the input to a parser in pieces: `first` bytes, then `size` bytes at a time. Like a real
 /// connection, it calls take_repeats(), which here may consume up to two repeated requests.
 inline Read parse_all(std::string_view bytes, std::size_t first, std::size_t size,
-                      const RequestLimits& limits = {}) {
-  Parser parser(limits);
+                      const RequestLimits& limits = {}, const Parser::AdmitBatch& admit = {}) {
+  Parser parser(limits, admit);
   Read read;
   std::size_t piece = first;
   while (!bytes.empty()) {
@@ -45,6 +45,9 @@ inline Read parse_all(std::string_view bytes, std::size_t first, std::size_t siz
         read.requests.insert(read.requests.end(), 1 + parser.take_repeats(input, 2), words);
       } else if (const auto* error = std::get_if<ProtocolError>(&parsed)) {
         read.end = "!" + error->message;
+        return read;
+      } else if (std::holds_alternative<RefusedBatch>(parsed)) {
+        read.end = "!refused";
         return read;
       } else {
         ENSURE(input.empty());

@@ -178,5 +178,29 @@ TEST_CASE("random bytes give the same result, however they are split") {
   }));
 }
 
+TEST_CASE("a batch has its own exact limits, in pieces of any size") {
+  const Words largest{"SERIES.MTAKE", "s", "REF", std::string(90, 'a'), "REF", "b"};
+  const RequestLimits limits{.arguments = 3,
+                             .request_bytes = 40,
+                             .batch_arguments = largest.size(),
+                             .batch_bytes = written(largest).size()};
+  const auto admit = [](std::string_view name, std::size_t /*bytes*/) {
+    return name == "s" ? Status() : Status(Error{"no"});
+  };
+  for (std::size_t size = 1; size < 2 * limits.batch_bytes; ++size) {
+    const auto end_of = [&](const Words& second) {
+      const Read read = parse_all(written(largest) + written(second), size, size, limits, admit);
+      CHECK(read.requests.at(0) == largest);
+      return read.end;
+    };
+    CHECK(end_of(largest) == "");
+    CHECK(end_of({"SERIES.MTAKE", "s", "REF", largest[3], "REF", "bb"}) == "!refused");
+    CHECK(end_of({"SERIES.MTAKE", "s", "REF", "a", "REF", "b", "c"}) == "!refused");
+    CHECK(end_of({"SERIES.MTAKE", "other", "REF", "a"}) == "!refused");
+    CHECK(end_of({"MGET", "a", "b", "c"}) == "!invalid multibulk length");
+    CHECK(end_of({"ECHO", largest[3]}) == "!too big request");
+  }
+}
+
 }  // namespace
 }  // namespace ticketd::redis

@@ -26,7 +26,12 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(ServerFixture, "a request that exceeds a size limit gets a protocol error") {
-  CHECK(exchange("*65\r\n") == "-ERR Protocol error: invalid multibulk length\r\n");
+  for (const char* start :
+       {"*65\r\n$4\r\n", "*65\r\n$12\r\nSERIES.CLOSE\r\n$1\r\n", "*2147483648\r\n"}) {
+    CHECK(exchange(start) == "-ERR Protocol error: invalid multibulk length\r\n");
+  }
+  CHECK(exchange("*5\r\n" + bulk("MGET") + repeated(bulk(std::string(16'384, 'x')), 4)) ==
+        "-ERR Protocol error: too big request\r\n");
   CHECK(exchange("*1\r\n$16385\r\n") == "-ERR Protocol error: invalid bulk length\r\n");
   CHECK(exchange(std::string(65'537, 'x')) == "-ERR Protocol error: too big inline request\r\n");
   const std::string echoed(16'384, 'x');
@@ -157,6 +162,29 @@ TEST_CASE_FIXTURE(ServerFixture, "a server that is not ready answers that there 
   CHECK(exchange("PING\r\n") == "-CLUSTERDOWN No Raft leader\r\n");
   server->start(service, operations, transact, series_api);
   CHECK(exchange("PING\r\n") == "+PONG\r\n");
+}
+
+TEST_CASE_FIXTURE(ServerFixture, "large batches share a budget until they have arrived") {
+  constexpr std::size_t kBudgetBytes = 300'000;
+  const Options options;
+  options.budget->free_bytes = kBudgetBytes;
+  series_api.ask = [](const series::Request& /*request*/, const series::Done& done) {
+    done(series::Outcome{services::Verdict::kNoSeries, "asked"});
+  };
+  start(options);
+  const auto batch_of = [](std::size_t takes) {
+    return "*" + std::to_string(2 + 2 * takes) + "\r\n" + bulk("series.mtake") + bulk("s") +
+           repeated(bulk("REF") + bulk("a"), takes);
+  };
+  const std::string large = batch_of(2'000);
+  auto first = connect();
+  first->send(large.substr(0, 100));
+  REQUIRE(until([&] { return options.budget->free_bytes < kBudgetBytes; }));
+  CHECK(exchange(large).starts_with("-TRYAGAIN "));
+  CHECK(exchange(batch_of(100)).starts_with("-NOSERIES asked"));
+  first->send(large.substr(100));
+  REQUIRE(until([&] { return first->received.starts_with("-NOSERIES asked"); }));
+  CHECK(options.budget->free_bytes == kBudgetBytes);
 }
 
 }  // namespace

@@ -116,6 +116,9 @@ class ModelClient:
         if form and path.startswith("/series") and self.random.random() < 0.5:
             headers.append("Content-Type: application/json")
             body = json.dumps(dict(form))
+        elif request.json:
+            body = re.sub(r'"\{(\w+)\}"', lambda name: json.dumps(step.arguments[name[1]]),
+                          request.json)
         elif form:
             headers.append("Content-Type: application/x-www-form-urlencoded")
             body = urlencode(form, errors="surrogateescape")

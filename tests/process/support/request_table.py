@@ -17,6 +17,9 @@ REQUESTS = [
     Http("PUT /series/s", needs=LEADER),
     Http("PUT /series/p?format={period}-{number}", needs=LEADER),
     Http("PUT /series/s/refs/old", needs=LEADER),
+    Http("POST /series/s/takes", body='{"takes":[{"reference":"old"}]}', needs=LEADER),
+    Http("POST /series/s/takes", body='{"takes":[{"reference":"old"},{"reference":"<new>"}]}',
+         needs=LEADER | SPACE | UNPAUSED_SERIES),
     Http("PUT /series/s/refs/voided/void?reason=r", needs=LEADER),
     Http("PUT /series/s/refs/dated?date=2025-01-01&fingerprint=f", needs=LEADER),
     Http("PUT /series/s/refs/dated?date=2025-01-02&fingerprint=f", status=422, needs=LEADER),
@@ -76,6 +79,8 @@ REQUESTS = [
 
     Redis("SERIES.CREATE s", needs=LEADER),
     Redis("SERIES.TAKE s old", needs=LEADER),
+    Redis("SERIES.MTAKE s REF old", needs=LEADER),
+    Redis("SERIES.MTAKE s REF old REF <new>", needs=LEADER | SPACE | UNPAUSED_SERIES),
     Redis("SERIES.VOID s voided r", needs=LEADER),
     Redis("SERIES.TAKE s <new>; SERIES.TAKE s old", needs=LEADER),
     Redis("SERIES.TAKE s old; SERIES.TAKE s <new>", needs=LEADER | SPACE | UNPAUSED_SERIES),

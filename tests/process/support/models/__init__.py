@@ -62,12 +62,14 @@ class Http(Request):
     form: str = ""
     header: str = ""
     body: str = ""
+    json: str = ""  # a body in which "{name}" becomes the argument, or null
 
     def uses(self, argument):
-        return f"{{{argument}}}" in self.template + self.form + self.header + self.body
+        return f"{{{argument}}}" in self.template + self.form + self.header + self.body + self.json
 
     def is_optional(self, argument):
-        return f"{{{argument}}}" in self.template.partition("?")[2] + self.form + self.header
+        query = self.template.partition("?")[2]
+        return f"{{{argument}}}" in query + self.form + self.header + self.json
 
 
 def operation(*, permission, operation_label, requests, weight=1):

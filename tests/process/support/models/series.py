@@ -3,6 +3,7 @@
 # An operation has one argument for each of its fields.
 # pylint: disable=too-many-arguments,too-many-public-methods,too-many-return-statements
 
+import copy
 import hashlib
 import math
 import re
@@ -91,6 +92,8 @@ class Series:
             "dates": Values(valid=(None, None, "any", "ordered"), invalid=("sorted", "")),
             "reference": Values(valid=("a", "A", NEEDS_ESCAPING, longest, *4 * [unused]),
                                 invalid=("..", *invalid_texts)),
+            "reference2": Values(valid=("a", unused, *3 * [f"{unused}b"]), invalid=invalid_texts),
+            "date2": DATES._replace(valid=(*DATES.valid, *9 * [chosen.get("date")])),
             "reason": Values(valid=("late", NEEDS_ESCAPING, longest), invalid=invalid_texts),
             "date": DATES, "until": DATES._replace(valid=tuple(filter(None, DATES.valid))),
             "highest": Values(valid=(*4 * [None], "", *list(series.by_text())[-4:], "?",
@@ -255,6 +258,29 @@ class Series:
             return CONFLICT, {}
         return with_document(DONE, series.issue(user, period, reference=reference, date=date,
                                                 fingerprint=fingerprint))
+
+    @operation(permission="take", operation_label="series_batch", weight=3, requests=[
+        Http("POST /series/{name}/takes", expect="json",
+             json='{"takes": [{"reference": "{reference}", "period": "{label}", "date": "{date}", '
+                  '"fingerprint": "{fingerprint}"}, {"reference": "{reference2}", '
+                  '"period": "{label}", "date": "{date2}"}], "highest": "{highest}"}'),
+        Redis("SERIES.MTAKE {name} [HIGHEST {highest}] REF {reference} [PERIOD {label}] "
+              "[DATE {date}] [FINGERPRINT {fingerprint}] REF {reference2} [DATE {date2}] "
+              "[PERIOD {label}]", expect="texts")])
+    def take_two(self, user, name, reference, label, date, fingerprint, reference2, date2, highest):
+        before = copy.deepcopy(self.all.get(name))
+        outcome, first = self.take(user, name, reference, label, date, fingerprint, highest)
+        if outcome not in (DONE, REPLAYED):
+            return outcome, {}
+        outcome2, second = self.take(user, name, reference2, label, date2, None, highest)
+        if outcome == DONE and reference == reference2 and (date != date2 or fingerprint):
+            outcome2 = INVALID
+        if outcome2 not in (DONE, REPLAYED):
+            self.all[name] = before
+            return outcome2, {}
+        texts = [first["text"], second["text"]]
+        return (DONE if DONE in (outcome, outcome2) else REPLAYED,
+                {"json": {"numbers": texts}, "texts": texts})
 
     @staticmethod
     def void_document(user, series, document, reason):
