@@ -126,7 +126,7 @@ class PeerLink : public ConnectionHandler, public std::enable_shared_from_this<P
   }
 
   void send_call(Call call, Clock::time_point deadline, PendingCalls::Done done);
-  /// Sends the held calls that fit, and fails those that can no longer be sent.
+  /// Sends the held calls that fit. Fails a held call if it has expired, or if the link is down.
   void release_held(Clock::time_point now);
   void not_sent(PendingCalls::Done done);
 

@@ -28,6 +28,21 @@ bool looks_like_uuid(std::string_view text) {
          text.find_first_not_of("0123456789abcdefABCDEF-") == std::string_view::npos;
 }
 
+/// Returns true if the cell cannot have lost its end.
+bool is_whole(const Cell& cell) {
+  return cell.is_quoted || looks_like_uuid(cell.text) || series::Date::parse(cell.text).ok();
+}
+
+/// Returns true for text such as 4,711 and 1.004.711.
+bool has_thousands_separators(std::string_view text) {
+  if (text.size() < 5 || text.size() % 4 == 0) return false;
+  for (; text.size() > 4; text.remove_suffix(4)) {
+    const std::string_view group = text.substr(text.size() - 4);
+    if (group.find_first_of(",.' ") != 0 || !is_digits(group.substr(1))) return false;
+  }
+  return is_digits(text);
+}
+
 /// Replaces each run of digits with one zero.
 std::string shape_of(std::string_view text) {
   std::string shape;
@@ -100,10 +115,11 @@ class TakeReader {
   }
 
   Status read_record(std::string_view record, bool may_be_cut) {
-    if (without_padding(record).empty() || record == header_ || is_decoration(record)) return {};
+    if (without_padding(record).empty()) return skip_counted(notes_.empty);
+    if (record == header_ || is_decoration(record)) return {};
     const Result<std::vector<Cell>> cells = columns_.split(record);
     if (!cells) return cells.error();
-    if (std::ranges::all_of(*cells, &Cell::is_blank)) return {};
+    if (std::ranges::all_of(*cells, &Cell::is_blank)) return skip_counted(notes_.empty);
     if (notes_.line_number < header_line_)
       return Error{"this line is above the header: delete it, or move it down"};
     const std::optional<ListRow> row = columns_.pick(*cells);
@@ -116,7 +132,7 @@ class TakeReader {
     if (swallows_rows(record)) {
       return Error{"a quoted cell continues on lines that look like rows: check its quotes"};
     }
-    if (may_be_cut && !cells->back().is_quoted && !looks_like_uuid(cells->back().text)) {
+    if (may_be_cut && !is_whole(cells->back())) {
       return Error{
           "the last line does not end with a newline, so it may be truncated. If it is complete, "
           "add the newline"};
@@ -171,6 +187,11 @@ class TakeReader {
     if (!reference) return reference.error();
     if (row.reference.is_blank() || is_missing(content_of(row.reference)))
       return Error{"the reference is missing"};
+    if (has_thousands_separators(content_of(row.reference))) {
+      return Error{"the reference " + in_quotes(*reference) +
+                   " looks like a number that a spreadsheet has changed. If it is right, write a "
+                   "separator as \\xHH"};
+    }
     compare_with_first(*reference);
     Listed details;
     if (Status valid = read_details(row, columns_, dates_, details); !valid) return valid;
@@ -231,6 +252,8 @@ class TakeReader {
       return Error{
           "the dates can be read in several orders: add --date-order, or write them as YYYY-MM-DD"};
     }
+    if (notes_.empty > 0)
+      file_.notes.push_back("skipped empty lines: " + std::to_string(notes_.empty));
     if (order_ && !open_dates_.empty())
       file_.notes.push_back("the date " + dates_.example(*order_));
     return {};

@@ -21,8 +21,8 @@ struct TakeFile {
   std::vector<std::string> notes;
 };
 
-/// Lines without a date or a period get those of `defaults`. A take cannot be undone, so this
-/// function fails, and names the lines, wherever it would have to guess.
+/// `defaults` supplies a missing date or period. A take cannot be undone, so this function fails,
+/// and names the lines, wherever it would have to guess.
 Result<TakeFile> parse_takes(std::string_view saved, const ListOptions& options,
                              const series::Take& defaults);
 

@@ -52,7 +52,7 @@ TEST_CASE("a file of takes is a list of similar references, or a table with a he
       {"reference,date\nx,03/04/2025\ny,03/14/2025\nz,\n",
        "2:x 2025-03-04;3:y 2025-03-14;4:z 2025-01-01;", "--date 2025-01-01"},
       {"reference,date\nx,26-03-15\n", "2:x 2026-03-15;", "--date-order ymd"},
-      {"id,to,date\nx,\"a\nb\",1 May 2025\ny,,2025-05-02\n", "2:x 2025-05-01;4:y 2025-05-02;",
+      {"id,to,date\nx,\"a\nb\",1 May 2025\ny,,2025-05-02", "2:x 2025-05-01;4:y 2025-05-02;",
        "--column reference=id"}};
   for (const TakesCase& each : cases) CHECK(takes_in(each) == each.expected);
 }
@@ -76,6 +76,7 @@ TEST_CASE("a file of takes is refused wherever a line could be misread") {
       {"reference\nx\nTotal\n", "may be a sum"},
       {"reference,period\n# x,A\n", "may be a comment"},
       {"reference\n#N/A\n", "reference is missing"},
+      {"reference\n999\n1.000\n", "line 3: the reference '1.000' looks like"},
       {"reference\n1.2E+17\n", "spreadsheet"},
       {"reference,period\nx,2026.0\n", "spreadsheet"},
       {"a-10\na-1", "truncated"},
