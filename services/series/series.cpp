@@ -94,9 +94,9 @@ std::optional<std::size_t> Series::size_in_group(const Request& request) const {
 }
 
 std::size_t Series::bulk_weight(const Request& change) const {
-  constexpr std::size_t kTakeWeight = 32;
   const auto* batch = std::get_if<TakeMany>(&change);
-  return batch == nullptr ? 0 : batch->takes.bytes().size() + kTakeWeight * batch->takes.size();
+  if (batch == nullptr) return 0;
+  return batch->takes.bytes().size() + options_.take_weight * batch->takes.size();
 }
 
 bool Series::adapt_to_log_format(Request& request) const {

@@ -27,6 +27,8 @@ namespace ticketd::series {
 struct Options {
   /// Returns the number of milliseconds since 1970.
   std::function<std::uint64_t()> wall_clock_ms = [] { return std::uint64_t{0}; };
+  /// What each take adds to the weight of its batch in the BulkGate. Only tests change it.
+  std::size_t take_weight = 32;
 };
 
 /// Issues consecutive numbers, each to one reference, and stores them permanently. Clients may ask

@@ -28,6 +28,8 @@ void Cluster::make(Node& node) {
   options.verify_interval = verify_interval;
   options.verify_step_records = verify_step_records;
   options.verify_step_bytes = verify_step_bytes;
+  options.applied_bytes_per_turn = applied_bytes_per_turn;
+  options.unapplied_bytes_max = unapplied_bytes_max;
   options.verify_after = verify_interval;
   options.wall_clock_ms = [this, &node] {
     return node.clock_origin_ms == 0 ? 0 : node.clock_origin_ms + world.now().value / 1'000;
@@ -36,6 +38,7 @@ void Cluster::make(Node& node) {
   service_options.tickets = {key_limits, allow_delete};
   service_options.tree = tree;
   service_options.locks = locks;
+  service_options.series = series_options;
   ReplicaCallbacks callbacks;
   callbacks.voting = [&node] { node.voting = true; };
   callbacks.learning = [&node] { node.learning = true; };

@@ -60,6 +60,7 @@ class Cluster {
   bool allow_delete = false;
   tree::Options tree{};
   lock::Options locks{};
+  series::Options series_options{};
   /// Peer addresses of the initial members that the cluster waits for. If empty, the cluster
   /// accepts requests from the start.
   std::vector<std::string> founders;
@@ -72,6 +73,8 @@ class Cluster {
   raft::Micros verify_interval = 0;
   std::size_t verify_step_records = 256;
   std::size_t verify_step_bytes = 64 << 10;
+  std::size_t applied_bytes_per_turn = ReplicaOptions().applied_bytes_per_turn;
+  std::size_t unapplied_bytes_max = ReplicaOptions().unapplied_bytes_max;
   /// Returns additional services for a node. Called when it starts.
   std::function<std::vector<services::Service*>(std::uint64_t id)> more_services;
 
