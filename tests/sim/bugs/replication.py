@@ -3,6 +3,9 @@
 from .bug import Bug, Edit
 
 BUGS = (
+    Bug("held-save-forgotten", "a follower that has fallen behind in applying never saves again", (
+        Edit("replica/replica.cpp", "if (!context_.has_ended() && next_save_) begin_save();", ""),
+    )),
     Bug("last-index-compared-first", "the longer log wins even if its last term is lower", (
         Edit("raft/log.cpp",
              "return term != last_term() ? term > last_term() : index >= last_;",

@@ -6,11 +6,12 @@ from .options import LOW_SPACE, SERIES_CLIENTS, SHORT
 CHANGES = "services/series/changes/changes.cpp"
 MIGRATION = "services/series/changes/migration.cpp"
 OPEN_SERIES = "services/series/open_series.cpp"
+TAKING = "services/series/changes/taking.cpp"
 
 BUGS = (
     Bug("series-link-forgotten", "a repeated take gets a second number", (
-        Edit("services/series/changes/edits.cpp", "    insert_link(link,",
-             "    if (false) insert_link(link,"),), SERIES_CLIENTS),
+        Edit("services/series/changes/edits.cpp", "    insert_link(link_key(id, take),",
+             "    if (false) insert_link(link_key(id, take),"),), SERIES_CLIENTS),
     Bug("series-early-void-forgotten", "a void of a reference without a number is not recorded", (
         Edit(CHANGES, "    edits_.insert_link(link_key(series.stored.id, request.reference),\n"
              "                       {.reason = request.reason, "
@@ -22,14 +23,14 @@ BUGS = (
         harness=("--nemesis", "cut-clients", "--workload", "series")),
     Bug("series-refusal-uses-a-number",
         "a take that is refused for its other period leaves a hole in that period", (
-        Edit(CHANGES, "    if (state_.find(link))",
-             "    if (auto known = series.find(state_, take.reference);\n"
-             "        known && known->state == State::kIssued && known->period != take.period &&\n"
-             "        !series.numbering.restarts()) {\n"
-             "      const Place next{take.period, edits_.next_number(series, take.period)};\n"
-             "      edits_.set_last(series, next, {}, false);\n"
-             "    }\n"
-             "    if (state_.find(link))"),), SERIES_CLIENTS,
+        Edit(TAKING, "  if (edits.state().find(link))",
+             "  if (auto known = series.find(edits.state(), take.reference);\n"
+             "      known && known->state == State::kIssued && known->period != take.period &&\n"
+             "      !series.numbering.restarts()) {\n"
+             "    const Place next{take.period, edits.next_number(series, take.period)};\n"
+             "    edits.set_last(series, next, {}, false);\n"
+             "  }\n"
+             "  if (edits.state().find(link))"),), SERIES_CLIENTS,
         harness=("--nemesis", "cut-clients", "--workload", "series")),
     Bug("series-escapes-the-pause", "a series that is declared after a recovery is not paused", (
         Edit(CHANGES, "{.id = totals_.next_id++}",
@@ -41,8 +42,28 @@ BUGS = (
              "    }(["),), SERIES_CLIENTS),
     Bug("series-retry-reported-as-refused",
         "a repeated take is refused, although its first attempt may still get a number", (
-        Edit("services/series/series.cpp", "  return outcome.documents.empty();\n",
-             "  return false;\n"),), SERIES_CLIENTS),
+        Edit("services/series/series.cpp", ": outcome.documents.empty();", ": false;"),),
+        SERIES_CLIENTS),
+    Bug("batch-retry-reported-as-refused",
+        "a repeated batch is refused for a void, although its first attempt may have numbers", (
+        Edit("services/series/series.cpp", "? outcome.is_refused() :",
+             "? outcome.is_refused() && outcome.documents.empty() :"),), test="test_series"),
+    Bug("batch-partly-applied", "a refused batch keeps the numbers of its first takes", (
+        Edit(TAKING, "      return refuse_batch(",
+             "      if (i > 0 && outcome.runs[0].is_new) {\n"
+             "        const NumberRun& run = outcome.runs[0];\n"
+             "        issue(edits, series, {run.period, run.first}, {takes.data(), run.count},\n"
+             "              request.user);\n"
+             "      }\n"
+             "      return refuse_batch("),), SERIES_CLIENTS),
+    Bug("batch-numbers-a-reference-twice", "a reference that a batch has twice gets two numbers", (
+        Edit(TAKING, "if (first == index)", "if (takes_[first] == take)"),), SERIES_CLIENTS),
+    Bug("batch-ignores-its-own-dates", "dates may go back within a batch despite dates=ordered", (
+        Edit(TAKING, "end_->latest_date = std::max(end_->latest_date, take.date);", ""),),
+        test="test_series"),
+    Bug("batch-forgotten-at-the-gate", "batches that must wait are never admitted", (
+        Edit("services/bulk_gate.cpp", "> kAdmittedWeightMax) return;",
+             "> kAdmittedWeightMax) return waiting_.clear();"),), SERIES_CLIENTS),
     Bug("repeated-void-needs-space", "a repeated void is refused while space is low", (
         Edit("services/series/series.cpp", "== IfFull::kServedIfRepeated",
              "== IfFull::kServedIfRepeated && !is_one_of<Void>(change)"),), LOW_SPACE),
@@ -58,7 +79,7 @@ BUGS = (
         Edit(OPEN_SERIES, "known.fingerprint == fingerprint", "!fingerprint.empty()"),),
         SERIES_CLIENTS),
     Bug("ordered-dates-ignored", "a later number gets an earlier date despite dates=ordered", (
-        Edit(CHANGES, "take.date < period->contents.latest_date", "false"),), SERIES_CLIENTS),
+        Edit(TAKING, "date < end.latest_date", "false"),), SERIES_CLIENTS),
     Bug("group-checked-by-its-first-take",
         "in log format 6, a dated take reaches the log behind an undated one", (
             Edit("services/leader_service.h", "std::ranges::all_of(requests,\n",
@@ -94,8 +115,8 @@ BUGS = (
     Bug("deleting-resumed-series-lowers-paused-count",
         "deleting a resumed series lowers the count of paused ones", (
             Edit("services/series/changes/changes.cpp",
-                 "if (!issues_numbers(series.stored)) --totals_",
-                 "if (totals_.is_paused || !issues_numbers(series.stored)) --totals_"),),
+                 "if (!series.stored.issues_numbers(totals_)) --totals_",
+                 "if (totals_.is_paused || !series.stored.issues_numbers(totals_)) --totals_"),),
         test="test_series"),
     Bug("second-pause-spares-resumed-series",
         "a recovery during a pause does not pause the series that were resumed", (

@@ -56,10 +56,10 @@ BUGS = (
     Bug("journal-half-given-back-early",
         "half of the journal is reused before its checkpoint has completed", (
         Edit("store/journaled_disk.cpp",
-             "  if (!can_write()) {\n",
+             "  if (!journal_.fits(waiting_save_->save)) {\n",
              "  if (!journal_.fits(waiting_save_->save) && in_flight_) {\n"
              "    journal_.give_back();\n    journal_.turn();\n  }\n"
-             "  if (!can_write()) {\n"),)),
+             "  if (!journal_.fits(waiting_save_->save)) {\n"),)),
     Bug("checkpoint-without-the-save",
         "a checkpoint marks a record as stored that it does not contain", (
         Edit("store/journaled_disk.cpp",
@@ -110,9 +110,12 @@ BUGS = (
         Edit("store/overlay.cpp", "  deferred_ = {};\n", ""),)),
     Bug("change-overtakes-a-deferred-one", "a dense change is written although older ones wait", (
         Edit("store/records/deferred_changes.cpp",
-             "has_kind(static_cast<char>(kind)) || !are_dense(sorted, table);",
-             "(has_kind(static_cast<char>(kind)) && sorted.size() > 1) ||\n"
-             "                        !are_dense(sorted, table);"),)),
+             "has_key_between(part.front().key, part.back().key)",
+             "(has_key_between(part.front().key, part.back().key) && part.size() > 1)"),)),
+    Bug("gap-outlives-a-checkpoint", "records that were written into a gap still count as absent", (
+        Edit("store/overlay.cpp", "for (Gap& gap : gaps_)", "for (Gap gap : gaps_)"),)),
+    Bug("lookup-outlives-a-checkpoint", "records that were read before a checkpoint are cached", (
+        Edit("store/overlay.cpp", " || lookup.version != version_", ""),)),
     Bug("filter-misses-new-keys", "keys that are written during a scan are not in the filter", (
         Edit("store/records/known_keys.cpp",
              "  for (const std::uint64_t hash : std::exchange(added_, {})) filter_.add(hash);\n",
