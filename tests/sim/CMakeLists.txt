@@ -28,10 +28,11 @@ ticketd_library(sim
         CLI11::CLI11 spdlog::spdlog)
 # One model for each service. tests/services uses them too.
 ticketd_library(models
-  SOURCES lock/lock_model.cpp series/number_texts.cpp series/one_series_definitions.cpp
+  SOURCES lock/lock_model.cpp series/number_texts.cpp series/one_series_batches.cpp
+          series/one_series_definitions.cpp
           series/one_series_insertions.cpp series/one_series_model.cpp series/series_model.cpp
           ticket/ticket_model.cpp tree/tree_audit.cpp tree/tree_model.cpp tree/watch_model.cpp
-  LINKS tree)
+  LINKS series tree)
 
 ticketd_executable(ticketd-sim SOURCES main.cpp LINKS sim)
 # The simulator allocates constantly, so it uses jemalloc like ticketd. The sanitizers have their own

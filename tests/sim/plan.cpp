@@ -264,6 +264,12 @@ void draw_disk(const Plan& plan, Knobs& knobs) {
     knobs.verify_step_records = log_uniform(steps, 32, 256);
     knobs.verify_step_bytes = log_uniform(steps, 1'000, 10'000);
   }
+  // Runs that have only tickets keep the defaults, as most regression seeds do.
+  if (plan.workload_clients != PerWorkload<unsigned>{}) {
+    Random applying = stream(plan.seed, "applying");
+    if (applying.chance(1, 3)) knobs.applied_bytes_per_turn = log_uniform(applying, 1, 2'000);
+    if (applying.chance(1, 3)) knobs.unapplied_bytes_max = log_uniform(applying, 1, 5'000);
+  }
   Random power = stream(plan.seed, "power-cuts");
   if (plan.faults.has(Fault::kPowerCuts)) {
     knobs.durability = power.chance(1, 2) ? Durability::kMedium : Durability::kLow;

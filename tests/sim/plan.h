@@ -160,6 +160,9 @@ struct Knobs {
   store::StepSizes steps;
   std::size_t verify_step_records = 256;
   std::size_t verify_step_bytes = 64 << 10;
+  /// See replica::ReplicaOptions.
+  std::size_t applied_bytes_per_turn = 32 << 10;
+  std::size_t unapplied_bytes_max = 4 << 20;
   /// The nodes' option --verify-interval, or 0.
   Micros verify_interval = 0;
   unsigned crash_on_write_permille = 0;

@@ -8,6 +8,7 @@
 #include "services/limits.h"
 #include "tests/services/series/applied.h"
 #include "tests/services/series/largest.h"
+#include "tests/sim/series/one_series_model.h"
 
 namespace ticketd::series {
 namespace {
@@ -64,6 +65,18 @@ Batch every_change_of_version_3() {
   return batch;
 }
 
+/// Has a known reference, one that comes twice, and each way to pack a text.
+Batch entry_with_batches() {
+  const Date date = Date::of(2026, 3, 31);
+  const Take lower{"s", "123e4567-e89b-12d3-a456-426614174000", "26", "bob", date, "9f2c", "26-1"};
+  const Take upper{"s", "123E4567-E89B-12D3-A456-426614174000", "26", "", date, "no hash"};
+  const Take known{"s", "a", "26"};
+  return {7,
+          1'798'000'000,
+          {Declare{"s", {"{period}-{number}"}}, known,
+           sim::batch_of({lower, upper, known, {"s", "b", "27"}, lower})}};
+}
+
 TEST_CASE("an entry of log format 6 and the records that it writes keep their bytes") {
   const std::string entry = encode(every_change());
   CHECK(hash64(entry) == 6'580'312'734'777'114'302U);
@@ -114,6 +127,89 @@ TEST_CASE("an entry of log format 8, its records and its replies keep their byte
       series.machine.accepts("Ds", encode(StoredSeries{.past = {.is_format_unused = true}})));
 }
 
+TEST_CASE("an entry with a batch, its records and its reply keep their bytes") {
+  const std::string entry = encode(entry_with_batches());
+  CHECK(hash64(entry) == 16'906'574'592'354'637'276U);
+  Applied<> series;
+  const Outcome outcome = series.apply_entry(entry).back();
+  CHECK(texts_of(outcome) == std::vector<std::string>{"26-2", "26-3", "26-1", "27-1", "26-2"});
+  CHECK(series.state.position().digest == 15'667'219'536'647'283'290U);
+  CHECK(hash64(encode(outcome)) == 15'813'722'649'645'259'115U);
+}
+
+TEST_CASE("a list of takes is refused unless each text is packed in the one valid way") {
+  const auto is_accepted = [](const PackedTake& take) {
+    TakeMany batch{"s"};
+    REQUIRE((batch.takes.add({"first"}) && batch.takes.add(take)));
+    return decode_batch(encode(Batch{1, 1, {batch}})).ok();
+  };
+  const std::string digits(16, '\x12'), letters(16, '\xab');
+  for (const std::string& bytes : {"\xff" + digits, "\xfe" + letters, std::string("text")}) {
+    CHECK(is_accepted({bytes, {}, bytes}));
+  }
+  // Digits without a letter count as lowercase.
+  for (const std::string& bytes :
+       std::vector<std::string>{"\xfe" + digits, "\xff", "\xfe", "\xc3", largest::kText + "x"}) {
+    CHECK_FALSE(is_accepted({bytes}));
+    CHECK_FALSE(is_accepted({"a", {}, bytes}));
+    CHECK_FALSE(is_accepted({"a", {}, "", bytes}));
+  }
+  CHECK_FALSE(is_accepted({""}));
+  CHECK_FALSE(is_accepted({"123e4567-e89b-12d3-a456-426614174000"}));
+  CHECK_FALSE(is_accepted({"a", {}, "9f2c"}));
+  CHECK_FALSE(is_accepted({"a", {}, std::string(2 + kFingerprintBytesMax / 2, '\xff')}));
+  CHECK_FALSE(is_accepted({"a", Date::of(Date::kYearMax + 1, 1, 1)}));
+  using namespace std::string_view_literals;
+  CHECK(TakeList::decode("\0\1a"sv));
+  // No take, half a take, an unknown field, and each field without need.
+  for (const auto bytes : {""sv, "\0\2a"sv, "\10\1a"sv, "\1\1a\0"sv, "\2\1a\0"sv, "\4\1a\0"sv}) {
+    CHECK_FALSE(TakeList::decode(bytes));
+  }
+}
+
+TEST_CASE("a call is refused if any take of its batch is invalid") {
+  for (const PackedTake& take :
+       std::vector<PackedTake>{{".."}, {"b", Date::of(2026, 2, 30)}, {"b", {}, "", "2\n6"}}) {
+    TakeMany batch{"s"};
+    CHECK_FALSE(check(batch).ok());
+    REQUIRE(batch.takes.add({"a"}));
+    CHECK(decode_request(encode(batch)));
+    REQUIRE(batch.takes.add(take));
+    CHECK_FALSE(decode_request(encode(batch)));
+  }
+}
+
+TEST_CASE("a batch is full at 10,000 takes or 1 MiB, and then still fits into a call") {
+  TakeMany many{"s"}, large{largest::kText, {}, largest::kStamp.user, largest::kText};
+  while (add_take(many.takes, "a").value()) {
+  }
+  CHECK(many.takes.size() == 10'000);
+  CHECK(too_large(many.takes).message.starts_with("a batch may have 10,000 takes"));
+  const std::string bytes(many.takes.bytes());
+  CHECK_FALSE(TakeList::decode(bytes + bytes.substr(0, bytes.size() / 10'000)));
+  for (const std::string& reference : {largest::kText, std::string("a")}) {
+    while (add_take(large.takes, reference).value()) {
+    }
+  }
+  CHECK(TakeList::kBytesMax - large.takes.bytes().size() <= 10);
+  CHECK(too_large(large.takes).message.starts_with("a batch may have 1 MiB"));
+  for (const std::string& call : {encode(many), encode(large)}) {
+    CHECK(call.size() < services::kMaxCallBytes);
+    CHECK(decode_request(call));
+  }
+}
+
+TEST_CASE("the largest outcome and the largest refusal of a batch fit into a reply") {
+  const NumberRun run{largest::kPeriod, kNumberMax, 1, largest::kDocument.date, kReformatsMax};
+  for (const Outcome& outcome :
+       {Outcome{.series = {largest::kSummary}, .runs = std::vector(TakeList::kTakesMax, run)},
+        refuse_batch(largest::kRefusal, TakeList::kTakesMax - 1, largest::kText)}) {
+    const std::string reply = encode(outcome);
+    CHECK(reply.size() < services::kMaxCallBytes);
+    CHECK(decode_outcome(reply) == outcome);
+  }
+}
+
 TEST_CASE(
     "a caller of release 1.0.0 gets the general verdict, and no field that it does not know") {
   const Outcome exact{.verdict = Verdict::kDateClosed,
@@ -135,9 +231,10 @@ TEST_CASE("a verdict of a future release is read as its general one") {
     CHECK(decode_outcome(bytes + varint) == Outcome{Verdict::kConflict, "no"});
 }
 
-TEST_CASE("before log format 8, neither highest nor a closing by date reaches the log") {
+TEST_CASE("before log format 8, no highest, closing by date or batch reaches the log") {
   for (Request request : std::vector<Request>{Take{.series = "s", .reference = "a", .highest = "1"},
-                                              CloseUntil{"s", Date::of(2025, 12, 31)}}) {
+                                              CloseUntil{"s", Date::of(2025, 12, 31)},
+                                              sim::batch_of({Take{"s", "a"}})}) {
     for (const raft::LogFormat format :
          {raft::kSeriesSince, raft::kSeriesDatesSince, raft::kMovingInSince}) {
       CHECK(rewrite_for(format, request) == (format == 8));
@@ -159,9 +256,11 @@ TEST_CASE("an entry of log format 6 is applied by the rules of its time") {
 TEST_CASE("a damaged entry is refused, or applied without a crash") {
   Random random(1);
   std::size_t refused = 0;
-  for (int round = 0; round < 5'000; ++round) {
-    std::string entry =
-        encode(round % 5 < 2 ? every_change_of_version_2() : every_change_of_version_3());
+  const std::string second = encode(every_change_of_version_2()),
+                    third = encode(every_change_of_version_3()),
+                    batches = encode(entry_with_batches());
+  for (int round = 0; round < 7'000; ++round) {
+    std::string entry = round % 7 < 2 ? second : round % 7 < 5 ? third : batches;
     for (int i = 0; i <= round % 3; ++i) {
       entry[random.between(1, entry.size() - 1)] =
           static_cast<char>(random.below(round % 2 ? 8 : 256));
@@ -174,7 +273,7 @@ TEST_CASE("a damaged entry is refused, or applied without a crash") {
       ++refused;
     }
   }
-  CHECK((refused > 500 && refused < 4'500));
+  CHECK((refused > 700 && refused < 6'300));
 }
 
 TEST_CASE("entries with a read or a newer version, and invalid calls, are refused") {

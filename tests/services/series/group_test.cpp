@@ -10,6 +10,7 @@
 
 #include "services/series/series.h"
 #include "tests/services/tree/alone.h"
+#include "tests/sim/series/one_series_model.h"
 
 namespace ticketd::series {
 namespace {
@@ -119,6 +120,16 @@ TEST_CASE_FIXTURE(TwoMembers, "a group that may have taken effect is never refus
   lose_reply(follower.next_sent());
   follower.next_sent().reply(services::Refusal{});
   CHECK(follower.answers == "? ? ");
+}
+
+TEST_CASE_FIXTURE(TwoMembers, "a batch that got its numbers is not refused for a later void") {
+  follower.series.ask(sim::batch_of({{"s", "a"}, {"s", "b"}}), [this](const Answer& answer) {
+    follower.answers = GroupMember::in_short(answer);
+  });
+  lose_reply(follower.next_sent());
+  leader.change(Void{"s", "b", "why"});
+  leader.receive(follower.next_sent());
+  CHECK(follower.answers == "?");
 }
 
 TEST_CASE_FIXTURE(TwoMembers, "a truncated reply to a group counts as lost") {

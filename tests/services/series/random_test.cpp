@@ -7,6 +7,7 @@
 #include <array>
 #include <set>
 
+#include "services/series/series.h"
 #include "tests/seed.h"
 #include "tests/services/series/applied.h"
 #include "tests/sim/series/series_model.h"
@@ -107,6 +108,9 @@ class RandomRequests {
     one_ = model_.all().contains(name_) ? &model_.all().at(name_) : &undeclared_;
     kind_ = name_ == "s" ? main_kind_ : name_ == "t" ? 0 : kWithPeriod;
     if (random_.chance(1, 16)) kind_ = random_.below(kKinds);
+    choose_period();
+  }
+  void choose_period() {
     date_ = any_date(random_);
     period_ = kind_ == kWithPeriod ? one_of(random_, {"26", "27", "27", "2", "x2", "e\u0301"})
                                    : sim::label_of(date_, restart());
@@ -211,12 +215,50 @@ class RandomRequests {
     return drawn;
   }
 
+  /// Most takes have the date and the period of the one before, or few batches would succeed.
+  TakeMany batch(const std::string& user, std::uint64_t number, std::uint8_t version) {
+    std::vector takes{take(user, number, version)};
+    for (std::uint64_t left = random_.below(5); left > 0; --left) {
+      Take next = takes.back();
+      const std::uint64_t share = random_.below(8);
+      if (share == 0) {
+        next = takes[random_.below(takes.size())];
+        if (!usually()) next.fingerprint = fingerprint();
+      } else if (share < 3) {
+        choose_period();
+        next = take(user, number, version);
+      } else {
+        next.reference = reference();
+      }
+      takes.push_back(std::move(next));
+    }
+    const bool has_only_known = !usually();
+    for (Take& each : takes) {
+      if (has_only_known || random_.chance(1, 8)) repeat_any_line(each);
+    }
+    return sim::batch_of(takes);
+  }
+
+  void repeat_any_line(Take& repeated) {
+    std::uint64_t seen = 0;
+    for (const auto& [label, period] : one_->periods) {
+      for (const Document& known : period.lines) {
+        if (known.reference.empty() || random_.below(++seen) > 0) continue;
+        repeated.reference = known.reference;
+        repeated.period = one_->restarts() ? "" : label;
+        repeated.date = known.date;
+        repeated.fingerprint = known.fingerprint;
+      }
+    }
+  }
+
   Request any_change(std::uint8_t version) {
     choose_target();
     const std::string user = one_of(random_, {"", "ann", "bob"});
     const std::uint64_t next = one_->next(period_);
     std::uint64_t number =
         usually() ? next - std::min(next, random_.below(3)) : base_ + random_.below(6);
+    if (random_.chance(1, 6)) return batch(user, number, version);
     const std::uint64_t share = random_.below(108);
     if (share < 10) return declaration();
     if (share < 12) return Delete{name_};
@@ -284,22 +326,39 @@ class RandomRequests {
   std::string period_;
 };
 
+/// Also applies the takes one by one to a copy of the records, which must give the same result.
+Outcome ask_batch(Applied<>& series, const Request& batch) {
+  Applied<> singles;
+  singles.records.records = series.records.records;
+  singles.wall_clock_s = series.wall_clock_s;
+  Outcome outcome = series.ask(batch);
+  REQUIRE(decode_outcome(encode(outcome)) == outcome);
+  REQUIRE(has_promised_parts(batch, outcome));
+  if (outcome.is_refused()) return outcome;
+  std::vector<std::string> texts;
+  for (const Take& take : sim::takes_of(batch)) {
+    texts.push_back(singles.ask(take).documents.at(0).text);
+  }
+  REQUIRE(texts_of(outcome) == texts);
+  REQUIRE(series.records.records == singles.records.records);
+  return outcome;
+}
+
 /// Compares the outcome with the model. If space is low, the leader answers only repetitions, and
 /// without the log, so also checks that it would give the same answer.
 Outcome ask_both(Applied<>& series, sim::SeriesModel& model, const Request& request) {
   CAPTURE(request.index());
-  const bool may_be_repetition = is_one_of<Declare, Take, Void, VoidNumber>(request);
+  const bool may_be_repetition = is_one_of<Declare, Take, TakeMany, Void, VoidNumber>(request);
   const auto early = may_be_repetition ? answer_repetition(series.state, request) : std::nullopt;
-  const Outcome outcome = series.ask(request);
-  Outcome expected =
+  const Outcome outcome =
+      is_one_of<TakeMany>(request) ? ask_batch(series, request) : series.ask(request);
+  const Outcome expected =
       is_change(request)
           ? model.apply({1, series.wall_clock_s, {request}, series.version}, {outcome}).at(0)
           : model.read(request).value();
   CAPTURE(outcome.message);
   REQUIRE(static_cast<int>(outcome.verdict) == static_cast<int>(expected.verdict));
-  expected.message = outcome.message;
-  expected.details = outcome.details;
-  REQUIRE(outcome == expected);
+  REQUIRE(sim::comparable(outcome) == expected);
   if (early || (may_be_repetition && outcome.verdict == Verdict::kRepeated))
     REQUIRE(early == outcome);
   return outcome;
@@ -373,7 +432,7 @@ TEST_CASE("requests have the outcomes of a model, in one entry as in several, an
     }
   }
   CHECK(seen.size() == 28);
-  CHECK(done_kinds.size() == 16);
+  CHECK(done_kinds.size() == 17);
   CHECK(done_sources.size() == 3);
 }
 

@@ -192,6 +192,8 @@ void Process::make_member() {
   options.verify_interval = simulation_.knobs.verify_interval;
   options.verify_step_records = simulation_.knobs.verify_step_records;
   options.verify_step_bytes = simulation_.knobs.verify_step_bytes;
+  options.applied_bytes_per_turn = simulation_.knobs.applied_bytes_per_turn;
+  options.unapplied_bytes_max = simulation_.knobs.unapplied_bytes_max;
   options.verify_after = options.raft.seed % (1 + options.verify_interval);
   replica::ReplicaCallbacks callbacks;
   callbacks.verified = [this] { ++simulation_.statistics.verifications; };

@@ -38,6 +38,7 @@ class OneSeriesModel {
   /// Returns the outcome if earlier requests have decided it.
   std::optional<series::Outcome> decided(const series::Declare& request) const;
   std::optional<series::Outcome> decided(const series::Take& take) const;
+  std::optional<series::Outcome> decided(const series::TakeMany& batch) const;
   std::optional<series::Outcome> decided(const series::Void& request) const;
   std::optional<series::Outcome> decided(const series::VoidNumber& request) const;
   std::optional<series::Outcome> decided(const series::Reformat& request) const;
@@ -53,6 +54,7 @@ class OneSeriesModel {
   series::Outcome change(const series::Reformat& request, const series::Batch& entry,
                          bool drops_format = false);
   series::Outcome change(const series::Take& take, const series::Batch& entry);
+  series::Outcome change(const series::TakeMany& batch, const series::Batch& entry);
   series::Outcome change(const series::Void& request, const series::Batch& entry);
   series::Outcome change(const series::VoidNumber& request, const series::Batch& entry);
   series::Outcome change(const series::Continue& request, const series::Batch& entry,
@@ -146,6 +148,11 @@ class OneSeriesModel {
   std::optional<series::Stamp> closed_;
   bool is_paused_by_operator_ = false;
 };
+
+/// Returns a batch with the series, the user and `highest` of the first take.
+series::TakeMany batch_of(const std::vector<series::Take>& takes);
+/// Returns the takes of a batch, the take itself, or nothing for another kind of request.
+std::vector<series::Take> takes_of(const series::Request& request);
 
 /// Returns true if a stored value is set, and the other one is not the same.
 template <class T>

@@ -13,8 +13,8 @@ namespace {
 
 /// Returns true if a member may send the request again after a lost reply.
 bool is_repeatable(const series::Request& request) {
-  return series::is_one_of<series::Take, series::Void, series::VoidNumber, series::Insert,
-                           series::Close, series::CloseUntil>(request);
+  return series::is_one_of<series::Take, series::TakeMany, series::Void, series::VoidNumber,
+                           series::Insert, series::Close, series::CloseUntil>(request);
 }
 
 }  // namespace
@@ -44,6 +44,7 @@ void SeriesAudit::committed(raft::Index index, const series::Batch& batch,
       fail("entry ", index, " has ", text_of(request), " that was refused, or not sent that often");
     }
     check_promises(request, outcomes[i]);
+    if (!outcomes[i].runs.empty()) check_batch(takes_of(request), comparable(outcomes[i]));
     if (comparable(outcomes[i]) != expected[i]) {
       fail("entry ", index, " gives ", text_of(request), " ", text_of(outcomes[i]), ", expected ",
            text_of(expected[i]));
@@ -84,6 +85,25 @@ void SeriesAudit::check_promises(const series::Request& request, const series::O
   }
 }
 
+void SeriesAudit::check_batch(const std::vector<series::Take>& takes,
+                              const series::Outcome& outcome) {
+  require(outcome.runs.size() == takes.size(), "a batch is answered only in part");
+  std::map<std::string, std::uint64_t> next_of_period;
+  for (std::size_t i = 0; i < takes.size(); ++i) {
+    const series::NumberRun& run = outcome.runs[i];
+    if (!run.is_new) continue;
+    std::uint64_t& next = next_of_period.try_emplace(run.period, run.first).first->second;
+    require(run.first == next++, "the new numbers of a batch are not consecutive");
+    const series::Document line{.reference = takes[i].reference,
+                                .period = run.period,
+                                .number = run.first,
+                                .text = outcome.documents[i].text,
+                                .date = takes[i].date,
+                                .fingerprint = takes[i].fingerprint};
+    check_promises(takes[i], {.documents = {line}});
+  }
+}
+
 void SeriesAudit::answered(std::uint64_t id, const series::Answer& answer,
                            raft::LogFormat newest_format) {
   const Open open = std::move(open_.extract(id).mapped());
@@ -92,14 +112,16 @@ void SeriesAudit::answered(std::uint64_t id, const series::Answer& answer,
   if (outcome == nullptr) return;
   const auto as_known = [newest_format](series::Outcome each) {
     if (newest_format < raft::kNamedRefusalsSince) each.verdict = general(each.verdict);
-    return comparable(std::move(each));
+    return each;
   };
-  if (std::ranges::find(open.possible, as_known(*outcome), as_known) == open.possible.end()) {
+  if (std::ranges::find(open.possible, as_known(comparable(*outcome)), as_known) ==
+      open.possible.end()) {
     fail(text_of(open.request), " is answered with ", text_of(*outcome), ", but the log has ",
          open.possible.empty() ? "no such request" : text_of(open.possible.back()));
   }
-  const auto* take = std::get_if<series::Take>(&open.request);
-  if (take != nullptr && !outcome->is_refused()) told_.emplace(take->series, take->reference);
+  if (outcome->is_refused()) return;
+  for (const series::Take& take : takes_of(open.request))
+    told_.emplace(take.series, take.reference);
 }
 
 void SeriesAudit::add_read(Open& open) const {
@@ -107,14 +129,16 @@ void SeriesAudit::add_read(Open& open) const {
 }
 
 /// A refusal promises that nothing was done, so no other copy of the change may be in the log, now
-/// or later. If the outcome has a document, other copies cannot change anything.
+/// or later. If the outcome has a document, other copies cannot change anything. That is not true
+/// of a refused batch, whose other references an earlier copy may have numbered.
 void SeriesAudit::settle_copies(const Open& change, const series::Answer& answer) {
   Copies& copies = copies_.at(change.bytes);
   const auto* outcome = std::get_if<series::Outcome>(&answer);
   if (std::holds_alternative<services::Refusal>(answer)) {
     copies.allowed = is_repeatable(change.request) ? 0 : copies.allowed - 1;
-  } else if (outcome != nullptr && outcome->documents.empty() && is_repeatable(change.request)) {
-    copies.allowed = 1;
+  } else if (outcome != nullptr && is_repeatable(change.request)) {
+    const bool is_batch = series::is_one_of<series::TakeMany>(change.request);
+    if (is_batch ? outcome->is_refused() : outcome->documents.empty()) copies.allowed = 1;
   }
   if (copies.logged > copies.allowed) {
     fail(text_of(change.request), " is refused, but another attempt is in the log");
@@ -137,6 +161,7 @@ std::string text_of(const series::Request& request) {
     if constexpr (requires { typed.series; }) out << " for " << typed.series;
     if constexpr (requires { typed.period; }) out << " '" << typed.period << "'";
     if constexpr (requires { typed.reference; }) out << ' ' << typed.reference;
+    if constexpr (requires { typed.takes; }) out << " with " << typed.takes.size() << " takes";
   };
   std::visit(describe, request);
   return std::move(out).str();
@@ -148,6 +173,9 @@ std::string text_of(const series::Outcome& outcome) {
   for (const series::Summary& summary : outcome.series) {
     out << " (" << summary.counts.issued << " issued, " << summary.counts.voids << " void, last '"
         << summary.last_text << "', max " << summary.definition.max << ')';
+  }
+  for (const series::NumberRun& run : outcome.runs) {
+    out << " [" << run.count << (run.is_new ? " new from " : " known from ") << run.first << ']';
   }
   for (const series::Period& period : outcome.periods) out << " [" << period.last_text << ']';
   for (const series::Document& document : outcome.documents) {

@@ -15,7 +15,7 @@
 
 namespace ticketd::sim {
 
-/// Applies each committed batch to a SeriesModel, and collects the outcomes that each open request
+/// Applies each committed entry to a SeriesModel, and collects the outcomes that each open request
 /// may have. It also checks the promises of docs/series.md without the model. Two changes that a
 /// member may repeat must differ, for example in their user. Every function throws a Violation if a
 /// check fails.
@@ -60,6 +60,8 @@ class SeriesAudit {
   using InSeries = std::pair<std::string, std::string>;
 
   void check_promises(const series::Request& request, const series::Outcome& outcome);
+  /// Requires a comparable() outcome that is no refusal.
+  void check_batch(const std::vector<series::Take>& takes, const series::Outcome& outcome);
   /// A leader without space also answers a repeated change like a read.
   void add_read(Open& open) const;
   void settle_copies(const Open& change, const series::Answer& answer);

@@ -4,6 +4,7 @@
 #include <utility>
 #include <variant>
 
+#include "services/series/numbering/numbering.h"
 #include "tests/sim/violation.h"
 
 namespace ticketd::sim {
@@ -118,8 +119,15 @@ series::Outcome SeriesModel::list(const series::List& request) const {
 
 series::Outcome comparable(series::Outcome outcome) {
   outcome.message.clear();
-  outcome.details.clear();
+  std::erase_if(outcome.details, [](const series::Detail& each) { return each.name != "index"; });
   outcome.now_s = 0;
+  if (outcome.runs.empty()) return outcome;
+  for (const std::string& text : texts_of(outcome)) outcome.documents.push_back({.text = text});
+  for (const series::NumberRun& run : std::exchange(outcome.runs, {})) {
+    for (std::uint64_t i = 0; i < run.count; ++i) {
+      outcome.runs.push_back({.period = run.period, .first = run.first + i, .is_new = run.is_new});
+    }
+  }
   return outcome;
 }
 

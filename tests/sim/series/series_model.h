@@ -45,7 +45,8 @@ class SeriesModel {
   std::uint64_t paused_s_ = 0;
 };
 
-/// Removes the parts that the model does not predict: the message, and the time of a read.
+/// Removes the parts that the model does not predict: the message, all details but `index`, and
+/// the time of a read. Gives each number of a batch its own run, and a document with only its text.
 series::Outcome comparable(series::Outcome outcome);
 
 }  // namespace ticketd::sim

@@ -52,6 +52,7 @@ class SeriesRequests {
     if (one != nullptr && !one->periods.empty() && random_.chance(1, 8)) {
       return draw_for_numbers(*one, index, user);
     }
+    if (random_.chance(1, 8)) return draw_batch(one, index, user);
     if (random_.chance(1, 32)) return draw_for_spare(user);
     if (random_.chance(1, 32)) return series::List{"s", random_.chance(1, 2) ? name : "", limit()};
     const std::uint64_t kind = random_.below(100);
@@ -91,6 +92,9 @@ class SeriesRequests {
     return takes;
   }
 
+  /// Makes this the batch that clients send again from time to time.
+  void repeat_later(const series::TakeMany& batch) { repeated_batch_ = batch; }
+
  private:
   /// kDated restarts monthly and has ordered dates, so it needs log format 7.
   enum class Kind : std::uint8_t { kWithPeriod, kPlain, kDated };
@@ -106,6 +110,30 @@ class SeriesRequests {
     if (random_.chance(1, 16)) day = random_.chance(1, 4) ? series::Date::of(9000, 1, 1) : date();
     const std::string label = kind_of(index) == Kind::kDated ? "" : period(index);
     return {name_of(index), reference(id), label, user, day, fingerprint(id)};
+  }
+
+  /// Most takes have the date and the period of the one before, or few batches would succeed.
+  series::TakeMany draw_batch(const OneSeriesModel* one, std::uint64_t index,
+                              const std::string& user) {
+    if (repeated_batch_ && random_.chance(1, 4)) {
+      repeated_batch_->user = user;
+      return *repeated_batch_;
+    }
+    std::vector takes{take(add_reference(index), user)};
+    if (one != nullptr && random_.chance(1, 4)) takes[0].highest = highest(*one);
+    for (std::uint64_t left = log_uniform(random_, 1, 12); left > 0; --left) {
+      series::Take next = takes.back();
+      if (random_.chance(1, 4)) {
+        next = take(random_.chance(1, 2) ? old_reference() : add_reference(index), user);
+      } else if (random_.chance(7, 8)) {
+        next.reference = reference(drafts_.size());
+        next.fingerprint = fingerprint(drafts_.size());
+        drafts_.push_back({index, next.date});
+      }
+      takes.push_back(std::move(next));
+    }
+    if (random_.chance(1, 4)) repeat_later(batch_of(takes));
+    return batch_of(takes);
   }
 
   /// Returns the last number, or sometimes the next one, which a concurrent take may yet reach.
@@ -183,7 +211,9 @@ class SeriesRequests {
     constexpr std::array kFormats{"INV-{period}-{number}", "{number}", "{yy}{month}-{number:3}"};
     return kFormats.at(static_cast<std::size_t>(kind_of(index)));
   }
-  std::uint64_t max(std::uint64_t index) { return start_of(index) + random_.below(count_ / 8 + 8); }
+  std::uint64_t max(std::uint64_t index) {
+    return start_of(index) + random_.below(count_ / 4 + 16);
+  }
   /// The numbers from 250 on soon need a second byte, which must not change their order.
   static std::uint64_t start_of(std::uint64_t index) { return index % 2 == 1 ? 250 : 1; }
 
@@ -239,6 +269,7 @@ class SeriesRequests {
   std::uint64_t count_ = 0;
   /// The index is the id of the reference.
   std::vector<Draft> drafts_;
+  std::optional<series::TakeMany> repeated_batch_;
 };
 
 /// Clients send requests to random members, and do not wait for the answers.
@@ -267,15 +298,17 @@ class SeriesWorkload final : public Workload {
   }
   void stop() override { is_stopped_ = true; }
   WorkloadCounts counts() const override {
-    return {answered_, refused_, unknown_, issued_, replayed_, voided_, recoveries_};
+    return {answered_, refused_, unknown_, issued_, replayed_, voided_, batches_, recoveries_};
   }
 
-  void configure(const Process& process, std::uint64_t /*seed*/,
+  void configure(const Process& process, std::uint64_t seed,
                  replica::ServiceOptions& options) const override {
     constexpr std::uint64_t kAfterAllDatesMs = 3'000'000'000'000;  // the year 2065
     options.series.wall_clock_ms = [&process] {
       return kAfterAllDatesMs + process.wall_clock_ms();
     };
+    // Two batches with a few takes then fill the gate.
+    if (seed % 2 == 0) options.series.take_weight = services::BulkGate::kAdmittedWeightMax / 8;
   }
   /// The pause comes from a log entry or, in an older log format, from --forward.
   void check_recovery(services::StateStore& state,
@@ -323,8 +356,7 @@ class SeriesWorkload final : public Workload {
         send(process, make(example_name(simulation_.statistics.requests)), done);
       };
       const Request first = make("").front();
-      const bool is_repeated =
-          std::holds_alternative<Take>(first) || std::holds_alternative<Void>(first);
+      const bool is_repeated = is_one_of<Take, TakeMany, Void>(first);
       kinds.push_back({std::move(name), need, ask, is_repeated});
     };
     using Text = const std::string&;
@@ -358,6 +390,13 @@ class SeriesWorkload final : public Workload {
     add("a register", kLeader, [](Text) { return Requests{Numbers{kExample, "", 0, 3}}; });
     add("a read of a series", kLeader, [](Text) { return Requests{Show{kExample}}; });
     add("a list of series", kLeader, [](Text) { return Requests{List{"", "", 3}}; });
+    if (simulation_.knobs.first_log_format < raft::kTakeManySince) return kinds;
+    add("a repeated batch", kChange, [](Text user) {
+      return Requests{batch_of({{kExample, "a", "", user}, {kExample, "c"}})};
+    });
+    add("a batch", kSpace, [](Text id) {
+      return Requests{batch_of({{kExample, "a"}, {kExample, "in a batch " + id}})};
+    });
     return kinds;
   }
 
@@ -428,6 +467,10 @@ class SeriesWorkload final : public Workload {
                                         response_of(answer));
         audit_.answered(ids[i], answer, release);
         count(requests[i], answer);
+        const auto* batch = std::get_if<series::TakeMany>(&requests[i]);
+        if (batch != nullptr && std::holds_alternative<services::Unknown>(answer)) {
+          requests_.repeat_later(*batch);
+        }
         if (i + 1 == requests.size()) done(response_of(answer));
       }
     };
@@ -446,6 +489,9 @@ class SeriesWorkload final : public Workload {
     ++answered_;
     issued_ += is_take && outcome->verdict == series::Verdict::kDone;
     replayed_ += is_take && outcome->verdict == series::Verdict::kRepeated;
+    for (const series::NumberRun& run : outcome->runs)
+      (run.is_new ? issued_ : replayed_) += run.count;
+    batches_ += outcome->runs.empty() ? 0U : 1U;
     voided_ += is_void && outcome->verdict == series::Verdict::kDone;
   }
 
@@ -455,7 +501,7 @@ class SeriesWorkload final : public Workload {
   SeriesRequests requests_;
   SeriesAudit audit_;
   std::uint64_t sent_ = 0, answered_ = 0, refused_ = 0, unknown_ = 0;
-  std::uint64_t issued_ = 0, replayed_ = 0, voided_ = 0;
+  std::uint64_t issued_ = 0, replayed_ = 0, voided_ = 0, batches_ = 0;
   mutable std::uint64_t recoveries_ = 0;
   bool is_stopped_ = false;
 };
@@ -473,7 +519,7 @@ WorkloadType series_workload() {
           .timeout = SeriesWorkload::timeout,
           .report =
               "series requests: {} answered, {} refused, {} unknown\n"
-              "  {} numbers issued, {} replayed, {} voids; {} recoveries resumed",
+              "  {} numbers issued, {} replayed, {} voids, {} batches; {} recoveries resumed",
           .draw_clients = draw_series_clients};
 }
 

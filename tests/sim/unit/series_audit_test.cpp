@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <string>
+#include <utility>
 
 #include "services/series/state_machine.h"
 #include "tests/sim/checks/recovery_check.h"
@@ -69,6 +70,39 @@ TEST_CASE_FIXTURE(SeriesHistory, "a take must give a new reference the next numb
   }
   SUBCASE("a hole") { CHECK_THROWS_AS(forge(take_for("b"), issued("b", 3)), Violation); }
   SUBCASE("a second number") { CHECK_THROWS_AS(forge(take_for("a"), issued("a", 2)), Violation); }
+}
+
+TEST_CASE_FIXTURE(SeriesHistory, "a batch must give all its new references consecutive numbers") {
+  const series::TakeMany batch = batch_of({take_for("b"), take_for("a"), take_for("c")});
+  series::Outcome outcome = apply(batch);
+  SUBCASE("the next numbers") { CHECK_NOTHROW(forge(batch, outcome)); }
+  SUBCASE("a number is missing") {
+    outcome.runs.pop_back();
+    CHECK_THROWS_WITH(forge(batch, outcome), "a batch is answered only in part");
+  }
+  SUBCASE("another order") {
+    std::swap(outcome.runs.at(0), outcome.runs.at(2));
+    CHECK_THROWS_WITH(forge(batch, outcome), "the new numbers of a batch are not consecutive");
+  }
+}
+
+TEST_CASE_FIXTURE(SeriesHistory, "a refused batch must take nothing, in any of its attempts") {
+  const series::TakeMany batch = batch_of({take_for("b"), take_for("a")});
+  const series::Void void_of_a{"invoices", "a", "abandoned"};
+  const std::uint64_t id = audit.sent(batch);
+  SUBCASE("a part of it remains after an unknown outcome") {
+    audit.answered(id, services::Unknown{});
+    run(void_of_a);
+    CHECK(commit(batch).is_refused());
+    apply(take_for("b"));
+    CHECK_THROWS_AS(run(take_for("c")), Violation);
+  }
+  SUBCASE("its first attempt has succeeded") {
+    commit(batch);
+    run(void_of_a);
+    const series::Outcome refusal = commit(batch);
+    CHECK_THROWS_AS(audit.answered(id, refusal), Violation);
+  }
 }
 
 TEST_CASE_FIXTURE(SeriesHistory, "a void reference must never get a number") {
