@@ -23,6 +23,7 @@ function(ticketd_fuzz_target name)
 endfunction()
 
 ticketd_fuzz_target(access SOURCES access/access.cpp LINKS access)
+ticketd_fuzz_target(batch SOURCES batch/batch.cpp LINKS http series base)
 ticketd_fuzz_target(codec SOURCES codec/codec.cpp LINKS net ticket raft base)
 ticketd_fuzz_target(config SOURCES config/config.cpp LINKS cli_options)
 ticketd_fuzz_target(handshake SOURCES handshake/handshake.cpp LINKS net ticket raft base)
