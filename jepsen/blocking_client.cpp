@@ -95,8 +95,8 @@ Status BlockingClient::ask_http(Step& step, const HttpCall& call,
                                 Interpret<client::HttpAnswer> interpret,
                                 Clock::time_point deadline) {
   const std::string host = to_string(nodes_.at(static_cast<std::size_t>(step.node - 1)));
-  const client::HttpRequest request{call.method, call.target, host, credentials_.token,
-                                    call.headers};
+  const client::HttpRequest request{call.method,        call.target,  host,
+                                    credentials_.token, call.headers, call.body};
   return ask(step, to_string(request), client::take_http_answer, interpret, deadline);
 }
 

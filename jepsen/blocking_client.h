@@ -26,6 +26,7 @@ struct HttpCall {
   std::string target;
   /// Additional headers, each with its CRLF.
   const char* headers = "";
+  std::string body{};
 };
 
 /// Keeps one connection to each node. Use a client for either HTTP or the Redis protocol. Its

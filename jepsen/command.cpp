@@ -173,6 +173,7 @@ RunFacts facts_of(const RunArguments& arguments, const Plugins& plugins, const R
        {"Access file", options.access ? "yes" : "no"},
        {"Program", options.program.string()},
        {"Results", options.directory.string()}});
+  facts.parameters.insert(facts.parameters.end(), result.totals.begin(), result.totals.end());
   facts.command = arguments.command;
   facts.election_timeout = options.election_timeout;
   facts.failures = result.failures;

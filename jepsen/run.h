@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/result.h"
@@ -47,6 +48,8 @@ struct RunResult {
   bool valid = true;
   /// Totals, decision and findings of each history, as lines to print.
   std::string summary;
+  /// Names and values that the report lists after the parameters of the run.
+  std::vector<std::pair<std::string, std::string>> totals;
   /// One line for each finding that the report lists next to the failures.
   std::vector<std::string> findings;
   /// Failures that the verdicts do not cover, such as a slow recovery.

@@ -15,12 +15,15 @@ namespace {
 
 // In the order of the enumerators.
 constexpr std::string_view kStepTypes[] = {"invoke", "ok", "fail", "info"};
-constexpr std::string_view kStepFunctions[] = {
-    "create",   "delete",       "set",          "get",          "exists",
-    "children", "sync",         "watch-again",  "close",        "take",
-    "renew",    "release",      "connected",    "disconnected", "expired",
-    "left",     "node-created", "node-deleted", "data-changed", "children-changed",
-    "holds",    "uses",         "released",     "copied",       "found"};
+constexpr std::string_view kStepFunctions[] = {"create",       "delete",       "set",
+                                               "get",          "exists",       "children",
+                                               "sync",         "watch-again",  "close",
+                                               "take-many",    "take",         "renew",
+                                               "release",      "connected",    "disconnected",
+                                               "expired",      "left",         "node-created",
+                                               "node-deleted", "data-changed", "children-changed",
+                                               "holds",        "uses",         "released",
+                                               "copied",       "found"};
 static_assert(std::size(kStepFunctions) == static_cast<std::size_t>(StepFunction::kFound) + 1);
 
 struct NumberField {
@@ -62,6 +65,34 @@ void parse_names(Scanner& in, std::vector<std::string>& names) {
   while (!in.accept(']')) names.emplace_back(in.text(unescaped));
 }
 
+void parse_takes(Scanner& in, std::vector<BatchTake>& takes) {
+  const auto number = [&in] { return static_cast<std::int64_t>(in.number(kFieldMax)); };
+  std::string unescaped;
+  in.expect('[');
+  while (!in.accept(']')) {
+    BatchTake& take = takes.emplace_back();
+    in.expect('[');
+    take.path = in.text(unescaped);
+    take.data = number();
+    if (in.accept(']')) continue;
+    take.day = number();
+    take.fingerprint = number();
+    in.expect(']');
+  }
+}
+
+void append_takes(std::string& out, const std::vector<BatchTake>& takes) {
+  for (const BatchTake& take : takes) {
+    out += &take == &takes.front() ? "[[" : " [";
+    append_text(out, take.path);
+    for (const std::int64_t number : {take.data, take.day, take.fingerprint}) {
+      if (number != kMissing) out += " " + std::to_string(number);
+    }
+    out += ']';
+  }
+  out += ']';
+}
+
 void parse_step_field(Scanner& in, std::string_view key, Step& step) {
   std::string unescaped;
   if (key == "process") {
@@ -74,6 +105,8 @@ void parse_step_field(Scanner& in, std::string_view key, Step& step) {
     step.path = in.text(unescaped);
   } else if (key == "names") {
     parse_names(in, step.names);
+  } else if (key == "takes") {
+    parse_takes(in, step.takes);
   } else if (key == "error") {
     step.error = in.text(unescaped);
   } else {
@@ -93,6 +126,7 @@ void append_line(std::string& out, const Step& step) {
     map.key(":type :") += kStepTypes[static_cast<std::size_t>(step.type)];
     map.key(":f :") += kStepFunctions[static_cast<std::size_t>(step.function)];
     if (!step.path.empty()) append_text(map.key(":path "), step.path);
+    if (!step.takes.empty()) append_takes(map.key(":takes "), step.takes);
     if (!step.names.empty()) {
       map.key(":names [");
       for (const std::string& name : step.names) {

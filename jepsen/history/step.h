@@ -37,6 +37,7 @@ enum class StepFunction : std::uint8_t {
   kSync,
   kWatchAgain,  ///< the client sets its watches again on a new connection
   kClose,
+  kTakeMany,  ///< a batch of a series (jepsen/series/history.h)
   // Requests of lock clients (jepsen/lock/history.h).
   kTake,
   kRenew,
@@ -66,6 +67,12 @@ constexpr bool is_request(StepFunction function) { return function <= StepFuncti
 /// Marks a missing value. Valid values are never negative.
 inline constexpr std::int64_t kMissing = -1;
 
+/// One take of a batch. The fields have the same meaning as in a Step.
+struct BatchTake {
+  std::string path;
+  std::int64_t data = kMissing, day = kMissing, fingerprint = kMissing;
+};
+
 struct Step {
   std::uint32_t process = 0;
   EventType type = EventType::kInfo;
@@ -92,6 +99,7 @@ struct Step {
   std::int64_t number = kMissing;
   /// The day of the month and the fingerprint of a document (jepsen/series/history.h).
   std::int64_t day = kMissing, fingerprint = kMissing;
+  std::vector<BatchTake> takes{};
 
   std::int64_t session = kMissing, node = kMissing;
   std::int64_t until_ns = kMissing;

@@ -2,12 +2,16 @@
 // lookup or a read of the register. A first pass collects the evidence, and finds contradictions. A
 // second pass compares each answer with what the clients knew when they sent its request.
 //
+// A batch is checked as its single takes. Every number needs a take that can have caused it, and a
+// take of a batch qualifies only if the whole batch can have taken effect at that moment.
+//
 // A recovery or a restore excuses few things. It may forget the voids and closings of the time that
 // it loses, because the list for `ticketd series resume` has neither. It may record a number as
 // lost if no client has learned it. And until the series is resumed, the register may end early.
 #include "jepsen/series/check.h"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <optional>
 #include <set>
@@ -20,8 +24,54 @@ namespace ticketd::jepsen::series {
 namespace {
 
 using State = Document::State;
-/// An index in StepHistory::steps.
+/// An index in SplitHistory::steps.
 using StepIndex = std::uint32_t;
+
+/// The steps of a history, with each batch replaced by its takes.
+struct SplitHistory {
+  std::vector<Step> steps;
+  /// For each step, the documents in its answer, and its index in StepHistory::steps.
+  std::vector<std::vector<Document>> documents;
+  std::vector<std::uint32_t> sources;
+  /// The begin and the end of each batch that was not refused.
+  std::vector<std::pair<StepIndex, StepIndex>> batches;
+};
+
+Result<SplitHistory> split_all(const StepHistory& history) {
+  SplitHistory all;
+  for (std::uint32_t source = 0; source < history.steps.size(); ++source) {
+    const Step& whole = history.steps[source];
+    const std::string line = std::to_string(whole.line);
+    const auto begin = static_cast<StepIndex>(all.steps.size());
+    for (Step& step : split(whole)) {
+      std::vector<Document>& parsed = all.documents.emplace_back();
+      for (const std::string& text : step.names) {
+        auto document = parse_document(text);
+        if (!document) return Error{line + ": not a document: " + text};
+        parsed.push_back(*std::move(document));
+      }
+      all.steps.push_back(std::move(step));
+      all.sources.push_back(source);
+    }
+    if (whole.function != kBatch || whole.type == EventType::kFail) continue;
+    if (whole.type == EventType::kOk && whole.names.size() != whole.takes.size()) {
+      return Error{line + ": a batch needs one document for each take"};
+    }
+    all.batches.emplace_back(begin, static_cast<StepIndex>(all.steps.size()));
+  }
+  return all;
+}
+
+void count_batch(const Step& batch, BatchTotals& totals) {
+  if (batch.type == EventType::kOk) {
+    ++totals.outcomes.ok;
+    totals.takes += batch.takes.size();
+  }
+  if (batch.type == EventType::kFail) ++totals.outcomes.failed;
+  if (batch.type == EventType::kInfo) ++totals.outcomes.unknown;
+  if (batch.error == kOldNode) ++totals.old_node;
+  if (batch.error == kOldFormat) ++totals.old_format;
+}
 
 struct Disaster {
   std::int64_t begin_ns = 0, down_ns = kNever, resumed_ns = kNever;
@@ -54,12 +104,16 @@ struct Reference {
   std::optional<StepIndex> voided;
   /// The takes and voids that succeeded, or whose outcome is unknown.
   std::vector<StepIndex> attempts;
+  /// When the last lookup that found nothing was sent.
+  std::int64_t absent_ns = 0;
 };
 
 struct Period {
   /// The answers that had a higher number than all before them, and those numbers.
   std::vector<std::pair<StepIndex, std::int64_t>> highest;
   std::optional<StepIndex> last_read;
+  /// The last numbers that reads of the register have found, and when the last such read was sent.
+  std::map<std::int64_t, std::int64_t> ends;
   /// The first closing that succeeded, and that no disaster can have undone.
   std::optional<StepIndex> closed;
   /// Only a take with an unknown outcome before a disaster can lose a number.
@@ -68,15 +122,17 @@ struct Period {
 
 class SeriesChecker {
  public:
-  SeriesChecker(const StepHistory& history, std::vector<std::vector<Document>> documents,
-                Verdict& verdict)
-      : steps_(history.steps),
-        documents_(std::move(documents)),
+  SeriesChecker(const StepHistory& history, const SplitHistory& all, Verdict& verdict)
+      : steps_(all.steps),
+        documents_(all.documents),
+        sources_(all.sources),
+        batches_(all.batches),
         disasters_(disasters_of(history)),
         verdict_(verdict) {}
 
   void run() {
     for (StepIndex at = 0; at < steps_.size(); ++at) collect(at);
+    for (const auto& [begin, end] : batches_) judge_batch(begin, end);
     for (StepIndex at = 0; at < steps_.size(); ++at) check_answer(at);
     for (const auto& [name, reference] : references_) {
       if (reference.place) check_origin(name, reference);
@@ -99,6 +155,7 @@ class SeriesChecker {
     if (step.function == kRegister && step.type == EventType::kOk) {
       periods_[step.data].last_read = at;
     }
+    if (step.type == EventType::kOk && !may_be_paused(step)) collect_absence(at);
     if (step.function == kClose && step.type == EventType::kOk && !may_be_forgotten(step)) {
       collect_closing(at);
     }
@@ -124,6 +181,13 @@ class SeriesChecker {
         if (!voided) voided = at;
       }
     }
+  }
+
+  void collect_absence(StepIndex at) {
+    const Step& step = steps_[at];
+    const auto raise = [&](std::int64_t& ns) { ns = std::max(ns, step.invoked_ns); };
+    if (step.function == kRegister) raise(periods_[step.data].ends[std::ssize(step.names)]);
+    if (step.function == kLookUp && step.names.empty()) raise(references_[step.path].absent_ns);
   }
 
   void collect_closing(StepIndex at) {
@@ -177,6 +241,61 @@ class SeriesChecker {
     if (steps_[at].function == kRegister) reference.line = &document;
   }
 
+  // --- Batches -----------------------------------------------------------------------------------
+
+  /// Finds the takes of a batch that cannot have caused the numbers of their references.
+  void judge_batch(StepIndex begin, StepIndex end) {
+    const bool is_unknown = steps_[begin].type == EventType::kInfo;
+    if (!is_unknown && !first_batch_) first_batch_ = begin;
+    std::int64_t earliest_ns = 0;
+    std::map<Place, StepIndex> takes;
+    for (StepIndex at = begin; at < end; ++at) {
+      earliest_ns = std::max(earliest_ns, earliest_success_ns(steps_[at]));
+      if (const auto& place = references_[steps_[at].path].place) takes.emplace(*place, at);
+    }
+    const std::set<Place> may_be_new = last_runs(takes);
+    for (StepIndex at = begin; at < end; ++at) {
+      const Reference& reference = references_[steps_[at].path];
+      if (!reference.place) continue;
+      const Step& answer = steps_[reference.numbered];
+      // `resume` brings back only those numbers of a lost batch that a client has learned.
+      if (is_unknown && may_be_forgotten(answer)) continue;
+      if (answer.time_ns < earliest_ns) {
+        ruled_out_[at] = "a batch takes only some of its numbers";
+      } else if (!may_be_new.contains(*reference.place)) {
+        ruled_out_[at] = "a batch does not take its numbers at once and in order";
+      }
+    }
+  }
+
+  /// Returns a time before which the take cannot have succeeded, or kNever if it never can.
+  std::int64_t earliest_success_ns(const Step& take) {
+    const Reference& reference = references_[take.path];
+    if (!reference.place || reference.place->period != take.data ||
+        has_other_fingerprint(take, reference) || precedes(reference.voided, take)) {
+      return kNever;
+    }
+    const auto& ends = periods_[take.data].ends;
+    const auto reached = ends.lower_bound(reference.place->number);
+    if (reached == ends.begin()) return reference.absent_ns;
+    return std::max(reference.absent_ns, std::prev(reached)->second);
+  }
+
+  /// Returns the numbers of a batch that can have been new. They are its highest in each period,
+  /// consecutive and in the order of their takes, and no register has ended between them.
+  std::set<Place> last_runs(const std::map<Place, StepIndex>& takes) {
+    std::set<Place> runs;
+    for (const auto& [place, at] : takes) {
+      const auto previous = takes.find({place.period, place.number - 1});
+      if (previous == takes.end() || previous->second > at ||
+          periods_[place.period].ends.contains(place.number - 1)) {
+        runs.erase(runs.lower_bound({place.period, 0}), runs.end());
+      }
+      runs.insert(place);
+    }
+    return runs;
+  }
+
   // --- Second pass -------------------------------------------------------------------------------
 
   void check_answer(StepIndex at) {
@@ -186,6 +305,9 @@ class SeriesChecker {
     }
     if (step.error == kPaused && !may_be_paused(step)) {
       report("the series is paused without a recovery or a restore", "", {at});
+    }
+    if (step.error == kOldNode && precedes(first_batch_, step)) {
+      report("a batch succeeds before all nodes support batches", "", {*first_batch_, at});
     }
     if (step.error == kBehind) check_behind(at);
     for (const Document& document : documents_[at]) check_document(at, document);
@@ -293,8 +415,7 @@ class SeriesChecker {
     const Step& answer = steps_[reference.numbered];
     const auto take = first_attempt(reference, kTake, reference.place, answer);
     if (!take) {
-      report("a reference has a number, although no take can have succeeded", name,
-             {reference.numbered});
+      report_no_origin(name, reference);
     } else if (const auto earlier = reached_before(*reference.place, steps_[*take])) {
       report("a later take gets a number that is not higher", name,
              {*earlier, *take, reference.numbered});
@@ -305,6 +426,16 @@ class SeriesChecker {
     if (reference.has_new_format && answer.time_ns < reformat_sent_ns_) {
       report("a number has the new format too early", name, {reference.numbered});
     }
+  }
+
+  void report_no_origin(const std::string& name, const Reference& reference) {
+    for (const StepIndex at : reference.attempts) {
+      if (ruled_out_.contains(at) && !precedes(reference.numbered, steps_[at])) {
+        return report(ruled_out_[at], name, {at, reference.numbered});
+      }
+    }
+    report("a reference has a number, although no take can have succeeded", name,
+           {reference.numbered});
   }
 
   void check_end(std::int64_t label, const Period& period) {
@@ -369,6 +500,7 @@ class SeriesChecker {
     for (const StepIndex at : reference.attempts) {
       const Step& step = steps_[at];
       if (step.function != function || (function == kTake && step.data != place->period)) continue;
+      if (ruled_out_.contains(at)) continue;
       if (place && has_other_fingerprint(step, reference)) continue;
       if (place && is_closed_for(step, reference, *place)) continue;
       if (function == kTake ? step.expected >= place->number : is_within_pause(step)) continue;
@@ -394,12 +526,15 @@ class SeriesChecker {
   void report(std::string what, const std::string& subject, std::vector<StepIndex> steps) {
     if (!subject.empty()) what += ": " + subject;
     if (!reported_.insert(what).second) return;
+    for (StepIndex& at : steps) at = sources_[at];
+    steps.erase(std::unique(steps.begin(), steps.end()), steps.end());
     verdict_.findings.push_back({std::move(what), std::move(steps)});
   }
 
   const std::vector<Step>& steps_;
-  /// The documents in the answer of each step.
-  const std::vector<std::vector<Document>> documents_;
+  const std::vector<std::vector<Document>>& documents_;
+  const std::vector<std::uint32_t>& sources_;
+  const std::vector<std::pair<StepIndex, StepIndex>>& batches_;
   std::vector<Disaster> disasters_;
   Verdict& verdict_;
 
@@ -407,6 +542,10 @@ class SeriesChecker {
   std::map<std::int64_t, Period> periods_;
   /// The reference of each number, and the first answer that had the number.
   std::map<Place, std::pair<std::string, StepIndex>> owners_;
+  /// The takes of batches that cannot have caused a number, with the finding if no other take can.
+  std::map<StepIndex, const char*> ruled_out_;
+  /// The first batch that succeeded.
+  std::optional<StepIndex> first_batch_;
   /// The first answer that shows that the series exists.
   std::optional<StepIndex> declared_;
   /// The first answer that confirms the new format, and when clients first may have caused it.
@@ -424,8 +563,9 @@ class SeriesChecker {
 }  // namespace
 
 Result<Verdict> check(const StepHistory& history) {
+  const Result<SplitHistory> all = split_all(history);
+  if (!all) return all.error();
   Verdict verdict;
-  std::vector<std::vector<Document>> documents;
   bool has_succeeded = false, lacks_series = false;
   for (const Step& step : history.steps) {
     ++verdict.requests;
@@ -433,16 +573,19 @@ Result<Verdict> check(const StepHistory& history) {
     if (step.type == EventType::kInfo) ++verdict.unknown;
     has_succeeded = has_succeeded || step.type == EventType::kOk;
     lacks_series = lacks_series || (step.function == kDeclare && step.error == kNoSeries);
-    std::vector<Document>& parsed = documents.emplace_back();
-    for (const std::string& text : step.names) {
-      auto document = parse_document(text);
-      if (!document) return Error{std::to_string(step.line) + ": not a document: " + text};
-      parsed.push_back(*std::move(document));
-    }
+    if (step.function == kBatch) count_batch(step, verdict.batches);
   }
   verdict.is_supported = has_succeeded || !lacks_series;
-  if (verdict.is_supported) SeriesChecker(history, std::move(documents), verdict).run();
+  if (verdict.is_supported) SeriesChecker(history, *all, verdict).run();
   return verdict;
+}
+
+std::string describe(const BatchTotals& batches) {
+  const auto& [ok, failed, unknown] = batches.outcomes;
+  return std::to_string(ok) + " succeeded with " + std::to_string(batches.takes) + " takes, " +
+         std::to_string(unknown) + " unknown, " + std::to_string(failed) + " failed (" +
+         std::to_string(batches.old_node) + " at an old node, " +
+         std::to_string(batches.old_format) + " in an old log format)";
 }
 
 std::string describe(const StepHistory& history, const Verdict& verdict) {
@@ -456,7 +599,7 @@ std::string describe(const StepHistory& history, const Verdict& verdict) {
          " numbers lost in " + std::to_string(verdict.disasters) + " disasters; " +
          std::to_string(verdict.with_highest) + " takes with highest, " +
          std::to_string(verdict.behind) + " stopped by it, " + std::to_string(verdict.closed_days) +
-         " closings by date\n" +
+         " closings by date\nbatches: " + describe(verdict.batches) + "\n" +
          (verdict.findings.empty() ? "the series: valid\n" : "the series: VIOLATED\n") +
          describe(history, verdict.findings);
 }

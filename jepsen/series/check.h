@@ -6,10 +6,19 @@
 #include <vector>
 
 #include "base/result.h"
+#include "jepsen/history/tally.h"
 #include "jepsen/history/verdict.h"
 #include "jepsen/series/history.h"
 
 namespace ticketd::jepsen::series {
+
+struct BatchTotals {
+  Tally outcomes;
+  /// Number of takes in the successful batches.
+  std::uint64_t takes = 0;
+  /// Failed batches that the node's release, or the log format, did not support.
+  std::uint64_t old_node = 0, old_format = 0;
+};
 
 struct Verdict {
   /// Finding::operations are indices in StepHistory::steps.
@@ -22,6 +31,7 @@ struct Verdict {
   std::uint64_t dated = 0, reformatted = 0, closed = 0;
   /// Successful takes with `highest`, takes that it has stopped, and days that closings ended with.
   std::uint64_t with_highest = 0, behind = 0, closed_days = 0;
+  BatchTotals batches;
   /// Number of recoveries and restores.
   std::uint64_t disasters = 0;
   /// False if the cluster's ticketd version has no series. In that case there are no findings.
@@ -31,6 +41,7 @@ struct Verdict {
 /// Checks the history in O(n log n). Returns an error if a document in it is malformed.
 Result<Verdict> check(const StepHistory& history);
 
+std::string describe(const BatchTotals& batches);
 /// Returns several lines: the totals, the decision, then each finding with its steps.
 std::string describe(const StepHistory& history, const Verdict& verdict);
 

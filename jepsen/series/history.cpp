@@ -33,6 +33,32 @@ std::string date_of(std::int64_t month, std::int64_t day) {
   return std::to_string(month * 100 + day).insert(6, "-").insert(4, "-");
 }
 
+Step take_in(const Step& batch, const BatchTake& take) {
+  Step step = batch;
+  step.function = kTake;
+  step.takes = std::vector<BatchTake>();
+  step.names = std::vector<std::string>();
+  step.path = take.path;
+  step.data = take.data;
+  step.day = take.day;
+  step.fingerprint = take.fingerprint;
+  if (take.data != batch.data) step.expected = kMissing;
+  return step;
+}
+
+std::vector<Step> split(const Step& step) {
+  if (step.function != kBatch) return {step};
+  std::vector<Step> steps;
+  for (const BatchTake& take : step.takes) {
+    if (step.error == kHasDocument && take.path != step.path) continue;
+    const std::size_t index = steps.size();
+    steps.push_back(take_in(step, take));
+    if (index < step.names.size()) steps.back().names = {step.names[index]};
+    if (step.type == EventType::kFail) break;
+  }
+  return steps;
+}
+
 std::string text_of(const Place& place, bool has_new_format) {
   const std::string_view dated_prefix = has_new_format ? kNewPrefix : kDatedPrefix;
   return std::string(is_dated(place.period) ? dated_prefix : kPlainPrefix) +

@@ -15,6 +15,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "jepsen/history/step_history.h"
 
@@ -40,6 +41,10 @@ inline constexpr StepFunction kDeclare = StepFunction::kCreate;
 /// A take with `highest` has that number of its own period in Step::expected, and Step::version as
 /// for kVoid.
 inline constexpr StepFunction kTake = StepFunction::kTake;
+/// A batch has Step::takes, written as [["order-7" 0] ["order-8" 1]] or [["credit-9" 190001 2 0]].
+/// `data` is the period of the first take and of `highest`. A success has one document for each
+/// take. If a refusal names a take, `path` is its reference.
+inline constexpr StepFunction kBatch = StepFunction::kTakeMany;
 /// A void by number has Step::number, and a Step::version of 1 if its text has the new format.
 inline constexpr StepFunction kVoid = StepFunction::kDelete;
 /// Succeeds without a document if the series does not know the reference.
@@ -58,6 +63,14 @@ inline constexpr std::string_view kPaused = "paused";
 inline constexpr std::string_view kBehind = "register behind";
 /// Step::error if the series is not declared, or if the node's ticketd version has no series.
 inline constexpr std::string_view kNoSeries = "no series";
+/// Step::error of a batch if the node's release, or the active log format, has no batches.
+inline constexpr std::string_view kOldNode = "old node", kOldFormat = "old log format";
+
+/// Returns one take of a batch as a single take with the batch's outcome, but without a document.
+Step take_in(const Step& batch, const BatchTake& take);
+/// Returns the takes of a batch with their documents, or any other step as it is. A refused batch
+/// yields only one take, because it says nothing about the others.
+std::vector<Step> split(const Step& step);
 
 /// The faults that lose the end of the log. Each records three events: its name after kBeginFault
 /// while the log is still safe, its name once the clients have the last answers of the old cluster,

@@ -4,7 +4,6 @@
 #include <cstdio>
 #include <fstream>
 #include <system_error>
-#include <thread>
 #include <utility>
 
 #include "jepsen/history/fault_window.h"
@@ -15,8 +14,9 @@ namespace {
 
 constexpr std::chrono::seconds kStepTimeout(30);
 /// The clients get at least this many numbers before, during and after the time that is lost.
-constexpr std::size_t kNumbersPerStep = 15;
-constexpr std::size_t kPausedAnswersMin = 5;
+constexpr std::size_t kNumbersPerStep = 30;
+constexpr std::size_t kPausedAnswersMin = 5, kBatchAnswersMin = 4;
+constexpr std::uint64_t kFirstFormatWithBatches = 8;
 
 template <class Ready>
 Status wait_until(const std::string& what, Ready ready) {
@@ -54,6 +54,7 @@ void OperatedWorkload::fault(const std::string& name, const std::string& what) {
 
 void OperatedWorkload::wind_down() {
   while (disasters_begun_ < operations_.disasters.size()) next_disaster();
+  if (Status sent = wait_for_batches(); !sent) add_failure(sent.error().message);
   Workload::wind_down();
 }
 
@@ -64,7 +65,7 @@ Status OperatedWorkload::upgrade() {
   install(run_.program, run_);
   for (std::uint32_t node = 1; node <= cluster_.size(); ++node) {
     // Let the clients try each mix of old and new nodes.
-    std::this_thread::sleep_for(run_.election_timeout / 2);
+    if (Status tried = wait_for_batch_answers(); !tried) return tried;
     if (cluster_.stop(node) != Ending{}) {
       return Error{"node " + std::to_string(node) + " did not exit cleanly; see " +
                    cluster_.log(node).string()};
@@ -72,8 +73,10 @@ Status OperatedWorkload::upgrade() {
     if (Status started = cluster_.start(node); !started) return started;
     if (Status joined = cluster_.wait_all_voters(kStepTimeout); !joined) return joined;
   }
+  if (Status tried = wait_for_batch_answers(); !tried) return tried;
   if (Status activated = command_at(1, {"upgrade"}); !activated) return activated;
   announce(std::string(kEndFault) + "upgrade", "the new log format is active");
+  if (Status sent = wait_for_batches(); !sent) return sent;
   return wait_for_numbers();
 }
 
@@ -190,6 +193,18 @@ Status OperatedWorkload::rebuild(std::uint32_t node, std::vector<std::string> ar
 Status OperatedWorkload::wait_for_numbers() {
   const std::size_t enough = stored() + kNumbersPerStep;
   return wait_until("clients get new numbers", [&] { return stored() >= enough; });
+}
+
+Status OperatedWorkload::wait_for_batch_answers() {
+  const std::size_t enough = batch_answers() + kBatchAnswersMin;
+  return wait_until("batches are answered", [&] { return batch_answers() >= enough; });
+}
+
+Status OperatedWorkload::wait_for_batches() {
+  if (has_batches()) return {};
+  const auto status = cluster_.status(1, kStepTimeout);
+  if (status && status->log_format < kFirstFormatWithBatches) return {};
+  return wait_until("a batch succeeds over each protocol", [&] { return has_batches(); });
 }
 
 void OperatedWorkload::announce(const std::string& event, const std::string& what) {

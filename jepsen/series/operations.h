@@ -57,6 +57,10 @@ class OperatedWorkload : public Workload {
   /// Like command(), for a command that makes the data of `node` the start of a new cluster.
   Status rebuild(std::uint32_t node, std::vector<std::string> arguments);
   Status wait_for_numbers();
+  /// Waits until the clients have tried a few more batches, which the cluster need not support.
+  Status wait_for_batch_answers();
+  /// Waits until batches have succeeded, unless the active log format has none.
+  Status wait_for_batches();
   /// Records an event in this history only, and prints it.
   void announce(const std::string& event, const std::string& what);
 

@@ -15,8 +15,8 @@ namespace {
 
 /// Adds room for the register to the --db-size that the ticket plug-in has chosen.
 void enlarge_database(const RunOptions& run, std::vector<std::string>& options) {
-  // Clients get up to 35 numbers per second, and the state may use only a quarter of the database.
-  constexpr std::chrono::seconds kTimePerMegabyte(40);
+  // Clients get up to 70 numbers per second, and the state may use only a quarter of the database.
+  constexpr std::chrono::seconds kTimePerMegabyte(20);
   const auto option = std::ranges::find(options, "--db-size");
   if (option == options.end()) return;
   option[1] = std::to_string(std::stol(option[1]) + run.time / kTimePerMegabyte);
@@ -43,6 +43,7 @@ class SeriesPlugin : public Plugin {
     const auto verdict = check(*history);
     if (!verdict.ok()) return Error{file.string() + ":" + verdict.error().message};
     result.summary += describe(*history, *verdict);
+    result.totals.emplace_back("Batches", describe(verdict->batches));
     result.add_findings("the series", verdict->findings);
     return {};
   }

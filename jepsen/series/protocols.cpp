@@ -13,6 +13,7 @@ namespace ticketd::jepsen::series {
 namespace {
 
 constexpr const char* kVoidReason = "canceled";
+constexpr std::string_view kBehindText = "is behind the application";
 /// The largest page of the register. No period gets as many numbers.
 constexpr const char* kPageLimit = "1000";
 
@@ -25,6 +26,12 @@ using Parameters = std::vector<std::pair<std::string, std::string>>;
 bool closes_by_date(const Step& step) { return step.function == kClose && step.day != kMissing; }
 bool closes_period(const Step& step) { return step.function == kClose && step.day == kMissing; }
 
+Parameters parameters_of(const BatchTake& take) {
+  if (!is_dated(take.data)) return {{"period", std::to_string(take.data)}};
+  return {{"date", date_of(take.data, take.day)},
+          {"fingerprint", std::to_string(take.fingerprint)}};
+}
+
 /// Both protocols have the same parameters, and Redis keywords may be in lowercase.
 Parameters parameters_of(const Step& step) {
   const std::string fingerprint = std::to_string(step.fingerprint);
@@ -35,10 +42,11 @@ Parameters parameters_of(const Step& step) {
     if (!is_dated(step.data)) return {{"format", kNumberFormat}};
     return {{"format", kDatedFormat}, {"restart", "monthly"}, {"dates", "ordered"}};
   }
-  if (step.function == kTake) {
-    Parameters all{{"period", std::to_string(step.data)}};
-    if (is_dated(step.data))
-      all = {{"date", date_of(step.data, step.day)}, {"fingerprint", fingerprint}};
+  if (step.function == kTake || step.function == kBatch) {
+    Parameters all;
+    if (step.function == kTake) {
+      all = parameters_of(BatchTake{step.path, step.data, step.day, step.fingerprint});
+    }
     if (step.expected != kMissing)
       all.emplace_back("highest", text_of(Place{step.data, step.expected}, step.version == 1));
     return all;
@@ -87,7 +95,7 @@ bool read_voided(std::string_view text, Step& step) {
 }
 
 bool read_conflict(std::string_view text, Step& step) {
-  if (mentions(text, "is behind the application")) {
+  if (mentions(text, kBehindText)) {
     return step.expected != kMissing && conclude(step, EventType::kFail, kBehind);
   }
   if (is_dated(step.data)) {
@@ -192,6 +200,86 @@ bool read_redis(const client::RedisReply& reply, Step& step) {
   return std::ranges::any_of(kNothingDone, begins) && conclude(step, EventType::kFail, text);
 }
 
+// --- Batches -------------------------------------------------------------------------------------
+
+std::string batch_body(const Step& batch) {
+  nlohmann::json body;
+  for (const auto& [name, value] : parameters_of(batch)) body[name] = value;
+  for (const BatchTake& take : batch.takes) {
+    nlohmann::json& fields = body["takes"].emplace_back();
+    fields["reference"] = take.path;
+    for (const auto& [name, value] : parameters_of(take)) fields[name] = value;
+  }
+  return body.dump();
+}
+
+bool read_numbers(const std::vector<std::string>& numbers, Step& batch) {
+  if (numbers.size() != batch.takes.size()) return false;
+  std::vector<std::string> documents;
+  for (const BatchTake& each : batch.takes) {
+    Step take = take_in(batch, each);
+    if (!read_issued(numbers[documents.size()], take)) return false;
+    documents.push_back(take.names.front());
+  }
+  batch.names = std::move(documents);
+  return conclude(batch, EventType::kOk);
+}
+
+/// Lets `read` judge the error as the answer to the take that it names, or else to the first one.
+template <class Read>
+bool read_batch_error(std::string_view text, Step& batch, Read read) {
+  if (mentions(text, "needs a newer log format")) {
+    return conclude(batch, EventType::kFail, kOldFormat);
+  }
+  Step take = take_in(batch, batch.takes.front());
+  for (std::size_t at = 0; at < batch.takes.size(); ++at) {
+    const BatchTake& each = batch.takes[at];
+    if (!mentions(text, "take " + std::to_string(at + 1) + " ('" + each.path + "')")) continue;
+    take = take_in(batch, each);
+    batch.path = each.path;
+  }
+  // `highest` can stop a take of any period. But it never excuses a bad request, as it does for
+  // single takes, because every release with batches knows it.
+  take.expected = mentions(text, kBehindText) ? batch.expected : kMissing;
+  if (!read(take) || (take.error == kHasDocument && batch.path.empty())) return false;
+  batch.names = take.names;
+  return conclude(batch, take.type, take.error);
+}
+
+bool read_batch(const client::HttpAnswer& answer, Step& batch) {
+  if (answer.status == 404 && !mentions(answer.body, "there is no series")) {
+    return conclude(batch, EventType::kFail, kOldNode);
+  }
+  if (answer.status != 200) {
+    return read_batch_error(answer.body, batch,
+                            [&](Step& take) { return read_http(answer, take); });
+  }
+  try {
+    const auto body = nlohmann::json::parse(answer.body);
+    return read_numbers(body.at("numbers").get<std::vector<std::string>>(), batch);
+  } catch (const nlohmann::json::exception&) {
+    return false;
+  }
+}
+
+bool read_batch(const client::RedisReply& reply, Step& batch) {
+  std::string_view text = reply.text;
+  if (reply.type == '-') {
+    // Earlier releases also allow fewer arguments than a batch may have.
+    if (text.starts_with("ERR unknown command ") || mentions(text, "invalid multibulk length")) {
+      return conclude(batch, EventType::kFail, kOldNode);
+    }
+    return read_batch_error(text, batch, [&](Step& take) { return read_redis(reply, take); });
+  }
+  if (reply.type != '*') return false;
+  std::vector<std::string> numbers;
+  for (client::RedisReply each; client::take_redis_reply(text, each) == client::Parsed::kWhole;) {
+    if (each.type != '$') return false;
+    numbers.emplace_back(each.text);
+  }
+  return read_numbers(numbers, batch);
+}
+
 Status impossible(const std::string& answer, Step& step) {
   conclude(step, EventType::kInfo, answer);
   return Error{answer};
@@ -201,6 +289,9 @@ Status impossible(const std::string& answer, Step& step) {
 
 HttpCall http_request(const Step& step) {
   std::string target = std::string("/series/") + series_of(step.data);
+  if (step.function == kBatch) {
+    return {"POST", target + "/takes", "Content-Type: application/json\r\n", batch_body(step)};
+  }
   Parameters parameters = parameters_of(step);
   if (!step.path.empty()) {
     target += (step.number == kMissing ? "/refs/" : "/numbers/") + subject_of(step);
@@ -227,6 +318,7 @@ std::string redis_request(const Step& step) {
   const char* command = step.number == kMissing ? "SERIES.VOID" : "SERIES.VOIDNUMBER";
   if (step.function == kDeclare) command = "SERIES.CREATE";
   if (step.function == kTake) command = "SERIES.TAKE";
+  if (step.function == kBatch) command = "SERIES.MTAKE";
   if (step.function == kLookUp) command = "SERIES.GET";
   if (step.function == kReformat) command = "SERIES.REFORMAT";
   if (step.function == kClose) command = "SERIES.CLOSE";
@@ -234,18 +326,22 @@ std::string redis_request(const Step& step) {
   if (!step.path.empty()) words.push_back(subject_of(step));
   if (closes_period(step)) words.insert(words.end(), {"period", label_of(step.data)});
   for (const auto& [name, value] : parameters_of(step)) words.insert(words.end(), {name, value});
+  for (const BatchTake& take : step.takes) {
+    words.insert(words.end(), {"ref", take.path});
+    for (const auto& [name, value] : parameters_of(take)) words.insert(words.end(), {name, value});
+  }
   return client::redis_command(words);
 }
 
 Status interpret(const client::HttpAnswer& answer, Step& step) {
-  if (read_http(answer, step)) return {};
+  if (step.function == kBatch ? read_batch(answer, step) : read_http(answer, step)) return {};
   return impossible("status " + std::to_string(answer.status) + " with the body " +
                         check_detail::quoted(answer.body.substr(0, 200)),
                     step);
 }
 
 Status interpret(const client::RedisReply& reply, Step& step) {
-  if (read_redis(reply, step)) return {};
+  if (step.function == kBatch ? read_batch(reply, step) : read_redis(reply, step)) return {};
   return impossible("the reply " + check_detail::quoted(reply.type + std::string(reply.text)),
                     step);
 }

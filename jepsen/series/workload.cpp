@@ -59,7 +59,7 @@ class Workload::Client {
 
   /// Requires HTTP. The checker reports the periods that were not read in time.
   void read_all_registers(Clock::time_point deadline) {
-    for (std::int64_t period = 0; period <= period_of(all_.references_) + 1; ++period) {
+    for (std::int64_t period = 0; period <= period_of(all_.references_ + 1) + 1; ++period) {
       for (const std::int64_t each : {period, month_of(period)}) {
         if (is_dated(each) && !all_.is_dated_declared_) continue;
         while (Clock::now() < deadline && !ask(request(kRegister, each))) pause();
@@ -81,6 +81,8 @@ class Workload::Client {
       if (ask(request(kDeclare, kFirstMonth))) all_.is_dated_declared_ = true;
     } else if (all_.is_dated_declared_ && Clock::now() >= all_.middle_ && random_.chance(1, 30)) {
       if (ask(request(kReformat, kFirstMonth))) all_.has_new_format_ = true;
+    } else if (random_.chance(1, 8)) {
+      ask_batch();
     } else if (random_.chance(2, 5)) {
       // A "once" reference is never repeated, so it shows if a refused request took a number.
       const std::uint64_t fresh = all_.references_++;
@@ -102,17 +104,62 @@ class Workload::Client {
     return end - 1 - random_.below(std::min(span, end));
   }
 
-  /// Every third reference belongs to the dated series. Its date grows with the reference, so a
-  /// late take is out of order. Two documents with different fingerprints compete for it.
-  Step take_of(std::uint64_t reference) {
+  bool belongs_to_dated(std::uint64_t reference) const {
+    return reference % 3 == 0 && all_.is_dated_declared_;
+  }
+
+  Step take_of(std::uint64_t reference) { return take_of(reference, belongs_to_dated(reference)); }
+
+  /// In the dated series, the date grows with the reference, so a late take is out of order. Two
+  /// documents with different fingerprints compete for the reference.
+  Step take_of(std::uint64_t reference, bool dated) {
     const std::string index = std::to_string(reference);
-    if (reference % 3 != 0 || !all_.is_dated_declared_) {
-      return request(kTake, period_of(reference), "order-" + index);
-    }
+    if (!dated) return request(kTake, period_of(reference), "order-" + index);
     Step take = request(kTake, month_of(period_of(reference)), "credit-" + index);
     take.day = static_cast<std::int64_t>(1 + reference % kReferencesPerPeriod / 8);
     take.fingerprint = random_.chance(1, 4) ? 1 : 0;
     return take;
+  }
+
+  /// A batch that is never repeated shows what a refusal or an unknown outcome has left behind.
+  void ask_batch() {
+    Step batch = request(kBatch, kMissing);
+    batch.takes = random_takes();
+    batch.data = batch.takes.front().data;
+    add_highest(batch);
+    while (!all_.is_ending_) {
+      // Faults rarely strike while a batch is being committed, so some clients hang up at once.
+      const EventType outcome =
+          send(batch, random_.chance(1, 8) ? std::chrono::milliseconds(0) : random_timeout());
+      if (outcome == EventType::kOk) {
+        (uses_redis() ? all_.has_redis_batch_ : all_.has_http_batch_) = true;
+      }
+      if (!random_.chance(1, outcome == EventType::kInfo ? 2 : 8)) return;
+      pause();
+    }
+  }
+
+  /// Returns takes of one series. About one of them has a shared reference, which may be new, known
+  /// or void. A reference that occurs twice has the same details both times.
+  std::vector<BatchTake> random_takes() {
+    const bool dated = all_.is_dated_declared_ && random_.chance(1, 3);
+    const std::uint64_t size = random_.between(1, random_.chance(1, 30) ? 60 : 7);
+    std::vector<BatchTake> takes;
+    while (takes.size() < size) {
+      const bool is_shared = random_.chance(2, size + 3);
+      const std::uint64_t reference = is_shared ? shared_reference() : all_.references_++;
+      Step take = take_of(reference, dated);
+      if (belongs_to_dated(reference) != dated) {
+        if (is_shared) continue;
+        take.path = "batch-" + std::to_string(reference);  // no other request has it
+        if (!dated && random_.chance(1, 4)) ++take.data;
+      }
+      const auto same = std::ranges::find(takes, take.path, &BatchTake::path);
+      takes.push_back(same != takes.end()
+                          ? *same
+                          : BatchTake{take.path, take.data, take.day, take.fingerprint});
+    }
+    return takes;
   }
 
   /// Sometimes claims the next number, which the series has reached only if another take is faster.
@@ -162,15 +209,20 @@ class Workload::Client {
     return step;
   }
 
-  /// Sends a request to a random node, and records it. Returns true if it succeeded.
-  bool ask(Step step) {
+  /// Most timeouts are short. Otherwise all clients would soon wait for the same faulty node.
+  std::chrono::milliseconds random_timeout() {
+    return std::chrono::milliseconds(random_.between(100, random_.chance(7, 8) ? 300 : 3000));
+  }
+
+  /// Returns true if the request succeeded.
+  bool ask(const Step& step) { return send(step, random_timeout()) == EventType::kOk; }
+
+  /// Sends a request to a random node, records it, and returns its outcome.
+  EventType send(Step step, std::chrono::milliseconds timeout) {
     const std::lock_guard guard(asking_);
     step.process = process_;
     step.type = EventType::kInvoke;
     step.node = static_cast<std::int64_t>(random_.between(1, nodes_));
-    // Most timeouts are short. Otherwise all clients would soon wait for the same faulty node.
-    const std::chrono::milliseconds timeout(
-        random_.between(100, random_.chance(7, 8) ? 300 : 3000));
     all_.recorder().report(step);
     const auto deadline = Clock::now() + timeout;
     const Status understood =
@@ -181,7 +233,7 @@ class Workload::Client {
     if (!understood) {
       all_.add_failure("ticketd never gives this answer: " + understood.error().message);
     }
-    return step.type == EventType::kOk;
+    return step.type;
   }
 
   void pause() { std::this_thread::sleep_for(std::chrono::milliseconds(random_.between(10, 180))); }
@@ -241,6 +293,12 @@ void Workload::store(const Step& step) {
   if (step.expected != kMissing && step.type == EventType::kOk) knows_highest_ = true;
   count(step.error == kHasDocument || step.error == kBehind ? EventType::kOk : step.type);
   if (step.error == kPaused) ++paused_answers_;
+  const bool is_too_new = step.error == kOldNode || step.error == kOldFormat;
+  if (step.function == kBatch && (step.type == EventType::kOk || is_too_new)) ++batch_answers_;
+  for (const Step& each : split(step)) store_documents(each);
+}
+
+void Workload::store_documents(const Step& step) {
   const std::lock_guard guard(mutex_);
   for (const std::string& text : step.names) {
     Document document = parse_document(text).value();

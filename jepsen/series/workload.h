@@ -1,4 +1,5 @@
-// Clients that take, repeat, void and read the numbers of two series, and close periods.
+// Clients that take, repeat, void and read the numbers of two series, send batches, and close
+// periods.
 #pragma once
 
 #include <atomic>
@@ -44,6 +45,10 @@ class Workload : public StepClients {
   bool has_new_format() const { return has_new_format_; }
   /// Returns how many requests were refused because the series is paused.
   std::size_t paused_answers() const { return paused_answers_; }
+  /// Returns how many batches have succeeded, or were refused by an old node or log format.
+  std::size_t batch_answers() const { return batch_answers_; }
+  /// Returns true once a batch has succeeded over each protocol.
+  bool has_batches() const { return has_http_batch_ && has_redis_batch_; }
   /// Waits until the clients have finished their current requests, and stored the answers.
   void wait_for_answers();
   /// Adds a message to the result of finish(). Thread-safe.
@@ -55,6 +60,7 @@ class Workload : public StepClients {
   /// Runs `work` on a new thread in the clients' network.
   std::future<void> launch(std::function<void()> work);
   void store(const Step& step);
+  void store_documents(const Step& step);
   std::optional<Document> last_stored(std::int64_t period) const;
 
   const std::function<Status()> enter_network_;
@@ -72,7 +78,8 @@ class Workload : public StepClients {
   std::atomic<std::uint64_t> references_ = 0;
   /// The index of the new reference that got a number last.
   std::atomic<std::uint64_t> last_taken_ = 0;
-  std::atomic<std::size_t> paused_answers_ = 0;
+  std::atomic<std::size_t> paused_answers_ = 0, batch_answers_ = 0;
+  std::atomic<bool> has_http_batch_ = false, has_redis_batch_ = false;
   mutable std::mutex mutex_;  // guards stored_ and failures_
   std::map<Place, Document> stored_;
   std::vector<std::string> failures_;

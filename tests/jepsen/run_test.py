@@ -57,6 +57,7 @@ class RunTest(unittest.TestCase):
             self.assertIn(again.stdout, out)
         self.assertRegex(out, r"[1-9]\d* dated")
         page = (directory / "report.html").read_text(encoding="utf-8")
+        self.assertIn(re.search(r"^batches: ([1-9].*)", out, re.M).group(1), page)
         self.assertIn("<strong>VALID</strong>", page)
         self.assertIn(f"VALID: {directory / 'report.html'}", out)
         facts = json.loads((directory / "run.json").read_text(encoding="utf-8"))

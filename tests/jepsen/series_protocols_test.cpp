@@ -9,18 +9,22 @@
 namespace ticketd::jepsen::series {
 namespace {
 
-/// Returns the outcome of a request for the reference "a" in period 0, as text.
+/// Returns the outcome of a request for the reference "a" in period 0, as text. A batch also has
+/// "b".
 template <class Answer>
 std::string outcome_of(StepFunction function, const Answer& answer) {
   Step step;
   step.function = function;
-  step.path = function == kRegister ? "" : "a";
+  step.path = function == kRegister || function == kBatch ? "" : "a";
+  if (function == kBatch) step.takes = {{"a", 0}, {"b", 0}};
   step.data = 0;
   if (!interpret(answer, step)) return step.type == EventType::kInfo ? "malformed" : "";
   std::string text = step.type == EventType::kOk     ? "ok"
                      : step.type == EventType::kFail ? "failed"
                                                      : "unknown";
-  if (step.error == kPaused || step.error == kNoSeries) text += ", " + step.error;
+  for (const std::string_view error : {kPaused, kNoSeries, kOldNode, kOldFormat}) {
+    if (step.error == error) text += ", " + step.error;
+  }
   for (const std::string& document : step.names) text += ", " + document;
   return text;
 }
@@ -61,12 +65,29 @@ TEST_CASE("a series client reads documents and refusals from Redis replies") {
   CHECK_EQ(over_redis(kDeclare, "-ERR unknown command 'SERIES.CREATE'"), "failed, no series");
 }
 
+TEST_CASE("a series client reads the answers to a batch") {
+  const std::string both = "ok, issued INV-0-7 a, issued INV-0-2 b";
+  CHECK_EQ(over_http(kBatch, 200, R"({"numbers": ["INV-0-7", "INV-0-2"]})"), both);
+  CHECK_EQ(over_http(kBatch, 410, "take 2 ('b'): INV-0-2 is void"), "failed, void INV-0-2 b");
+  CHECK_EQ(over_http(kBatch, 404, "there is no series"), "failed, no series");
+  CHECK_EQ(over_http(kBatch, 404, "Not found"), "failed, old node");
+  CHECK_EQ(over_http(kBatch, 504, ""), "unknown");
+  CHECK_EQ(over_redis(kBatch, "*$7\r\nINV-0-7\r\n$7\r\nINV-0-2\r\n"), both);
+  CHECK_EQ(over_redis(kBatch, "-ERR unknown command 'SERIES.MTAKE'"), "failed, old node");
+  CHECK_EQ(over_redis(kBatch, "-ERR Protocol error: invalid multibulk length"), "failed, old node");
+  CHECK_EQ(over_redis(kBatch, "-TRYAGAIN needs a newer log format"), "failed, old log format");
+}
+
 TEST_CASE("a series client notices answers that ticketd never gives") {
   CHECK_EQ(over_http(kTake, 200, "7"), "malformed");
   CHECK_EQ(over_http(kTake, 307, ""), "malformed");
   CHECK_EQ(over_http(kTake, 422, "'a' has the number INV-0-7 in"), "malformed");
   CHECK_EQ(over_http(kRegister, 200, "{}"), "malformed");
   CHECK_EQ(over_http(kRegister, 200, R"({"next": "7", "numbers": []})"), "malformed");
+  CHECK_EQ(over_http(kBatch, 200, R"({"numbers": ["INV-0-7"]})"), "malformed");
+  CHECK_EQ(over_http(kBatch, 410, "take 1 ('b'): INV-0-2 is void"), "malformed");
+  CHECK_EQ(over_http(kBatch, 400, ""), "malformed");
+  CHECK_EQ(over_redis(kBatch, "$INV-0-7"), "malformed");
   CHECK_EQ(over_redis(kTake, "$"), "malformed");
   CHECK_EQ(over_redis(kTake, ":7"), "malformed");
   CHECK_EQ(over_redis(kTake, "-MOVED 0 127.0.0.1:7000"), "malformed");
