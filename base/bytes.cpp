@@ -1,28 +1,38 @@
 #include "base/bytes.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace ticketd {
 
 template <class Unsigned>
 void ByteWriter::little_endian(Unsigned value) {
-  char encoded[sizeof(Unsigned)];
+  char* const encoded = extend(sizeof(Unsigned));
   for (std::size_t i = 0; i < sizeof(Unsigned); ++i) {
     encoded[i] = static_cast<char>((value >> (8 * i)) & 0xff);
   }
-  out_.append(encoded, sizeof(Unsigned));
 }
 
 void ByteWriter::u16(std::uint16_t value) { little_endian(value); }
 void ByteWriter::u32(std::uint32_t value) { little_endian(value); }
 void ByteWriter::u64(std::uint64_t value) { little_endian(value); }
 
-void ByteWriter::string(std::string_view value) {
-  varint(value.size());
-  bytes(value);
+void ByteWriter::append(std::string_view value) {
+  out_.erase(size_).append(value);
+  size_ = out_.size();
 }
 
-std::string ByteWriter::take() { return std::exchange(out_, {}); }
+void ByteWriter::make_room(std::size_t count) {
+  constexpr std::size_t kSpareBytesMax = 1'024;
+  const std::size_t needed = size_ + count;
+  if (needed > out_.capacity()) out_.reserve(std::max(needed, 2 * out_.capacity()));
+  out_.resize(std::min(out_.capacity(), needed + kSpareBytesMax));
+}
+
+std::string ByteWriter::take() {
+  out_.erase(std::exchange(size_, 0));
+  return std::exchange(out_, {});
+}
 
 /// The slow path of varint(), for values of several bytes and for input that has run out.
 std::uint64_t ByteReader::long_varint() {
@@ -43,11 +53,6 @@ std::uint64_t ByteReader::long_varint() {
   }
   fail();
   return 0;
-}
-
-void ByteReader::fail() {
-  ok_ = false;
-  rest_ = {};
 }
 
 }  // namespace ticketd

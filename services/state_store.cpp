@@ -16,7 +16,7 @@ std::uint64_t record_hash(std::string_view key, std::string_view value) {
   std::array<char, 128> small;
   if (key.size() + value.size() < small.size()) {
     small[0] = static_cast<char>(key.size());
-    std::copy(value.begin(), value.end(), std::copy(key.begin(), key.end(), small.begin() + 1));
+    copy_bytes(value, copy_bytes(key, &small[1]));
     return hash64({small.data(), 1 + key.size() + value.size()});
   }
   // Reuse the buffer to avoid allocations, because this function runs twice for each changed

@@ -4,6 +4,7 @@
 #include <bit>
 #include <utility>
 
+#include "base/bytes.h"
 #include "store/records/key_order.h"
 
 namespace ticketd::store {
@@ -15,10 +16,13 @@ constexpr std::size_t kWalksBeforeSorting = 16;
 /// Reads all entries once, and sorts only as many as it returns.
 class HeapWalk final : public RecordWalk {
  public:
-  HeapWalk(const std::vector<Changes::Entry>& entries, const services::Range& range) {
-    for (const Changes::Entry& entry : entries) {
-      const std::string_view key = entry.key.text;
-      if (key.starts_with(range.prefix) && key > range.after) heap_.push_back(&entry);
+  HeapWalk(const Changes& changes, const services::Range& range) {
+    for (const auto& [first_byte, kind] : changes.kinds()) {
+      if (!kind.lowest.starts_with(range.prefix.substr(0, 1))) continue;
+      for (const Changes::Entry& entry : kind.entries) {
+        const std::string_view key = entry.key.text;
+        if (key.starts_with(range.prefix) && key > range.after) heap_.push_back(&entry);
+      }
     }
     std::ranges::make_heap(heap_, Later());
   }
@@ -52,8 +56,8 @@ class Changes::Walk final : public RecordWalk {
 
   std::optional<Change> next() override {
     if (at_ == changes_.sorted_.end()) return std::nullopt;
-    const Entry& entry = changes_.entries_[at_++->second];
-    return Change{entry.key.text, entry.value()};
+    const auto [key, position] = *at_++;
+    return Change{key, changes_.kind_of(key)->entries[position].value()};
   }
 
  private:
@@ -61,42 +65,81 @@ class Changes::Walk final : public RecordWalk {
   std::map<std::string_view, std::size_t>::const_iterator at_;
 };
 
-Changes::Changes(std::size_t expected) : slots_(std::bit_ceil(2 * expected + 2)) {
-  entries_.reserve(slots_.size() / 2);
-}
-
-std::size_t Changes::slot_of(const HashedKey& key) const {
+std::size_t Changes::Kind::position_of(const HashedKey& key) const {
+  if (kKeyLess(highest, key.text) || kKeyLess(key.text, lowest)) return 0;
+  if (hashed_ < entries.size()) hash_the_rest();
   const auto hash = static_cast<std::uint32_t>(key.hash);
   for (std::size_t at = hash;; ++at) {
-    at &= slots_.size() - 1;
-    const Slot& slot = slots_[at];
-    if (slot.entry == 0 || (slot.hash == hash && entries_[slot.entry - 1].key.text == key.text))
-      return at;
+    const Slot& slot = slots_[at & (slots_.size() - 1)];
+    if (slot.entry == 0 || (slot.hash == hash && entries[slot.entry - 1].key.text == key.text)) {
+      return slot.entry;
+    }
   }
+}
+
+void Changes::Kind::hash_the_rest() const {
+  if (slots_.size() < 2 * entries.size()) {
+    slots_.assign(std::bit_ceil(2 * entries.capacity()), {});
+    hashed_ = 0;
+  }
+  const std::size_t mask = slots_.size() - 1;
+  while (hashed_ < entries.size()) {
+    const auto hash = static_cast<std::uint32_t>(entries[hashed_].key.hash);
+    std::size_t at = hash & mask;
+    while (slots_[at].entry != 0) at = (at + 1) & mask;
+    slots_[at] = {hash, static_cast<std::uint32_t>(++hashed_)};
+  }
+}
+
+void Changes::reserve_like(const Changes& similar) {
+  for (const auto& [first_byte, kind] : similar.kinds_) {
+    if (kind.entries.empty()) continue;
+    open_kind(first_byte).entries.reserve(std::bit_ceil(kind.entries.size()));
+  }
+}
+
+Changes::Kind& Changes::open_kind(unsigned char first_byte) {
+  Kind*& kind = by_first_byte_[first_byte];
+  if (kind == nullptr) kind = &kinds_[first_byte];
+  return *kind;
 }
 
 const Changes::Entry* Changes::find(const HashedKey& key) const {
-  const Slot& slot = slots_[slot_of(key)];
-  return slot.entry == 0 ? nullptr : &entries_[slot.entry - 1];
+  const Kind* kind = kind_of(key.text);
+  const std::size_t position = kind == nullptr ? 0 : kind->position_of(key);
+  return position == 0 ? nullptr : &kind->entries[position - 1];
+}
+
+void Changes::expect(const HashedKey& key) const {
+  const Kind* kind = kind_of(key.text);
+  if (kind == nullptr || kind->slots_.empty()) return;
+  load_early(&kind->slots_[key.hash & (kind->slots_.size() - 1)]);
 }
 
 void Changes::set(const HashedKey& key, Value value) {
-  if (2 * entries_.size() == slots_.size()) grow();
-  Slot& slot = slots_[slot_of(key)];
-  if (slot.entry == 0) {
-    char* const copy = allocate(key.text.size());
-    entries_.push_back({key, copy});
-    entries_.back().key.text = {copy, key.text.copy(copy, key.text.size())};
-    slot = {static_cast<std::uint32_t>(key.hash), static_cast<std::uint32_t>(entries_.size())};
+  Kind& kind = open_kind(static_cast<unsigned char>(key.text.front()));
+  const bool is_highest = kKeyLess(kind.highest, key.text);
+  std::size_t position = is_highest ? 0 : kind.position_of(key);
+  if (position == 0) {
+    char* const room = allocate(key.text.size());
+    const std::string_view copy(room, copy_bytes(key.text, room));
+    if (kind.entries.empty() || (!is_highest && kKeyLess(key.text, kind.lowest)))
+      kind.lowest = copy;
+    if (is_highest) kind.highest = copy;
+    kind.is_sorted = kind.is_sorted && is_highest;
+    kind.entries.push_back({key, room});
+    kind.entries.back().key.text = copy;
+    position = kind.entries.size();
+    ++size_;
   }
-  Entry& entry = entries_[slot.entry - 1];
+  Entry& entry = kind.entries[position - 1];
   entry.value_bytes = value ? static_cast<std::uint32_t>(value->size()) : Entry::kRemoved;
   if (!value) return;
   if (entry.value_bytes > entry.room_bytes) {
     entry.room_bytes = std::max(entry.value_bytes, 2 * entry.room_bytes);
     entry.room = allocate(entry.room_bytes);
   }
-  value->copy(entry.room, value->size());
+  copy_bytes(*value, entry.room);
 }
 
 char* Changes::allocate(std::size_t bytes) {
@@ -104,18 +147,13 @@ char* Changes::allocate(std::size_t bytes) {
   return static_cast<char*>(memory_.allocate(bytes, 1));
 }
 
-void Changes::grow() {
-  slots_.assign(2 * slots_.size(), {});
-  std::uint32_t place = 0;
-  for (const Entry& entry : entries_) {
-    slots_[slot_of(entry.key)] = {static_cast<std::uint32_t>(entry.key.hash), ++place};
-  }
-}
-
 std::unique_ptr<RecordWalk> Changes::walk(const services::Range& range) const {
-  if (++walks_ <= kWalksBeforeSorting) return std::make_unique<HeapWalk>(entries_, range);
-  for (std::size_t i = sorted_.size(); i < entries_.size(); ++i)
-    sorted_.emplace(entries_[i].key.text, i);
+  if (++walks_ <= kWalksBeforeSorting) return std::make_unique<HeapWalk>(*this, range);
+  for (const auto& [first_byte, kind] : kinds_) {
+    for (std::size_t& i = kind.in_sorted_; i < kind.entries.size(); ++i) {
+      sorted_.emplace(kind.entries[i].key.text, i);
+    }
+  }
   return std::make_unique<Walk>(*this, range);
 }
 

@@ -1,6 +1,7 @@
 // Changed records that are not in the database yet.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -18,7 +19,7 @@
 namespace ticketd::store {
 
 /// The newest change of each key since the last checkpoint. Use on the event loop's thread. Once
-/// nothing is set anymore, another thread may call entries().
+/// nothing is set anymore, another thread may read the public fields of kinds().
 class Changes {
  public:
   /// nullopt if the record was removed.
@@ -34,45 +35,67 @@ class Changes {
     Value value() const { return value_bytes == kRemoved ? Value() : Value({room, value_bytes}); }
   };
 
-  /// Reserves room for this many keys.
-  explicit Changes(std::size_t expected = 0);
+  /// The changes whose keys have the same first byte. A key above all others is known to be new, so
+  /// ascending keys enter the hash table only if a lookup needs them.
+  class Kind {
+   public:
+    /// In the order in which the keys first changed.
+    std::vector<Entry> entries;
+    std::string_view lowest, highest;
+    bool is_sorted = true;
+
+   private:
+    friend Changes;
+    /// A slot of a hash table with linear probing. Its hash spares most reads of entries.
+    struct Slot {
+      std::uint32_t hash = 0;
+      /// The position in `entries` plus one, or 0 if the slot is free.
+      std::uint32_t entry = 0;
+    };
+
+    /// Returns the key's position in `entries` plus one, or 0.
+    std::size_t position_of(const HashedKey& key) const;
+    void hash_the_rest() const;
+
+    /// The size is a power of two, and at most half of the slots are used.
+    mutable std::vector<Slot> slots_;
+    /// How many entries are in slots_, and in Changes::sorted_.
+    mutable std::size_t hashed_ = 0, in_sorted_ = 0;
+  };
+
+  /// Reserves room for as many keys as `similar` has.
+  void reserve_like(const Changes& similar);
 
   /// Returns null if the key has not changed. The result is valid until set().
   const Entry* find(const HashedKey& key) const;
   void set(const HashedKey& key, Value value);
   /// Lets the processor load the memory that set() will need for this key.
-  void expect(const HashedKey& key) const { load_early(&slots_[key.hash & (slots_.size() - 1)]); }
-  std::size_t size() const { return entries_.size(); }
+  void expect(const HashedKey& key) const;
+  std::size_t size() const { return size_; }
   /// Memory for the keys and values, including that of replaced values.
   std::size_t bytes() const { return bytes_; }
 
-  /// In the order in which the keys first changed.
-  const std::vector<Entry>& entries() const { return entries_; }
+  /// By their first byte. A kind may have no entries.
+  const std::map<unsigned char, Kind>& kinds() const { return kinds_; }
   /// Starts at the beginning of `range`, but may go on after its end. Valid until set().
   std::unique_ptr<RecordWalk> walk(const services::Range& range) const;
 
  private:
   class Walk;
-  /// A slot of a hash table with linear probing. Its hash spares most reads of entries.
-  struct Slot {
-    std::uint32_t hash = 0;
-    /// The position in entries_ plus one, or 0 if the slot is free.
-    std::uint32_t entry = 0;
-  };
 
-  /// Returns the position of the key's slot, or of the free slot that it would get.
-  std::size_t slot_of(const HashedKey& key) const;
-  void grow();
+  const Kind* kind_of(std::string_view key) const {
+    return key.empty() ? nullptr : by_first_byte_[static_cast<unsigned char>(key.front())];
+  }
+  Kind& open_kind(unsigned char first_byte);
   char* allocate(std::size_t bytes);
 
   std::pmr::monotonic_buffer_resource memory_;
-  std::vector<Entry> entries_;
-  /// The size is a power of two, and at most half of the slots are used.
-  std::vector<Slot> slots_;
-  /// The positions of the first entries, by key. walk() adds the rest if lists are frequent.
+  std::map<unsigned char, Kind> kinds_;
+  std::array<Kind*, 256> by_first_byte_{};
+  /// The positions of the first entries of each kind. walk() adds the rest if lists are frequent.
   mutable std::map<std::string_view, std::size_t> sorted_;
   mutable std::size_t walks_ = 0;
-  std::size_t bytes_ = 0;
+  std::size_t size_ = 0, bytes_ = 0;
 };
 
 }  // namespace ticketd::store

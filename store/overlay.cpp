@@ -64,7 +64,7 @@ std::optional<std::string> Overlay::find_stored(const HashedKey& key) {
   return std::optional<std::string>(stored);
 }
 
-void Overlay::put(std::string_view key, std::string_view value) {
+[[gnu::flatten]] void Overlay::put(std::string_view key, std::string_view value) {
   ENSURE_LE(value.size(), services::kMaxValueBytes);
   change(key, value);
 }
@@ -104,7 +104,7 @@ std::vector<services::Record> Overlay::list(const services::Range& range) {
 
 // --- Cached records ------------------------------------------------------------------------------
 
-bool Overlay::is_cached(std::string_view key) {
+[[gnu::flatten]] bool Overlay::is_cached(std::string_view key) {
   const HashedKey hashed(key);
   return known_keys_.is_absent(hashed) || is_in_gap(key) || find_change(hashed) != nullptr ||
          cache_.holds(hashed);
@@ -142,7 +142,9 @@ std::shared_ptr<KnownKeys::Scan> Overlay::begin_scan(std::uint64_t misses) {
   std::shared_ptr<KnownKeys::Scan> scan = known_keys_.begin_scan(misses, deferred_);
   for (const Changes* changes : {frozen_.get(), static_cast<const Changes*>(current_.get())}) {
     if (changes == nullptr) continue;
-    for (const Changes::Entry& entry : changes->entries()) known_keys_.add(entry.key);
+    for (const auto& [first_byte, kind] : changes->kinds()) {
+      for (const Changes::Entry& entry : kind.entries) known_keys_.add(entry.key);
+    }
   }
   return scan;
 }
@@ -173,18 +175,19 @@ void Overlay::settle() {
 std::shared_ptr<const Changes> Overlay::freeze() {
   ENSURE(!unsettled_);
   ENSURE(frozen_ == nullptr);
-  frozen_ = std::exchange(current_, std::make_unique<Changes>(current_->size()));
+  frozen_ = std::exchange(current_, std::make_unique<Changes>());
+  current_->reserve_like(*frozen_);
   lists_are_slow_ = false;
   return frozen_;
 }
 
 void Overlay::committed(DeferredChanges deferred) {
-  // In one loop, these lookups are much faster than one with each change.
-  for (const Changes::Entry& entry : frozen_->entries()) cache_.renew(entry.key, entry.value());
-  for (Gap& gap : gaps_) {
-    for (auto entry = frozen_->entries().rbegin(); entry != frozen_->entries().rend(); ++entry) {
-      if (gap.contains(entry->key.text)) gap.first.assign(entry->key.text) += '\0';
-    }
+  for (const auto& [first_byte, kind] : frozen_->kinds()) {
+    if (kind.entries.empty()) continue;
+    for (Gap& gap : gaps_) gap.begin_after(kind);
+    if (!cache_.may_hold_from(kind.lowest)) continue;
+    // In one loop, these lookups are much faster than one with each change.
+    for (const Changes::Entry& entry : kind.entries) cache_.renew(entry.key, entry.value());
   }
   ++version_;
   trim();

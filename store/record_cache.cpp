@@ -36,6 +36,7 @@ const std::optional<std::string>* RecordCache::find(const HashedKey& key) {
 }
 
 void RecordCache::keep(const HashedKey& key, std::optional<std::string> value) {
+  if (!may_hold_from(key.text)) highest_[key.text.front()] = key.text;
   recent_.bytes += bytes_of(key.text, value);
   const auto [place, is_new] = recent_.map.try_emplace(std::string(key.text));
   if (is_new) {

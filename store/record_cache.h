@@ -24,6 +24,8 @@ class RecordCache {
   explicit RecordCache(std::size_t bytes_max) : bytes_max_(bytes_max) {}
 
   bool holds(const HashedKey& key);
+  /// Returns false if neither this key nor a higher one with the same first byte is cached.
+  bool may_hold_from(std::string_view key) { return key <= highest_[key.front()]; }
   /// Returns null if the key is not cached. The result points to nullopt if the record is known not
   /// to exist, and is valid until the next call.
   const std::optional<std::string>* find(const HashedKey& key);
@@ -64,6 +66,8 @@ class RecordCache {
   Map::iterator find_recent(const HashedKey& key);
 
   const std::size_t bytes_max_;
+  /// For each first byte, the highest key that has ever been cached.
+  std::unordered_map<char, std::string> highest_;
   Generation recent_;
   /// May contain outdated values of keys that are also in recent_. The outdated values are ignored.
   /// Removing them on every change would cost more than the space is worth.

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -70,6 +71,13 @@ struct OpenSeries {
   StoredSeries stored;
   Numbering numbering;
 };
+
+/// Call this in a loop that uses the link of each take. Announces a later one (Records::expect()).
+inline void expect_link_after(std::size_t index, std::span<const PackedTake> takes,
+                              std::uint64_t id, const services::StateStore& state) {
+  constexpr std::size_t kAhead = 8;
+  if (index + kAhead < takes.size()) state.expect(link_key(id, takes[index + kAhead]));
+}
 
 Document void_without_number(std::string_view reference, const Link& link);
 /// Turns the refusal of the take at `index` into that of its batch.

@@ -69,7 +69,7 @@ Key::Key(char tag, std::uint64_t id) {
 
 void Key::append(std::string_view bytes) {
   ENSURE_LE(size_ + bytes.size(), bytes_.size());
-  std::copy(bytes.begin(), bytes.end(), bytes_.data() + size_);
+  copy_bytes(bytes, bytes_.data() + size_);
   size_ += bytes.size();
 }
 
@@ -91,7 +91,7 @@ Key link_key(std::uint64_t id, std::string_view reference) {
   return key;
 }
 
-Key link_key(std::uint64_t id, const PackedTake& take) {
+[[gnu::flatten]] Key link_key(std::uint64_t id, const PackedTake& take) {
   Key key(kLinkTag, id);
   key.append(take.reference);
   return key;
@@ -105,7 +105,7 @@ Key lines_prefix(std::uint64_t id, std::string_view period) {
 }
 
 /// A number is its length, then its bytes with the highest first, so that keys sort like numbers.
-Key line_key(std::uint64_t id, std::string_view period, std::uint64_t number) {
+[[gnu::flatten]] Key line_key(std::uint64_t id, std::string_view period, std::uint64_t number) {
   std::array<char, 1 + sizeof number> encoded{};
   const auto length = static_cast<std::size_t>((64 - std::countl_zero(number) + 7) / 8);
   encoded[0] = static_cast<char>(length);

@@ -68,11 +68,14 @@ bool TakeList::add(const PackedTake& take) {
   return true;
 }
 
-std::vector<PackedTake> TakeList::read() const {
-  std::vector<PackedTake> takes;
-  takes.reserve(size_);
-  PackedTake take;
-  for (ByteReader in(bytes()); in.remaining() > 0; takes.push_back(take)) read_next(in, take);
+[[gnu::flatten]] std::vector<PackedTake> TakeList::read() const {
+  std::vector<PackedTake> takes(size_);
+  ByteReader in(bytes());
+  for (std::size_t i = 0; i < size_; ++i) {
+    if (i > 0)
+      takes[i] = {.reference = {}, .date = takes[i - 1].date, .period = takes[i - 1].period};
+    read_next(in, takes[i]);
+  }
   return takes;
 }
 

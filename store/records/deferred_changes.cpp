@@ -1,7 +1,7 @@
 #include "store/records/deferred_changes.h"
 
 #include <algorithm>
-#include <map>
+#include <array>
 #include <span>
 #include <utility>
 
@@ -25,6 +25,7 @@ constexpr std::uint64_t kSlices = 128;
 constexpr std::uint64_t kMergedPerDeferred = 2;
 /// Runs are combined up to this size. Combining needs as much memory again.
 constexpr std::size_t kCombinedBytesMax = 8 << 20;
+constexpr std::size_t kSmallRunBytes = 256 << 10, kRunsPerCombination = 8;
 /// Eight rows fill a page. Larger values would need adjacent free pages, which become rare.
 constexpr std::size_t kRowBytes = 490;
 constexpr std::string_view kProgressKey(&kReservedKind, 1);
@@ -58,26 +59,33 @@ std::optional<std::string> read_checked(const Change& first, RecordWalk& rows, s
   return bytes;
 }
 
-/// Groups the changes by the first byte of their keys, and sorts each group.
-std::map<unsigned char, std::vector<Change>> by_kind(const Changes& changes) {
-  std::map<unsigned char, std::vector<Change>> kinds;
-  for (const Changes::Entry& entry : changes.entries()) {
-    const std::string_view key = entry.key.text;
-    kinds[static_cast<unsigned char>(key.front())].push_back({key, entry.value()});
+/// Sorts by the first eight bytes in which the keys can differ, so that few comparisons read keys.
+std::vector<Changes::Entry> sorted_entries(const Changes::Kind& kind) {
+  const auto shared = static_cast<std::size_t>(
+      std::ranges::mismatch(kind.lowest, kind.highest).in1 - kind.lowest.begin());
+  std::vector<std::pair<std::uint64_t, const Changes::Entry*>> order;
+  order.reserve(kind.entries.size());
+  for (const Changes::Entry& entry : kind.entries) {
+    std::array<char, sizeof(std::uint64_t)> word{};
+    entry.key.text.copy(word.data(), word.size(), shared);
+    order.emplace_back(ordered_word(word.data()), &entry);
   }
-  for (auto& [kind, group] : kinds) {
-    if (std::ranges::is_sorted(group, kKeyLess, &Change::key)) continue;
-    std::ranges::sort(group, kKeyLess, &Change::key);
-  }
-  return kinds;
+  std::ranges::sort(order, [](const auto& left, const auto& right) {
+    return left.first != right.first ? left.first < right.first
+                                     : left.second->key.text < right.second->key.text;
+  });
+  std::vector<Changes::Entry> sorted;
+  sorted.reserve(order.size());
+  for (const auto& [word, entry] : order) sorted.push_back(*entry);
+  return sorted;
 }
 
 /// Returns true if the sorted changes share few pages, like the new lines of a register.
-bool are_dense(std::span<const Change> changes, const StateView& table) {
-  const auto between = table.walk({{}, std::string(changes.front().key)});
+bool are_dense(std::span<const Changes::Entry> changes, const StateView& table) {
+  const auto between = table.walk({{}, std::string(changes.front().key.text)});
   for (std::size_t seen = 0; seen <= kRecordsPerDenseChange * changes.size(); ++seen) {
     const std::optional<Change> record = between->next();
-    if (!record || record->key >= changes.back().key) return true;
+    if (!record || !kKeyLess(record->key, changes.back().key.text)) return true;
   }
   return false;
 }
@@ -143,7 +151,7 @@ bool DeferredChanges::has_key_between(std::string_view first, std::string_view l
 // --- Checkpoints ---------------------------------------------------------------------------------
 
 /// Keeps the number of small runs logarithmic: the new run absorbs each preceding run that is at
-/// most as large.
+/// most as large. Larger runs wait for several others, so that their changes are copied less often.
 void DeferredChanges::Round::add(std::shared_ptr<const SortedRun> run) {
   std::size_t combined_bytes = run->bytes().size();
   bytes += combined_bytes;
@@ -154,7 +162,10 @@ void DeferredChanges::Round::add(std::shared_ptr<const SortedRun> run) {
     combined.runs.insert(combined.runs.begin(), std::move(runs.back()));
     runs.pop_back();
   }
-  if (combined.runs.size() == 1) return runs.push_back(std::move(combined.runs.front()));
+  if (combined.runs.size() < (combined_bytes < kSmallRunBytes ? 2 : kRunsPerCombination)) {
+    runs.insert(runs.end(), combined.runs.begin(), combined.runs.end());
+    return;
+  }
   Walks walks;
   combined.add_walks({}, walks);
   MergedWalk merged(std::move(walks));
@@ -171,14 +182,17 @@ std::string DeferredChanges::advance(const Changes& changes, const StateView& ta
   writes.reserve(2 * changes.bytes());
   ByteWriter run;
   std::uint64_t scattered = 0;
-  for (const auto& [kind, sorted] : by_kind(changes)) {
-    for (std::span rest(sorted); !rest.empty();) {
+  for (const auto& [first_byte, kind] : changes.kinds()) {
+    const auto sorted = kind.is_sorted ? std::vector<Changes::Entry>() : sorted_entries(kind);
+    for (std::span rest(kind.is_sorted ? kind.entries : sorted); !rest.empty();) {
       const auto part = rest.size() < 2 * kJudgedTogether ? rest : rest.first(kJudgedTogether);
       rest = rest.subspan(part.size());
       // A change must not overtake a deferred change of its key.
       const bool defers =
-          has_key_between(part.front().key, part.back().key) || !are_dense(part, table);
-      for (const Change& change : part) write_change(defers ? run : writes, change);
+          has_key_between(part.front().key.text, part.back().key.text) || !are_dense(part, table);
+      for (const Changes::Entry& entry : part) {
+        write_change(defers ? run : writes, {entry.key.text, entry.value()});
+      }
       scattered += defers ? part.size() : 0;
     }
   }

@@ -3,22 +3,34 @@
 
 #include <endian.h>
 
+#include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <cstring>
 #include <string_view>
 
 namespace ticketd::store {
 
-/// Like std::string_view::compare(). Most keys differ in their first eight bytes, and need no call.
-inline int compare_keys(std::string_view left, std::string_view right) {
-  std::uint64_t left_start = 0;
-  std::uint64_t right_start = 0;
-  if (left.size() >= sizeof left_start && right.size() >= sizeof right_start) {
-    std::memcpy(&left_start, left.data(), sizeof left_start);
-    std::memcpy(&right_start, right.data(), sizeof right_start);
+/// Returns eight bytes as a number that sorts like them.
+inline std::uint64_t ordered_word(const char* bytes) {
+  std::uint64_t word = 0;
+  std::memcpy(&word, bytes, sizeof word);
+  return be64toh(word);
+}
+
+/// Like std::string_view::compare(), whose call takes longer than comparing short keys.
+[[gnu::always_inline]] inline int compare_keys(std::string_view left, std::string_view right) {
+  const std::size_t common = std::min(left.size(), right.size());
+  std::size_t at = 0;
+  for (; at + sizeof(std::uint64_t) <= common; at += sizeof(std::uint64_t)) {
+    const std::uint64_t one = ordered_word(&left[at]), other = ordered_word(&right[at]);
+    if (one != other) return one < other ? -1 : 1;
   }
-  if (left_start == right_start) return left.compare(right);
-  return be64toh(left_start) < be64toh(right_start) ? -1 : 1;
+  for (; at < common; ++at) {
+    const int order = static_cast<unsigned char>(left[at]) - static_cast<unsigned char>(right[at]);
+    if (order != 0) return order;
+  }
+  return left.size() < right.size() ? -1 : static_cast<int>(left.size() > right.size());
 }
 
 inline constexpr auto kKeyLess = [](std::string_view left, std::string_view right) {

@@ -16,6 +16,14 @@ Gap gap_from(const std::string& key, const StateView& table, const DeferredChang
 
 }  // namespace
 
+void Gap::begin_after(const Changes::Kind& changes) {
+  if (changes.lowest >= end) return;
+  for (auto entry = changes.entries.rbegin();
+       entry != changes.entries.rend() && !kKeyLess(changes.highest, first); ++entry) {
+    if (contains(entry->key.text)) first.assign(entry->key.text) += '\0';
+  }
+}
+
 void Lookup::run(const StateView& table) {
   for (std::size_t i = 0; i < keys.size(); ++i) {
     const std::string& key = keys[i];

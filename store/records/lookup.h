@@ -21,6 +21,8 @@ struct Gap {
   bool contains(std::string_view key) const {
     return key.starts_with(first.front()) && kKeyLess(key, end) && !kKeyLess(key, first);
   }
+  /// Call this when these changes have been stored. Keeps the part after the last of their keys.
+  void begin_after(const Changes::Kind& changes);
 
   std::string first, end;
 };

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <iterator>
-#include <span>
 #include <utility>
 
 #include "base/hash.h"
@@ -39,20 +38,31 @@ std::string_view key_between(std::string_view low, std::string_view high) {
   return common + 1 < high.size() ? high.substr(0, common + 1) : low;
 }
 
-/// Decodes changes that consist of a few sorted lists. Equal keys keep their order.
-std::vector<Change> sorted(std::string_view encoded) {
-  std::vector<Change> changes;
-  std::ptrdiff_t in_order = 0;
-  const auto merge = [&] {
-    std::ranges::inplace_merge(changes, changes.begin() + in_order, kKeyLess, &Change::key);
-    in_order = std::ssize(changes);
-  };
-  for (ByteReader in(encoded); const std::optional<Change> change = read_change(in);) {
-    if (!changes.empty() && kKeyLess(change->key, changes.back().key)) merge();
-    changes.push_back(*change);
+/// Cuts encoded changes into lists with ascending keys. A checkpoint has only a few.
+[[gnu::flatten]] std::vector<std::string_view> sorted_lists(std::string_view changes) {
+  std::vector<std::string_view> lists;
+  std::string_view previous;
+  ByteReader in(changes);
+  for (std::size_t left = in.remaining(); const std::optional<Change> change = read_change(in);
+       left = in.remaining()) {
+    if (kKeyLess(std::exchange(previous, change->key), change->key)) continue;
+    lists.push_back(changes.substr(0, changes.size() - left));
+    changes.remove_prefix(changes.size() - left);
   }
-  merge();
-  return changes;
+  if (!changes.empty()) lists.push_back(changes);
+  return lists;
+}
+
+std::string_view first_key(std::string_view changes) {
+  return ByteReader(changes).string(services::kMaxKeyBytes);
+}
+
+bool is_too_heavy(std::string_view records) {
+  std::size_t weight = records.size();
+  for (ByteReader in(records); weight <= kSegmentWeightMax && read_change(in);) {
+    weight += kRecordWeight;
+  }
+  return weight > kSegmentWeightMax;
 }
 
 /// Removes the records up to and including `key` from `records`. Returns the ones before `key`.
@@ -68,20 +78,23 @@ std::string_view take_until(std::string_view key, std::string_view& records) {
   return all.substr(0, all.size() - records.size());
 }
 
-/// Writes the records that result from applying the sorted changes.
-void write_changed(std::string_view records, std::span<const Change> changes, ByteWriter& out) {
-  for (std::size_t i = 0; i < changes.size(); ++i) {
-    if (!records.empty()) out.bytes(take_until(changes[i].key, records));
-    const bool is_replaced =
-        i + 1 < changes.size() && compare_keys(changes[i + 1].key, changes[i].key) == 0;
-    if (changes[i].value && !is_replaced) write_change(out, changes[i]);
+/// Removes the changes up to the key `last` from the sorted list, and writes the records that
+/// result from applying them.
+[[gnu::flatten]] void write_changed(std::string_view records, std::string_view& list,
+                                    std::string_view last, ByteWriter& out) {
+  for (ByteReader in(list); const std::optional<Change> change = read_change(in);) {
+    if (kKeyLess(last, change->key)) break;
+    if (!records.empty()) out.bytes(take_until(change->key, records));
+    const std::size_t size = list.size() - in.remaining();
+    if (change->value) copy_bytes(list.substr(0, size), out.extend(size));
+    list.remove_prefix(size);
   }
   out.bytes(records);
 }
 
 /// Writes the records after `after` and up to `last`. Returns false if it stopped at `bytes_max`.
-bool write_records(const StateView& table, std::string_view after, std::string_view last,
-                   std::size_t bytes_max, ByteWriter& out) {
+[[gnu::flatten]] bool write_records(const StateView& table, std::string_view after,
+                                    std::string_view last, std::size_t bytes_max, ByteWriter& out) {
   constexpr std::string_view kAfterRows("\0\xff\xff\xff", 4);
   const auto walk = table.walk({{}, std::string(std::max(after, kAfterRows))});
   while (const std::optional<Change> record = walk->next()) {
@@ -164,19 +177,18 @@ void Segments::extend(const StateView& table, std::size_t bytes, ByteWriter& row
 }
 
 std::string_view Segments::append(std::string_view records, ByteWriter& rows) {
-  std::size_t weight_left = records.size();
-  for (ByteReader in(records); read_change(in);) weight_left += kRecordWeight;
-  if (weight_left <= kSegmentWeightMax) return records;
+  if (!is_too_heavy(records)) return records;
   std::size_t weight = 0;
   std::string_view previous;
   ByteReader in(records);
   for (std::size_t left = in.remaining(); const std::optional<Change> record = read_change(in);
        left = in.remaining()) {
     const std::size_t added = left - in.remaining() + kRecordWeight;
-    if (weight > 0 && weight + added > kSegmentWeight && weight_left > kSegmentWeightMax) {
+    if (weight > 0 && weight + added > kSegmentWeight) {
       set(key_between(previous, record->key), records.substr(0, records.size() - left), rows);
       records.remove_prefix(records.size() - left);
-      weight_left -= std::exchange(weight, 0);
+      if (!is_too_heavy(records)) break;
+      weight = 0;
     }
     weight += added;
     previous = record->key;
@@ -187,24 +199,24 @@ std::string_view Segments::append(std::string_view records, ByteWriter& rows) {
 Result<Segments> Segments::changed(const StateView& table, std::string_view changes,
                                    ByteWriter& rows) const {
   Segments next = *this;
-  const std::vector<Change> all = sorted(changes);
-  std::string before;
+  std::string records;
   ByteWriter after;
-  for (auto first = all.begin(); first != all.end();) {
-    const std::optional<Segment> segment = find(first->key);
+  for (std::vector<std::string_view> lists = sorted_lists(changes); !lists.empty();
+       std::erase(lists, std::string_view())) {
+    const std::optional<Segment> segment = find(first_key(std::ranges::min(lists, {}, first_key)));
     if (!segment) break;
-    if (Status intact = segment->read(table, before); !intact) return intact.error();
-    const auto end = std::find_if(
-        first, all.end(), [&](const Change& each) { return kKeyLess(segment->last, each.key); });
-    after = ByteWriter(after.take());
-    write_changed(before, {first, end}, after);
-    if (after.size() > 0 || segment->last == kEnd) {
-      next.set(segment->last, next.append(after.view(), rows), rows);
+    if (Status intact = segment->read(table, records); !intact) return intact.error();
+    for (std::string_view& list : lists) {
+      if (first_key(list) > segment->last) continue;
+      write_changed(records, list, segment->last, after);
+      after = ByteWriter(std::exchange(records, after.take()));
+    }
+    if (!records.empty() || segment->last == kEnd) {
+      next.set(segment->last, next.append(records, rows), rows);
     } else {  // the next segment takes over its keys
       next.put(segment->last, std::nullopt);
       write_change(rows, {key_of_row(segment->last), std::nullopt});
     }
-    first = end;
   }
   return next;
 }

@@ -148,7 +148,7 @@ void Edits::append_lines(OpenSeries& series, const Place& first, std::span<const
   Link link{first.number, first.period};
   for (const PackedTake& take : takes) {
     line.packed_reference = take.reference;
-    line.fingerprint.bytes = take.fingerprint;
+    if (line.fingerprint.bytes != take.fingerprint) line.fingerprint.bytes = take.fingerprint;
     encode(line, record_);
     insert(line_key(id, link.period, *link.number), record_.out.view());
     insert_link(link_key(id, take), link);

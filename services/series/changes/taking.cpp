@@ -164,6 +164,7 @@ Outcome apply_takes(Edits& edits, OpenSeries& series, const TakeMany& request) {
   Outcome outcome{Verdict::kRepeated};
   BatchPlan plan(edits, series, request, takes);
   for (std::size_t i = 0; i < takes.size(); ++i) {
+    expect_link_after(i, takes, series.stored.id, edits.state());
     if (auto refusal = plan.add(i, outcome.runs)) {
       return refuse_batch(*std::move(refusal), i, unpacked(takes[i].reference));
     }

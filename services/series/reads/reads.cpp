@@ -128,14 +128,12 @@ class MissingRecords {
   }
 
   void add_takes(const std::vector<PackedTake>& takes, std::string_view highest) {
-    constexpr std::size_t kExpectedAhead = 8;
     for (std::size_t i = 0; i < takes.size(); ++i) {
       const PackedTake& take = takes[i];
       if (i == 0 || take.date != takes[i - 1].date || take.period != takes[i - 1].period) {
         add_take(take.period, take.date, highest);
       }
-      if (i + kExpectedAhead < takes.size())
-        state_.expect(link_key(*id_, takes[i + kExpectedAhead]));
+      expect_link_after(i, takes, *id_, state_);
       follow_link(*id_, link_key(*id_, take));
     }
   }
