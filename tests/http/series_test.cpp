@@ -69,11 +69,11 @@ TEST_CASE("a malformed take of a batch is named") {
       {R"("b")", ": expected a JSON object"},
       {R"({"reference":null})", ": reference is missing"},
       {R"({"reference":1.0})", ": reference must be a string or a whole number"},
-      {R"({"reference":")" + std::string(256, 'x') + "\"}", ": the reference must be 1 to 255"},
+      {R"({"reference":")" + std::string(256, 'x') + "\"}", ": a reference must be 1 to 255"},
       {R"({"dat":null,"reference":"b"})", " ('b'): unknown field 'dat'"},
       {R"({"reference":"b","date":null,"date":null})", " ('b'): date is given more than once"},
       {R"({"reference":"b","period":[]})", " ('b'): period must be a string"},
-      {R"({"reference":"b","fingerprint":""})", " ('b'): the fingerprint must be 1 to"}};
+      {R"({"reference":"b","fingerprint":""})", " ('b'): a fingerprint must be 1 to"}};
   for (const auto& each : cases) {
     const std::string text = batch_in(R"({"takes":[{"reference":"a"},)" + each.first + "]}");
     CHECK_MESSAGE(text.starts_with("nothing was taken, because of take 2" + each.second), text);

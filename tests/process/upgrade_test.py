@@ -18,6 +18,8 @@ from support.peer_client import Pump
 from support.load import Load
 from support.redis_client import redis_cli
 
+REDIS_BATCH = "SERIES.MTAKE dated REF g DATE 2025-01-03".split()
+
 
 def put(node, path):
     """Sends a PUT for a series. Returns the status and the text of the response."""
@@ -329,7 +331,6 @@ class Cluster(ProcessTest):
         take = "dated/refs/d?date=2025-01-03&highest=D2025-"
         self.assertRegex(put(node, take + "1"), "^400 .*highest")
         self.assertRegex(post_batch(node, "dated"), "^404 ")
-        batch = "SERIES.MTAKE dated REF g DATE 2025-01-03".split()
         with Takes(nodes).running() as takes:
             for each in nodes:
                 self.change(each, TICKETD, takes)
@@ -340,7 +341,7 @@ class Cluster(ProcessTest):
                 self.assertIn("[old-log-format]", redis_cli(
                     each, *"SERIES.TAKE dated d DATE 2025-01-03 HIGHEST D2025-1".split()))
                 self.assertRegex(post_batch(each, "dated"), "^503 .*`ticketd upgrade`")
-                self.assertIn("[old-log-format]", redis_cli(each, *batch))
+                self.assertIn("[old-log-format]", redis_cli(each, *REDIS_BATCH))
             self.assertEqual("200 D2022-1", put(node, "dated/refs/e?date=2022-01-01"))
             wait_until(lambda: node.ticketd("upgrade").code == 0, "the upgrade")
             takes.wait_done(20)
@@ -352,7 +353,7 @@ class Cluster(ProcessTest):
                               (take + "2", "^409 .*is behind"), (take + "1", "^200 D2025-2"),
                               ("dated/close?until=2024-12-31", "^200 .*closed until")):
             self.assertRegex(put(node, path), pattern)
-        self.assertEqual('1) "D2025-3"', redis_cli(node, *batch))
+        self.assertEqual('1) "D2025-3"', redis_cli(node, *REDIS_BATCH))
         cluster.wait_equal()
         self.assertEqual(["dated"], node.status()["series"]["behind"])
         self.assertIn("2 declared", node.ticketd("status", program=old).out)

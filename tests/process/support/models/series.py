@@ -278,9 +278,9 @@ class Series:
         if outcome2 not in (DONE, REPLAYED):
             self.all[name] = before
             return outcome2, {}
-        texts = [first["text"], second["text"]]
         return (DONE if DONE in (outcome, outcome2) else REPLAYED,
-                {"json": {"numbers": texts}, "texts": texts})
+                {"json": {"numbers": [first["text"], second["text"]]},
+                 "texts": [first["text"], second["text"]]})
 
     @staticmethod
     def void_document(user, series, document, reason):
