@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/check.h"
+#include "base/utf8.h"
 
 namespace ticketd {
 namespace {
@@ -16,9 +17,13 @@ std::string dumped(const ordered_json& value, int indent = -1) {
 }
 
 void append_quoted(std::string_view text, std::string& out) {
-  const auto is_plain = [](char c) { return c >= ' ' && c <= '~' && c != '"' && c != '\\'; };
-  if (std::ranges::all_of(text, is_plain)) {
-    out.append(1, '"').append(text).append(1, '"');
+  const auto is_plain = [](char c) {
+    return static_cast<unsigned char>(c) >= ' ' && c != '"' && c != '\\';
+  };
+  if (std::ranges::all_of(text, is_plain) && is_utf8(text)) {
+    const std::size_t begin = out.size();
+    out.append(text.size() + 2, '"');
+    text.copy(&out[begin + 1], text.size());
   } else {
     out += dumped(text);
   }
@@ -86,7 +91,7 @@ void Json::add(std::string_view name, const Json& value) {
 
 void Json::push_back(const Json& element) {
   reopen(']');
-  text_.append(element.text_).append(1, ']');
+  text_.append(element.text_).push_back(']');
 }
 
 std::string Json::indented() const {
