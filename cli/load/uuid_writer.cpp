@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstring>
 #include <string_view>
 
 #include "cli/load/time.h"
@@ -11,9 +12,17 @@ namespace {
 
 constexpr std::uint64_t kTicksPerMillisecond = 4096, kUuidsPerTick = 1 << 30;
 
+/// The two hexadecimal digits of each byte.
+constexpr auto kHexPairs = [] {
+  constexpr std::string_view kHexDigits = "0123456789abcdef";
+  std::array<std::array<char, 2>, 256> pairs{};
+  for (std::size_t i = 0; i < pairs.size(); ++i)
+    pairs[i] = {kHexDigits[i / 16], kHexDigits[i % 16]};
+  return pairs;
+}();
+
 /// Uses the low 60 bits of `front` and the low 62 bits of `back`.
 void write_uuid(std::uint64_t version, std::uint64_t front, std::uint64_t back, char* out) {
-  static constexpr std::string_view kHexDigits = "0123456789abcdef";
   static constexpr std::array<std::uint8_t, 16> kPlaces{0,  2,  4,  6,  9,  11, 14, 16,
                                                         19, 21, 24, 26, 28, 30, 32, 34};
   const std::array<std::uint64_t, 2> halves{front >> 12 << 16 | version << 12 | (front & 0xfff),
@@ -21,8 +30,7 @@ void write_uuid(std::uint64_t version, std::uint64_t front, std::uint64_t back, 
 #pragma GCC unroll 16
   for (std::size_t i = 0; i < 16; ++i) {
     const std::uint64_t byte = halves[i / 8] >> (56 - i % 8 * 8);
-    out[kPlaces[i]] = kHexDigits[byte / 16 % 16];
-    out[kPlaces[i] + 1] = kHexDigits[byte % 16];
+    std::memcpy(out + kPlaces[i], kHexPairs[byte % 256].data(), 2);
   }
   out[8] = out[13] = out[18] = out[23] = '-';
 }
