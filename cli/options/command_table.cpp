@@ -259,12 +259,10 @@ FILE is your application's list of documents, such as a CSV file. Its header nam
 reference and number, and optionally state (issued, void or draft), reason, date, fingerprint and
 series. For any other export, the command shows the columns and the options that name them. Use -
 for standard input. Before you export FILE for `resume`, let the application store every number that
-it has received. For `take`, FILE has one reference on each line, or a header with reference, and
-optionally date, fingerprint and period.
+it has received. For `take`, FILE has only references, and optionally date, fingerprint and period.
 
   ticketd series create invoices --format 'INV-{year}-{number:5}'
   ticketd series take invoices 6f1c2a7e-5b0d-4c3e-9a41-2d8e7f60b1c9 --date 2026-03-31
-  ticketd series take invoices --file march.txt --date 2026-03-31 > numbers.csv
   ticketd series list invoices --period 2026 --csv > invoices-2026.csv
 )",
      "create take get void list check reformat close pause resume continue import delete"},

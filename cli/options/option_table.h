@@ -252,9 +252,8 @@ inline constexpr OptionRow kOptions[] = {
      "check only that the node responds, like GET /livez, and exit with 1 if not. Works without "
      "the cluster key"},
     {kOfSeries, "format", 0, "FORMAT", "{number}", kNoField,
-     "create, reformat: how numbers are printed, with {number} or {number:5}, and optionally "
-     "{year}, "
-     "{yy}, {month}, {day} or {period}"},
+     "create, reformat: text with {number} or {number:5}, and maybe {year}, {yy}, {month}, {day} "
+     "or {period}"},
     {kOfSeries, "start", 0, "N", "1", kSeriesNumber, "create: the first number of each period"},
     {kOfSeries, "max", 0, "N", nullptr, kSeriesNumber,
      "create, reformat: the last number of each period [no limit]"},
@@ -287,7 +286,7 @@ inline constexpr OptionRow kOptions[] = {
     {kOfSeries, "nearly_full", 0, nullptr, nullptr, kNoField,
      "list: the open periods that have used 90% of their numbers"},
     {kOfSeries, "separator", 0, "WHICH", "comma", kSeparators,
-     "of the printed CSV: comma, or semicolon for spreadsheets that use a decimal comma"},
+     "with --csv or --file: print a comma or a semicolon"},
     {kOfSeries, "ignore_last", 0, "TIME", "10m", kNoField,
      "check: ignore numbers that were issued or voided this recently, because the application may "
      "not have stored that yet"},
@@ -318,8 +317,8 @@ inline constexpr OptionRow kOptions[] = {
     {kLocking, "quiet", 0, nullptr, nullptr, FIELD(lock.quiet),
      "print nothing if somebody else holds the lock"},
     {client(only(kUnlock, kSeries)), "number", 0, "N", nullptr, kNoField,
-     "unlock: release the lock only if its holder has this number, which `ticketd status` shows. "
-     "series get, void: the whole text of a number, instead of a reference"},
+     "unlock: only if `ticketd status` shows this holder's number. series get, void: a number's "
+     "whole text, instead of a reference"},
     {kBenchmark, "http", 0, "ADDRESS", nullptr, FIELD(bench.load.nodes, .repeats = true),
      "HTTP address of a node, HOST:PORT or unix:PATH; may be repeated, or a list separated by "
      "commas [127.0.0.1:8000]"},
@@ -334,7 +333,7 @@ inline constexpr OptionRow kOptions[] = {
      "number of connections, up to 20000"},
     {kBenchmark, "pipeline", 0, "N", "1",
      FIELD(bench.load.pipeline, .least = 1, .most = load::kPipelineMax),
-     "maximum number of pending requests per connection, up to 10000"},
+     "pending requests per connection, up to 10000"},
     {kBenchmark, "time", 0, "S", "10",
      FIELD(bench.load.time, .least = load::kMillisecond, .most = kDay),
      "seconds to measure, 0.001 to 86400, or a time such as 5m; no limit if only --requests is "
@@ -359,9 +358,9 @@ inline constexpr OptionRow kOptions[] = {
      "use this series, with a random UUID as each reference; it keeps these numbers forever"},
     {kBenchmark, "batch", 0, "N", nullptr,
      FIELD(bench.load.work.batch, .least = 1, .most = series::TakeList::kTakesMax),
-     "with --series: take N numbers in each request, up to 10000, and count each as an operation"},
+     "with --series: take N numbers in each request, up to 10000"},
     {kBenchmark, "ascending", 0, nullptr, nullptr, FIELD(bench.load.work.ascending),
-     "with --series: use ascending UUIDs (version 7) instead of random ones"},
+     "with --series: use ascending UUIDs (version 7)"},
     {kBenchmark, "locks", 0, "N", nullptr,
      FIELD(bench.load.work.locks, .least = 1, .most = load::kClientsMax),
      "benchmark locks instead of tickets, with N locks shared by the clients; add --target /v3 for "
@@ -369,7 +368,7 @@ inline constexpr OptionRow kOptions[] = {
     {kBenchmark, "command", 0, "WORDS", nullptr, FIELD(bench.load.work.command),
      "with --redis: send this command to any server, such as \"INCR k\""},
     {kBenchmark, "target", 0, "PATH", nullptr, FIELD(bench.load.work.target),
-     "with --http: request this path from any server, with --method and --body"},
+     "with --http: request this path from any server"},
     {kBenchmark, "method", 0, "NAME", "GET", FIELD(bench.load.work.method), "with --target"},
     {kBenchmark, "body", 0, "TEXT", nullptr, FIELD(bench.load.work.body), "with --target"},
     {kBenchmark, "expect", 0, "TEXT", nullptr, FIELD(bench.load.work.expect),

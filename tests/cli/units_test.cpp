@@ -96,7 +96,8 @@ TEST_CASE("every numeric option accepts units, unless it is listed here as a pla
                                     "clients", "pipeline",    "requests",
                                     "rate",    "keys",        "locks",
                                     "forward", "number",      "start",
-                                    "max",     "instead_of",  "last"};
+                                    "max",     "instead_of",  "last",
+                                    "batch"};
   struct Same {
     const char* form;
     const char* bare;
