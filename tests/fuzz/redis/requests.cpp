@@ -78,7 +78,9 @@ std::string understood(const Command& command, Arguments arguments) {
     access::Guard guard;
     access::Principal principal(guard, "127.0.0.1");
     const ParsedCall call = command.parse_call(arguments, principal);
-    ENSURE(call ? (*call)->bytes_at_most <= 4096 : call.error().message.starts_with("ERR "));
+    const std::size_t takes_max = command.name == kBatchCommand ? arguments.size() / 2 - 1 : 0;
+    const std::size_t bytes_max = 4096 + 1024 * takes_max;
+    ENSURE(call ? (*call)->bytes_at_most <= bytes_max : call.error().message.starts_with("ERR "));
   }
   if (command.id == CommandId::kRaftAddVoter || command.id == CommandId::kRaftRemoveServer) {
     return describe(parse_member_change(arguments));
