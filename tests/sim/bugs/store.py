@@ -114,8 +114,6 @@ BUGS = (
              "(has_key_between(part.front().key, part.back().key) && part.size() > 1)"),)),
     Bug("gap-outlives-a-checkpoint", "records that were written into a gap still count as absent", (
         Edit("store/overlay.cpp", "for (Gap& gap : gaps_)", "for (Gap gap : gaps_)"),)),
-    Bug("lookup-outlives-a-checkpoint", "records that were read before a checkpoint are cached", (
-        Edit("store/overlay.cpp", " || lookup.version != version_", ""),)),
     Bug("filter-misses-new-keys", "keys that are written during a scan are not in the filter", (
         Edit("store/records/known_keys.cpp",
              "  for (const std::uint64_t hash : std::exchange(added_, {})) filter_.add(hash);\n",

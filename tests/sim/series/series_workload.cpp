@@ -52,7 +52,6 @@ class SeriesRequests {
     if (one != nullptr && !one->periods.empty() && random_.chance(1, 8)) {
       return draw_for_numbers(*one, index, user);
     }
-    if (random_.chance(1, 8)) return draw_batch(one, index, user);
     if (random_.chance(1, 32)) return draw_for_spare(user);
     if (random_.chance(1, 32)) return series::List{"s", random_.chance(1, 2) ? name : "", limit()};
     const std::uint64_t kind = random_.below(100);
@@ -92,6 +91,32 @@ class SeriesRequests {
     return takes;
   }
 
+  /// Most takes have the date and the period of the one before, or few batches would succeed.
+  series::TakeMany draw_batch(const SeriesModel& model) {
+    const std::string user = "user-" + std::to_string(++count_);
+    if (repeated_batch_ && random_.chance(1, 4)) {
+      repeated_batch_->user = user;
+      return *repeated_batch_;
+    }
+    const std::uint64_t index = count_ / kRequestsPerSeries;
+    const auto one = model.all().find(name_of(index));
+    std::vector takes{take(add_reference(index), user)};
+    if (one != model.all().end() && random_.chance(1, 4)) takes[0].highest = highest(one->second);
+    for (std::uint64_t left = log_uniform(random_, 1, 12); left > 0; --left) {
+      series::Take next = takes.back();
+      if (random_.chance(1, 4)) {
+        next = take(random_.chance(1, 2) ? old_reference() : add_reference(index), user);
+      } else if (random_.chance(7, 8)) {
+        next.reference = reference(drafts_.size());
+        next.fingerprint = fingerprint(drafts_.size());
+        drafts_.push_back({index, next.date});
+      }
+      takes.push_back(std::move(next));
+    }
+    if (random_.chance(1, 4)) repeat_later(batch_of(takes));
+    return batch_of(takes);
+  }
+
   /// Makes this the batch that clients send again from time to time.
   void repeat_later(const series::TakeMany& batch) { repeated_batch_ = batch; }
 
@@ -110,30 +135,6 @@ class SeriesRequests {
     if (random_.chance(1, 16)) day = random_.chance(1, 4) ? series::Date::of(9000, 1, 1) : date();
     const std::string label = kind_of(index) == Kind::kDated ? "" : period(index);
     return {name_of(index), reference(id), label, user, day, fingerprint(id)};
-  }
-
-  /// Most takes have the date and the period of the one before, or few batches would succeed.
-  series::TakeMany draw_batch(const OneSeriesModel* one, std::uint64_t index,
-                              const std::string& user) {
-    if (repeated_batch_ && random_.chance(1, 4)) {
-      repeated_batch_->user = user;
-      return *repeated_batch_;
-    }
-    std::vector takes{take(add_reference(index), user)};
-    if (one != nullptr && random_.chance(1, 4)) takes[0].highest = highest(*one);
-    for (std::uint64_t left = log_uniform(random_, 1, 12); left > 0; --left) {
-      series::Take next = takes.back();
-      if (random_.chance(1, 4)) {
-        next = take(random_.chance(1, 2) ? old_reference() : add_reference(index), user);
-      } else if (random_.chance(7, 8)) {
-        next.reference = reference(drafts_.size());
-        next.fingerprint = fingerprint(drafts_.size());
-        drafts_.push_back({index, next.date});
-      }
-      takes.push_back(std::move(next));
-    }
-    if (random_.chance(1, 4)) repeat_later(batch_of(takes));
-    return batch_of(takes);
   }
 
   /// Returns the last number, or sometimes the next one, which a concurrent take may yet reach.
@@ -426,9 +427,17 @@ class SeriesWorkload final : public Workload {
   void ask(Process& process) {
     if (!process.up() || process.newest_format() < raft::kSeriesSince) return;
     ++sent_;
+    const auto ignore = [](const Response& /*response*/) {};
+    if (random_.chance(1, 16)) {
+      // Batches that arrive together must take turns at the gate.
+      for (std::uint64_t left = random_.between(1, 3); left > 0 && process.up(); --left) {
+        send(process, {requests_.draw_batch(audit_.model())}, ignore);
+      }
+      return;
+    }
     const bool is_group = random_.chance(1, 12);
     send(process, is_group ? requests_.draw_group() : std::vector{requests_.draw(audit_.model())},
-         [](const Response& /*response*/) {});
+         ignore);
   }
 
   /// A change that the log has decided already is a repetition, and needs no space.
