@@ -20,9 +20,9 @@ BUGS = (
              "    if (!segment_ || key <= segment_->after"),), DATA_ROT),
     Bug("checkpoint-approves-damage", "a checkpoint does not check the segment that it rewrites", (
         Edit("store/records/segments.cpp",
-             "    if (Status intact = segment->read(table, before); !intact) "
+             "    if (Status intact = segment->read(table, records); !intact) "
              "return intact.error();\n",
-             "    (void)segment->read(table, before);\n"),), DATA_ROT),
+             "    (void)segment->read(table, records);\n"),), DATA_ROT),
     Bug("lists-believed", "lists and the filter's scan read the table unchecked", (
         Edit("store/records/checked_engine.cpp",
              "    return std::make_unique<CheckedWalk>(*table_, *segments_, range);",
@@ -110,8 +110,8 @@ BUGS = (
         Edit("store/overlay.cpp", "  deferred_ = {};\n", ""),)),
     Bug("change-overtakes-a-deferred-one", "a dense change is written although older ones wait", (
         Edit("store/records/deferred_changes.cpp",
-             "has_key_between(part.front().key, part.back().key)",
-             "(has_key_between(part.front().key, part.back().key) && part.size() > 1)"),)),
+             " || !are_dense(part, table)",
+             " && part.size() > 1 || !are_dense(part, table)"),)),
     Bug("gap-outlives-a-checkpoint", "records that were written into a gap still count as absent", (
         Edit("store/overlay.cpp", "for (Gap& gap : gaps_)", "for (Gap gap : gaps_)"),)),
     Bug("filter-misses-new-keys", "keys that are written during a scan are not in the filter", (

@@ -60,7 +60,7 @@ class SeriesAudit {
   using InSeries = std::pair<std::string, std::string>;
 
   void check_promises(const series::Request& request, const series::Outcome& outcome);
-  /// Requires a comparable() outcome that is no refusal.
+  /// Requires the comparable() outcome of an accepted batch.
   void check_batch(const std::vector<series::Take>& takes, const series::Outcome& outcome);
   /// A leader without space also answers a repeated change like a read.
   void add_read(Open& open) const;
