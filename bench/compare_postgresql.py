@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 from batches import USUAL_BATCH, Load, filled_series, has_batches, order_name
 from clusters import HttpCluster
 from compare_records import cell, is_wanted, rate
-from postgresql import PROCEDURE, SINGLE, PostgreSQL, Statement, batch_of
+from postgresql import PROCEDURE, SINGLE, PostgreSQL
 from servers import Failed
 from tables import markdown, say
 
@@ -15,19 +15,16 @@ MANY_CLIENTS = 64
 
 
 class Request(NamedTuple):
-    """What both servers are asked for, and PostgreSQL's ways to do it."""
+    """What both servers are asked for."""
 
     numbers: int
     ascending: bool
-    statements: dict[str, Statement]
 
     def __str__(self) -> str:
         return f"{self.numbers:,}, {order_name(self.ascending)}"
 
 
-REQUESTS = [Request(1, False, {"statement": SINGLE, "procedure": PROCEDURE}),
-            *(Request(USUAL_BATCH, ascending, {"statement": batch_of(USUAL_BATCH, ascending)})
-              for ascending in (False, True))]
+REQUESTS = [Request(1, False), Request(USUAL_BATCH, False), Request(USUAL_BATCH, True)]
 
 
 class PostgreSQLTable:
@@ -71,8 +68,12 @@ class PostgreSQLTable:
                 self._add(request, label, 1, series.run(Load(1), "--time", given.seconds))
 
     def _measure_postgresql(self, request: Request, server: PostgreSQL) -> None:
-        with server.filled(self.given.filled, request.ascending):
-            for name, statement in request.statements.items():
+        if request.numbers > 1:
+            found = server.batches_at_its_best(request.numbers, request.ascending, self.given)
+            self._add(request, "PostgreSQL, statement", found["clients"], found)
+            return
+        with server.filled(self.given.filled):
+            for name, statement in (("statement", SINGLE), ("procedure", PROCEDURE)):
                 server.take(statement, 2, self.given.seconds / 2)  # warms up
                 for clients in (1,) if self.given.quick else statement.clients:
                     self._add(request, f"PostgreSQL, {name}", clients,

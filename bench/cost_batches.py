@@ -13,7 +13,7 @@ from typing import Any, Iterator
 
 from batches import (LARGEST_BATCH, PIPELINES, USUAL_BATCH, Load, Series, filled_series,
                      has_batches, order_name)
-from postgresql import PostgreSQL, batch_of
+from postgresql import PostgreSQL
 from records import APPLIED
 from servers import Failed, wait_until
 from tables import say, show
@@ -34,15 +34,9 @@ def postgresql_at_its_best(given: argparse.Namespace, directory: Path) -> dict[b
         say(f"skipped: {PostgreSQL.label} (needs {lacking})")
         return {}
     say("batches: PostgreSQL")
-    best = {}
     with PostgreSQL(directory / "postgresql") as server:
-        for ascending in (True, False):
-            statement = batch_of(USUAL_BATCH, ascending)
-            with server.filled(given.filled, ascending):
-                trials = [server.take(statement, clients, given.seconds * 2 / 3)
-                          for clients in statement.clients]
-            best[ascending] = max(trials, key=lambda found: float(found[RATE]))
-    return best
+        return {ascending: server.batches_at_its_best(USUAL_BATCH, ascending, given)
+                for ascending in (True, False)}
 
 
 def rates(given: argparse.Namespace, series: Series) -> list[Any]:

@@ -1,15 +1,19 @@
 """A single PostgreSQL that issues numbers without gaps, from a counter row."""
 
+import argparse
 import contextlib
+import math
 import os
 import pwd
 import re
 import secrets
 import shutil
 import subprocess
+import time
 from pathlib import Path
 from typing import Any, Iterator, NamedTuple
 
+from records import SERIES
 from servers import HOST, Failed, Server, free_ports
 
 RANDOM_UUID = "gen_random_uuid()"
@@ -139,17 +143,41 @@ class PostgreSQL(Server):
         yield
         self.query("DROP TABLE counters, refs")
 
+    def batches_at_its_best(self, size: int, ascending: bool, given: argparse.Namespace) -> Any:
+        """Finds the best number of clients, and then takes as many numbers as ticketd does."""
+        statement = batch_of(size, ascending)
+        with self.filled(given.filled, ascending):
+            trials = [self.take(statement, clients, given.seconds / 2)
+                      for clients in statement.clients]
+        best = max(trials, key=lambda found: float(found["operations_per_second"]))
+        with self.filled(given.filled, ascending):
+            return self._take_until_idle(statement, best["clients"], given.cycle * SERIES.cycle)
+
+    def _take_until_idle(self, statement: Statement, clients: int, count: int) -> Any:
+        """Takes `count` numbers between two checkpoints. The second one counts, like a merge."""
+        self.query("CHECKPOINT")
+        each = math.ceil(count / statement.numbers / clients)
+        found = self._pgbench(statement, clients, "--transactions", each)
+        numbers, rate = each * clients * statement.numbers, found["operations_per_second"]
+        begun = time.monotonic()
+        self.query("CHECKPOINT")
+        return {**found, "rate_under_load": rate,
+                "operations_per_second": numbers / (numbers / rate + time.monotonic() - begun)}
+
     def take(self, statement: Statement, clients: int, seconds: float) -> Any:
         """Returns the results as in the JSON of `ticketd bench`. pgbench takes only whole seconds,
         so a shorter run has a few transactions instead."""
         limit = ["--time", round(seconds)] if seconds >= 1 else ["--transactions", 2]
+        return self._pgbench(statement, clients, *limit)
+
+    def _pgbench(self, statement: Statement, clients: int, *limit: Any) -> Any:
         said = self._run("pgbench", "--no-vacuum", "--protocol", "prepared", "--client", clients,
                          *limit, "--file", "-", "--log", input=statement.sql, cwd=self.directory)
         [log] = self.directory.glob("pgbench_log.*")
         latencies_us = sorted(int(line.split()[2]) for line in log.read_text().splitlines())
         log.unlink()
         if not (rate := re.search(r"^tps = ([\d.]+)", said, re.MULTILINE)) or not latencies_us:
-            raise Failed(f"pgbench finished no transaction in {seconds:g} s: raise --seconds")
+            raise Failed("pgbench finished no transaction: raise --seconds")
         return {"operations_per_second": float(rate[1]) * statement.numbers, "failures": {},
                 "clients": clients,
                 "latency_us": {"p99": latencies_us[len(latencies_us) * 99 // 100]}}

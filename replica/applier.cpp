@@ -1,16 +1,18 @@
 #include "replica/applier.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "base/check.h"
+#include "services/limits.h"
 
 namespace ticketd::replica {
 
 namespace {
 
 /// Maximum number of records to prefetch for entries further back in the queue.
-constexpr std::size_t kCachedAhead = 4'096;
+constexpr std::size_t kCachedAhead = services::kLoadedPerStep;
 /// Maximum number of prefetch rounds for one entry. Each round follows references from the records
 /// loaded so far: for example a session, then its ephemeral nodes, then their parents. An entry
 /// that needs more rounds than this is applied with blocking reads, because the cache is probably
@@ -19,7 +21,7 @@ constexpr int kRoundsMax = 6;
 /// Queued entries are decoded ahead of time to find the records that they need. A budget limits
 /// this work, and grows by kDecodedPerEntry with each applied entry. Without the budget, a long
 /// queue would be decoded again each time its first entry has to wait for the disk.
-constexpr std::size_t kDecodedPerEntry = 24, kDecodedMax = 6 * kCachedAhead;
+constexpr std::size_t kDecodedPerEntry = 24, kDecodedMax = kDecodedPerEntry * kCachedAhead;
 constexpr std::size_t kDecodedBytesMax = 128 << 10;
 /// If the queued entries exceed this size, they are applied with blocking reads, which slows
 /// clients down.
@@ -73,7 +75,8 @@ void Applier::install_failed() {
 void Applier::run() {
   std::size_t applied_bytes = 0;
   while (!entries_.empty() && may_apply()) {
-    if (applied_bytes >= bytes_per_turn_ && bytes_ <= kWaitingBytesMax) {
+    const bool fits = applied_bytes + entries_.front().charge() <= bytes_per_turn_;
+    if (!fits && applied_bytes > 0 && bytes_ <= kWaitingBytesMax) {
       loop_.defer(lifetime_.guard(begin_caching()));
       break;
     }
@@ -94,6 +97,7 @@ void Applier::forget_next() {
   decoded_ = false;
   next_.reset();
   rounds_ = 0;
+  keys_.clear();
   ranges_.clear();
 }
 
@@ -117,6 +121,14 @@ bool Applier::decode_next() {
 /// the entry can be applied now.
 bool Applier::cache_first() {
   if (next_ == nullptr || bytes_ > kWaitingBytesMax) return false;
+  if (!keys_.empty()) {
+    std::vector<std::string> step;
+    for (; !keys_.empty() && step.size() < services::kLoadedPerStep; keys_.pop_front()) {
+      step.push_back(std::move(keys_.front()));
+    }
+    owner_.cache(std::move(step), begin_caching());
+    return true;
+  }
   if (!ranges_.empty()) {
     services::Range range = std::move(ranges_.back());
     ranges_.pop_back();
@@ -149,8 +161,8 @@ bool Applier::cache_first() {
     }
   }
   ++rounds_;
-  owner_.cache(std::move(keys), begin_caching());
-  return true;
+  std::ranges::move(keys, std::back_inserter(keys_));
+  return cache_first();
 }
 
 /// Returns the callback that continues with the first entry.

@@ -114,7 +114,8 @@ class Applier {
   bool decoded_ = false;
   std::unique_ptr<services::Command> next_;
   int rounds_ = 0;
-  /// The ranges of the first entry that remain to be loaded.
+  /// The records and ranges of the first entry that remain to be loaded.
+  std::deque<std::string> keys_;
   std::vector<services::Range> ranges_;
   /// Number of queued entries that may be decoded ahead of time. Grows as entries are applied.
   std::size_t may_decode_;

@@ -53,7 +53,7 @@ struct ReplicaOptions {
   /// One step of a verification reads this many records, or bytes. Only tests change them.
   std::size_t verify_step_records = 256;
   std::size_t verify_step_bytes = 64 << 10;
-  /// A turn of the event loop applies no further entry after this many bytes.
+  /// A turn of the event loop applies one entry, or as many as fit into this size.
   std::size_t applied_bytes_per_turn = 32 << 10;
   /// A follower saves no new entries while more committed bytes than this wait to be applied.
   std::size_t unapplied_bytes_max = 4 << 20;

@@ -9,7 +9,7 @@ namespace {
 constexpr raft::Micros kPostponedFor = 2'000;
 
 Refusal too_many_batches() {
-  return {Reason::kBusy, "too many batches are waiting; send fewer at once, and try again"};
+  return {Reason::kBusy, "batches arrive faster than the leader can store them; try again"};
 }
 
 }  // namespace

@@ -20,7 +20,7 @@ class BulkGate {
   /// Called once: with nullopt if the request is admitted. Then finished() must follow.
   using Turn = std::function<void(std::optional<Refusal>)>;
   /// A heavier request is admitted when it would be the only one.
-  static constexpr std::size_t kAdmittedWeightMax = 1 << 20;
+  static constexpr std::size_t kAdmittedWeightMax = 192 << 10;
   static constexpr std::size_t kWaitingWeightMax = 64 << 20, kWaitingMax = 4'096;
 
   void add(std::size_t weight, raft::Time deadline, Turn turn);

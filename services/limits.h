@@ -13,6 +13,8 @@ inline constexpr std::size_t kMaxValueBytes = (1 << 20) + (4 << 10);
 /// Maximum size of a call or a reply that a service sends to another member. One record of the
 /// maximum size fits into a call.
 inline constexpr std::size_t kMaxCallBytes = kMaxKeyBytes + kMaxValueBytes + (16 << 10);
+/// The records of log entries are loaded in steps of this size, so that each step is short.
+inline constexpr std::size_t kLoadedPerStep = 1'024;
 /// Maximum size of Service::status().
 inline constexpr std::size_t kMaxStatusBytes = 8 << 10;
 

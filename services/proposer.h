@@ -1,6 +1,7 @@
 // The base class of a service that writes requests into the log, and answers them.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -14,6 +15,7 @@
 #include "services/answer.h"
 #include "services/batch_delay.h"
 #include "services/in_flight.h"
+#include "services/limits.h"
 #include "services/request_queue.h"
 #include "services/service.h"
 
@@ -170,6 +172,7 @@ class Proposer : public Service {
     std::vector<std::string> keys;
     command.missing(host_->state(), keys);
     if (keys.empty()) return;
+    keys.resize(std::min(keys.size(), kLoadedPerStep));
     caching_ = true;
     host_->cache(std::move(keys), [this] { caching_ = false; });
   }

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <limits>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -42,6 +43,15 @@ class Records {
   /// A hint that this record will be read soon. If a batch first announces all of its keys, the
   /// processor loads their memory in parallel.
   virtual void expect(std::string_view /*key*/) {}
+  /// Returns the positions of the keys that may have a record, in order. The others have none. Much
+  /// faster than a find() for each key, and never blocks.
+  virtual std::vector<std::size_t> select_possible(std::span<const std::string_view> keys) {
+    std::vector<std::size_t> possible;
+    for (std::size_t i = 0; i < keys.size(); ++i) {
+      if (!is_cached(keys[i]) || find(keys[i])) possible.push_back(i);
+    }
+    return possible;
+  }
   /// Called if records contradict each other, which can happen while they have no checksums. The
   /// process aborts if this returns.
   virtual void found_damage(const std::string& /*what*/) {}

@@ -66,6 +66,10 @@ void StateStore::change(std::string_view key, std::optional<std::string_view> be
   }
 }
 
+[[gnu::flatten]] void StateStore::insert(std::string_view key, std::string_view value) {
+  change(key, std::nullopt, value);
+}
+
 std::optional<std::uint64_t> StateStore::recount(const Range& range) {
   ENSURE_EQ(range.after, recount_.until);
   const std::vector<Record> records = records_.list(range);

@@ -4,6 +4,7 @@
 #include <array>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -27,6 +28,9 @@ class StateStore {
   std::vector<Record> list(const Range& range) const { return records_.list(range); }
   bool is_cached(std::string_view key) const { return records_.is_cached(key); }
   void expect(std::string_view key) const { records_.expect(key); }
+  std::vector<std::size_t> select_possible(std::span<const std::string_view> keys) const {
+    return records_.select_possible(keys);
+  }
   /// See Records::found_damage().
   [[noreturn]] void found_damage(const std::string& what) const;
 
@@ -53,6 +57,8 @@ class StateStore {
   /// `after` is nullopt.
   void change(std::string_view key, std::optional<std::string_view> before,
               std::optional<std::string_view> after);
+  /// Like change(), for a record that does not exist.
+  void insert(std::string_view key, std::string_view value);
   /// Sets Position::counters. `hash_change` is the hash of the new counters minus the hash of the
   /// old ones.
   void set_counters(const std::array<std::uint64_t, 4>& counters, std::uint64_t hash_change);

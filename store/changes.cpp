@@ -20,7 +20,7 @@ class HeapWalk final : public RecordWalk {
     for (const auto& [first_byte, kind] : changes.kinds()) {
       if (!kind.lowest.starts_with(range.prefix.substr(0, 1))) continue;
       for (const Changes::Entry& entry : kind.entries) {
-        const std::string_view key = entry.key.text;
+        const std::string_view key = entry.key;
         if (key.starts_with(range.prefix) && key > range.after) heap_.push_back(&entry);
       }
     }
@@ -32,13 +32,13 @@ class HeapWalk final : public RecordWalk {
     std::ranges::pop_heap(heap_, Later());
     const Changes::Entry& entry = *heap_.back();
     heap_.pop_back();
-    return Change{entry.key.text, entry.value()};
+    return Change{entry.key, entry.value()};
   }
 
  private:
   struct Later {
     bool operator()(const Changes::Entry* left, const Changes::Entry* right) const {
-      return compare_keys(left->key.text, right->key.text) > 0;
+      return compare_keys(left->key, right->key) > 0;
     }
   };
 
@@ -68,10 +68,10 @@ class Changes::Walk final : public RecordWalk {
 std::size_t Changes::Kind::position_of(const HashedKey& key) const {
   if (kKeyLess(highest, key.text) || kKeyLess(key.text, lowest)) return 0;
   if (hashed_ < entries.size()) hash_the_rest();
-  const auto hash = static_cast<std::uint32_t>(key.hash);
+  const auto hash = static_cast<std::uint32_t>(key.hash());
   for (std::size_t at = hash;; ++at) {
     const Slot& slot = slots_[at & (slots_.size() - 1)];
-    if (slot.entry == 0 || (slot.hash == hash && entries[slot.entry - 1].key.text == key.text)) {
+    if (slot.entry == 0 || (slot.hash == hash && entries[slot.entry - 1].key == key.text)) {
       return slot.entry;
     }
   }
@@ -84,7 +84,7 @@ void Changes::Kind::hash_the_rest() const {
   }
   const std::size_t mask = slots_.size() - 1;
   while (hashed_ < entries.size()) {
-    const auto hash = static_cast<std::uint32_t>(entries[hashed_].key.hash);
+    const auto hash = static_cast<std::uint32_t>(HashedKey(entries[hashed_].key).hash());
     std::size_t at = hash & mask;
     while (slots_[at].entry != 0) at = (at + 1) & mask;
     slots_[at] = {hash, static_cast<std::uint32_t>(++hashed_)};
@@ -113,7 +113,7 @@ const Changes::Entry* Changes::find(const HashedKey& key) const {
 void Changes::expect(const HashedKey& key) const {
   const Kind* kind = kind_of(key.text);
   if (kind == nullptr || kind->slots_.empty()) return;
-  load_early(&kind->slots_[key.hash & (kind->slots_.size() - 1)]);
+  load_early(&kind->slots_[key.hash() & (kind->slots_.size() - 1)]);
 }
 
 void Changes::set(const HashedKey& key, Value value) {
@@ -127,8 +127,8 @@ void Changes::set(const HashedKey& key, Value value) {
       kind.lowest = copy;
     if (is_highest) kind.highest = copy;
     kind.is_sorted = kind.is_sorted && is_highest;
-    kind.entries.push_back({key, room});
-    kind.entries.back().key.text = copy;
+    kind.entries.emplace_back().key = copy;
+    kind.entries.back().room = room;
     position = kind.entries.size();
     ++size_;
   }
@@ -151,7 +151,7 @@ std::unique_ptr<RecordWalk> Changes::walk(const services::Range& range) const {
   if (++walks_ <= kWalksBeforeSorting) return std::make_unique<HeapWalk>(*this, range);
   for (const auto& [first_byte, kind] : kinds_) {
     for (std::size_t& i = kind.in_sorted_; i < kind.entries.size(); ++i) {
-      sorted_.emplace(kind.entries[i].key.text, i);
+      sorted_.emplace(kind.entries[i].key, i);
     }
   }
   return std::make_unique<Walk>(*this, range);

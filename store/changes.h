@@ -27,7 +27,7 @@ class Changes {
   struct Entry {
     static constexpr std::uint32_t kRemoved = 0xffff'ffff;
 
-    HashedKey key;
+    std::string_view key;
     /// The memory of the value, which a later value reuses if it fits.
     char* room = nullptr;
     std::uint32_t room_bytes = 0, value_bytes = kRemoved;

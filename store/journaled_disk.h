@@ -52,7 +52,7 @@ class JournaledDisk final : public Disk {
     std::uint64_t deferred_bytes = 0;
     /// Keys are scanned for the filter once there was a failed lookup for this many bytes of the
     /// database. Until then the lookups are cheaper than the scan.
-    std::uint64_t scanned_bytes_per_miss = 64 << 10;
+    std::uint64_t scanned_bytes_per_miss = 256 << 10;
     /// While saves keep coming, and change few records, a checkpoint may wait this long.
     std::uint64_t checkpoint_wait_max_us = 0;
     /// A checkpoint is due at this many changed records. At twice as many the disk is_behind().

@@ -1,6 +1,7 @@
 #include "store/overlay.h"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "base/check.h"
@@ -13,6 +14,8 @@ namespace {
 
 /// A list that skips more removals than this is slow.
 constexpr std::size_t kSkippedRemovalsMax = 1'000;
+/// If more is stored during a lookup, the event loop reads its records again.
+constexpr std::size_t kRecentlyStoredBytesMax = 16 << 20;
 
 DeferredChanges deferred_in(const StateView& view) {
   Result<DeferredChanges> loaded = DeferredChanges::load(*view.walk(DeferredChanges::rows()));
@@ -60,7 +63,7 @@ const Changes::Entry* Overlay::find_change(const HashedKey& key) const {
 std::optional<std::string> Overlay::find_stored(const HashedKey& key) {
   const std::optional<Change> deferred = deferred_.find(key);
   const std::optional<std::string_view> stored = deferred ? deferred->value : view_->get(key.text);
-  if (!stored) known_keys_.missed(key.text);
+  if (!stored) count_miss(key.text);
   return std::optional<std::string>(stored);
 }
 
@@ -104,7 +107,7 @@ std::vector<services::Record> Overlay::list(const services::Range& range) {
 
 // --- Cached records ------------------------------------------------------------------------------
 
-[[gnu::flatten]] bool Overlay::is_cached(std::string_view key) {
+bool Overlay::is_cached(std::string_view key) {
   const HashedKey hashed(key);
   return known_keys_.is_absent(hashed) || is_in_gap(key) || find_change(hashed) != nullptr ||
          cache_.holds(hashed);
@@ -116,25 +119,66 @@ void Overlay::expect(std::string_view key) {
   current_->expect(hashed);
 }
 
-/// The lookup may have seen the table after the running checkpoint. That table differs only in keys
-/// that the frozen set or the deferred changes override.
+[[gnu::flatten]] std::vector<std::size_t> Overlay::select_possible(
+    std::span<const std::string_view> keys) {
+  const std::vector<HashedKey> hashed(keys.begin(), keys.end());
+  std::vector<std::size_t> possible;
+  for (std::size_t i = 0; i < hashed.size(); ++i) {
+    if (i + kLoadedAhead < hashed.size()) known_keys_.expect(hashed[i + kLoadedAhead]);
+    const bool is_absent = known_keys_.is_absent(hashed[i]) ||
+                           (is_in_gap(keys[i]) && find_change(hashed[i]) == nullptr);
+    if (!is_absent) possible.push_back(i);
+  }
+  return possible;
+}
+
+Lookup Overlay::begin_lookup(std::vector<std::string> keys) {
+  const auto cached = std::ranges::stable_partition(
+      keys, [this](const std::string& key) { return !is_cached(key); });
+  const std::size_t to_read = keys.size() - cached.size();
+  ++lookups_;
+  return {std::move(keys), to_read, deferred_, known_keys_.covered(), misses_, version_};
+}
+
+/// The lookup may have seen the table after any checkpoint since it began, including the running
+/// one. These tables differ only in keys that their changes, or the deferred ones, override.
 void Overlay::end_lookup(Lookup lookup) {
-  if (!lookup.has_run || lookup.version != version_) {
-    lookup = begin_lookup(std::move(lookup.keys));
+  if (lookup.values.size() < lookup.to_read ||
+      version_ - lookup.version > recently_stored_.size()) {
+    lookup = {std::move(lookup.keys), lookup.to_read, deferred_, lookup.filtered, misses_,
+              version_};
     lookup.run(*view_);
   }
-  for (auto& [position, value] : lookup.found) {
-    const HashedKey key(lookup.keys[position]);
-    if (const Changes::Entry* changed = find_change(key)) {
-      value = changed->value();
-    } else if (!value) {
-      ++misses_;
-      known_keys_.missed(key.text);
-    }
-    cache_.keep(key, std::move(value));
+  for (const auto& stored : std::span(recently_stored_).last(version_ - lookup.version)) {
+    lookup.update(*stored);
   }
+  if (--lookups_ == 0) recently_stored_.clear();
   gaps_.insert(gaps_.begin(), lookup.gaps.begin(), lookup.gaps.end());
   gaps_.resize(std::min(gaps_.size(), 2 * Lookup::kGapsMax));
+  for (std::size_t i = 0; i < lookup.keys.size(); ++i) {
+    const HashedKey key(lookup.keys[i]);
+    if (known_keys_.is_absent(key) || is_in_gap(key.text) || cache_.find(key) != nullptr) continue;
+    if (const Changes::Entry* changed = find_change(key)) {
+      cache_.keep(key, std::optional<std::string>(changed->value()));
+    } else if (i >= lookup.to_read) {  // evicted in the meantime
+      cache_.keep(key, find_stored(key));
+    } else {
+      if (!lookup.values[i]) count_miss(key.text);
+      cache_.keep(key, std::move(lookup.values[i]));
+    }
+  }
+}
+
+void Overlay::count_miss(std::string_view key) {
+  ++misses_;
+  known_keys_.missed(key);
+}
+
+void Overlay::keep_for_lookups(std::shared_ptr<const Changes> stored) {
+  recently_stored_.push_back(std::move(stored));
+  std::size_t bytes = 0;
+  for (const auto& each : recently_stored_) bytes += sizeof(Changes) + each->bytes();
+  if (bytes > kRecentlyStoredBytesMax) recently_stored_.clear();
 }
 
 std::shared_ptr<KnownKeys::Scan> Overlay::begin_scan(std::uint64_t misses) {
@@ -143,7 +187,7 @@ std::shared_ptr<KnownKeys::Scan> Overlay::begin_scan(std::uint64_t misses) {
   for (const Changes* changes : {frozen_.get(), static_cast<const Changes*>(current_.get())}) {
     if (changes == nullptr) continue;
     for (const auto& [first_byte, kind] : changes->kinds()) {
-      for (const Changes::Entry& entry : kind.entries) known_keys_.add(entry.key);
+      for (const Changes::Entry& entry : kind.entries) known_keys_.add(HashedKey(entry.key));
     }
   }
   return scan;
@@ -187,9 +231,12 @@ void Overlay::committed(DeferredChanges deferred) {
     for (Gap& gap : gaps_) gap.begin_after(kind);
     if (!cache_.may_hold_from(kind.lowest)) continue;
     // In one loop, these lookups are much faster than one with each change.
-    for (const Changes::Entry& entry : kind.entries) cache_.renew(entry.key, entry.value());
+    for (const Changes::Entry& entry : kind.entries) {
+      cache_.renew(HashedKey(entry.key), entry.value());
+    }
   }
   ++version_;
+  if (lookups_ > 0) keep_for_lookups(frozen_);
   trim();
   deferred_ = std::move(deferred);
   frozen_ = nullptr;
@@ -202,6 +249,7 @@ void Overlay::reset(std::uint64_t generation) {
   deferred_ = {};
   known_keys_ = {};
   gaps_.clear();
+  recently_stored_.clear();
   ++version_;
   cache_.clear();
   unsettled_ = false;

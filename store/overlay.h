@@ -4,9 +4,9 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "services/records.h"
@@ -39,13 +39,13 @@ class Overlay : public services::Records {
   std::vector<services::Record> list(const services::Range& range) override;
   bool is_cached(std::string_view key) override;
   void expect(std::string_view key) override;
+  std::vector<std::size_t> select_possible(std::span<const std::string_view> keys) override;
   void found_damage(const std::string& what) override;
 
-  Lookup begin_lookup(std::vector<std::string> keys) const {
-    return {std::move(keys), deferred_, known_keys_.covered(), misses_, version_};
-  }
-  /// Caches the records, or that they do not exist. Reads them again if a checkpoint has ended in
-  /// the meantime. Nothing is evicted between hold() and let_go().
+  /// Each result must be passed to end_lookup().
+  Lookup begin_lookup(std::vector<std::string> keys);
+  /// Caches the records, or that they do not exist. Runs the lookup if no other thread has. Nothing
+  /// is evicted between hold() and let_go().
   void end_lookup(Lookup lookup);
   void hold() { held_ = true; }
   void let_go();
@@ -84,6 +84,8 @@ class Overlay : public services::Records {
   const Changes::Entry* find_change(const HashedKey& key) const;
   std::optional<std::string> find_stored(const HashedKey& key);
   bool is_in_gap(std::string_view key) const;
+  void count_miss(std::string_view key);
+  void keep_for_lookups(std::shared_ptr<const Changes> stored);
   void trim();
 
   const std::unique_ptr<StateView> view_;
@@ -95,6 +97,9 @@ class Overlay : public services::Records {
   /// The newest comes first.
   std::vector<Gap> gaps_;
   std::uint64_t misses_ = 0, version_ = 0;
+  std::size_t lookups_ = 0;
+  /// While there are lookups, the changes that led to the latest versions of the table.
+  std::vector<std::shared_ptr<const Changes>> recently_stored_;
   RecordCache cache_;
   bool held_ = false;
   bool unsettled_ = false;

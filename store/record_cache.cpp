@@ -5,9 +5,9 @@
 namespace ticketd::store {
 
 void RecordCache::Generation::added(const HashedKey& key) {
-  if (map.size() <= filter.capacity()) return filter.add(key.hash);
+  if (map.size() <= filter.capacity()) return filter.add(key.hash());
   filter = KeyFilter(2 * map.size());
-  for (const auto& [each, value] : map) filter.add(HashedKey(each).hash);
+  for (const auto& [each, value] : map) filter.add(HashedKey(each).hash());
 }
 
 bool RecordCache::holds(const HashedKey& key) {

@@ -42,15 +42,15 @@ class RecordCache {
  private:
   struct KeyHash {
     using is_transparent = void;
-    std::size_t operator()(const std::string& key) const { return HashedKey(key).hash; }
-    std::size_t operator()(const HashedKey& key) const { return key.hash; }
+    std::size_t operator()(const std::string& key) const { return HashedKey(key).hash(); }
+    std::size_t operator()(const HashedKey& key) const { return key.hash(); }
   };
   using Map = std::unordered_map<std::string, std::optional<std::string>, KeyHash, std::equal_to<>>;
   struct Generation {
     /// Call this after adding the key to the map.
     void added(const HashedKey& key);
     Map::iterator find(const HashedKey& key) {
-      return filter.may_contain(key.hash) ? map.find(key) : map.end();
+      return filter.may_contain(key.hash()) ? map.find(key) : map.end();
     }
 
     Map map;

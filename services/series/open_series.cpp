@@ -181,6 +181,21 @@ std::optional<Outcome> OpenSeries::refuse_period(const Take& take) const {
                      "have a date instead of a period"};
 }
 
+std::vector<std::size_t> select_possibly_known(const services::StateStore& state, std::uint64_t id,
+                                               std::span<const PackedTake> takes) {
+  const std::string prefix(Key(kLinkTag, id));
+  std::size_t bytes = 0;
+  for (const PackedTake& take : takes) bytes += prefix.size() + take.reference.size();
+  std::string memory(bytes, '\0');
+  std::vector<std::string_view> keys;
+  keys.reserve(takes.size());
+  for (char* next = memory.data(); const PackedTake& take : takes) {
+    keys.emplace_back(next, prefix.size() + take.reference.size());
+    next = copy_bytes(take.reference, copy_bytes(prefix, next));
+  }
+  return state.select_possible(keys);
+}
+
 Document void_without_number(std::string_view reference, const Link& link) {
   return {.state = State::kVoid,
           .reference = std::string(reference),

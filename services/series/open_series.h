@@ -72,12 +72,9 @@ struct OpenSeries {
   Numbering numbering;
 };
 
-/// Call this in a loop that uses the link of each take. Announces a later one (Records::expect()).
-inline void expect_link_after(std::size_t index, std::span<const PackedTake> takes,
-                              std::uint64_t id, const services::StateStore& state) {
-  constexpr std::size_t kAhead = 8;
-  if (index + kAhead < takes.size()) state.expect(link_key(id, takes[index + kAhead]));
-}
+/// Returns the positions of the takes whose references may be known to the series with this id.
+std::vector<std::size_t> select_possibly_known(const services::StateStore& state, std::uint64_t id,
+                                               std::span<const PackedTake> takes);
 
 Document void_without_number(std::string_view reference, const Link& link);
 /// Turns the refusal of the take at `index` into that of its batch.

@@ -72,8 +72,10 @@ bool TakeList::add(const PackedTake& take) {
   std::vector<PackedTake> takes(size_);
   ByteReader in(bytes());
   for (std::size_t i = 0; i < size_; ++i) {
-    if (i > 0)
-      takes[i] = {.reference = {}, .date = takes[i - 1].date, .period = takes[i - 1].period};
+    if (i > 0) {
+      takes[i].date = takes[i - 1].date;
+      takes[i].period = takes[i - 1].period;
+    }
     read_next(in, takes[i]);
   }
   return takes;

@@ -14,7 +14,6 @@
 #include "store/files/layout.h"
 #include "store/lmdb/log_table.h"
 #include "store/lmdb/page_ends.h"
-#include "store/records/change_format.h"
 
 namespace ticketd::store {
 namespace {
@@ -64,19 +63,6 @@ std::uint64_t put_entries(WriteTransaction& transaction, const Tables& tables, M
     append_entry(transaction, tables, record, entry);
   }
   return record.log_bytes > before ? record.log_bytes - before : 0;
-}
-
-void put_changes(WriteTransaction& transaction, Table state, std::string_view changes) {
-  Cursor cursor(transaction, state);
-  ByteReader in(changes);
-  while (const std::optional<Change> change = read_change(in)) {
-    if (change->value) {
-      end_page_at(change->key, transaction, state);
-      cursor.put(change->key, *change->value);
-    } else {
-      transaction.remove(state, change->key);
-    }
-  }
 }
 
 void put_applied(WriteTransaction& transaction, const Tables& tables, MetaRecord& record,

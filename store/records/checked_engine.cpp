@@ -9,6 +9,7 @@
 #include "store/files/restart.h"
 #include "store/records/change_format.h"
 #include "store/records/deferred_changes.h"
+#include "store/records/key_order.h"
 
 namespace ticketd::store {
 namespace {
@@ -47,10 +48,12 @@ class CheckedWalk final : public RecordWalk {
                                            : segments.after(range_.after)) {}
 
   std::optional<Change> next() override {
+    if (is_rest_in_range_ && in_.remaining() > 0) return read_change(in_);
     std::optional<Change> record = next_checked();
     while (record && (record->key <= range_.after || record->key < range_.prefix)) {
       record = next_checked();
     }
+    is_rest_in_range_ = next_ && next_->after.starts_with(range_.prefix);
     if (record) return record->key.starts_with(range_.prefix) ? record : std::nullopt;
     if (segments_.is_complete()) return std::nullopt;
     if (unchecked_ == nullptr) {
@@ -79,6 +82,8 @@ class CheckedWalk final : public RecordWalk {
   /// Keeps the previous result valid.
   std::unique_ptr<std::string> previous_records_ = std::make_unique<std::string>();
   ByteReader in_{{}};
+  /// True if the records in in_ need not be compared with the range.
+  bool is_rest_in_range_ = false;
   std::unique_ptr<RecordWalk> unchecked_;
 };
 
@@ -99,7 +104,9 @@ class CheckedEngine::View final : public StateView {
     if (found_end_ > 0 && key <= found_key_) found_end_ = 0;
     for (ByteReader in(std::string_view(records_).substr(found_end_));
          const std::optional<Change> record = read_change(in);) {
-      if (record->key != key) continue;
+      const int order = compare_keys(record->key, key);
+      if (order < 0) continue;
+      if (order > 0) break;
       found_end_ = records_.size() - in.remaining();
       found_key_ = record->key;
       return record->value;

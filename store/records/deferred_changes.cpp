@@ -1,7 +1,6 @@
 #include "store/records/deferred_changes.h"
 
 #include <algorithm>
-#include <array>
 #include <span>
 #include <utility>
 
@@ -66,26 +65,24 @@ std::vector<Changes::Entry> sorted_entries(const Changes::Kind& kind) {
   std::vector<std::pair<std::uint64_t, const Changes::Entry*>> order;
   order.reserve(kind.entries.size());
   for (const Changes::Entry& entry : kind.entries) {
-    std::array<char, sizeof(std::uint64_t)> word{};
-    entry.key.text.copy(word.data(), word.size(), shared);
-    order.emplace_back(ordered_word(word.data()), &entry);
+    order.emplace_back(rank_of(entry.key.substr(shared)), &entry);
   }
   std::ranges::sort(order, [](const auto& left, const auto& right) {
     return left.first != right.first ? left.first < right.first
-                                     : left.second->key.text < right.second->key.text;
+                                     : left.second->key < right.second->key;
   });
   std::vector<Changes::Entry> sorted;
   sorted.reserve(order.size());
-  for (const auto& [word, entry] : order) sorted.push_back(*entry);
+  for (const auto& [rank, entry] : order) sorted.push_back(*entry);
   return sorted;
 }
 
 /// Returns true if the sorted changes share few pages, like the new lines of a register.
 bool are_dense(std::span<const Changes::Entry> changes, const StateView& table) {
-  const auto between = table.walk({{}, std::string(changes.front().key.text)});
+  const auto between = table.walk({{}, std::string(changes.front().key)});
   for (std::size_t seen = 0; seen <= kRecordsPerDenseChange * changes.size(); ++seen) {
     const std::optional<Change> record = between->next();
-    if (!record || !kKeyLess(record->key, changes.back().key.text)) return true;
+    if (!record || !kKeyLess(record->key, changes.back().key)) return true;
   }
   return false;
 }
@@ -187,11 +184,12 @@ std::string DeferredChanges::advance(const Changes& changes, const StateView& ta
     for (std::span rest(kind.is_sorted ? kind.entries : sorted); !rest.empty();) {
       const auto part = rest.size() < 2 * kJudgedTogether ? rest : rest.first(kJudgedTogether);
       rest = rest.subspan(part.size());
+      for (const Changes::Entry& entry : part) load_early(entry.key.data());
       // A change must not overtake a deferred change of its key.
       const bool defers =
-          has_key_between(part.front().key.text, part.back().key.text) || !are_dense(part, table);
+          has_key_between(part.front().key, part.back().key) || !are_dense(part, table);
       for (const Changes::Entry& entry : part) {
-        write_change(defers ? run : writes, {entry.key.text, entry.value()});
+        write_change(defers ? run : writes, {entry.key, entry.value()});
       }
       scattered += defers ? part.size() : 0;
     }

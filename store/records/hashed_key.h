@@ -1,6 +1,7 @@
 // A key with its hash, so that one lookup in several tables and filters hashes it only once.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <string_view>
 
@@ -8,14 +9,24 @@
 
 namespace ticketd::store {
 
-struct HashedKey {
-  explicit HashedKey(std::string_view key) : text(key), hash(quick_hash(key)) {}
+class HashedKey {
+ public:
+  explicit HashedKey(std::string_view key) : text(key) {}
   bool operator==(std::string_view other) const { return text == other; }
+  /// Not stored on the disk. Ascending keys never need it.
+  std::uint64_t hash() const {
+    if (hash_ == 0) hash_ = quick_hash(text);
+    return hash_;
+  }
 
-  std::string_view text;
-  /// Not stored on the disk.
-  std::uint64_t hash;
+  const std::string_view text;
+
+ private:
+  mutable std::uint64_t hash_ = 0;
 };
+
+/// A loop calls load_early() for the element that comes this much later.
+inline constexpr std::size_t kLoadedAhead = 16;
 
 /// Lets the processor load the memory to which a hash has led, without waiting for it.
 inline void load_early(const void* address) {

@@ -1,9 +1,12 @@
 // A Bloom filter for keys.
 #pragma once
 
+#include <sys/mman.h>
+
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <vector>
 
 #include "store/records/hashed_key.h"
@@ -15,18 +18,37 @@ namespace ticketd::store {
 /// cache line.
 class KeyFilter {
  public:
-  explicit KeyFilter(std::size_t capacity) : blocks_(capacity * kBitsPerKey / kBlockBits + 1) {}
+  explicit KeyFilter(std::size_t capacity) {
+    const std::size_t blocks = capacity * kBitsPerKey / kBlockBits + 1;
+    blocks_.reserve(blocks);
+    // With small pages, nearly every lookup in a large filter would also miss the TLB.
+    constexpr std::size_t kHugePageBytes = 2 << 20;
+    void* start = blocks_.data();
+    std::size_t bytes = blocks * sizeof(Block);
+    if (std::align(kHugePageBytes, kHugePageBytes, start, bytes) != nullptr) {
+      ::madvise(start, bytes - bytes % kHugePageBytes, MADV_HUGEPAGE);
+    }
+    blocks_.resize(blocks);
+  }
 
   std::size_t capacity() const { return blocks_.size() * kBlockBits / kBitsPerKey; }
   void add(std::uint64_t hash) {
     Block& block = blocks_[block_of(hash)];
+#pragma GCC unroll 8
     for (std::size_t i = 0; i < kWords; ++i) block.words[i] |= bit_of(hash, i);
+  }
+  void add_all(const std::vector<std::uint64_t>& hashes) {
+    for (std::size_t i = 0; i < hashes.size(); ++i) {
+      if (i + kLoadedAhead < hashes.size()) expect(hashes[i + kLoadedAhead]);
+      add(hashes[i]);
+    }
   }
   /// Lets the processor load the memory for this hash.
   void expect(std::uint64_t hash) const { load_early(&blocks_[block_of(hash)]); }
   bool may_contain(std::uint64_t hash) const {
     const Block& block = blocks_[block_of(hash)];
     std::uint64_t missing = 0;
+#pragma GCC unroll 8
     for (std::size_t i = 0; i < kWords; ++i) missing |= ~block.words[i] & bit_of(hash, i);
     return missing == 0;
   }

@@ -4,6 +4,7 @@
 #include <endian.h>
 
 #include <algorithm>
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
@@ -31,6 +32,19 @@ inline std::uint64_t ordered_word(const char* bytes) {
     if (order != 0) return order;
   }
   return left.size() < right.size() ? -1 : static_cast<int>(left.size() > right.size());
+}
+
+/// Returns a number that never sorts two keys the wrong way round. It comes from their first bytes.
+inline std::uint64_t rank_of(std::string_view key) {
+  if (key.size() >= sizeof(std::uint64_t)) return ordered_word(key.data());
+  std::array<char, sizeof(std::uint64_t)> padded{};
+  key.copy(padded.data(), key.size());
+  return ordered_word(padded.data());
+}
+
+/// Like std::string_view::starts_with(), without a call for the prefix of a whole kind.
+inline bool has_prefix(std::string_view key, std::string_view prefix) {
+  return prefix.size() == 1 ? key.starts_with(prefix.front()) : key.starts_with(prefix);
 }
 
 inline constexpr auto kKeyLess = [](std::string_view left, std::string_view right) {

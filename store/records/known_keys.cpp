@@ -19,9 +19,8 @@ bool KnownKeys::Scan::step(const StateView& table, std::size_t limit) {
   while (kind_ < kinds_.size() && hashes.size() < limit) {
     if (!kinds_[kind_] || read_kind(table, limit, hashes)) ++kind_;
   }
-  // In a loop of their own, the cache misses of the filter overlap.
   if (!filter_) filter_.emplace(capacity_ + 2 * estimate_new_keys(table));
-  for (const std::uint64_t hash : hashes) filter_->add(hash);
+  filter_->add_all(hashes);
   keys_ += hashes.size();
   return kind_ == kinds_.size();
 }
@@ -38,10 +37,23 @@ std::size_t KnownKeys::Scan::estimate_new_keys(const StateView& table) const {
 
 bool KnownKeys::Scan::read_kind(const StateView& table, std::size_t limit,
                                 std::vector<std::uint64_t>& hashes) {
-  const services::Range range{std::string(1, static_cast<char>(kind_)), last_key_};
-  MergedWalk keys(deferred_.on_top_of(table.walk(range), range), range.prefix);
-  while (const std::optional<Change> change = keys.next()) {
-    hashes.push_back(HashedKey(change->key).hash);
+  const std::string prefix(1, static_cast<char>(kind_));
+  if (walks_.empty()) walks_ = deferred_.on_top_of(nullptr, {prefix, {}});
+  for (; !walks_.empty(); walks_.pop_back()) {
+    const bool has_ended = walks_.back() != nullptr
+                               ? read(*walks_.back(), limit, hashes)
+                               : read(*table.walk({prefix, last_key_}), limit, hashes);
+    if (!has_ended) return false;
+    last_key_.clear();
+  }
+  return true;
+}
+
+bool KnownKeys::Scan::read(RecordWalk& walk, std::size_t limit,
+                           std::vector<std::uint64_t>& hashes) {
+  while (const std::optional<Change> change = walk.next()) {
+    if (kind_of(change->key) != kind_) break;
+    hashes.push_back(HashedKey(change->key).hash());
     if (hashes.size() == limit) {
       last_key_ = change->key;
       return false;
@@ -51,9 +63,9 @@ bool KnownKeys::Scan::read_kind(const StateView& table, std::size_t limit,
 }
 
 void KnownKeys::add(const HashedKey& key) {
-  if (scan_ != nullptr && scan_->kinds_[kind_of(key.text)]) added_.push_back(key.hash);
+  if (scan_ != nullptr && scan_->kinds_[kind_of(key.text)]) added_.push_back(key.hash());
   if (is_absent(key)) {
-    filter_.add(key.hash);
+    filter_.add(key.hash());
     ++keys_;
   }
 }
@@ -83,7 +95,7 @@ void KnownKeys::end_scan(Scan& scan) {
   covered_ = scan.kinds_;
   filter_ = std::move(scan.filter_).value();
   keys_ = scan.keys_ + added_.size();
-  for (const std::uint64_t hash : std::exchange(added_, {})) filter_.add(hash);
+  filter_.add_all(std::exchange(added_, {}));
   misses_ = {};
   misses_max_ = 0;
   scan_ = nullptr;

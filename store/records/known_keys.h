@@ -45,8 +45,9 @@ class KnownKeys {
    private:
     friend KnownKeys;
 
-    /// Appends to `hashes` until it has `limit` elements. Returns true at the end of kind_.
+    /// Both append to `hashes` until it has `limit` elements, and return true at the end of kind_.
     bool read_kind(const StateView& table, std::size_t limit, std::vector<std::uint64_t>& hashes);
+    bool read(RecordWalk& walk, std::size_t limit, std::vector<std::uint64_t>& hashes);
     std::size_t estimate_new_keys(const StateView& table) const;
 
     const Kinds kinds_, new_kinds_;
@@ -56,14 +57,18 @@ class KnownKeys {
     std::optional<KeyFilter> filter_;
     std::size_t keys_ = 0;
     std::size_t kind_ = 0;
+    /// The unread runs of kind_. The first walk is null, and stands for the table.
+    Walks walks_;
     std::string last_key_;
   };
 
   const Kinds& covered() const { return covered_; }
   bool is_absent(const HashedKey& key) const {
-    return covered_[kind_of(key.text)] && !filter_.may_contain(key.hash);
+    return covered_[kind_of(key.text)] && !filter_.may_contain(key.hash());
   }
-  void expect(const HashedKey& key) const { filter_.expect(key.hash); }
+  void expect(const HashedKey& key) const {
+    if (covered_[kind_of(key.text)]) filter_.expect(key.hash());
+  }
   /// Call this for each record that is written, and remove() for each one that is removed.
   void add(const HashedKey& key);
   void remove(std::string_view key) { removed_ += covered_[kind_of(key)] ? 1U : 0U; }

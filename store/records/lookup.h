@@ -33,25 +33,21 @@ struct Lookup {
   /// Finding a gap costs as much as a few reads, and is useless for random keys.
   static constexpr std::uint64_t kMissesPerGap = 64;
 
-  struct Found {
-    /// A position in `keys`.
-    std::size_t key = 0;
-    std::optional<std::string> value;
-  };
-
   void run(const StateView& table);
+  /// Brings the results up to date with a later checkpoint.
+  void update(const Changes& stored);
 
   std::vector<std::string> keys;
+  /// The keys after this many were cached when the lookup began.
+  std::size_t to_read = 0;
   DeferredChanges deferred;
   /// The kinds that need no gaps.
   KnownKeys::Kinds filtered;
   /// The Overlay's counts of failed reads, and of the versions of its table.
   std::uint64_t misses = 0, version = 0;
 
-  /// After run(), each key was found, possibly without a value, or is in a gap.
-  std::vector<Found> found{};
+  std::vector<std::optional<std::string>> values{};
   std::vector<Gap> gaps{};
-  bool has_run = false;
 };
 
 }  // namespace ticketd::store

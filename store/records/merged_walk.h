@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -33,7 +34,8 @@ class MergedWalk {
 
  private:
   struct Head {
-    Change change;
+    /// See rank_of().
+    std::uint64_t rank = 0;
     std::size_t walk = 0;
   };
 
@@ -41,7 +43,9 @@ class MergedWalk {
 
   Walks walks_;
   std::string prefix_;
-  /// The next change of each walk. The smallest key comes last, and of equal keys the newest.
+  /// The next change of each walk.
+  std::vector<Change> changes_;
+  /// The smallest key comes last, and of equal keys the newest.
   std::vector<Head> heads_;
   std::size_t skipped_removals_ = 0;
 };

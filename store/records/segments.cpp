@@ -138,7 +138,8 @@ std::string_view Segments::last() const {
 
 std::size_t Segments::block_of(std::string_view key) const {
   const auto found = std::ranges::partition_point(
-      blocks_, [key](const std::shared_ptr<Block>& block) { return block->back().last < key; });
+      blocks_,
+      [key](const std::shared_ptr<Block>& block) { return kKeyLess(block->back().last, key); });
   return static_cast<std::size_t>(found - blocks_.begin());
 }
 
@@ -146,7 +147,7 @@ std::optional<Segments::Segment> Segments::find(std::string_view key) const {
   const std::size_t at = block_of(key);
   if (at == blocks_.size()) return std::nullopt;
   const Block& block = *blocks_[at];
-  const auto row = std::ranges::lower_bound(block, key, {}, &Row::last);
+  const auto row = std::ranges::lower_bound(block, key, kKeyLess, &Row::last);
   Segment segment{{}, row->last, row->checksum};
   if (row != block.begin()) {
     segment.after = std::prev(row)->last;
@@ -236,7 +237,7 @@ void Segments::put(std::string_view last, std::optional<std::uint64_t> checksum)
       blocks_.begin() + static_cast<std::ptrdiff_t>(std::min(block_of(last), blocks_.size() - 1));
   if (place->use_count() > 1) *place = std::make_shared<Block>(**place);
   Block& block = **place;
-  auto row = std::ranges::lower_bound(block, last, {}, &Row::last);
+  auto row = std::ranges::lower_bound(block, last, kKeyLess, &Row::last);
   if (row == block.end() || row->last != last) row = block.insert(row, {std::string(last), 0});
   const auto hash_of = [last](std::uint64_t value) { return value == 0 ? 0 : hash64(last, value); };
   checksum_ += hash_of(checksum.value_or(0)) - hash_of(row->checksum);

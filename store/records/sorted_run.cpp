@@ -17,7 +17,12 @@ class RunWalk final : public RecordWalk {
   RunWalk(std::shared_ptr<const SortedRun> owner, std::string_view bytes)
       : owner_(std::move(owner)), in_(bytes) {}
 
-  std::optional<Change> next() override { return read_change(in_); }
+  std::optional<Change> next() override {
+    // The processor cannot follow as many streams as a merge has runs.
+    constexpr std::size_t kAheadBytes = 256;
+    if (in_.remaining() > kAheadBytes) load_early(&in_.rest()[kAheadBytes]);
+    return read_change(in_);
+  }
 
  private:
   const std::shared_ptr<const SortedRun> owner_;
@@ -37,10 +42,10 @@ std::shared_ptr<const SortedRun> SortedRun::of(std::string bytes) {
     const std::optional<Change> change = read_change(in);
     if (!change || !kKeyLess(previous, change->key)) return nullptr;
     previous = change->key;
-    hashes.push_back(HashedKey(change->key).hash);
+    hashes.push_back(HashedKey(change->key).hash());
   }
   run->filter_ = KeyFilter(hashes.size());
-  for (const std::uint64_t hash : hashes) run->filter_.add(hash);
+  run->filter_.add_all(hashes);
   return run;
 }
 
@@ -58,7 +63,7 @@ std::string_view SortedRun::from(std::string_view key) const {
 }
 
 std::optional<Change> SortedRun::find(const HashedKey& key) const {
-  if (!filter_.may_contain(key.hash)) return std::nullopt;
+  if (!filter_.may_contain(key.hash())) return std::nullopt;
   ByteReader in(from(key.text));
   const std::optional<Change> change = read_change(in);
   return change && change->key == key.text ? change : std::nullopt;

@@ -67,7 +67,7 @@ struct Batches : Cluster {
   bool is_gate_empty() { return at(1).services->series.holds_nothing(); }
   raft::Index applied_at(std::uint64_t id) { return at(id).replica->position().index; }
 
-  const std::string too_many = "too many batches are waiting; send fewer at once, and try again";
+  const std::string too_many = "batches arrive faster than the leader can store them; try again";
   Lines answers;
 };
 

@@ -125,6 +125,8 @@ class RandomDeferring : public DeferringTable {
       const bool is_cached = overlay->is_cached(key);
       table_reads = 0;
       REQUIRE(overlay->find(key) == model_.find(key));
+      const std::array<std::string_view, 1> only{key};
+      if (model_.find(key)) REQUIRE(overlay->select_possible(only).size() == 1);
       REQUIRE((is_cached ? table_reads == 0 : !prefetches));
     }
     filtered_lookups += overlay->is_cached(random_key('a')) ? 1 : 0;
@@ -138,7 +140,7 @@ class RandomDeferring : public DeferringTable {
       lookup_ = overlay->begin_lookup({any_key(), any_key(), any_key(), any_key()});
       lookup_->misses = Lookup::kMissesPerGap - 1;
     }
-    if (!lookup_->has_run && random.chance(3, 4)) {
+    if (lookup_->values.empty() && random.chance(3, 4)) {
       // The running checkpoint may be in the table before the overlay hears of it.
       MapTable seen = table;
       if (frozen != nullptr && random.chance(1, 2)) {
@@ -147,7 +149,7 @@ class RandomDeferring : public DeferringTable {
       }
       lookup_->run(MapView(seen));
     }
-    if (random.chance(1, 4)) return;
+    if (random.chance(2, 3)) return;
     const std::vector<std::string> keys = lookup_->keys;
     gaps += lookup_->gaps.size();
     overlay->end_lookup(*std::exchange(lookup_, std::nullopt));
@@ -211,7 +213,7 @@ TEST_CASE("deferring, merging, filtering, restarts and snapshots never change wh
   }
   CHECK(deferring_checkpoints > 1'000);
   CHECK(filtered_lookups > 1'000);
-  CHECK(gaps > 1'000);
+  CHECK(gaps > 100);
 }
 
 TEST_CASE_FIXTURE(DeferringTable, "scattered changes are deferred, and appended ones are not") {

@@ -10,6 +10,7 @@
 
 #include "base/random.h"
 #include "store/files/layout.h"
+#include "store/records/change_format.h"
 #include "tests/store/fixture.h"
 
 namespace ticketd::store::testing {
@@ -21,14 +22,12 @@ struct NumberedTable {
   void write(const RecordMap& records) {
     WriteTransaction transaction(environment);
     table = transaction.open_table("state");
-    {
-      Cursor cursor(transaction, table);
-      for (const auto& [key, value] : records) {
-        end_page_at(key, transaction, table);
-        cursor.put(key, value);
-        expected[key] = value;
-      }
+    ByteWriter changes;
+    for (const auto& [key, value] : records) {
+      write_change(changes, {key, value});
+      expected[key] = value;
     }
+    put_changes(transaction, table, changes.view());
     transaction.commit();
   }
 

@@ -14,6 +14,7 @@ constexpr std::uint64_t kSampleAgeS = 86'400;
 /// random order.
 constexpr std::uint64_t kRecordOverheadBytes = 11;
 constexpr std::uint64_t kLinkPagePercent = 69;
+constexpr std::size_t kExpectedAhead = 4;
 
 }  // namespace
 
@@ -146,7 +147,9 @@ void Edits::append_lines(OpenSeries& series, const Place& first, std::span<const
   StoredPeriod& period =
       set_last(series, {first.period, first.number + takes.size() - 1}, line.imprint, true);
   Link link{first.number, first.period};
-  for (const PackedTake& take : takes) {
+  for (std::size_t i = 0; i < takes.size(); ++i) {
+    const PackedTake& take = takes[i];
+    if (i + kExpectedAhead < takes.size()) state_.expect(link_key(id, takes[i + kExpectedAhead]));
     line.packed_reference = take.reference;
     if (line.fingerprint.bytes != take.fingerprint) line.fingerprint.bytes = take.fingerprint;
     encode(line, record_);
@@ -178,7 +181,7 @@ void Edits::write_periods(const std::string& prefix) {
 
 void Edits::insert(std::string_view key, std::string_view value, std::uint64_t page_percent) {
   totals_.bytes += (key.size() + value.size() + kRecordOverheadBytes) * 100 / page_percent;
-  state_.change(key, std::nullopt, value);
+  state_.insert(key, value);
 }
 
 void Edits::count(OpenSeries& series, StoredPeriod& period, const Line& line, bool is_added) {

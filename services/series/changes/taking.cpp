@@ -73,12 +73,17 @@ class BatchPlan {
         request_(request),
         takes_(takes),
         new_takes_(std::bit_ceil(2 * takes.size()), kNoTake),
-        numbers_(takes.size()) {}
+        numbers_(takes.size()),
+        is_known_(takes.size()) {
+    for (const std::size_t i : select_possibly_known(edits.state(), series.stored.id, takes)) {
+      is_known_[i] = edits.state().find(link_key(series.stored.id, takes[i])).has_value();
+    }
+  }
 
   /// Adds the number of the next take to `runs`, or returns its refusal.
   std::optional<Outcome> add(std::size_t index, std::vector<NumberRun>& runs) {
     const PackedTake& take = takes_[index];
-    if (edits_.state().find(link_key(series_.stored.id, take))) {
+    if (is_known_[index]) {
       return series_.add_known(edits_.state(), single_take(request_, take), runs);
     }
     const std::size_t first = first_with_reference(index);
@@ -136,6 +141,7 @@ class BatchPlan {
   /// A hash table with linear probing, from a new reference to the index of its first take.
   std::vector<std::uint16_t> new_takes_;
   std::vector<std::uint64_t> numbers_;
+  std::vector<bool> is_known_;
   /// The periods after the planned takes, and the one of the last new take.
   std::map<std::string, PeriodEnd> ends_;
   PeriodEnd* end_ = nullptr;
@@ -164,7 +170,6 @@ Outcome apply_takes(Edits& edits, OpenSeries& series, const TakeMany& request) {
   Outcome outcome{Verdict::kRepeated};
   BatchPlan plan(edits, series, request, takes);
   for (std::size_t i = 0; i < takes.size(); ++i) {
-    expect_link_after(i, takes, series.stored.id, edits.state());
     if (auto refusal = plan.add(i, outcome.runs)) {
       return refuse_batch(*std::move(refusal), i, unpacked(takes[i].reference));
     }

@@ -133,8 +133,9 @@ class MissingRecords {
       if (i == 0 || take.date != takes[i - 1].date || take.period != takes[i - 1].period) {
         add_take(take.period, take.date, highest);
       }
-      expect_link_after(i, takes, *id_, state_);
-      follow_link(*id_, link_key(*id_, take));
+    }
+    for (const std::size_t i : select_possibly_known(state_, *id_, takes)) {
+      follow_link(*id_, link_key(*id_, takes[i]));
     }
   }
 
