@@ -13,7 +13,7 @@ from records import SERIES, Records, room_for
 from servers import Ticketd
 
 USUAL_BATCH, LARGEST_BATCH = 1024, 10_000
-BATCH_CLIENTS = 4
+BATCH_CLIENTS = 16
 USED = "ticketd_database_used_bytes"
 
 

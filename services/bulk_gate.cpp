@@ -22,10 +22,12 @@ void BulkGate::add(std::size_t weight, raft::Time deadline, Turn turn) {
   waiting_.emplace(deadline, Waiting{weight, std::move(turn)});
 }
 
-void BulkGate::admit() {
+void BulkGate::admit(raft::Time now) {
+  if (std::exchange(has_seen_small_request_, false)) shared_until_ = now + kSharedFor;
+  const std::size_t limit = now < shared_until_ ? kSharedWeightMax : kAdmittedWeightMax;
   while (!waiting_.empty()) {
     const std::size_t weight = waiting_.begin()->second.weight;
-    if (admitted_weight_ > 0 && admitted_weight_ + weight > kAdmittedWeightMax) return;
+    if (admitted_weight_ > 0 && admitted_weight_ + weight > limit) return;
     admitted_weight_ += weight;
     end_first(std::nullopt);
   }

@@ -20,12 +20,16 @@ class BulkGate {
   /// Called once: with nullopt if the request is admitted. Then finished() must follow.
   using Turn = std::function<void(std::optional<Refusal>)>;
   /// A heavier request is admitted when it would be the only one.
-  static constexpr std::size_t kAdmittedWeightMax = 192 << 10;
+  static constexpr std::size_t kAdmittedWeightMax = 1 << 20;
+  /// The limit for some time after a small request. Large ones then share fewer flushes.
+  static constexpr std::size_t kSharedWeightMax = 128 << 10;
+  static constexpr raft::Micros kSharedFor = 250'000;
   static constexpr std::size_t kWaitingWeightMax = 64 << 20, kWaitingMax = 4'096;
 
   void add(std::size_t weight, raft::Time deadline, Turn turn);
   /// Admits requests in the order of their deadlines.
-  void admit();
+  void admit(raft::Time now);
+  void note_small_request() { has_seen_small_request_ = true; }
   /// Call this instead of admit() while the disk is busy. next_deadline() asks for another try.
   void postpone(raft::Time now);
   void finished(std::size_t weight) { admitted_weight_ -= weight; }
@@ -47,6 +51,8 @@ class BulkGate {
   std::multimap<raft::Time, Waiting> waiting_;
   std::size_t waiting_weight_ = 0, admitted_weight_ = 0;
   std::optional<raft::Time> retry_at_;
+  bool has_seen_small_request_ = false;
+  raft::Time shared_until_;
 };
 
 }  // namespace ticketd::services

@@ -77,8 +77,14 @@ class LeaderService : public Proposer<Request, Outcome> {
     return true;
   }
   void propose() override {
-    if (bulk_.waiting() > 0) host().is_disk_busy() ? bulk_.postpone(host().now()) : bulk_.admit();
+    if (bulk_.waiting() > 0) {
+      host().is_disk_busy() ? bulk_.postpone(host().now()) : bulk_.admit(host().now());
+    }
     Proposer<Request, Outcome>::propose();
+  }
+  void applied(LogPosition place, const Command* command) final {
+    if (command == nullptr) bulk_.note_small_request();  // of another service
+    Proposer<Request, Outcome>::applied(place, command);
   }
   void not_leading() override {
     if (bulk_.waiting() > 0)
@@ -376,6 +382,7 @@ class LeaderService : public Proposer<Request, Outcome> {
       return reads ? serve_reads(std::move(changes), timeout, std::move(done))
                    : done(Answers(count, *refusal));
     }
+    if (bulk_weight(changes.front()) == 0) bulk_.note_small_request();
     pending_bytes_ += bytes;
     const auto all = collect(count, [this, bytes, done = std::move(done)](Answers answers) {
       pending_bytes_ -= bytes;

@@ -58,7 +58,7 @@ class Proposer : public Service {
     }
   }
   void hold_back() override { batch_delay_.stop(); }
-  void applied(LogPosition place, const Command* command) final {
+  void applied(LogPosition place, const Command* command) override {
     command != nullptr ? on_applied(place, *command) : answer_entry(place, {});
   }
   void replaced(raft::Index index) override { in_flight_.skipped_to(index); }

@@ -13,7 +13,7 @@ namespace {
 /// Reads for followers wait for at most one step of a scan.
 constexpr std::size_t kScannedPerStep = 8'192;
 /// The fixed cost of a scan, so that a small database is not scanned all the time.
-constexpr std::uint64_t kScanCostBytes = 64 << 20;
+constexpr std::uint64_t kScanCostBytes = 256 << 20;
 
 /// Touches each page of a long value, so that all of them are read from the disk.
 void bring_into_memory(std::string_view value) {

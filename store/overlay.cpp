@@ -149,9 +149,10 @@ void Overlay::end_lookup(Lookup lookup) {
               version_};
     lookup.run(*view_);
   }
-  for (const auto& stored : std::span(recently_stored_).last(version_ - lookup.version)) {
-    lookup.update(*stored);
-  }
+  // Lookups end in order, so no other one needs the older changes.
+  const auto since = static_cast<std::ptrdiff_t>(version_ - lookup.version);
+  recently_stored_.erase(recently_stored_.begin(), recently_stored_.end() - since);
+  for (const auto& stored : recently_stored_) lookup.update(*stored);
   if (--lookups_ == 0) recently_stored_.clear();
   gaps_.insert(gaps_.begin(), lookup.gaps.begin(), lookup.gaps.end());
   gaps_.resize(std::min(gaps_.size(), 2 * Lookup::kGapsMax));
@@ -193,11 +194,6 @@ std::shared_ptr<KnownKeys::Scan> Overlay::begin_scan(std::uint64_t misses) {
   return scan;
 }
 
-void Overlay::end_scan(KnownKeys::Scan& scan) {
-  known_keys_.end_scan(scan);
-  gaps_.clear();
-}
-
 void Overlay::let_go() {
   held_ = false;
   trim();
@@ -226,6 +222,9 @@ std::shared_ptr<const Changes> Overlay::freeze() {
 }
 
 void Overlay::committed(DeferredChanges deferred) {
+  std::erase_if(gaps_, [this](const Gap& gap) {
+    return known_keys_.covered()[static_cast<unsigned char>(gap.first.front())];
+  });
   for (const auto& [first_byte, kind] : frozen_->kinds()) {
     if (kind.entries.empty()) continue;
     for (Gap& gap : gaps_) gap.begin_after(kind);

@@ -76,7 +76,7 @@ class Overlay : public services::Records {
 
   /// Returns null unless the filter needs a scan (see KnownKeys::needs_scan()).
   std::shared_ptr<KnownKeys::Scan> begin_scan(std::uint64_t misses);
-  void end_scan(KnownKeys::Scan& scan);
+  void end_scan(KnownKeys::Scan& scan) { known_keys_.end_scan(scan); }
 
  private:
   void change(std::string_view key, Changes::Value value);

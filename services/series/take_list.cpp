@@ -31,7 +31,7 @@ unsigned bits_of(const PackedTake& take, Date last_date, std::string_view last_p
 
 }  // namespace
 
-std::optional<TakeList> TakeList::decode(std::string_view bytes) {
+[[gnu::flatten]] std::optional<TakeList> TakeList::decode(std::string_view bytes) {
   TakeList list;
   PackedTake take;
   ByteReader in(bytes);
@@ -69,14 +69,16 @@ bool TakeList::add(const PackedTake& take) {
 }
 
 [[gnu::flatten]] std::vector<PackedTake> TakeList::read() const {
-  std::vector<PackedTake> takes(size_);
-  ByteReader in(bytes());
-  for (std::size_t i = 0; i < size_; ++i) {
-    if (i > 0) {
-      takes[i].date = takes[i - 1].date;
-      takes[i].period = takes[i - 1].period;
-    }
-    read_next(in, takes[i]);
+  std::vector<PackedTake> takes;
+  takes.reserve(size_);
+  PackedTake take;
+  for (ByteReader in(bytes()); in.remaining() > 0;) {
+    read_next(in, take);
+    // Field by field, because a copy of the whole would wait for the stores that made it.
+    takes.push_back({{take.reference.data(), take.reference.size()},
+                     take.date,
+                     {take.fingerprint.data(), take.fingerprint.size()},
+                     {take.period.data(), take.period.size()}});
   }
   return takes;
 }

@@ -86,7 +86,7 @@ std::size_t bytes_on_page(std::string_view key, std::string_view value) {
 /// LMDB searches the whole tree for a key beyond the cursor's page, but only that page for a key
 /// within it. So if the record that was just put is the last of its page, this takes the next
 /// changes that fit there, and puts the highest first. Returns true if there were any.
-bool fill_page(Cursor& cursor, ByteReader& in, std::size_t page_bytes) {
+[[gnu::flatten]] bool fill_page(Cursor& cursor, ByteReader& in, std::size_t page_bytes) {
   if (!cursor.current()) return false;
   const auto address = reinterpret_cast<std::uintptr_t>(cursor.key().data());
   // A page is filled from its end, and begins with a header and an offset for each record.

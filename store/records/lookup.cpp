@@ -17,7 +17,7 @@ Gap gap_from(const std::string& key, const StateView& table, const DeferredChang
 
 }  // namespace
 
-void Gap::begin_after(const Changes::Kind& changes) {
+[[gnu::flatten]] void Gap::begin_after(const Changes::Kind& changes) {
   if (changes.lowest >= end) return;
   for (auto entry = changes.entries.rbegin();
        entry != changes.entries.rend() && !kKeyLess(changes.highest, first); ++entry) {

@@ -71,6 +71,22 @@ struct Batches : Cluster {
   Lines answers;
 };
 
+TEST_CASE("fewer batches are admitted for a while after a small request") {
+  using services::BulkGate;
+  BulkGate gate;
+  std::size_t admitted = 0;
+  for (int i = 0; i < 20; ++i) {
+    gate.add(BulkGate::kSharedWeightMax, raft::Time(kSecond),
+             [&admitted](const std::optional<services::Refusal>& /*none*/) { ++admitted; });
+  }
+  gate.note_small_request();
+  gate.admit(raft::Time(0));
+  gate.admit(raft::Time(BulkGate::kSharedFor - 1));
+  CHECK(admitted == 1);
+  gate.admit(raft::Time(BulkGate::kSharedFor));
+  CHECK(admitted == BulkGate::kAdmittedWeightMax / BulkGate::kSharedWeightMax);
+}
+
 TEST_CASE_FIXTURE(Batches, "a single take passes the batches that wait") {
   for (const char* letters : {"ab", "cd", "ef"}) send_batch(1, letters);
   world.run_for(100);

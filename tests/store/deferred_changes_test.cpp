@@ -120,7 +120,7 @@ class RandomDeferring : public DeferringTable {
   void read() {
     for (int i = 0; i < 10; ++i) {
       const std::string key = any_key();
-      const bool prefetches = random.chance(1, 4);
+      const bool prefetches = !lookup_ && random.chance(1, 2);
       if (prefetches) overlay->end_lookup(overlay->begin_lookup({key}));
       const bool is_cached = overlay->is_cached(key);
       table_reads = 0;
@@ -242,6 +242,22 @@ TEST_CASE_FIXTURE(DeferringTable, "ascending keys need neither the disk, the fil
     CHECK(deferred_bytes() == 0);
     CHECK(overlay->begin_scan(100) == nullptr);
     for (const std::string& key : keys) REQUIRE(overlay->find(key) == "v");
+  }
+}
+
+TEST_CASE_FIXTURE(DeferringTable, "a lookup is read again only if very much was stored meanwhile") {
+  for (const int mebibytes : {0, 17}) {
+    const std::string key = random_key('k');
+    Lookup lookup = overlay->begin_lookup({key});
+    lookup.run(MapView(table));
+    overlay->put(key, "new");
+    checkpoint();
+    for (int i = 0; i < mebibytes; ++i) overlay->put(random_key('s'), std::string(1 << 20, 'v'));
+    checkpoint();
+    table_reads = 0;
+    overlay->end_lookup(std::move(lookup));
+    CHECK(overlay->find(key) == "new");
+    CHECK((table_reads > 0) == (mebibytes > 0));
   }
 }
 

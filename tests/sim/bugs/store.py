@@ -116,7 +116,7 @@ BUGS = (
         Edit("store/overlay.cpp", "for (Gap& gap : gaps_)", "for (Gap gap : gaps_)"),)),
     Bug("filter-misses-new-keys", "keys that are written during a scan are not in the filter", (
         Edit("store/records/known_keys.cpp",
-             "  for (const std::uint64_t hash : std::exchange(added_, {})) filter_.add(hash);\n",
+             "  filter_.add_all(std::exchange(added_, {}));\n",
              "  added_.clear();\n"),)),
     Bug("snapshot-dropped-while-read",
         "a snapshot is deleted while a member reads it", (
