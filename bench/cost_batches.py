@@ -87,14 +87,16 @@ def follower_stall(given: argparse.Namespace, series: Series) -> Rows:
         cluster.bench(*series.options(load), "--warmup", 0, *load.limit(given.filled // 2),
                       strict=False)
     waits_s = []
+    connection = HTTPConnection(cluster.http[follower], timeout=60)
 
     def applied() -> float:
         asked = time.monotonic()
-        index = cluster.metric(follower, APPLIED)
+        connection.request("GET", "/metrics")
+        page = connection.getresponse().read().decode()
         waits_s.append(time.monotonic() - asked)
-        return index
+        return float(page.partition(f"\n{APPLIED} ")[2].split()[0])
 
-    with under_load(series, series.bulk()):
+    with under_load(series, series.bulk()), contextlib.closing(connection):
         cluster.restart(follower)
         missed = cluster.metric(leader, APPLIED)
         wait_until(lambda: applied() >= missed, "the follower to catch up", interval_s=POLL_S)
@@ -141,10 +143,8 @@ def after_restart(given: argparse.Namespace, series: Series) -> Rows:
     say("batches: all nodes restart")
     cluster = series.cluster
     # Measure all usual rates first, because a restart slows down the loads after it.
-    usual = {}
-    for load in dict.fromkeys((PIPELINES, series.bulk())):
-        series.fill(2 * given.filled)
-        usual[load] = series.run(load, "--time", given.seconds)[RATE]
+    usual = {load: series.run(load, "--time", given.seconds)[RATE]
+             for load in dict.fromkeys((PIPELINES, series.bulk()))}
     rows = []
     for load, before in usual.items():
         series.fill(round(RESTART_FACTOR * given.filled))
@@ -210,10 +210,10 @@ def cost_of_batches(given: argparse.Namespace, directory: Path) -> None:
                     ours[False] = rates(given, series)
                 rows += singles_beside(given, series) if "beside" in goals else []
                 rows += follower_stall(given, series) if "follower" in goals else []
-        if goals & {"python", "restart"}:
-            with filled_series(given, given.cluster, directory) as series:
-                rows += from_python(given, series) if "python" in goals else []
-                rows += after_restart(given, series) if "restart" in goals else []
+        for goal, measure in (("python", from_python), ("restart", after_restart)):
+            if goal in goals:
+                with filled_series(given, given.cluster, directory) as series:
+                    rows += measure(given, series)
     finally:  # a failure does not discard the earlier results
         show(given, "Batches" if has_batches() else "Pipelines and single takes instead",
              ["", "Result", "Goal"], rate_goals(ours, theirs) + rows)

@@ -197,7 +197,7 @@ void JournaledDisk::applied(const AppliedState& applied) {
   applied_index_ = applied.position.index;
   may_defer_ = applied.configuration.configuration.log_format() >= raft::kDeferringSince;
   scan_if_due();
-  if (changes_fill(1)) checkpoint_due_ = true;
+  if (has_enough_changes()) checkpoint_due_ = true;
   begin_if_due();
   start_waiting_save();
   arm_alarm();
@@ -206,6 +206,13 @@ void JournaledDisk::applied(const AppliedState& applied) {
 bool JournaledDisk::changes_fill(std::size_t checkpoints) const {
   return overlay_->changes() >= checkpoints * options_.changes_max ||
          overlay_->change_bytes() >= checkpoints * kChangeBytesMax;
+}
+
+/// A merge writes many pages for each change, and the journal's flushes queue behind them.
+bool JournaledDisk::has_enough_changes() const {
+  constexpr std::size_t kMergeFactor = 4;
+  return changes_fill(1) || (overlay_->deferred().is_merging() &&
+                             kMergeFactor * overlay_->changes() >= options_.changes_max);
 }
 
 /// Without this limit, a slow checkpoint would make the next one larger and still slower. On a full
@@ -343,7 +350,7 @@ void JournaledDisk::committed(const CommitResult& committed, std::chrono::nanose
     overlay_->committed(std::move(in_flight->deferred));
     // An idle node merges without pauses.
     const bool was_idle = in_flight->batch.entries.empty() && !in_flight->batch.applied;
-    if (was_idle && !has_unstored() && has_work()) checkpoint_due_ = true;
+    if ((was_idle && !has_unstored() && has_work()) || has_enough_changes()) checkpoint_due_ = true;
     if (in_flight->done != nullptr) {
       save_outstanding_ = false;
       in_flight->done();

@@ -88,7 +88,7 @@ class JournaledDisk final : public Disk {
   void prefetch(std::vector<std::string> keys, Done done) override;
   void prefetch(services::Range range, Done done) override;
   void applied(const AppliedState& applied) override;
-  bool is_busy() const override { return changes_fill(1) && !space_.full; }
+  bool is_busy() const override { return has_enough_changes() && !space_.full; }
   bool is_behind() const override;
   void fetch(const raft::FetchEntries& request, std::function<void(raft::Entries)> done) override;
   void fetch(const raft::FetchChunk& request,
@@ -185,6 +185,8 @@ class JournaledDisk final : public Disk {
   bool can_begin_checkpoint() const { return !in_flight_ && !overlay_->unsettled(); }
   /// Returns true if the changes in memory would fill this many checkpoints.
   bool changes_fill(std::size_t checkpoints) const;
+  /// Returns true if the changes in memory make a checkpoint due.
+  bool has_enough_changes() const;
   bool has_unstored() const;
   bool has_work() const;
   void begin_if_due();

@@ -41,6 +41,7 @@ class DeferredChanges {
 
   /// Size of the runs in the table.
   std::uint64_t bytes() const { return merging_.bytes + collecting_.bytes; }
+  bool is_merging() const { return !merging_.runs.empty(); }
   /// Returns the newest change of the key.
   std::optional<Change> find(const HashedKey& key) const;
   /// Returns `table`, which must walk the same range, followed by a walk for each run.
