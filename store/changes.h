@@ -72,7 +72,7 @@ class Changes {
   /// Lets the processor load the memory that set() will need for this key.
   void expect(const HashedKey& key) const;
   std::size_t size() const { return size_; }
-  /// Memory for the keys and values, including that of replaced values.
+  /// Memory for the keys and values, including replaced values.
   std::size_t bytes() const { return bytes_; }
 
   /// By their first byte. A kind may have no entries.

@@ -239,8 +239,8 @@ bool Parser::check_body_size(std::uint64_t bytes) {
     body_.reserve(bytes);
     return true;
   }
-    return refuse(Status::kContentTooLarge,
-                  "the body is larger than " + std::to_string(limits_.body_bytes) + " bytes");
+  return refuse(Status::kContentTooLarge,
+                "the body is larger than " + std::to_string(limits_.body_bytes) + " bytes");
 }
 
 bool Parser::on_chunk_header() {
