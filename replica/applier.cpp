@@ -97,6 +97,7 @@ void Applier::forget_next() {
   decoded_ = false;
   next_.reset();
   rounds_ = 0;
+  needs_many_records_ = false;
   keys_.clear();
   ranges_.clear();
 }
@@ -145,10 +146,12 @@ bool Applier::cache_first() {
   if (keys.empty()) {
     // Ranges come last, because they may depend on the other records.
     ranges_ = next_->ranges();
-    if (ranges_.empty()) return false;
     rounds_ = kRoundsMax;
-    return cache_first();
+    if (!needs_many_records_) return cache_first();
+    loop_.defer(lifetime_.guard(begin_caching()));  // checking them was enough for this turn
+    return true;
   }
+  needs_many_records_ = needs_many_records_ || keys.size() > services::kLoadedPerStep;
   std::size_t bytes_ahead = 0;
   for (std::size_t i = 1; i < entries_.size() && keys.size() < kCachedAhead && may_decode_ > 0;
        ++i) {

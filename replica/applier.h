@@ -114,6 +114,7 @@ class Applier {
   bool decoded_ = false;
   std::unique_ptr<services::Command> next_;
   int rounds_ = 0;
+  bool needs_many_records_ = false;
   /// The records and ranges of the first entry that remain to be loaded.
   std::deque<std::string> keys_;
   std::vector<services::Range> ranges_;

@@ -70,7 +70,7 @@ class LeaderService : public Proposer<Request, Outcome> {
     } else if (is_read(effect_of(asked.front()))) {
       serve_reads(std::move(asked), caller.timeout, std::move(done));
     } else if (bulk_weight(asked.front()) > 0) {
-      serve_bulk(std::move(asked), bytes.size(), host().now() + caller.timeout, std::move(done));
+      serve_bulk(std::move(asked), bytes.size(), caller.timeout, std::move(done));
     } else {
       serve_changes(std::move(asked), bytes.size(), caller.timeout, std::move(done));
     }
@@ -351,9 +351,10 @@ class LeaderService : public Proposer<Request, Outcome> {
     if (has_keys) return host().cache(std::move(needs.keys), std::move(loaded));
     host().cache(*std::move(needs.range), std::move(loaded));
   }
-  void serve_bulk(std::vector<Request> one, std::size_t bytes, raft::Time deadline,
+  void serve_bulk(std::vector<Request> one, std::size_t bytes, raft::Micros timeout,
                   GroupDone done) {
     const std::size_t weight = bulk_weight(one.front());
+    const raft::Time deadline = host().now() + timeout;
     auto turn = [=, this, one = std::move(one),
                  done = std::move(done)](const std::optional<Refusal>& refusal) mutable {
       if (refusal) return done({*refusal});
@@ -366,7 +367,8 @@ class LeaderService : public Proposer<Request, Outcome> {
       serve_changes(std::move(one), bytes, deadline - std::min(deadline, host().now()),
                     std::move(finished));
     };
-    bulk_.add(weight, deadline, std::move(turn));
+    // If it entered the log just before its deadline, its outcome would be unknown.
+    bulk_.add(weight, host().now() + timeout / 2, std::move(turn));
     host().wake();
   }
   void serve_changes(std::vector<Request> changes, std::size_t bytes, raft::Micros timeout,

@@ -57,13 +57,20 @@ void RecordCache::renew(const HashedKey& key, std::optional<std::string_view> va
 
 void RecordCache::trim() {
   if (recent_.bytes > bytes_max_ / 2) {
-    older_ = std::exchange(recent_, Generation());
+    evicted_ = std::exchange(older_, std::exchange(recent_, Generation()));
+    recent_.map.reserve(older_.map.size());
+    recent_.filter = KeyFilter(older_.filter.capacity());
+  }
+  while (evicted_.bytes + recent_.bytes > bytes_max_ / 2) {
+    const auto record = evicted_.map.extract(evicted_.map.begin());
+    evicted_.bytes -= bytes_of(record.key(), record.mapped());
   }
 }
 
 void RecordCache::clear() {
   recent_ = Generation();
   older_ = Generation();
+  evicted_ = Generation();
 }
 
 }  // namespace ticketd::store

@@ -72,6 +72,8 @@ class RecordCache {
   /// May contain outdated values of keys that are also in recent_. The outdated values are ignored.
   /// Removing them on every change would cost more than the space is worth.
   Generation older_;
+  /// Freed as recent_ grows, because freeing it at once would stall the event loop.
+  Generation evicted_;
 };
 
 }  // namespace ticketd::store

@@ -103,11 +103,6 @@ std::optional<Place> OpenSeries::number_like(std::string_view reference) const {
   return printed ? std::optional(std::move(printed->place)) : std::nullopt;
 }
 
-std::string OpenSeries::period_of(const Take& take) const {
-  return numbering.restarts() ? series::period_of(take.date, stored.definition.restart)
-                              : take.period;
-}
-
 bool OpenSeries::has_had(const Declare& declare) const {
   const auto is_declared = [&declare](const Definition& definition) {
     return applied_to(definition, declare) == definition;
@@ -147,15 +142,24 @@ std::optional<Outcome> OpenSeries::repeat(const services::StateStore& state,
   return with_document(Verdict::kRepeated, *std::move(known));
 }
 
-std::optional<Outcome> OpenSeries::add_known(const services::StateStore& state, const Take& take,
+std::optional<Outcome> OpenSeries::add_known(const services::StateStore& state,
+                                             const PackedTake& take, const Link& link,
                                              std::vector<NumberRun>& runs) const {
-  if (auto refusal = refuse_period(take)) return refusal;
-  Outcome outcome = repeat(state, take).value();
-  if (outcome.is_refused()) return outcome;
-  const Document& known = outcome.documents.front();
-  const Imprint imprint =
-      find_record<Line>(state, line_key(stored.id, known.period, *known.number)).value().imprint;
-  runs.push_back({known.period, *known.number, 1, imprint.date, imprint.format});
+  if (auto refusal = refuse_period_of_take(take.period)) return refusal;
+  const std::optional<Line> line =
+      link.number ? find_record<Line>(state, line_key(stored.id, link.period, *link.number))
+                  : std::nullopt;
+  // Most takes are exact copies, which need no document.
+  const bool is_copy = line && line->state == State::kIssued &&
+                       line->packed_reference == take.reference && line->date() == take.date &&
+                       line->fingerprint.bytes == take.fingerprint &&
+                       link.period == period_of(take);
+  if (!is_copy) {
+    Outcome outcome = repeat(state, single_take({std::string(name)}, take)).value();
+    if (outcome.is_refused()) return outcome;
+  }
+  const Imprint imprint = line.value().imprint;
+  runs.push_back({link.period, link.number.value(), 1, imprint.date, imprint.format});
   return std::nullopt;
 }
 
@@ -172,9 +176,9 @@ std::optional<Outcome> OpenSeries::refuse_period(std::string_view period) const 
   return Outcome{Verdict::kInvalidPeriod, "series " + in_single_quotes(name) + why};
 }
 
-std::optional<Outcome> OpenSeries::refuse_period(const Take& take) const {
-  if (!numbering.restarts()) return refuse_period(take.period);
-  if (take.period.empty()) return std::nullopt;
+std::optional<Outcome> OpenSeries::refuse_period_of_take(std::string_view period) const {
+  if (!numbering.restarts()) return refuse_period(period);
+  if (period.empty()) return std::nullopt;
   return Outcome{Verdict::kInvalidPeriod,
                  "series " + in_single_quotes(name) +
                      " derives the period from the date, so the request must "

@@ -47,20 +47,23 @@ struct OpenSeries {
     return std::min(stored.definition.start, period.first_line());
   }
   /// Returns the period in which the take would get its number.
-  std::string period_of(const Take& take) const;
+  std::string period_of(const auto& take) const {
+    return numbering.restarts() ? series::period_of(take.date, stored.definition.restart)
+                                : std::string(take.period);
+  }
 
   /// Returns true if the request declares the current definition, or one before a Reformat.
   bool has_had(const Declare& declare) const;
   /// Both return the outcome of the request if the document of its reference decides it.
   std::optional<Outcome> repeat(const services::StateStore& state, const Take& take) const;
   std::optional<Outcome> repeat(const services::StateStore& state, const Void& request) const;
-  /// For a take of a batch whose reference has a link: adds its number to `runs`, or returns its
+  /// For a take of a batch whose reference has this link: adds its number to `runs`, or returns its
   /// refusal.
-  std::optional<Outcome> add_known(const services::StateStore& state, const Take& take,
-                                   std::vector<NumberRun>& runs) const;
+  std::optional<Outcome> add_known(const services::StateStore& state, const PackedTake& take,
+                                   const Link& link, std::vector<NumberRun>& runs) const;
   /// Both return a refusal unless the series can have this period.
   std::optional<Outcome> refuse_period(std::string_view period) const;
-  std::optional<Outcome> refuse_period(const Take& take) const;
+  std::optional<Outcome> refuse_period_of_take(std::string_view period) const;
 
   void note_use_of(Imprint imprint) {
     if (imprint.format == numbering.current_format()) stored.past.is_format_unused = false;
@@ -77,7 +80,7 @@ std::vector<std::size_t> select_possibly_known(const services::StateStore& state
                                                std::span<const PackedTake> takes);
 
 Document void_without_number(std::string_view reference, const Link& link);
-/// Turns the refusal of the take at `index` into that of its batch.
+/// Refuses a batch because the take at `index` was refused.
 Outcome refuse_batch(Outcome refusal, std::size_t index, std::string_view reference);
 Outcome no_series(std::string_view name);
 Outcome with_document(Verdict verdict, Document document, std::string message = {});

@@ -105,9 +105,10 @@ TEST_CASE_FIXTURE(Batches, "a busy disk holds back only batches, and only while 
   CHECK(await(0) == Lines{"ab: 2 3", "cd: 4 5"});
 }
 
-TEST_CASE_FIXTURE(Batches, "a batch that waits too long is refused, and takes nothing") {
+TEST_CASE_FIXTURE(Batches, "a batch is refused after half of its time, and takes nothing") {
   hold_two_batches();
-  CHECK(await(2) == Lines{"ab: " + too_many, "cd: " + too_many});
+  world.run_for(at(1).replica->timeout() / 2);
+  CHECK(await(0) == Lines{"ab: " + too_many, "cd: " + too_many});
   CHECK(is_gate_empty());
   at(1).disk->busy = false;
   send_batch(2, "ef");
@@ -128,7 +129,7 @@ TEST_CASE("the gate limits the number of light batches, and admits them together
   for (std::size_t i = 0; i <= services::BulkGate::kWaitingMax; ++i) {
     gate.add(1, raft::Time(1), [&](const auto& refusal) { ++(refusal ? refused : admitted); });
   }
-  gate.admit();
+  gate.admit(raft::Time(0));
   CHECK(refused == 1);
   CHECK(admitted == services::BulkGate::kWaitingMax);
 }

@@ -48,7 +48,8 @@ class Execution {
       std::optional<OpenSeries>& series = edits_.series_named(request.series);
       if (!series) return no_series(request.series);
       if constexpr (std::is_same_v<Typed, Take>) {
-        if (auto refusal = series->refuse_period(request)) return *std::move(refusal);
+        if (auto refusal = series->refuse_period_of_take(request.period))
+          return *std::move(refusal);
       } else if constexpr (!std::is_same_v<Typed, Close> && requires { request.period; }) {
         if (auto refusal = series->refuse_period(request.period)) return *std::move(refusal);
       }

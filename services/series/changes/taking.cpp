@@ -74,17 +74,18 @@ class BatchPlan {
         takes_(takes),
         new_takes_(std::bit_ceil(2 * takes.size()), kNoTake),
         numbers_(takes.size()),
-        is_known_(takes.size()) {
+        may_be_known_(takes.size()) {
     for (const std::size_t i : select_possibly_known(edits.state(), series.stored.id, takes)) {
-      is_known_[i] = edits.state().find(link_key(series.stored.id, takes[i])).has_value();
+      may_be_known_[i] = true;
     }
   }
 
   /// Adds the number of the next take to `runs`, or returns its refusal.
   std::optional<Outcome> add(std::size_t index, std::vector<NumberRun>& runs) {
     const PackedTake& take = takes_[index];
-    if (is_known_[index]) {
-      return series_.add_known(edits_.state(), single_take(request_, take), runs);
+    if (may_be_known_[index]) {
+      const auto link = find_record<Link>(edits_.state(), link_key(series_.stored.id, take));
+      if (link) return series_.add_known(edits_.state(), take, *link, runs);
     }
     const std::size_t first = first_with_reference(index);
     if (first == index) return add_new(index, runs);
@@ -93,7 +94,7 @@ class BatchPlan {
                      "take " + std::to_string(first + 1) +
                          " has the same reference, but another date, fingerprint or period"};
     }
-    runs.push_back({series_.period_of(single_take(request_, take)), numbers_[first], 1, take.date,
+    runs.push_back({series_.period_of(take), numbers_[first], 1, take.date,
                     series_.numbering.current_format()});
     return std::nullopt;
   }
@@ -116,10 +117,8 @@ class BatchPlan {
                                take.date == takes_[index - 1].date &&
                                take.period == takes_[index - 1].period;
     if (!continues_run) {
-      const Take bare{
-          .series = {}, .reference = {}, .period = std::string(take.period), .date = take.date};
-      if (auto refusal = series_.refuse_period(bare)) return refusal;
-      std::string label = series_.period_of(bare);
+      if (auto refusal = series_.refuse_period_of_take(take.period)) return refusal;
+      std::string label = series_.period_of(take);
       if (auto refusal = refuse_new_take(edits_, series_, label, take.date, request_.highest)) {
         return refusal;
       }
@@ -141,7 +140,7 @@ class BatchPlan {
   /// A hash table with linear probing, from a new reference to the index of its first take.
   std::vector<std::uint16_t> new_takes_;
   std::vector<std::uint64_t> numbers_;
-  std::vector<bool> is_known_;
+  std::vector<bool> may_be_known_;
   /// The periods after the planned takes, and the one of the last new take.
   std::map<std::string, PeriodEnd> ends_;
   PeriodEnd* end_ = nullptr;

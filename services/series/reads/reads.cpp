@@ -143,7 +143,7 @@ class MissingRecords {
     const auto link = cached<Link>(key);
     if (!link || !link->number) return;
     is_cached(line_key(id, link->period, *link->number));
-    is_cached(period_key(id, link->period));
+    if (id != id_ || link->period != period_) is_cached(period_key(id, link->period));
   }
 
   void add_period(const std::string& label) {
@@ -262,10 +262,10 @@ std::optional<Outcome> repeat_batch(const services::StateStore& state, const Ope
   Outcome outcome{.verdict = Verdict::kRepeated, .series = {series.summary(totals_of(state))}};
   const std::vector<PackedTake> takes = request.takes.read();
   for (std::size_t i = 0; i < takes.size(); ++i) {
-    if (!state.find(link_key(series.stored.id, takes[i]))) return std::nullopt;
-    const Take take = single_take(request, takes[i]);
-    if (auto refusal = series.add_known(state, take, outcome.runs)) {
-      return refuse_batch(*std::move(refusal), i, take.reference);
+    const auto link = find_record<Link>(state, link_key(series.stored.id, takes[i]));
+    if (!link) return std::nullopt;
+    if (auto refusal = series.add_known(state, takes[i], *link, outcome.runs)) {
+      return refuse_batch(*std::move(refusal), i, unpacked(takes[i].reference));
     }
   }
   return outcome;
@@ -341,7 +341,7 @@ std::optional<Outcome> answer_repetition(const services::StateStore& state, cons
   if (!stored) return std::nullopt;
   const OpenSeries series(name, *std::move(stored));
   if (const auto* take = std::get_if<Take>(&change)) {
-    auto refusal = series.refuse_period(*take);
+    auto refusal = series.refuse_period_of_take(take->period);
     return refusal ? refusal : series.repeat(state, *take);
   }
   if (const auto* batch = std::get_if<TakeMany>(&change))
