@@ -1,6 +1,8 @@
 #include "replica/members/founding.h"
 
 #include <algorithm>
+#include <map>
+#include <string_view>
 #include <utility>
 
 namespace ticketd::replica {
@@ -235,6 +237,7 @@ std::optional<Applicant> applicant(const raft::Configuration& members, const std
                                    const Verdict& verdict) {
   std::optional<Applicant> displaced;
   bool is_taken = false;
+  std::map<std::string_view, raft::NodeId> silent;
   for (const raft::Member& member : members.members()) {
     const Applicant successor{member.id.node, true, member.stays_learner()};
     if (std::ranges::count(verdict.answering, member.id.node, &raft::MemberId::node) > 0) {
@@ -243,6 +246,9 @@ std::optional<Applicant> applicant(const raft::Configuration& members, const std
       return successor;
     } else if (std::ranges::count(verdict.contacts, member.addresses.peer) > 0) {
       displaced = successor;  // another member has its address, so the two have swapped
+    } else if (silent.emplace(member.addresses.peer, member.id.node).first->second !=
+               member.id.node) {
+      is_taken = true;  // one of the two has moved there since it was probed, perhaps from here
     }
   }
   if (is_taken) return std::nullopt;

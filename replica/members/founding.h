@@ -87,7 +87,8 @@ struct Applicant {
   bool learner = false;
 };
 /// Returns nullopt while the member with this address answers at another one: either names are
-/// outdated, or the leader has yet to store that the member has moved.
+/// outdated, or the leader has yet to store that the member has moved. Also while two silent
+/// members have the same address.
 std::optional<Applicant> applicant(const raft::Configuration& members, const std::string& address,
                                    const Verdict& verdict);
 

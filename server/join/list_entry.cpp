@@ -191,7 +191,9 @@ std::optional<net::JoinReply> ListEntry::ask(const replica::Verdict& verdict,
     const auto self =
         replica::applicant(members->configuration.configuration, addresses.peer, verdict);
     if (!self) {
-      reply = Error{"the member at " + addresses.peer + " answers at another address"};
+      reply = Error{"the member at " + addresses.peer +
+                    " answers at another address,"
+                    " or two members that do not answer have the same one (see `ticketd status`)"};
       return;
     }
     store::Identity asking;

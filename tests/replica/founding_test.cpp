@@ -239,6 +239,8 @@ TEST_CASE("after two nodes have swapped addresses, the empty one replaces the si
   intact.addresses = lost.addresses;
   CHECK(applicant(members(), "b:1", swapped)->node == lost.id.node);
   CHECK(applicant(members(), "b:1", swapped)->replace);
+  const Verdict too_early{.place = 1, .contacts = {"a:1"}, .answering = {first.id}};
+  CHECK_FALSE(applicant(members(), "b:1", too_early));
   // The names are right again, but the configuration has both members at the same one.
   const Verdict right{.place = 2, .contacts = {"a:1", "b:1"}, .answering = {first.id, intact.id}};
   CHECK(applicant(members(), "c:1", right)->node == lost.id.node);
