@@ -47,7 +47,7 @@ Result<SplitHistory> split_all(const StepHistory& history) {
       std::vector<Document>& parsed = all.documents.emplace_back();
       for (const std::string& text : step.names) {
         auto document = parse_document(text);
-        if (!document) return Error{line + ": not a document: " + text};
+        if (!document) return Error{(line + ": not a document: ").append(text)};
         parsed.push_back(*std::move(document));
       }
       all.steps.push_back(std::move(step));

@@ -129,8 +129,9 @@ void put_changes(WriteTransaction& transaction, Table table, std::string_view ch
     }
     end_page_at(change->key, transaction, table);
     cursor.put(change->key, *change->value);
+    ++since_filled;
     // After a filled page, the first or the second record begins the next one.
-    const bool is_examined = ++since_filled <= 2 || since_filled % kExaminedEvery == 0;
+    const bool is_examined = since_filled <= 2 || since_filled % kExaminedEvery == 0;
     if (is_examined && fill_page(cursor, in, page_bytes)) since_filled = 0;
   }
 }

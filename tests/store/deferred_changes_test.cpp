@@ -354,7 +354,9 @@ TEST_CASE_FIXTURE(DeferringTable, "after many failed lookups, new keys of that k
   };
   for (int i = 0; i <= 100; ++i) {
     CHECK(overlay->begin_scan(100) == nullptr);
-    overlay->end_lookup(overlay->begin_lookup({random_key('k')}));
+    std::string key = random_key('k');
+    while (overlay->is_cached(key)) key = random_key('k');  // it is in a gap
+    overlay->end_lookup(overlay->begin_lookup({key}));
   }
   scan(100);
   CHECK(uncached('k') <= 2);

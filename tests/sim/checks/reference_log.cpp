@@ -30,7 +30,7 @@ void ReferenceLog::Records::put(std::string_view key, std::string_view value) {
   if (found != records_.end()) {
     found->second = value;
   } else {
-    records_.emplace(key, std::move(value));
+    records_.emplace(key, value);
   }
 }
 

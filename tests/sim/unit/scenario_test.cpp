@@ -61,8 +61,8 @@ TEST_CASE("a 1 MiB entry survives restarts, replication and snapshots") {
         "begin t" + number + " take " + std::string(250 - number.size(), 'x') + number + " at=1\n";
   }
   commands +=
-      "await 2 applied=4\ncrash 2\nstart 2\nstart 3\nawait equal\nkeep 0\nwipe 3\n"
-      "join 3 replace\nawait equal\nstatus\n";
+      "await 2 applied=4\ncrash 2\nstart 2\nstart 3\nawait equal\nkeep 0\n"
+      "run 1s\ntake a at=1\nawait 1 compacted=4\nwipe 3\njoin 3 replace\nawait equal\nstatus\n";
   const std::string transcript = play(commands);
   CHECK(transcript.find("t4095: done 0\n") != std::string::npos);
   CHECK(transcript.find("installs the snapshot of") != std::string::npos);
