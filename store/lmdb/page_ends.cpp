@@ -1,5 +1,6 @@
 #include "store/lmdb/page_ends.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -83,6 +84,14 @@ std::size_t bytes_on_page(std::string_view key, std::string_view value) {
   return (key.size() + value.size() + kNodeBytes + 1) / 2 * 2;
 }
 
+/// LMDB gets the pages that it changes from malloc(). jemalloc aligns them, but not all others do.
+bool are_pages_aligned(std::size_t page_bytes) {
+  const std::vector samples(4, std::vector<char>(page_bytes));
+  return std::ranges::all_of(samples, [page_bytes](const std::vector<char>& sample) {
+    return reinterpret_cast<std::uintptr_t>(sample.data()) % page_bytes == 0;
+  });
+}
+
 /// LMDB searches the whole tree for a key beyond the cursor's page, but only that page for a key
 /// within it. So if the record that was just put is the last of its page, this takes the next
 /// changes that fit there, and puts the highest first. Returns true if there were any.
@@ -121,6 +130,7 @@ std::size_t bytes_on_page(std::string_view key, std::string_view value) {
 void put_changes(WriteTransaction& transaction, Table table, std::string_view changes) {
   const std::size_t page_bytes = transaction.stat(table).ms_psize;
   Cursor cursor(transaction, table);
+  const bool may_fill = are_pages_aligned(page_bytes);
   std::size_t since_filled = 0;
   for (ByteReader in(changes); const std::optional<Change> change = read_change(in);) {
     if (!change->value) {
@@ -132,7 +142,7 @@ void put_changes(WriteTransaction& transaction, Table table, std::string_view ch
     ++since_filled;
     // After a filled page, the first or the second record begins the next one.
     const bool is_examined = since_filled <= 2 || since_filled % kExaminedEvery == 0;
-    if (is_examined && fill_page(cursor, in, page_bytes)) since_filled = 0;
+    if (may_fill && is_examined && fill_page(cursor, in, page_bytes)) since_filled = 0;
   }
 }
 

@@ -8,11 +8,13 @@
 namespace ticketd::store {
 namespace {
 
-Gap gap_from(const std::string& key, const StateView& table, const DeferredChanges& deferred) {
+/// The key itself stays outside, so that its miss counts toward a filter.
+Gap gap_after(const std::string& key, const StateView& table, const DeferredChanges& deferred) {
   const services::Range rest{key.substr(0, 1), key};
   MergedWalk walk(deferred.on_top_of(table.walk(rest), rest), rest.prefix);
   const std::optional<Change> next = walk.next();
-  return {key, next ? std::string(next->key) : std::string(1, static_cast<char>(key[0] + 1))};
+  return {key + '\0',
+          next ? std::string(next->key) : std::string(1, static_cast<char>(key[0] + 1))};
 }
 
 }  // namespace
@@ -35,7 +37,7 @@ void Lookup::run(const StateView& table) {
     values[i] = change ? change->value : table.get(key);
     if (values[i] || ++misses % kMissesPerGap != 0) continue;
     if (gaps.size() < kGapsMax && !filtered[static_cast<unsigned char>(key[0])]) {
-      gaps.push_back(gap_from(key, table, deferred));
+      gaps.push_back(gap_after(key, table, deferred));
     }
   }
 }

@@ -16,6 +16,9 @@ ticketd_test(store_formats
   LABELS store
   TIMEOUT 300)
 target_compile_definitions(test_store_formats PRIVATE TICKETD_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+if(NOT TICKETD_SANITIZE)  # pages are filled in another way if they are aligned, as in ticketd
+  target_link_libraries(test_store_formats PRIVATE jemalloc::jemalloc)
+endif()
 
 ticketd_test(store_crash
   SOURCES crash_test.cpp damage_test.cpp durability_test.cpp files_test.cpp full_disk_test.cpp

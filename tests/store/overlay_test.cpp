@@ -173,11 +173,16 @@ TEST_CASE_FIXTURE(LoneOverlay, "cached records are never out of date") {
   CHECK(overlay->find("a") == std::nullopt);
 }
 
+/// Ascending keys would be in a gap, and need no cache.
+std::string descending(char kind, std::uint64_t index) {
+  return kind + std::to_string(999'999 - index);
+}
+
 TEST_CASE_FIXTURE(LoneOverlay,
                   "the size of the cache is limited, however many records are read or changed") {
   const std::string value(200, 'x');
   std::uint64_t keys = 0;
-  const auto next = [&] { return "s" + std::to_string(++keys); };
+  const auto next = [&] { return descending('s', ++keys); };
   for (int round = 0; round < 100; ++round) {
     for (int i = 0; i < 1000; ++i) {
       const std::string key = next();
@@ -195,8 +200,8 @@ TEST_CASE_FIXTURE(LoneOverlay,
     overlay->let_go();
     REQUIRE(overlay->cached_bytes() < Overlay::kCacheBytes + (1 << 20));
   }
-  CHECK_FALSE(overlay->is_cached("s1"));
-  CHECK(overlay->is_cached("s" + std::to_string(keys)));
+  CHECK_FALSE(overlay->is_cached(descending('s', 1)));
+  CHECK(overlay->is_cached(descending('s', keys)));
 }
 
 TEST_CASE_FIXTURE(LoneOverlay,
@@ -204,19 +209,19 @@ TEST_CASE_FIXTURE(LoneOverlay,
   constexpr std::uint64_t kKeys = 300'000;  // more than the cache keeps
   overlay->hold();
   for (std::uint64_t i = 0; i < kKeys; ++i) {
-    overlay->end_lookup(overlay->begin_lookup({"s" + std::to_string(i)}));
+    overlay->end_lookup(overlay->begin_lookup({descending('s', i)}));
   }
-  CHECK(overlay->cached_bytes() > Overlay::kCacheBytes);
   overlay->settle();  // as if an entry were applied in the meantime
   overlay->settle();
-  CHECK(overlay->is_cached("s0"));
+  CHECK(overlay->cached_bytes() > Overlay::kCacheBytes);
+  CHECK(overlay->is_cached(descending('s', 0)));
   overlay->let_go();
   for (std::uint64_t i = 0; i < kKeys; ++i) {
-    overlay->end_lookup(overlay->begin_lookup({"t" + std::to_string(i)}));
+    overlay->end_lookup(overlay->begin_lookup({descending('t', i)}));
     overlay->let_go();
   }
   CHECK(overlay->cached_bytes() <= Overlay::kCacheBytes + 1000);
-  CHECK_FALSE(overlay->is_cached("s0"));
+  CHECK_FALSE(overlay->is_cached(descending('s', 0)));
 }
 
 TEST_CASE("the cache evicts records that are not used") {
