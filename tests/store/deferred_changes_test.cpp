@@ -203,7 +203,7 @@ TEST_CASE("deferring, merging, filtering, restarts and snapshots never change wh
   int deferring_checkpoints = 0;
   int filtered_lookups = 0;
   std::size_t gaps = 0;
-  for (std::uint64_t seed = 0; seed < 20; ++seed) {
+  for (std::uint64_t seed = 0; seed < 24; ++seed) {
     CAPTURE(seed);
     RandomDeferring run(seed);
     for (int i = 0; i < 400; ++i) run.step();
