@@ -5,7 +5,6 @@ import base64
 import functools
 import hashlib
 import http.client
-import json
 import os
 import re
 import socket
@@ -297,8 +296,7 @@ class InABrowser(SeriesTest):
         return self.fail(f"no link {label!r}")
 
     def arrives_at(self, title):
-        script = "document.readyState == 'complete' && document.title"
-        wait_until(lambda: self.browser.run(script) == f"{title} - ticketd", title)
+        self.browser.arrive(f"document.title == '{title} - ticketd'")
 
     def test_an_auditor_goes_from_the_status_to_the_voids_of_a_year_and_to_its_file(self):
         token = self.node.directory.with_name("token")
@@ -347,10 +345,7 @@ class InABrowser(SeriesTest):
                  "exceptions": "/period?series=invoices&period=2025&show=exceptions",
                  "document": "/find?document=INV-2025-00005"}
         for name, path in pages.items():
-            url = f"{self.node.url}register{path}"
-            self.browser.open(url)
-            wait_until(lambda url=url: self.browser.run(
-                f"location.href == {json.dumps(url)} && document.readyState == 'complete'"), url)
+            self.browser.open(f"{self.node.url}register{path}")
             backgrounds = set()
             for width, scheme in ((360, "light"), (800, "dark"), (1400, "light")):
                 self.browser.resize(width)

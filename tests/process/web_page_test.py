@@ -7,7 +7,7 @@ import unittest
 from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 
 from support.browser import PROGRAM, Browser
-from support.harness import ProcessTest, absent, main, wait_until
+from support.harness import ProcessTest, absent, main
 from support.http_client import curl, ticket
 
 NO_BROWSER = "" if PROGRAM else absent("chromium")
@@ -58,10 +58,10 @@ class WebPage(ProcessTest):
                 form.method = "post";
                 form.action = {json.dumps(self.node.url)};
                 document.body.append(form);
-                form.submit();
+                setTimeout(() => form.submit());
             }})()""")
-            wait_until(lambda expected=2 * count: self.refused() == expected,
-                       "the form to be refused")
+            self.browser.arrive(f"location.port != {port}")
+            self.assertEqual(2 * count, self.refused(), host)
         self.assertEqual(1, ticket(self.node))
 
     def test_a_site_cannot_take_numbers_by_dns_rebinding(self):

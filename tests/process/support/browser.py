@@ -1,6 +1,7 @@
 """Controls a headless Chromium over the DevTools protocol."""
 
 import base64
+import contextlib
 import itertools
 import json
 import os
@@ -17,6 +18,10 @@ PROGRAM = shutil.which("chromium")
 # Events that a page must not cause: console output, errors and dialogs.
 COMPLAINTS = ("Runtime.consoleAPICalled", "Runtime.exceptionThrown", "Log.entryAdded",
               "Page.javascriptDialogOpening")
+
+
+class CommandFailed(AssertionError):
+    """The browser refused a command, for example because the page was being replaced."""
 
 
 class Browser:
@@ -60,7 +65,8 @@ class Browser:
         deadline = time.monotonic() + 30 * SLOWDOWN
         while (answer := self._receive(deadline)).get("id") != number:
             self._events.append(answer)
-        assert "result" in answer, (method, answer)
+        if "result" not in answer:
+            raise CommandFailed(method, answer)
         return answer["result"]
 
     def _receive(self, deadline):
@@ -75,9 +81,18 @@ class Browser:
 
     def open(self, url):
         """Opens a page and waits until it is loaded."""
+        self.arrive("document.isLeft = true")
         self.call("Page.navigate", url=url)
-        wait_until(lambda: self.run("document.readyState") == "complete" and
-                   self.run("location.href") != "about:blank", f"{url} to be shown")
+        self.arrive("!document.isLeft")
+
+    def arrive(self, condition):
+        """Waits for a loaded page on which the expression is true. Use this after anything that
+        leaves a page, because a navigation aborts the scripts that run meanwhile."""
+        def has_arrived():
+            with contextlib.suppress(CommandFailed):
+                return self.run(f"document.readyState == 'complete' && ({condition})")
+            return False
+        wait_until(has_arrived, f"a page with {condition}")
 
     def run(self, script):
         """Evaluates an expression on the page. Waits for it if it is a promise."""
