@@ -1,0 +1,5 @@
+import sys
+
+from ticketd.claims.command import main
+
+sys.exit(main())

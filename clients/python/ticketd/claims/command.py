@@ -1,0 +1,116 @@
+"""Settles the numbers that an application takes inside its PostgreSQL transactions.
+
+It finds ticketd with NODES, TICKETD_TOKEN and TICKETD_TLS_CA, and needs the permissions `read` and
+`take`. It exits with 1 if numbers need a person, and with 2 if it could not do its work."""
+
+import argparse
+import contextlib
+import importlib
+import logging
+import os
+import sys
+from typing import Any
+
+from ticketd.claims import schema
+from ticketd.claims.job import IN_A_ROW, WAIT_SECONDS, Job, Report
+from ticketd.client import Client
+from ticketd.errors import Error
+
+NOT_INSTALLED = ("3F000", "42P01")  # PostgreSQL's codes for a missing schema or table
+ADVICE = """\
+The database may have lost the documents with the doubtful numbers. Look for them in what you sent.
+  If there is one, enter it again with its number, and run: {program} keep SERIES NUMBER...
+  If there is none, as after an ordinary restart, run:      {program} void SERIES NUMBER..."""
+
+
+def add_actions(parser: argparse.ArgumentParser) -> Any:
+    """Adds the actions of run(). Returns their group."""
+    actions = parser.add_subparsers(dest="action", required=True)
+    settle = actions.add_parser("settle", help="void the numbers of rollbacks; list doubtful ones")
+    settle.add_argument("series", nargs="*", metavar="SERIES",
+                        help="needed only until the database has committed a number of the series")
+    settle.add_argument("--wait", type=count, default=WAIT_SECONDS, metavar="SECONDS",
+                        help="keep a number for another attempt of its draft [%(default)s]")
+    settle.add_argument("--in-a-row", type=count, default=IN_A_ROW, metavar="COUNT",
+                        help="so many unclaimed numbers are a sign of a restore [%(default)s]")
+    for name, text in (("keep", "confirm that documents have these doubtful numbers"),
+                       ("void", "void these doubtful numbers")):
+        decide = actions.add_parser(name, help=text)
+        decide.add_argument("series", metavar="SERIES")
+        decide.add_argument("numbers", nargs="+", metavar="NUMBER")
+    return actions
+
+
+def count(text: str) -> int:
+    if not 0 <= int(text) < 2 ** 31:
+        raise ValueError(text)
+    return int(text)
+
+
+def run(job: Job, given: argparse.Namespace, program: str) -> int:
+    """Does an action, prints its report, and returns the exit code."""
+    if given.action == "settle":
+        report = job.settle(given.series, given.wait, given.in_a_row)
+    else:
+        report = (job.keep if given.action == "keep" else job.void)(given.series, given.numbers)
+    _print(report, program)
+    if report.refusals:
+        return 2
+    return int(given.action == "settle" and bool(report.doubtful or report.sign_of_restore))
+
+
+def _print(report: Report, program: str) -> None:
+    for state, documents in (("void", report.voided), ("doubtful", report.doubtful)):
+        for series, document in documents:
+            print(state, series, document.text, document.time, document.reference, sep="\t")
+    print(f"voided: {len(report.voided)}, doubtful: {len(report.doubtful)}, "
+          f"waiting: {report.waiting}", flush=True)
+    for refusal in report.refusals:
+        print(refusal, file=sys.stderr)
+    if report.sign_of_restore:
+        print(f"Stopped at a sign that the database was restored: {report.sign_of_restore}.",
+              file=sys.stderr)
+    if report.doubtful:
+        print(ADVICE.format(program=program), file=sys.stderr)
+
+
+def _driver() -> Any:
+    for name in ("psycopg", "psycopg2"):
+        with contextlib.suppress(ImportError):
+            return importlib.import_module(name)
+    raise Error("a driver for PostgreSQL is missing. Run: pip install 'psycopg[binary]'")
+
+
+def _connect_and_run(given: argparse.Namespace, program: str) -> int:
+    driver = _driver()
+    try:
+        with contextlib.closing(driver.connect(given.database)) as connection, Client() as client:
+            if given.action != "install":
+                return run(Job(connection, client), given, program)
+            connection.cursor().execute(schema())
+            connection.commit()
+            return 0
+    except driver.Error as error:
+        if error.diag.sqlstate in NOT_INSTALLED:
+            raise Error(f"this database has no claims. Run: {program} install") from error
+        explanation = filter(None, (error.diag.message_primary, error.diag.message_hint))
+        raise Error(". ".join(explanation) or str(error).strip()) from error
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(prog="ticketd-claims", description=__doc__)
+    parser.add_argument("--database", default=os.environ.get("DATABASE_URL", ""), metavar="URL",
+                        help="the application's database [DATABASE_URL, or PGDATABASE and so on]")
+    actions = add_actions(parser)
+    actions.add_parser("install", help="create or update the schema ticketd in the database")
+    actions.add_parser("sql", help="print the statements of `install`, for a migration")
+    given = parser.parse_args()
+    if given.action == "sql":
+        print(schema(), end="")
+        return 0
+    logging.basicConfig(format="%(message)s", level=logging.INFO)
+    try:
+        return _connect_and_run(given, parser.prog)
+    except (Error, OSError, ValueError) as error:
+        print(f"{parser.prog}: {error}", file=sys.stderr)
+        return 2

@@ -1,0 +1,152 @@
+"""The job that settles numbers. It carries lines and voids between ticketd and claims.sql, which
+decides. It may be killed at any point, and several may run at once."""
+
+import contextlib
+import dataclasses
+import itertools
+import json
+import logging
+from collections.abc import Iterable
+from typing import Any
+
+from ticketd.client import PAGE_SIZE, Client, Document, Series
+from ticketd.errors import Refusal
+
+WAIT_SECONDS = 600
+IN_A_ROW = 5
+
+log = logging.getLogger(__name__)
+
+
+@dataclasses.dataclass
+class Report:
+    """What one run has done. Documents come with the name of their series."""
+
+    voided: list[tuple[str, Document]] = dataclasses.field(default_factory=list)
+    doubtful: list[tuple[str, Document]] = dataclasses.field(default_factory=list)
+    # Numbers whose transaction is open, or whose draft may still be tried again.
+    waiting: int = 0
+    sign_of_restore: str | None = None
+    refusals: list[str] = dataclasses.field(default_factory=list)
+
+
+class Job:
+    """`connection` is one of psycopg, psycopg2 or Django. The job commits on it."""
+
+    def __init__(self, connection: Any, client: Client) -> None:
+        self._connection = connection
+        self._client = client
+
+    def settle(self, series: Iterable[str] = (), wait_seconds: float = WAIT_SECONDS,
+               in_a_row: int = IN_A_ROW) -> Report:
+        """Settles these series, and all in which the database has committed a claim."""
+        report = Report()
+        known = self._sql("""SELECT series FROM ticketd.claims WHERE series IS NOT NULL
+                             UNION SELECT series FROM ticketd.progress""")
+        for name in sorted({*series, *(row[0] for row in known)}):
+            try:
+                self._read_series(self._client.series(name))
+            except Refusal as refusal:
+                if refusal.retry:  # the last page may end within a row of lost numbers
+                    raise
+                report.refusals.append(f"{name}: {refusal}")
+        judge = "SELECT ticketd.judge(make_interval(secs => %s), %s)"
+        [(report.sign_of_restore,)] = self._sql(judge, wait_seconds, in_a_row)
+        if report.sign_of_restore:
+            self._sql(judge, wait_seconds, in_a_row)  # the numbers that waited are doubtful too
+        else:
+            self._sql("SELECT ticketd.remove_old_claims()")
+        return self._carry_out(report)
+
+    def keep(self, series: str, numbers: Iterable[str]) -> Report:
+        """Records that documents have these doubtful numbers."""
+        self._sql("SELECT ticketd.decide(%s, %s, 'used')", series, list(numbers))
+        return self._carry_out(Report())
+
+    def void(self, series: str, numbers: Iterable[str]) -> Report:
+        """Voids these doubtful numbers."""
+        self._sql("SELECT ticketd.decide(%s, %s, 'void')", series, list(numbers))
+        return self._carry_out(Report())
+
+    def _read_series(self, series: Series) -> None:
+        progress = self._sql("""SELECT period, last_line::text,
+                                       last_read_on >= ticketd.first_kept_day()
+                                FROM ticketd.progress
+                                WHERE series = %s AND last_line IS NOT NULL""", series.name)
+        periods = series.periods()
+        last_lines = {}
+        for period, last_line, is_recent in progress:
+            last = last_lines[period] = json.loads(last_line)
+            if (is_recent or periods.get(period) != last["number"]) and _has_lost(series, last):
+                log.warning("%s: the register was restored, so it is read again", series.name)
+                self._sql("SELECT ticketd.rewind(%s)", series.name)
+                last_lines.clear()
+                break
+        for period, last_number in periods.items():
+            if period not in last_lines or last_lines[period]["number"] != last_number:
+                self._read_period(series, period, last_lines.get(period))
+
+    def _read_period(self, series: Series, period: str, previous: dict[str, Any] | None) -> None:
+        register = series.register(period, after=previous["number"] if previous else None)
+        documents = (_line_of(each) for each in register if each.reference)
+        for page in itertools.count(1):
+            lines = list(itertools.islice(documents, PAGE_SIZE))
+            if not lines or not self._sql(
+                    "SELECT ticketd.read_lines(%s, %s, %s, %s)", series.name, period,
+                    previous and json.dumps(previous), json.dumps(lines))[0][0]:
+                return
+            previous = lines[-1]
+            if page % 100 == 0:
+                log.info("%s: read up to %s", series.name, previous["text"])
+
+    def _carry_out(self, report: Report) -> Report:
+        for name, reference, number, state, reason in self._sql("""
+                SELECT unsettled.series, reference, number, state, ticketd.void_reason()
+                FROM ticketd.unsettled LEFT JOIN ticketd.claims USING (reference)
+                WHERE state IS DISTINCT FROM 'used' ORDER BY 1, period, place"""):
+            if state is None:
+                report.waiting += 1
+                continue
+            series = self._client.series(name)
+            try:
+                document = series.lookup(reference)
+                if document and document.state == "issued":
+                    if state == "doubtful":
+                        report.doubtful.append((name, document))
+                        continue
+                    report.voided.append(
+                        (name, series.void(reference, reason, fingerprint=document.fingerprint)))
+                self._sql("DELETE FROM ticketd.unsettled WHERE reference = %s", reference)
+            except Refusal as refusal:
+                if refusal.retry:
+                    raise
+                report.refusals.append(f"{name}: {number}: {refusal}")
+                if refusal.status == 409:  # its period is closed, so a person must explain it
+                    self._sql("UPDATE ticketd.claims SET state = 'doubtful' WHERE reference = %s",
+                              reference)
+        return report
+
+    def _sql(self, statement: str, *values: object) -> list[Any]:
+        """Commits at once, because a void may be sent only after its decision is durable."""
+        try:
+            with self._connection.cursor() as cursor:
+                cursor.execute(statement, values)
+                rows = list(cursor.fetchall()) if cursor.description else []
+        except Exception:
+            with contextlib.suppress(Exception):
+                self._connection.rollback()
+            raise
+        self._connection.commit()
+        return rows
+
+
+def _line_of(document: Document) -> dict[str, Any]:
+    """Other applications' texts may have characters that the database cannot store."""
+    return {"number": document.number, "text": document.text, "state": document.state,
+            "time": document.time, "reference": ascii(document.reference)[1:-1],
+            "reason": ascii(document.reason or "")[1:-1]}
+
+
+def _has_lost(series: Series, line: dict[str, Any]) -> bool:
+    now = _line_of(series.lookup_number(line["text"]) or Document())
+    return any(now[field] != line[field] for field in ("reference", "time"))

@@ -1,0 +1,151 @@
+"""The errors of the client. Each refusal has a class: `period-closed` raises PeriodClosed."""
+
+from typing import Any
+
+
+class Error(Exception):
+    """The base of all errors. If `retry` is true, the same call may succeed later, and this one
+    may have taken effect."""
+
+    retry = False
+
+
+class Unavailable(Error):
+    """No node has answered in time."""
+
+    retry = True
+
+
+class Refusal(Error):
+    """ticketd or a proxy has refused the request. `details` has the problem details."""
+
+    def __init__(self, details: dict[str, Any]) -> None:
+        super().__init__(details)
+        self.details = details
+        self.status: int = details["status"]
+        self.name: str | None = details.get("name")
+        self.retry = details.get("retry") is True
+
+    def __str__(self) -> str:
+        return f"{self.status} {self.details.get('detail', '')}"
+
+
+def refusal_of(details: dict[str, Any]) -> Refusal:
+    """Returns a plain Refusal if the name is newer than this library."""
+    name = str(details.get("name")).title().replace("-", "")
+    return _CLASSES.get(name, Refusal)(details)
+
+
+class InvalidRequest(Refusal):
+    """The request is malformed, or beyond a limit."""
+
+
+class NoToken(Refusal):
+    """The cluster needs a token."""
+
+
+class WrongToken(Refusal):
+    """The cluster does not know this token."""
+
+
+class Forbidden(Refusal):
+    """The user lacks the permission."""
+
+
+class NoLeader(Refusal):
+    """No node reaches a leader."""
+
+
+class Busy(Refusal):
+    """The cluster has too many requests."""
+
+
+class TooManyConnections(Refusal):
+    """The nodes accept no more connections."""
+
+
+class NoSpace(Refusal):
+    """The cluster is short of disk space."""
+
+
+class OldLogFormat(Refusal):
+    """The cluster must be upgraded first."""
+
+
+class OutcomeUnknown(Refusal):
+    """The request may still take effect."""
+
+
+class NoSeries(Refusal):
+    """The series is not declared."""
+
+
+class NoReference(Refusal):
+    """The reference has no number."""
+
+
+class NoNumber(Refusal):
+    """No number has this text."""
+
+
+class Void(Refusal):
+    """The reference is void. See details["document"]."""
+
+
+class OtherDocument(Refusal):
+    """The reference has a number for other data. See details["differs"]."""
+
+
+class Paused(Refusal):
+    """An operator or a recovery has paused the series."""
+
+
+class InvalidPeriod(Refusal):
+    """The period is missing, unexpected or impossible."""
+
+
+class DateMissing(Refusal):
+    """The series needs the document's date."""
+
+
+class DateInFuture(Refusal):
+    """The date is too far ahead."""
+
+
+class DateOutOfOrder(Refusal):
+    """The period has a later date. See details["earliest_date"]."""
+
+
+class RegisterBehind(Refusal):
+    """The series has not reached your newest number, and would repeat numbers."""
+
+
+class PeriodBeforeMigration(Refusal):
+    """Your old system may have used this period."""
+
+
+class DateClosed(Refusal):
+    """The series is closed up to a date. See details["earliest_date"]."""
+
+
+class PeriodClosed(Refusal):
+    """The period is closed."""
+
+
+class SeriesClosed(Refusal):
+    """The series is closed."""
+
+
+class MaxReached(Refusal):
+    """The period has no numbers left."""
+
+
+class OtherDefinition(Refusal):
+    """The series is declared differently."""
+
+
+class NumberAsReference(Refusal):
+    """A void has a number in place of a reference."""
+
+
+_CLASSES = {each.__name__: each for each in Refusal.__subclasses__()}
