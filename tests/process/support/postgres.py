@@ -82,7 +82,8 @@ class Postgres:
             # Killed processes lose nothing that they have written, so they need no flushes.
             self._process = subprocess.Popen(  # pylint: disable=consider-using-with
                 [*AS_OWNER, PROGRAMS / "postgres", "-D", self._data, "-h", "", "-p", "5432", "-k",
-                 self.directory, "-c", "fsync=off", "-c", "max_prepared_transactions=2"],
+                 self.directory, "-c", "fsync=off", "-c", "max_prepared_transactions=2",
+                 "-c", "dynamic_shared_memory_type=mmap"],  # a kill leaves nothing in /dev/shm
                 cwd="/", stdout=output, stderr=output)
         # Otherwise the end of a test would kill the server, as a daemon that was left.
         isolation.started.add(self._process.pid)

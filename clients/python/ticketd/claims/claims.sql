@@ -162,7 +162,8 @@ BEGIN
                                                  state text, reason text, "time" timestamptz)
         LEFT JOIN ticketd.claims USING (reference)
         WHERE split_part(reference, '.', 1) = (SELECT name FROM ticketd.application)
-          AND ticketd.day_of(reference) >= (SELECT ticketd.first_kept_day())
+          AND (claims.state IS NOT NULL OR
+               ticketd.day_of(reference) >= (SELECT ticketd.first_kept_day()))
         ORDER BY number
     LOOP
         IF line.state = 'issued' THEN
@@ -239,7 +240,7 @@ BEGIN
         UPDATE ticketd.claims SET state = 'void' WHERE reference = ANY (rolled_back);
     ELSE
         UPDATE ticketd.claims SET state = 'marker' WHERE reference = '';
-        UPDATE ticketd.progress SET witness = NULL;
+        UPDATE ticketd.progress SET witness = NULL, last_line = NULL WHERE ticketd.is_lost(witness);
     END IF;
     DELETE FROM ticketd.unsettled USING ticketd.claims
     WHERE claims.reference = unsettled.reference AND state = 'used';

@@ -93,8 +93,8 @@ def _connect_and_run(given: argparse.Namespace, program: str) -> int:
     except driver.Error as error:
         if error.diag.sqlstate in NOT_INSTALLED:
             raise Error(f"this database has no claims. Run: {program} install") from error
-        explanation = filter(None, (error.diag.message_primary, error.diag.message_hint))
-        raise Error(". ".join(explanation) or str(error).strip()) from error
+        parts = [each for each in (error.diag.message_primary, error.diag.message_hint) if each]
+        raise Error(". ".join(parts) or str(error).strip()) from error
 
 
 def main() -> int:

@@ -40,20 +40,15 @@ class Job:
     def settle(self, series: Iterable[str] = (), wait_seconds: float = WAIT_SECONDS,
                in_a_row: int = IN_A_ROW) -> Report:
         """Settles these series, and all in which the database has committed a claim."""
-        report = Report()
         known = self._sql("""SELECT series FROM ticketd.claims WHERE series IS NOT NULL
                              UNION SELECT series FROM ticketd.progress""")
-        for name in sorted({*series, *(row[0] for row in known)}):
-            try:
-                self._read_series(self._client.series(name))
-            except Refusal as refusal:
-                if refusal.retry:  # the last page may end within a row of lost numbers
-                    raise
-                report.refusals.append(f"{name}: {refusal}")
+        names = sorted({*series, *(row[0] for row in known)})
+        report = Report(refusals=self._read(names))
         judge = "SELECT ticketd.judge(make_interval(secs => %s), %s)"
         [(report.sign_of_restore,)] = self._sql(judge, wait_seconds, in_a_row)
         if report.sign_of_restore:
-            self._sql(judge, wait_seconds, in_a_row)  # the numbers that waited are doubtful too
+            report.refusals = self._read(names)  # numbers that were settled may be lost too
+            self._sql(judge, wait_seconds, in_a_row)
         else:
             self._sql("SELECT ticketd.remove_old_claims()")
         return self._carry_out(report)
@@ -68,7 +63,21 @@ class Job:
         self._sql("SELECT ticketd.decide(%s, %s, 'void')", series, list(numbers))
         return self._carry_out(Report())
 
-    def _read_series(self, series: Series) -> None:
+    def _read(self, names: list[str]) -> list[str]:
+        """Returns a message for each series that ticketd refuses to show."""
+        refusals = []
+        for name in names:
+            try:
+                while not self._read_series(self._client.series(name)):
+                    log.debug("%s: another job has read it meanwhile", name)
+            except Refusal as refusal:
+                if refusal.retry:  # judge only what was read to its end
+                    raise
+                refusals.append(f"{name}: {refusal}")
+        return refusals
+
+    def _read_series(self, series: Series) -> bool:
+        """Returns true if it has reached the end of each period."""
         progress = self._sql("""SELECT period, last_line::text,
                                        last_read_on >= ticketd.first_kept_day()
                                 FROM ticketd.progress
@@ -82,22 +91,24 @@ class Job:
                 self._sql("SELECT ticketd.rewind(%s)", series.name)
                 last_lines.clear()
                 break
-        for period, last_number in periods.items():
-            if period not in last_lines or last_lines[period]["number"] != last_number:
-                self._read_period(series, period, last_lines.get(period))
+        return all(self._read_period(series, period, last_lines.get(period))
+                   for period, last_number in periods.items()
+                   if last_lines.get(period, {}).get("number") != last_number)
 
-    def _read_period(self, series: Series, period: str, previous: dict[str, Any] | None) -> None:
+    def _read_period(self, series: Series, period: str, previous: dict[str, Any] | None) -> bool:
         register = series.register(period, after=previous["number"] if previous else None)
         documents = (_line_of(each) for each in register if each.reference)
-        for page in itertools.count(1):
-            lines = list(itertools.islice(documents, PAGE_SIZE))
-            if not lines or not self._sql(
-                    "SELECT ticketd.read_lines(%s, %s, %s, %s)", series.name, period,
-                    previous and json.dumps(previous), json.dumps(lines))[0][0]:
-                return
+        pages = itertools.count(1)
+        while lines := list(itertools.islice(documents, PAGE_SIZE)):
+            [(is_recorded,)] = self._sql("SELECT ticketd.read_lines(%s, %s, %s, %s)", series.name,
+                                         period, previous and json.dumps(previous),
+                                         json.dumps(lines))
+            if not is_recorded:
+                return False
             previous = lines[-1]
-            if page % 100 == 0:
+            if next(pages) % 100 == 0:
                 log.info("%s: read up to %s", series.name, previous["text"])
+        return True
 
     def _carry_out(self, report: Report) -> Report:
         for name, reference, number, state, reason in self._sql("""
@@ -121,7 +132,8 @@ class Job:
                 if refusal.retry:
                     raise
                 report.refusals.append(f"{name}: {number}: {refusal}")
-                if refusal.status == 409:  # its period is closed, so a person must explain it
+                if refusal.status == 409:  # its period is closed
+                    report.refusals[-1] += ". Tell your auditor that it is unused, and `keep` it"
                     self._sql("UPDATE ticketd.claims SET state = 'doubtful' WHERE reference = %s",
                               reference)
         return report
