@@ -86,11 +86,12 @@ class Transactions(Claims):
 
     def test_a_prepared_transaction_keeps_its_number_through_a_crash(self):
         self.post("PREPARE TRANSACTION 'posting'")
+        self.post("ROLLBACK")
         self.server.kill()
         self.server.start()
-        self.assert_settles(waiting=1)
+        self.assert_settles(doubtful=[2], waiting=1)
         self.sql("COMMIT PREPARED 'posting'")
-        self.assert_settles()
+        self.assert_settles(doubtful=[2])
 
     def test_two_transactions_for_one_draft_never_commit_the_same_number(self):
         for outcome, distance in (("COMMIT", 1), ("ROLLBACK", 0)):
@@ -257,15 +258,33 @@ class Restores(Claims):
         self.post("ROLLBACK")
         self.post("COMMIT")
         self.assert_exit(0, self.cluster[1].ticketd("backup", backup))
-        self.post("ROLLBACK")
-        self.assert_settles(voided=[1, 3])
-        self.cluster.restore(backup)
         export.write_text("number\n2\n", "utf-8")
-        self.assert_exit(0, self.cluster[1].ticketd("series", "resume", SERIES, export, "--yes"))
-        self.series = self.client.series(SERIES)
+
+        def restore():
+            self.cluster.restore(backup)
+            answer = self.cluster[1].ticketd("series", "resume", SERIES, export, "--yes")
+            self.assert_exit(0, answer)
+            self.series = self.client.series(SERIES)
+        self.post("ROLLBACK")
+        self.assert_settles(waiting=2, wait_seconds=600)
+        restore()  # loses a line
         self.assertEqual(3, self.post("ROLLBACK"))
-        with self.assertLogs():
-            self.assert_settles(voided=[1, 3])
+        backup = backup.with_name("second")
+        self.assert_exit(0, self.cluster[1].ticketd("backup", backup))
+        self.assert_settles(voided=[1, 3])
+        restore()  # loses only voids
+        self.assert_settles(voided=[1, 3])
+
+    def test_a_job_that_runs_during_a_restore_does_not_spoil_it(self):
+        self.post("COMMIT")
+        self.assert_settles()
+        rows = self.server.run("pg_dump", "--section=pre-data", "--section=data", "shop")
+        indexes = self.server.run("pg_dump", "--section=post-data", "shop")
+        self.series.take("of another application")
+        self.sql("DROP SCHEMA ticketd CASCADE;" + rows)
+        self.command(2, "settle")
+        self.sql(indexes)
+        self.assert_settles()
 
     def test_old_claims_are_removed_and_their_numbers_are_neither_reused_nor_voided(self):
         def pass_days(count):
@@ -306,7 +325,7 @@ class Command(Claims):
         self.post("ROLLBACK")
         self.assert_exit(0, self.cluster[1].ticketd("series", "close", SERIES, "--last=1", "--yes"))
         self.command(2, "settle", SERIES, "--wait", 0, error="closed.*`keep`")
-        self.assert_settles(doubtful=[1])
+        self.command(2, "settle", error="closed.*`keep`")
         self.command(0, "keep", SERIES, 1)
         self.assert_settles()
 

@@ -33,7 +33,8 @@ CREATE TABLE IF NOT EXISTS ticketd.progress (
     series       text,
     period       text,
     last_line    jsonb,
-    last_read_on integer,
+    last_void    text,  -- a reference that the register must have as void
+    changed_on   integer,
     own_numbers  bigint NOT NULL DEFAULT 0,
     witness      text,  -- a reference whose claim must exist
     PRIMARY KEY (series, period));
@@ -66,7 +67,7 @@ CREATE OR REPLACE FUNCTION ticketd.life() RETURNS text LANGUAGE plpgsql STABLE A
 DECLARE
     life text;
 BEGIN
-    SELECT ticketd.hash(jsonb_build_array(extract(epoch FROM pg_postmaster_start_time()),
+    SELECT ticketd.hash(jsonb_build_array(pg_postmaster_start_time() AT TIME ZONE 'UTC',
                                           pg_database.oid, claims.xmin::text))
     INTO life FROM ticketd.claims, ticketd.application, pg_database
     WHERE reference = '' AND datname = current_database();
@@ -151,7 +152,9 @@ DECLARE
     line record;
 BEGIN
     PERFORM ticketd.begin_step();
-    INSERT INTO ticketd.progress VALUES (in_series, in_period) ON CONFLICT DO NOTHING;
+    -- Naming the key makes this fail while a restore has not built the index yet.
+    INSERT INTO ticketd.progress VALUES (in_series, in_period)
+    ON CONFLICT (series, period) DO NOTHING;
     SELECT * INTO known FROM ticketd.progress WHERE (series, period) = (in_series, in_period);
     IF known.last_line IS DISTINCT FROM previous THEN
         RETURN false;
@@ -182,7 +185,7 @@ BEGIN
         END IF;
     END LOOP;
     UPDATE ticketd.progress
-    SET last_line = lines -> -1, last_read_on = (SELECT day FROM ticketd.application),
+    SET last_line = lines -> -1, changed_on = (SELECT day FROM ticketd.application),
         own_numbers = known.own_numbers, witness = known.witness
     WHERE (series, period) = (in_series, in_period);
     RETURN true;
@@ -191,13 +194,13 @@ END $$;
 -- Makes the job read a series again, because its register was restored.
 CREATE OR REPLACE FUNCTION ticketd.rewind(in_series text) RETURNS void LANGUAGE sql AS $$
     SELECT ticketd.begin_step();
-    UPDATE ticketd.progress SET last_line = NULL WHERE series = in_series;
+    UPDATE ticketd.progress SET last_line = NULL, last_void = NULL WHERE series = in_series;
 $$;
 
 -- Inserts doubtful claims, so that no transaction can use these references. Returns those that had
 -- no claim, or none if a transaction that claims one of them is still open.
 CREATE OR REPLACE FUNCTION ticketd.fence(in_series text, wanted text[], OUT fenced text[])
-LANGUAGE plpgsql SET lock_timeout = '50ms' AS $$
+LANGUAGE plpgsql SET lock_timeout = '2ms' AS $$
 BEGIN
     WITH inserted AS (INSERT INTO ticketd.claims SELECT unnest(wanted), in_series, 'doubtful'
                       ON CONFLICT (reference) DO NOTHING RETURNING reference)
@@ -214,11 +217,12 @@ DECLARE
     run record;
     fenced text[];
     rolled_back text[];
+    member text;
 BEGIN
     PERFORM ticketd.begin_step();
     SELECT 'the claim of ' || witness || ' has disappeared'
     INTO sign FROM ticketd.progress WHERE ticketd.is_lost(witness);
-    -- Unclaimed numbers that follow each other are judged together, so that all of them count.
+    -- This life's unclaimed numbers that follow each other are judged together, so that all count.
     FOR run IN
         SELECT series, is_from_this_life, array_agg(reference) AS members
         FROM (SELECT *, ticketd.is_from_this_life(reference),
@@ -226,12 +230,15 @@ BEGIN
               FROM ticketd.unsettled
               WHERE NOT EXISTS (SELECT FROM ticketd.claims WHERE reference = unsettled.reference)
              ) AS unclaimed
-        GROUP BY series, period, start, is_from_this_life
+        GROUP BY series, period, is_from_this_life,
+                 CASE WHEN is_from_this_life THEN start ELSE place END
         HAVING max(taken) <= now() - wait OR NOT is_from_this_life
     LOOP
         fenced := ticketd.fence(run.series, run.members);
-        CONTINUE WHEN NOT run.is_from_this_life;
-        rolled_back := rolled_back || fenced;
+        CONTINUE WHEN fenced IS NULL OR NOT run.is_from_this_life;
+        FOREACH member IN ARRAY fenced LOOP
+            rolled_back := array_append(rolled_back, member);  -- || would copy the array
+        END LOOP;
         IF cardinality(fenced) >= in_a_row THEN
             sign := cardinality(fenced) || ' numbers in a row have no claim in ' || run.series;
         END IF;
@@ -255,7 +262,7 @@ BEGIN
     PERFORM ticketd.begin_step();
     WITH decided AS (
         UPDATE ticketd.claims SET state = decision FROM ticketd.unsettled
-        WHERE claims.reference = unsettled.reference AND state IN ('doubtful', decision)
+        WHERE claims.reference = unsettled.reference AND state <> 'used'
           AND unsettled.series = in_series AND number = ANY (numbers)
         RETURNING number)
     SELECT unnest(numbers) EXCEPT SELECT number FROM decided INTO unlisted;
@@ -266,6 +273,16 @@ BEGIN
     DELETE FROM ticketd.unsettled
     WHERE decision = 'used' AND series = in_series AND number = ANY (numbers);
 END $$;
+
+-- Call this when ticketd has voided the reference, or has lost it.
+CREATE OR REPLACE FUNCTION ticketd.finish(settled text, is_void boolean) RETURNS void
+LANGUAGE sql AS $$
+    SELECT ticketd.begin_step();
+    WITH finished AS (DELETE FROM ticketd.unsettled WHERE reference = settled RETURNING *)
+    UPDATE ticketd.progress
+    SET last_void = settled, changed_on = (SELECT day FROM ticketd.application) FROM finished
+    WHERE is_void AND (progress.series, progress.period) = (finished.series, finished.period);
+$$;
 
 -- Does nothing until the day is over.
 CREATE OR REPLACE FUNCTION ticketd.remove_old_claims() RETURNS void LANGUAGE plpgsql AS $$

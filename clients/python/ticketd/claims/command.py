@@ -28,7 +28,7 @@ def add_actions(parser: argparse.ArgumentParser) -> Any:
     actions = parser.add_subparsers(dest="action", required=True)
     settle = actions.add_parser("settle", help="void the numbers of rollbacks; list doubtful ones")
     settle.add_argument("series", nargs="*", metavar="SERIES",
-                        help="needed only until the database has committed a number of the series")
+                        help="besides those of which the database has a claim")
     settle.add_argument("--wait", type=count, default=WAIT_SECONDS, metavar="SECONDS",
                         help="keep a number for another attempt of its draft [%(default)s]")
     settle.add_argument("--in-a-row", type=count, default=IN_A_ROW, metavar="COUNT",
@@ -67,9 +67,6 @@ def _print(report: Report, program: str) -> None:
           f"waiting: {report.waiting}", flush=True)
     for refusal in report.refusals:
         print(refusal, file=sys.stderr)
-    if report.sign_of_restore:
-        print(f"Stopped at a sign that the database was restored: {report.sign_of_restore}.",
-              file=sys.stderr)
     if report.doubtful:
         print(ADVICE.format(program=program), file=sys.stderr)
 
@@ -85,10 +82,10 @@ def _connect_and_run(given: argparse.Namespace, program: str) -> int:
     driver = _driver()
     try:
         with contextlib.closing(driver.connect(given.database)) as connection, Client() as client:
+            connection.autocommit = True  # so that a frozen job holds no lock
             if given.action != "install":
                 return run(Job(connection, client), given, program)
             connection.cursor().execute(schema())
-            connection.commit()
             return 0
     except driver.Error as error:
         if error.diag.sqlstate in NOT_INSTALLED:

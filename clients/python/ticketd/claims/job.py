@@ -47,6 +47,8 @@ class Job:
         judge = "SELECT ticketd.judge(make_interval(secs => %s), %s)"
         [(report.sign_of_restore,)] = self._sql(judge, wait_seconds, in_a_row)
         if report.sign_of_restore:
+            log.error("The database may have been restored: %s. The job has stopped voiding the "
+                      "numbers that were taken until now.", report.sign_of_restore)
             report.refusals = self._read(names)  # numbers that were settled may be lost too
             self._sql(judge, wait_seconds, in_a_row)
         else:
@@ -78,15 +80,16 @@ class Job:
 
     def _read_series(self, series: Series) -> bool:
         """Returns true if it has reached the end of each period."""
-        progress = self._sql("""SELECT period, last_line::text,
-                                       last_read_on >= ticketd.first_kept_day()
+        progress = self._sql("""SELECT period, last_line::text, last_void,
+                                       changed_on >= ticketd.first_kept_day()
                                 FROM ticketd.progress
                                 WHERE series = %s AND last_line IS NOT NULL""", series.name)
         periods = series.periods()
         last_lines = {}
-        for period, last_line, is_recent in progress:
+        for period, last_line, last_void, is_recent in progress:
             last = last_lines[period] = json.loads(last_line)
-            if (is_recent or periods.get(period) != last["number"]) and _has_lost(series, last):
+            is_at_rest = not is_recent and periods.get(period) == last["number"]
+            if not is_at_rest and _has_lost(series, last, last_void):
                 log.warning("%s: the register was restored, so it is read again", series.name)
                 self._sql("SELECT ticketd.rewind(%s)", series.name)
                 last_lines.clear()
@@ -127,15 +130,13 @@ class Job:
                         continue
                     report.voided.append(
                         (name, series.void(reference, reason, fingerprint=document.fingerprint)))
-                self._sql("DELETE FROM ticketd.unsettled WHERE reference = %s", reference)
+                self._sql("SELECT ticketd.finish(%s, %s)", reference, document is not None)
             except Refusal as refusal:
                 if refusal.retry:
                     raise
                 report.refusals.append(f"{name}: {number}: {refusal}")
                 if refusal.status == 409:  # its period is closed
                     report.refusals[-1] += ". Tell your auditor that it is unused, and `keep` it"
-                    self._sql("UPDATE ticketd.claims SET state = 'doubtful' WHERE reference = %s",
-                              reference)
         return report
 
     def _sql(self, statement: str, *values: object) -> list[Any]:
@@ -159,6 +160,9 @@ def _line_of(document: Document) -> dict[str, Any]:
             "reason": ascii(document.reason or "")[1:-1]}
 
 
-def _has_lost(series: Series, line: dict[str, Any]) -> bool:
+def _has_lost(series: Series, line: dict[str, Any], void: str | None) -> bool:
+    """A restore that loses any line or void loses the last one."""
+    if void and (series.lookup(void) or Document()).state != "void":
+        return True
     now = _line_of(series.lookup_number(line["text"]) or Document())
     return any(now[field] != line[field] for field in ("reference", "time"))
