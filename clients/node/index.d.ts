@@ -1,0 +1,104 @@
+export * as errors from "./errors.js";
+
+/** A counter. Above 2^53, it must be a bigint or a string. */
+export type Counter = number | bigint | string;
+/** The text of the newest number that you have stored, if there is one. */
+export type Highest = string | null | undefined;
+
+export interface ClientOptions {
+  /** URLs, as a list or with commas. Default: $NODES, or http://127.0.0.1:8000. */
+  nodes?: string | readonly string[];
+  /** Default: $TICKETD_TOKEN. */
+  token?: string;
+  /** A PEM file with the authorities of the nodes' certificates. Default: $TICKETD_TLS_CA. */
+  caFile?: string;
+  /** How long a request is repeated. Default: $RETRY_SECONDS, or 15. */
+  retrySeconds?: number;
+  /** How long one node may take to answer. Default: 3. */
+  timeoutSeconds?: number;
+}
+
+export interface SeriesOptions {
+  /** Sent with each take, until the series has got a newer number. */
+  highest?: Highest | (() => Highest | PromiseLike<Highest>);
+  /** Such as "INV-{year}-{number:5}". */
+  format?: string;
+  restart?: "never" | "yearly" | "monthly" | "daily";
+  dates?: "any" | "ordered";
+  start?: Counter;
+  max?: Counter;
+}
+
+export interface CallOptions {
+  /** Rejects the call with the signal's reason. The request may still take effect. */
+  signal?: AbortSignal;
+}
+
+export interface TakeOptions extends CallOptions {
+  /** Replaces the remembered number for this call. */
+  highest?: Highest;
+}
+
+export interface Take {
+  reference: string;
+  /** The day on the document, as YYYY-MM-DD. Not a Date, whose day depends on the time zone. */
+  date?: string | null;
+  fingerprint?: string | null;
+  period?: string | null;
+}
+
+/** A line of the register. */
+export interface Document {
+  /** The number as it is printed. It is "" if the reference was voided before its take. */
+  text: string;
+  /** The counter in decimal digits, because it may exceed 2^53. */
+  number: string;
+  period: string;
+  /** Such as "issued" or "void". */
+  state: string;
+  reference: string;
+  date?: string;
+  fingerprint?: string;
+  time?: string;
+  user?: string;
+  reason?: string;
+  voidTime?: string;
+  voidUser?: string;
+  imported?: boolean;
+  recovered?: boolean;
+}
+
+/** Talks to one cluster. Create it once: it connects on first use, and calls may overlap. */
+export class Client {
+  constructor(options?: ClientOptions);
+  /** Returns a series, without a request. With a definition, such as `format`, a take declares the
+   * series if it is missing. */
+  series(name: string, options?: SeriesOptions): Series;
+  /** Closes the idle connections. They do not keep the process alive, so this is optional. */
+  close(): void;
+}
+
+/** A series. Keep it: it remembers the newest number that it got, and sends that with each take, so
+ * that a register that has fallen behind refuses to repeat numbers. */
+export class Series {
+  private constructor();
+  readonly name: string;
+  /** Creates the series, or throws OtherDefinition if it has issued numbers of another kind. */
+  declare(options?: CallOptions): Promise<void>;
+  /** Gives the reference the next number, or returns the one that it has. */
+  take(reference: string, options?: Omit<Take, "reference"> & TakeOptions): Promise<Document>;
+  /** Takes up to 10,000 numbers, all or none. Returns their texts in the order of the takes. */
+  takeMany(takes: Iterable<Take>, options?: TakeOptions): Promise<string[]>;
+  /** Voids the reference and its number. Repeat the fingerprint of its take. */
+  void(reference: string, reason: string,
+       options?: Pick<Take, "fingerprint"> & CallOptions): Promise<Document>;
+  /** Returns the document of the reference, which may be void. */
+  lookup(reference: string, options?: CallOptions): Promise<Document | null>;
+  /** Returns the line of the register that has this number. */
+  lookupNumber(text: string, options?: CallOptions): Promise<Document | null>;
+  /** Returns the last counter of each period. A series without periods has one, named "". */
+  periods(options?: CallOptions): Promise<Map<string, string>>;
+  /** Yields the lines of one period, or of all, whose counter is above `after`. */
+  register(options?: { period?: string; after?: Counter } & CallOptions):
+    AsyncIterableIterator<Document>;
+}

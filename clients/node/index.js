@@ -1,0 +1,212 @@
+// Clients, series and documents. index.d.ts explains each call.
+"use strict";
+
+const { only, required, strings } = require("./arguments.js");
+const { Cluster, replacements } = require("./cluster.js");
+const errors = require("./errors.js");
+
+const PAGE_SIZE = 1000;
+
+class Client {
+  #cluster;
+
+  constructor(options = {}) {
+    only(options, "nodes", "token", "caFile", "retrySeconds", "timeoutSeconds");
+    const { env } = process;
+    const nodes = options.nodes ?? (env.NODES || "http://127.0.0.1:8000");
+    this.#cluster = env.THROWAWAY_TICKETD
+      ? new Cluster([env.THROWAWAY_TICKETD])
+      : new Cluster(typeof nodes === "string" ? nodes.split(",") : nodes, {
+        token: options.token ?? env.TICKETD_TOKEN,
+        caFile: options.caFile ?? env.TICKETD_TLS_CA,
+        retrySeconds: options.retrySeconds ?? Number(env.RETRY_SECONDS || 15),
+        timeoutSeconds: options.timeoutSeconds,
+      });
+  }
+
+  series(name, options = {}) {
+    return new Series(async () => replacements.at(-1) ?? this.#cluster, name, options);
+  }
+
+  close() {
+    this.#cluster.close();
+  }
+}
+
+class Series {
+  #currentCluster;
+  #definition;
+  #firstHighest;
+  #newest = new WeakMap(); // by cluster, because each throwaway node begins empty
+
+  constructor(currentCluster, name, options) {
+    const { highest, ...definition } =
+      only(options, "highest", "format", "restart", "dates", "start", "max");
+    this.name = required("name", name);
+    this.#currentCluster = currentCluster;
+    this.#definition = strings(definition);
+    this.#firstHighest = highest;
+  }
+
+  async declare(options = {}) {
+    await this.#declare(await this.#begin(options));
+  }
+
+  async take(reference, options = {}) {
+    const path = ["refs", required("reference", reference)];
+    const call = await this.#begin(options, "date", "fingerprint", "period", "highest");
+    const before = await this.#highest(call);
+    const { json, isReplayed } = await this.#change(call, {
+      method: "PUT",
+      target: this.#target(path, { ...call.given, highest: before.text || null }),
+      isExpected: (it) => it.reference === reference && it.state === "issued" && it.text,
+    });
+    this.#remember(call, before, json, isReplayed);
+    return documentOf(json);
+  }
+
+  async takeMany(takes, options = {}) {
+    const listed = [...takes].map((take) => ({
+      ...strings(only(take, "reference", "date", "fingerprint", "period")),
+      reference: required("reference", take.reference),
+    }));
+    const call = await this.#begin(options, "highest");
+    if (listed.length === 0) return [];
+    const before = await this.#highest(call);
+    const { json, isReplayed } = await this.#change(call, {
+      method: "POST",
+      target: this.#target(["takes"]),
+      body: JSON.stringify({ takes: listed, highest: before.text || null }),
+      isExpected: (it) => Array.isArray(it.numbers) && it.numbers.length === listed.length,
+    });
+    const text = json.numbers.reduce((most, each) => (sortsAfter(each, most) ? each : most));
+    this.#remember(call, before, { text }, isReplayed);
+    return json.numbers;
+  }
+
+  async void(reference, reason, options = {}) {
+    const path = ["refs", required("reference", reference), "void"];
+    const call = await this.#begin(options, "fingerprint");
+    const { json } = await this.#change(call, {
+      method: "PUT",
+      target: this.#target(path, { reason: required("reason", reason), ...call.given }),
+      isExpected: (it) => it.reference === reference && it.state === "void",
+    });
+    return documentOf(json);
+  }
+
+  lookup(reference, options = {}) {
+    return this.#find("refs", "reference", reference, options);
+  }
+
+  lookupNumber(text, options = {}) {
+    return this.#find("numbers", "text", text, options);
+  }
+
+  async periods(options = {}) {
+    return this.#periods(await this.#begin(options));
+  }
+
+  async *register(options = {}) {
+    const call = await this.#begin(options, "period", "after");
+    const { period, after } = call.given;
+    for (const each of period === undefined ? (await this.#periods(call)).keys() : [period]) {
+      const lines = this.#pages(call, ["numbers"], "numbers", { period: each || null, after });
+      for await (const line of lines) yield documentOf(line);
+    }
+  }
+
+  /** All requests of a call go to one cluster, even if a throwaway node stops in between. */
+  async #begin(options, ...names) {
+    const { signal, ...given } = only(options, ...names, "signal");
+    const cluster = await this.#currentCluster();
+    const ask = (request) => cluster.ask({ ...request, signal });
+    return { cluster, ask, given: strings(given) };
+  }
+
+  async #highest({ cluster, given }) {
+    if (given.highest !== undefined) return { text: given.highest };
+    if (this.#newest.has(cluster)) return this.#newest.get(cluster);
+    const first = this.#firstHighest;
+    const highest = await (typeof first === "function" ? first() : first);
+    return { text: strings({ highest }).highest ?? "" };
+  }
+
+  /** A new number is later than the one that its request has sent. Other cases need a comparison,
+   * because replies overtake each other, and a repeated take may return a very old number. */
+  #remember({ cluster }, before, document, isReplayed) {
+    const known = this.#newest.get(cluster) ?? before;
+    if ((known.text === before.text && !isReplayed) || isLater(document, known)) {
+      this.#newest.set(cluster, document);
+    }
+  }
+
+  #declare(call) {
+    const target = this.#target([], this.#definition);
+    return call.ask({ method: "PUT", target, isExpected: (it) => it.name === this.name });
+  }
+
+  async #change(call, request) {
+    try {
+      return await call.ask(request);
+    } catch (error) {
+      if (!(error instanceof errors.NoSeries && Object.keys(this.#definition).length)) throw error;
+    }
+    await this.#declare(call);
+    return call.ask(request);
+  }
+
+  async #find(kind, field, value, options) {
+    const target = this.#target([kind, required(field, value)]);
+    const isExpected = (it) => it[field] === value;
+    const call = await this.#begin(options);
+    try {
+      return documentOf((await call.ask({ method: "GET", target, isExpected })).json);
+    } catch (error) {
+      if (error instanceof errors.Void) return documentOf(error.details.document);
+      if (error instanceof errors.NoReference || error instanceof errors.NoNumber) return null;
+      throw error;
+    }
+  }
+
+  async #periods(call) {
+    const periods = new Map();
+    for await (const { period, last } of this.#pages(call, [], "periods")) {
+      periods.set(period ?? "", last ?? "0");
+    }
+    return periods;
+  }
+
+  async *#pages(call, path, field, { period, after } = {}) {
+    const isExpected = (it) => Array.isArray(it[field]) && "next" in it;
+    do {
+      const target = this.#target(path, { limit: PAGE_SIZE, period, after });
+      const { json } = await call.ask({ method: "GET", target, isExpected });
+      yield* json[field];
+      after = json.next;
+    } while (after !== null);
+  }
+
+  #target(path, parameters = {}) {
+    const query = String(new URLSearchParams(strings(parameters)));
+    const segments = [this.name, ...path].map(encodeURIComponent);
+    return `/series/${segments.join("/")}${query && `?${query}`}`;
+  }
+}
+
+/** Only the text is known of a batch's number, and of the application's. */
+function isLater(one, other) {
+  if (!one.time || !other.time) return sortsAfter(one.text, other.text);
+  return one.period === other.period ? sortsAfter(one.number, other.number) : one.time > other.time;
+}
+
+function sortsAfter(one, other) {
+  return one.length === other.length ? one > other : one.length > other.length;
+}
+
+function documentOf({ void_time: voidTime, void_user: voidUser, ...others }) {
+  const given = Object.entries({ ...others, voidTime, voidUser }).filter(([, it]) => it != null);
+  return { text: "", number: "0", period: "", reference: "", ...Object.fromEntries(given) };
+}
+
+module.exports = { Client, Series, errors };
