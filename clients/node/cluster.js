@@ -113,6 +113,8 @@ class Cluster {
         if (cause instanceof errors.Refusal) {
           if (!RETRIED_STATUSES.includes(cause.status)) throw cause;
           if (cause.code) named = cause;
+        } else {
+          node.close(); // a firewall may have dropped the idle connections too
         }
         // Also after an abort, or callers with short timeouts would never leave a silent node.
         this.#preferred = index = (index + 1) % this.#nodes.length;
