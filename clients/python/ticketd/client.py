@@ -17,6 +17,12 @@ PAGE_SIZE = 1000
 Reference = str | uuid.UUID
 Date = datetime.date | str
 
+# Guards the newest numbers of all series. A fork must not copy it while another thread holds it.
+_lock = threading.Lock()
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(before=_lock.acquire, after_in_parent=_lock.release,
+                        after_in_child=_lock.release)
+
 
 class Take(NamedTuple):
     """One take of a batch."""
@@ -50,7 +56,7 @@ class Document(NamedTuple):
 class Client:
     """Talks to one cluster. Create it once: threads can share it, and it connects on first use.
     Arguments default to NODES, TICKETD_TOKEN, TICKETD_TLS_CA and RETRY_SECONDS in the environment.
-    `timeout` is how many seconds one node may be silent."""
+    `timeout` is how many seconds one node may take to answer."""
 
     # While ticketd.testing runs a node, all clients use that one.
     replacement: ClassVar[Cluster | None] = None
@@ -58,7 +64,10 @@ class Client:
     def __init__(self, nodes: str | Sequence[str] | None = None, *, token: str | None = None,
                  ca_file: str | None = None, retry_seconds: float | None = None,
                  timeout: float = 3) -> None:
-        nodes = nodes or os.environ.get("NODES") or "http://127.0.0.1:8000"
+        if throwaway := os.environ.get("THROWAWAY_TICKETD"):  # also set in a test's child processes
+            nodes, token = throwaway, ""
+        elif nodes is None:
+            nodes = os.environ.get("NODES") or "http://127.0.0.1:8000"
         token = (os.environ.get("TICKETD_TOKEN", "") if token is None else token).strip()
         ca_file = ca_file or os.environ.get("TICKETD_TLS_CA")
         if retry_seconds is None:
@@ -99,12 +108,12 @@ class Series:
         self._client = client
         self._definition = definition
         self._first_highest = highest
-        self._newest: dict[Cluster, Document] = {}
-        self._lock = threading.Lock()
+        # By cluster, because each throwaway node begins empty.
+        self._newest: weakref.WeakKeyDictionary[Cluster, Document] = weakref.WeakKeyDictionary()
 
     def declare(self) -> None:
-        """Creates the series, or raises OtherDefinition if it has issued numbers of another kind."""
-        self._ask("PUT", [], {"name": self.name}, **self._definition)
+        """Creates the series. Raises OtherDefinition if it has issued numbers of another kind."""
+        self._client.cluster.ask(self._declaration())
 
     def take(self, reference: Reference, *, date: Date | None = None,
              fingerprint: str | None = None, period: str | None = None,
@@ -112,43 +121,48 @@ class Series:
         """Gives the reference the next number, or returns the one that it has. `highest` replaces
         the remembered number for this take."""
         reference = _checked(reference)
-        reply = self._declaring(lambda: self._ask(
-            "PUT", ["refs", reference], {"reference": reference, "state": "issued"}, date=date,
-            fingerprint=fingerprint, period=period, highest=self._highest(highest)))
+        cluster = self._client.cluster
+        before = self._highest(cluster, highest)
+        reply = self._change(cluster, Request(
+            "PUT", self._path(["refs", reference], date=date, fingerprint=fingerprint,
+                              period=period, highest=before.text or None),
+            lambda it: _has(reference=reference, state="issued")(it) and bool(it.get("text"))))
         document = _document_of(reply.json)
-        self._remember(document, reply.is_replayed)
+        self._remember(cluster, before, document, reply.is_replayed)
         return document
 
     def take_many(self, takes: Iterable[Take], *, highest: str | None = None) -> list[str]:
-        """Takes up to 10,000 numbers, all or none. Returns their texts in the order of the takes."""
+        """Takes up to 10,000 numbers, all or none. Returns their texts in the same order."""
         listed = [_given({**take._asdict(), "reference": _checked(take.reference)})
                   for take in takes]
         if not listed:
             return []
-        request = Request("POST", self._path(["takes"]),
-                          lambda reply: len(reply.get("numbers") or ()) == len(listed),
-                          json.dumps({"takes": listed, "highest": self._highest(highest)}).encode())
-        reply = self._declaring(lambda: self._client.cluster.ask(request))
+        cluster = self._client.cluster
+        before = self._highest(cluster, highest)
+        reply = self._change(cluster, Request(
+            "POST", self._path(["takes"]),
+            lambda it: isinstance(it.get("numbers"), list) and len(it["numbers"]) == len(listed),
+            json.dumps({"takes": listed, "highest": before.text or None}).encode()))
         texts: list[str] = reply.json["numbers"]
-        self._remember(Document(max(texts, key=lambda text: (len(text), text))), reply.is_replayed)
+        self._remember(cluster, before, Document(max(texts, key=_order)), reply.is_replayed)
         return texts
 
     def void(self, reference: Reference, reason: str, *,
              fingerprint: str | None = None) -> Document:
         """Voids the reference and its number. Repeat the fingerprint of its take."""
         reference = _checked(reference)
-        return _document_of(self._declaring(lambda: self._ask(
-            "PUT", ["refs", reference, "void"], {"reference": reference, "state": "void"},
-            reason=reason, fingerprint=fingerprint)).json)
+        target = self._path(["refs", reference, "void"], reason=reason, fingerprint=fingerprint)
+        request = Request("PUT", target, _has(reference=reference, state="void"))
+        return _document_of(self._change(self._client.cluster, request).json)
 
     def lookup(self, reference: Reference) -> Document | None:
         """Returns the document of the reference, which may be void, or None."""
         reference = _checked(reference)
-        return self._find(["refs", reference], {"reference": reference})
+        return self._find(["refs", reference], reference=reference)
 
     def lookup_number(self, text: str) -> Document | None:
         """Returns the line of the register that has this number, or None."""
-        return self._find(["numbers", text], {"text": text})
+        return self._find(["numbers", text], text=text)
 
     def periods(self) -> dict[str, int]:
         """Returns the last counter of each period. A series without periods has one, named ""."""
@@ -161,37 +175,39 @@ class Series:
             yield from map(_document_of,
                            self._pages(["numbers"], "numbers", period=each or None, after=after))
 
-    def _highest(self, given: str | None) -> str | None:
+    def _highest(self, cluster: Cluster, given: str | None) -> Document:
         if given is not None:
-            return given or None
-        if newest := self._newest.get(self._client.cluster):
-            return newest.text
+            return Document(str(given))
+        if newest := self._newest.get(cluster):
+            return newest
         first = self._first_highest
-        return (first() if callable(first) else first) or None
+        return Document(str((first() if callable(first) else first) or ""))
 
-    def _remember(self, document: Document, is_replayed: bool) -> None:
-        """Replies overtake each other, and a repeated take may return a very old number."""
-        with self._lock:
-            known = self._newest.get(self._client.cluster)
-            if known and known.state and document.state and known.period == document.period:
-                is_newer = document.number > known.number
-            else:
-                is_newer = not is_replayed or not (known or self._first_highest)
-            if is_newer:
-                self._newest[self._client.cluster] = document
+    def _remember(self, cluster: Cluster, before: Document, document: Document,
+                  is_replayed: bool) -> None:
+        """A new number is later than the one that its request has sent. Other cases need a
+        comparison: replies overtake each other, and a repeated take may return an old number."""
+        with _lock:
+            known = self._newest.get(cluster, before)
+            if (known.text == before.text and not is_replayed) or _is_later(document, known):
+                self._newest[cluster] = document
 
-    def _declaring(self, ask: Callable[[], Reply]) -> Reply:
+    def _declaration(self) -> Request:
+        return Request("PUT", self._path([], **self._definition), _has(name=self.name))
+
+    def _change(self, cluster: Cluster, request: Request) -> Reply:
         try:
-            return ask()
+            return cluster.ask(request)
         except errors.NoSeries:
             if not self._definition:
                 raise
-        self.declare()
-        return ask()
+        cluster.ask(self._declaration())
+        return cluster.ask(request)
 
-    def _find(self, segments: list[str], expected: dict[str, str]) -> Document | None:
+    def _find(self, segments: list[str], **expected: str) -> Document | None:
+        request = Request("GET", self._path(segments), _has(**expected))
         try:
-            return _document_of(self._ask("GET", segments, expected).json)
+            return _document_of(self._client.cluster.ask(request).json)
         except errors.Void as void:
             return _document_of(void.details["document"])
         except (errors.NoReference, errors.NoNumber):
@@ -200,20 +216,31 @@ class Series:
     def _pages(self, segments: list[str], field: str, **parameters: object) -> Iterator[Any]:
         while True:
             target = self._path(segments, limit=PAGE_SIZE, **parameters)
-            page = self._client.cluster.ask(Request("GET", target, lambda it: field in it)).json
+            request = Request("GET", target, lambda it: field in it and "next" in it)
+            page = self._client.cluster.ask(request).json
             yield from page[field]
             if page["next"] is None:
                 return
             parameters["after"] = page["next"]
 
-    def _ask(self, method: str, segments: Sequence[object], expected: dict[str, Any], /,
-             **parameters: object) -> Reply:
-        return self._client.cluster.ask(Request(method, self._path(segments, **parameters),
-                                                lambda reply: expected.items() <= reply.items()))
-
     def _path(self, segments: Sequence[object], /, **parameters: object) -> str:
         path = "".join("/" + quote(str(each), safe="") for each in ("series", self.name, *segments))
         return f"{path}?{urlencode(_given(parameters))}".removesuffix("?")
+
+
+def _has(**fields: str) -> Callable[[dict[str, Any]], bool]:
+    return lambda reply: fields.items() <= reply.items()
+
+
+def _is_later(one: Document, other: Document) -> bool:
+    """Only the text is known of a batch's number, and of the application's."""
+    if not one.time or not other.time:
+        return _order(one.text) > _order(other.text)
+    return one.number > other.number if one.period == other.period else one.time > other.time
+
+
+def _order(text: str) -> tuple[int, str]:
+    return len(text), text
 
 
 def _checked(reference: object) -> str:
@@ -224,6 +251,12 @@ def _checked(reference: object) -> str:
 
 
 def _given(values: dict[str, Any]) -> dict[str, str]:
+    for name, value in values.items():
+        if isinstance(value, datetime.datetime):
+            raise TypeError(f"{name} is a datetime, whose day depends on the time zone. "
+                            "Pass a date")
+        if isinstance(value, bytes):
+            raise TypeError(f"{name} must be a text, such as a hexdigest(), and not bytes")
     return {name: str(value) for name, value in values.items() if value is not None}
 
 

@@ -2,12 +2,15 @@
 
 import collections
 import contextlib
+import io
 import json
 import os
+import re
+import socket
 import ssl
 import time
 from collections.abc import Callable, Sequence
-from http.client import HTTPConnection, HTTPException, HTTPSConnection
+from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnection
 from typing import Any, NamedTuple
 from urllib.parse import urlsplit
 
@@ -15,6 +18,7 @@ from ticketd.errors import Error, Refusal, Unavailable, refusal_of
 
 PAUSE_SECONDS = 0.1
 RETRIED_STATUSES = (502, 503, 504)
+MAX_REPLY_BYTES = 16 << 20
 
 
 class Request(NamedTuple):
@@ -30,14 +34,49 @@ class Reply(NamedTuple):
     is_replayed: bool
 
 
+class _TimedReader(io.RawIOBase):
+    """Reads from a socket until a deadline. A socket's own timeout begins anew with each byte."""
+
+    def __init__(self, source: socket.socket, deadline: float) -> None:
+        super().__init__()
+        self._source = source
+        self._deadline = deadline
+
+    def readable(self) -> bool:
+        return True
+
+    def readinto(self, buffer: Any) -> int:
+        if (seconds := self._deadline - time.monotonic()) <= 0:
+            raise TimeoutError("timed out")
+        self._source.settimeout(seconds)
+        return self._source.recv_into(buffer)
+
+
+class _Response(HTTPResponse):
+    """Must arrive completely within the timeout of its socket."""
+
+    def __init__(self, sock: socket.socket, *arguments: Any, **keywords: Any) -> None:
+        super().__init__(sock, *arguments, **keywords)
+        self._file = self.fp  # keeps the socket open after "Connection: close"
+        self.fp = io.BufferedReader(_TimedReader(sock, time.monotonic() + (sock.gettimeout() or 0)))
+
+    def close(self) -> None:
+        super().close()
+        self._file.close()
+
+
 class Node:
     """Keeps idle connections to one URL. It uses no proxy and follows no redirect, so the token
     goes nowhere else."""
 
     def __init__(self, url: str, token: str = "", ca_file: str | None = None) -> None:
+        # These messages omit the values, which may be secret.
+        if not re.fullmatch(r"https?://(?!/)[^\s@?#]+", url.strip()):
+            raise ValueError("the URL of a node must look like http://127.0.0.1:8000")
+        if re.search("[^ -~]", token):
+            raise ValueError("the token must be one line of ASCII")
         self.url = urlsplit(url.strip().rstrip("/"))
-        if self.url.scheme not in ("http", "https") or not self.url.hostname:
-            raise ValueError(f"{url!r} is not the URL of a node, such as http://127.0.0.1:8000")
+        self._token = token
         is_secure = self.url.scheme == "https"
         self._tls = ssl.create_default_context(cafile=ca_file) if is_secure else None
         self._headers = {"Accept": "application/json, application/problem+json"}
@@ -49,38 +88,54 @@ class Node:
     def ask(self, request: Request, timeout: float) -> Reply:
         # There may be no idle connection, or the node may have closed it.
         with contextlib.suppress(IndexError, ConnectionError, ssl.SSLError):
-            return self._exchange(self._idle[os.getpid()].pop(), request)
-        if self._tls:
-            return self._exchange(
-                HTTPSConnection(self.url.netloc, timeout=timeout, context=self._tls), request)
-        return self._exchange(HTTPConnection(self.url.netloc, timeout=timeout), request)
+            idle = self._idle[os.getpid()].pop()
+            idle.sock.settimeout(timeout)
+            return self._exchange(idle, request)
+        connection = (HTTPSConnection(self.url.netloc, timeout=timeout, context=self._tls)
+                      if self._tls else HTTPConnection(self.url.netloc, timeout=timeout))
+        connection.response_class = _Response
+        return self._exchange(connection, request)
 
     def close(self) -> None:
-        for connection in self._idle.pop(os.getpid(), []):
-            connection.close()
+        with contextlib.suppress(IndexError):  # other threads take connections meanwhile
+            while True:
+                self._idle[os.getpid()].pop().close()
 
     def _exchange(self, connection: HTTPConnection, request: Request) -> Reply:
         try:
             connection.request(request.method, self.url.path + request.target, request.body,
                                self._headers)
-            response = connection.getresponse()
-            text = response.read().decode(errors="replace")
+            with connection.getresponse() as response:
+                text = response.read(MAX_REPLY_BYTES).decode(errors="replace")
+                if response.length or response.read(1):
+                    raise HTTPException("the response is incomplete, or too long")
             body = _object_of(text)
             if response.status == 200 and not request.is_expected(body):
-                raise HTTPException(f"unexpected response: {text[:200]}")
+                raise HTTPException(f"unexpected response: {self._excerpt(text)}")
         except BaseException:
             connection.close()
+            self.close()  # a firewall may have dropped the idle connections too
             raise
-        self._idle[os.getpid()].append(connection)
+        if connection.sock:
+            self._idle[os.getpid()].append(connection)
         if response.status != 200:
-            raise refusal_of({"detail": text[:4096].strip(), **body, "status": response.status})
+            details = body if body.get("name") else {}
+            raise refusal_of({"detail": self._excerpt(text), **details, "status": response.status})
         return Reply(body, response.getheader("Idempotency-Replayed") == "true")
+
+    def _excerpt(self, text: str) -> str:
+        """A proxy's page may quote the request."""
+        return (text.replace(self._token, "...") if self._token else text)[:500].strip()
 
 
 class Cluster:
     """The nodes of one cluster. A request begins with the node that has answered last."""
 
     def __init__(self, nodes: Sequence[Node], retry_seconds: float, timeout: float) -> None:
+        if not nodes:
+            raise ValueError("the list of nodes is empty")
+        if not (retry_seconds >= 0 and timeout > 0):  # pylint: disable=chained-comparison
+            raise ValueError(f"cannot retry for {retry_seconds} s, with {timeout} s per node")
         self._nodes = nodes
         self._retry_seconds = retry_seconds
         self._timeout = timeout
@@ -93,7 +148,9 @@ class Cluster:
         while True:
             node = self._nodes[index]
             try:
-                return node.ask(request, self._timeout)
+                reply = node.ask(request, self._timeout)
+                self._preferred = index
+                return reply
             except (Refusal, OSError, HTTPException) as error:
                 if isinstance(error, Refusal):
                     if error.status not in RETRIED_STATUSES:
@@ -101,7 +158,9 @@ class Cluster:
                     named = error if error.name else named
                 self._preferred = index = (index + 1) % len(self._nodes)
                 if time.monotonic() >= deadline:
-                    raise named or Unavailable(f"{node.url.geturl()}: {error}") from None
+                    if named:
+                        raise named from None
+                    raise Unavailable(f"{node.url.geturl()}: {error}") from error
             time.sleep(PAUSE_SECONDS)
 
     def close(self) -> None:
@@ -110,7 +169,7 @@ class Cluster:
 
 
 def _object_of(text: str) -> dict[str, Any]:
-    with contextlib.suppress(ValueError):
+    with contextlib.suppress(ValueError, RecursionError):
         if isinstance(value := json.loads(text), dict):
             return value
     return {}

@@ -2,6 +2,9 @@
 
 from typing import Any
 
+# For a proxy's refusal, which does not say whether a retry can help.
+_TEMPORARY_STATUSES = (408, 429, 502, 503, 504, 507)
+
 
 class Error(Exception):
     """The base of all errors. If `retry` is true, the same call may succeed later, and this one
@@ -24,7 +27,7 @@ class Refusal(Error):
         self.details = details
         self.status: int = details["status"]
         self.name: str | None = details.get("name")
-        self.retry = details.get("retry") is True
+        self.retry = details.get("retry", self.status in _TEMPORARY_STATUSES) is True
 
     def __str__(self) -> str:
         return f"{self.status} {self.details.get('detail', '')}"
@@ -50,6 +53,10 @@ class WrongToken(Refusal):
 
 class Forbidden(Refusal):
     """The user lacks the permission."""
+
+
+class NoRoute(Refusal):
+    """The path is unknown. Check the URL of the node."""
 
 
 class NoLeader(Refusal):
@@ -146,6 +153,10 @@ class OtherDefinition(Refusal):
 
 class NumberAsReference(Refusal):
     """A void has a number in place of a reference."""
+
+
+class Conflict(Refusal):
+    """Any 409, while a node of version 1.0.0 leads."""
 
 
 _CLASSES = {each.__name__: each for each in Refusal.__subclasses__()}
