@@ -1,0 +1,145 @@
+#!/usr/bin/python3
+"""Installs both libraries outside the repository, and runs all code of docs/clients.md on them."""
+
+import importlib.util
+import json
+import os
+import re
+import shutil
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+from support.harness import ProcessTest, absent, main
+from support.libraries import NODE_MODULES, output_of, require_node_modules
+from support.node import ROOT
+from support.postgres import PROGRAMS, Postgres
+
+PAGE = (ROOT / "docs/clients.md").read_text("utf-8")
+PIP, NPM, INSTALL_CLAIMS = "".join(re.findall(r"```sh\n(.*?)```", PAGE, re.DOTALL)).splitlines()
+FILES = dict(re.findall(r"```(?:python|ts|sql)\n\S+ (\S+)\n(.*?)```", PAGE, re.DOTALL))
+# The recipes run the job, roll back drafts 3 and 4, and then post draft 3.
+MORE_FILES = {
+    "recipes.py": """if True:
+        import after, inside
+        after.job()
+        for draft, end in ((3, "rollback"), (4, "rollback"), (3, "commit")):
+            inside.post(inside.database.cursor(), draft, "2020-01-02")
+            getattr(inside.database, end)()""",
+    "recipes.ts": """
+        import * as after from "./after.js";
+        import { pool, post } from "./inside.js";
+        await after.job();
+        const db = await pool.connect();
+        for (const [draft, end] of [[3, "ROLLBACK"], [4, "ROLLBACK"], [3, "COMMIT"]] as const) {
+          await db.query("BEGIN");
+          await post(db, draft, "2020-01-02");
+          await db.query(end);
+        }
+        process.exit();""",
+    "test_plugin.py": """if True:
+        import ticketd
+        def test_the_node_is_empty():
+            assert ticketd.Client().series("receipts", start=7).take("a").text == '7'""",
+    "required.cts": """
+        import { Client, errors, type Document, type Series } from "ticketd";
+        import { takeMany, type Connection } from "ticketd/claims";
+        import { throwaway } from "ticketd/testing";
+        export async function typed(series: Series, db: Connection, signal: AbortSignal) {
+          const all: Document[] = [await series.void("a", "why", { fingerprint: null, signal })];
+          for await (const line of series.register({ after: 1n })) all.push(line);
+          // @ts-expect-error
+          await series.take("a", { date: new Date() });
+          // @ts-expect-error
+          all.push(await series.lookup("a"));
+          return (await takeMany(db, series, [{ id: 1 }]))[0].text;
+        }
+        import("ticketd").then((it) => console.log(it.errors === errors, Client.name,
+                                                   takeMany.name, throwaway.name));"""}
+
+
+class Manual(ProcessTest):
+    @classmethod
+    def setUpClass(cls):
+        if not all(map(importlib.util.find_spec, ("pip", "pytest"))):
+            raise unittest.SkipTest(absent("python3-pip", "python3-pytest"))
+        cls.postgres = cls.enterClassContext(Postgres())
+        cls.home = Path(tempfile.mkdtemp(prefix="ticketd-test-"))
+        cls.addClassCleanup(shutil.rmtree, cls.home)
+        cls.shop = cls.home / "shop"
+        cls.shop.mkdir()
+        for name, text in {**FILES, **MORE_FILES}.items():
+            (cls.shop / name).write_text(text, "utf-8")
+        output_of(sys.executable, "-m", "venv", "--system-site-packages", "--without-pip",
+                  cls.home / "venv")
+        cls.variables = {"PATH": f"{cls.home}/venv/bin:{PROGRAMS}:{os.environ['PATH']}",
+                         "HOME": cls.home, **cls.postgres.environment}
+        cls.install(PIP)
+
+    @classmethod
+    def install(cls, command):
+        """Installs offline from a copy of the repository, which must not change, and is deleted."""
+        clone = cls.home / "ticketd"
+        shutil.copytree(ROOT / "clients", clone / "clients")
+
+        def contents():
+            return {path: path.is_file() and path.read_bytes() for path in clone.rglob("*")
+                    if "__pycache__" not in path.parts}  # git ignores that
+        before = contents()
+        output_of("sh", "-c", command, cwd=cls.shop, PIP_NO_INDEX=1, npm_config_offline="true",
+                  npm_config_audit="false", npm_config_update_notifier="false", **cls.variables)
+        assert before == contents()
+        shutil.rmtree(clone)
+
+    def setUp(self):
+        self.node = self.new_cluster(1)[1]
+        self.database = self.id().rpartition(".")[2]
+        self.postgres.sql("postgres", f"CREATE DATABASE {self.database}")
+
+    def shell(self, command):
+        return output_of("bash", "-o", "pipefail", "-c", command, cwd=self.shop, **self.variables,
+                         NODES=self.node.url, PGDATABASE=self.database, TZ="Asia/Tokyo")
+
+    def check_programs(self, command, suffix):
+        for name in ("first", "refused", "batch"):
+            shown = re.search(r" (?:#|//) (.*\n)", FILES[name + suffix])[1]
+            self.assertEqual(shown, self.shell(command.format(name)))
+        self.shell(INSTALL_CLAIMS)
+        # The first invoice is refused, which must not stop the job.
+        self.postgres.sql(self.database, FILES["invoices.sql"] + """INSERT INTO invoices (date)
+                          VALUES ('1800-01-01'), ('2020-01-01'), (NULL), (NULL)""")
+        self.shell(command.format("recipes"))
+        self.assertEqual(["1|", "2|INV-2020-00001", "3|INV-2020-00002", "4|"], self.postgres.sql(
+            self.database, "SELECT id, number FROM invoices ORDER BY id"))
+        self.assertRegex(self.shell("ticketd-claims settle --wait 0"),
+                         r"^void\tinvoices\tINV-2020-00003\t.*\nvoided: 1, doubtful: 0")
+
+    def test_the_python_code_runs(self):
+        self.check_programs("python3 {}.py", ".py")
+        self.shell("python3 -m unittest test_receipts")
+        self.assertIn("2 passed", self.shell("python3 -m pytest test_plugin.py test_receipts.py"))
+
+    def test_the_typescript_code_compiles_and_runs(self):
+        require_node_modules("pg", "typescript", "@types/pg")
+        (self.shop / "package.json").write_text(json.dumps({"type": "module"}), "utf-8")
+        self.install(NPM)
+        (self.home / "node_modules").symlink_to(NODE_MODULES)
+        # Checking the types of Node.js and pg is slow. Copies of ours are checked as sources.
+        (self.shop / "types").mkdir()
+        for file in self.shop.glob("node_modules/ticketd/*.d.ts"):
+            (self.shop / "types" / file.name.replace(".d.", ".")).write_text(
+                re.sub("export (?=class|function)", "export declare ", file.read_text("utf-8")))
+        self.shell("../node_modules/.bin/tsc --strict --module nodenext --target es2022 "
+                   "--lib es2022 --skipLibCheck *.ts *.cts types/*.ts")
+        self.check_programs("node {}.js", ".ts")
+        self.shell("node receipts.test.js")
+        self.assertEqual("true Client takeMany throwaway\n", self.shell("node required.cjs"))
+        shutil.copy(Path(__file__).parent / "node_library/claims.mjs", self.shop)
+        self.shell("node claims.mjs")
+        for recipe in ("after.ts", "inside.ts"):
+            self.assertLessEqual(len(list(filter(None, FILES[recipe].splitlines()))), 15)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,168 @@
+#!/usr/bin/python3
+"""Both libraries, in processes of their own: refusals, clusters that fail, and killed test runs."""
+
+import json
+import os
+import re
+import shutil
+import signal
+import subprocess
+import sys
+from pathlib import Path
+
+from support import isolation, markdown
+from support.harness import ProcessTest, main
+from support.libraries import environment, output_of
+from support.node import ROOT
+from support.packages import require
+from support.scripted_server import ScriptedServer, response
+
+# No call of the libraries can meet these, nor the refusals of sequences and locks.
+OUT_OF_REACH = set("""cross-site wrong-method unfit-format series-in-use period-in-use no-document
+    wrong-last-number list-required no-sequence sequence-used-up sequence-ahead key-reused keys-full
+    delete-disabled lock-held lock-free not-lock-holder fencing-number-missing
+    lock-queue-full""".split())
+
+
+class Python(ProcessTest):
+    directory = ROOT / "clients/python"
+    command = (sys.executable, "-Buc")
+    # Takes the references of each line, eight at a time, and prints their numbers or refusals.
+    worker = """if True:
+        import concurrent.futures, sys, ticketd
+        series = ticketd.Client(sys.argv[1], timeout=30).series("s", start=1)
+        def take(reference):
+            try:
+                return series.take(reference).text
+            except ticketd.Refusal as error:
+                highest = error.details.get("highest", "-")
+                return f"{type(error).__name__} {error.name} {int(error.retry)} {highest}"
+        with concurrent.futures.ThreadPoolExecutor(8) as pool:
+            for line in sys.stdin:
+                for result in pool.map(take, line.split()):
+                    print(result)"""
+    # Runs a command as the child of a test, and then waits for the end of its input.
+    tester = """if True:
+        import subprocess, sys, ticketd.testing
+        with ticketd.testing.throwaway() as url:
+            subprocess.run(sys.argv[1:], input=b"a\\n")
+            print(url)
+            sys.stdin.read()"""
+
+    def start(self, program, *arguments, **variables):
+        process = self.enterContext(subprocess.Popen(  # pylint: disable=consider-using-with
+            [*self.command, program, *arguments], cwd=self.directory, text=True,
+            env=environment(**{"RETRY_SECONDS": 60, **variables}), start_new_session=True,
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE))
+        isolation.started.add(process.pid)
+        self.addCleanup(process.kill)
+        return process
+
+    def ask(self, worker, references, results=1):
+        print(*references, file=worker.stdin, flush=True)
+        return [worker.stdout.readline().strip() for _ in range(results)]
+
+    def test_each_refusal_of_the_server_has_its_class(self):
+        source = (ROOT / "services/verdict.cpp").read_text("utf-8")
+        rows = re.findall(r'"([a-z-]+)",\s+([45]\d\d),\s+"\w*",\s+k(Retry|Final)', source)
+        self.assertEqual(len(markdown.rows("docs/errors.md", "### The names")), len(rows))
+        server = ScriptedServer(self, [])
+        worker = self.start(self.worker, f"http://{server.address}", RETRY_SECONDS=0)
+        for name, status, kind in rows:
+            retry = kind == "Retry"
+            server.script = [response(status, json.dumps({"name": name, "retry": retry}))]
+            expected = "Refusal" if name in OUT_OF_REACH else name.title().replace("-", "")
+            self.assertEqual([f"{expected} {name} {retry:d} -"], self.ask(worker, "a"))
+
+    def test_concurrent_takes_survive_a_killed_leader(self):
+        cluster = self.new_cluster(3)
+        cluster.wait_voters(1, 2, 3)
+        leader = cluster.leader()
+        worker = self.start(self.worker, ",".join(node.url for node in cluster.running))
+        references = [f"r{n}" for n in range(400)]
+        numbers = self.ask(worker, references[:300], 20)
+        leader.kill()
+        numbers += self.ask(worker, references[300:], 380)
+        self.assertCountEqual(map(str, range(1, 401)), numbers)
+        self.assertEqual(numbers, self.ask(worker, references, 400))
+
+    def test_an_old_copy_and_an_empty_cluster_repeat_no_number(self):
+        cluster = self.new_cluster(1)
+        node, copy = cluster[1], cluster.directory / "copy"
+        worker = self.start(self.worker, node.url)
+        self.ask(worker, "a")
+        node.stop()
+        subprocess.run(["cp", "-a", "--sparse=always", node.directory, copy], check=True)
+        node.rejoin()
+        self.ask(worker, "bcdefghijkla", 12)
+        for _ in ("the old copy", "an empty cluster"):
+            node.stop()
+            shutil.rmtree(node.directory)
+            if copy.exists():
+                copy.rename(node.directory)
+            node.start()
+            self.assertEqual(["RegisterBehind register-behind 0 12"], self.ask(worker, "z"))
+
+    def test_a_throwaway_node_serves_child_processes_and_leaves_nothing(self):
+        temporary = self.new_cluster().directory
+        production = ScriptedServer(self, [response(403)])
+        for is_killed in (False, True):
+            tester = self.start(self.tester, *self.command, self.worker,
+                                f"http://{production.address}", TMPDIR=temporary,
+                                TICKETD_CONFIG="/missing")
+            self.assertEqual("1\n", tester.stdout.readline())
+            self.assertRegex(tester.stdout.readline(), "^http:")
+            self.assertTrue(any(temporary.iterdir()))
+            if is_killed:
+                os.killpg(tester.pid, signal.SIGKILL)
+            tester.stdin.close()
+            self.assertEqual(-signal.SIGKILL if is_killed else 0, tester.wait(60))
+            while orphans := isolation.daemons():
+                isolation.wait_daemon(orphans[0], 60)
+            self.assertEqual([], list(temporary.iterdir()))
+        self.assertEqual(0, production.connections)
+
+
+class NodeJs(Python):
+    directory = ROOT / "clients/node"
+    command = ("node", "--input-type=module", "-e")
+    worker = """
+        import { createInterface } from "node:readline";
+        import { Client } from "ticketd";
+        const client = new Client({ nodes: process.argv[1], timeoutSeconds: 30 });
+        const series = client.series("s", { start: 1 });
+        const take = (reference) => series.take(reference).then(({ text }) => text,
+          (it) => `${it.name} ${it.code} ${+it.retry} ${it.details.highest ?? "-"}`);
+        for await (const line of createInterface(process.stdin)) {
+          for (const references = line.split(" "); references.length; ) {
+            for (const result of references.splice(0, 8).map(take)) console.log(await result);
+          }
+        }"""
+    tester = """
+        import { spawnSync } from "node:child_process";
+        import { throwaway } from "ticketd/testing";
+        const { url } = await throwaway();
+        spawnSync(process.argv[1], process.argv.slice(2), { input: "a\\n", stdio: ["pipe", 1, 2] });
+        console.log(url);
+        process.stdin.resume();"""
+
+    def setUp(self):
+        require("node", "nodejs")
+
+    def test_the_cases_in_javascript_pass(self):
+        output_of("node", Path(__file__).parent / "node_library/series.mjs",
+                  NODES=self.new_cluster(1)[1].url)
+
+    def test_each_error_has_a_type(self):
+        classes = output_of("node", "-p", "Object.keys(require('ticketd').errors).join(' ')",
+                            cwd=self.directory)
+        types = (self.directory / "errors.d.ts").read_text("utf-8")
+        self.assertEqual(classes.split(), re.findall(r"export class (\w+)", types))
+
+    def test_both_libraries_start_their_node_alike(self):
+        self.assertEqual((self.directory / "throwaway.sh").read_bytes(),
+                         (Python.directory / "ticketd/throwaway.sh").read_bytes())
+
+
+if __name__ == "__main__":
+    main()

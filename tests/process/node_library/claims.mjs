@@ -1,0 +1,62 @@
+// Claims from Node.js. clients_manual_test.py runs this where the library and pg are installed.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import pg from "pg";
+import { Client, errors } from "ticketd";
+import { take, takeMany } from "ticketd/claims";
+
+const date = "2020-01-02";
+
+async function begin(t, format = "{number}") {
+  const db = new pg.Client();
+  await db.connect();
+  t.after(() => db.end());
+  await db.query("BEGIN");
+  return [db, new Client().series(t.name, { format })];
+}
+
+async function commit(db, { name }) {
+  await db.query("COMMIT");
+  const { rows } = await db.query("SELECT reference FROM ticketd.claims WHERE series = $1", [name]);
+  return rows.map((row) => row.reference);
+}
+
+test("only the same draft, date and period get a number again", async (t) => {
+  const [db, series] = await begin(t, "{period}-{number}");
+  const texts = [];
+  for (const other of [{}, {}, { period: "b" }, { date: null }, { draft: null }, { draft: null }]) {
+    texts.push((await take(db, series, { draft: 0, date, period: "a", ...other })).text);
+    await db.query("ROLLBACK; BEGIN");
+  }
+  assert.deepEqual(texts, ["a-1", "a-1", "b-1", "a-2", "a-3", "a-4"]);
+});
+
+test("a draft whose number was voided gets a new one", async (t) => {
+  const [db, series] = await begin(t);
+  const drafts = [{ id: 1, date }, { id: 2n }, { id: '"{3},' }];
+  const first = await takeMany(db, series, drafts);
+  await db.query("ROLLBACK; BEGIN");
+  await series.void(first[1].reference, "by a person");
+  assert.equal((await take(db, series, { draft: 2 })).text, "4");
+  await db.query("ROLLBACK; BEGIN");
+  assert.deepEqual((await takeMany(db, series, drafts)).map((it) => it.text), ["1", "4", "3"]);
+  assert.deepEqual(await takeMany(db, series, []), []);
+});
+
+test("the claim of a failed take does not commit", async (t) => {
+  const [db, series] = await begin(t, "{year}-{number}");
+  const { reference } = await take(db, series, { date });
+  await assert.rejects(take(db, series), errors.DateMissing);
+  await assert.rejects(take(db, series, { date: "no date" }), pg.DatabaseError);
+  await assert.rejects(take(db, series, { date: new Date() }), TypeError);
+  await assert.rejects(take(db, series, { date, signal: AbortSignal.abort() }), /abort/);
+  assert.deepEqual(await commit(db, series), [reference]);
+});
+
+test("takes that overlap, or have no transaction, leave no claim", async (t) => {
+  const [db, series] = await begin(t);
+  await assert.rejects(Promise.all([take(db, series), take(db, series)]), /overlap/);
+  await db.query("ROLLBACK");
+  await assert.rejects(take(db, series), /transaction/);
+  assert.deepEqual(await commit(db, series), []);
+});

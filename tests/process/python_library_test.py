@@ -1,0 +1,155 @@
+#!/usr/bin/python3
+"""What only the Python library does. examples_test.py has the rules that all clients share."""
+
+import contextlib
+import datetime
+import json
+import os
+import pickle
+import socket
+import threading
+import traceback
+import uuid
+from concurrent.futures import ThreadPoolExecutor
+from unittest import mock
+
+from support.harness import TICKETD, ProcessTest, main
+from support.libraries import python_library
+from support.scripted_server import ScriptedServer, response
+
+ticketd = python_library()
+throwaway = python_library("testing").throwaway
+Client, Take, errors = ticketd.Client, ticketd.Take, ticketd.errors
+
+
+class OnANode(ProcessTest):
+    def setUp(self):
+        self.node = self.new_cluster(1)[1]
+        self.client = self.enterContext(Client(self.node.url, timeout=60))
+        self.series = self.client.series("a/b", format="{period}-{number}")
+
+    def take(self, reference, period="x"):
+        return self.series.take(reference, period=period).text
+
+    def highest(self):
+        """Returns what the next take sends."""
+        with mock.patch.object(self.client.cluster, "ask", side_effect=InterruptedError) as ask:
+            self.assertRaises(InterruptedError, self.series.take_many, [Take("unsent")])
+        return json.loads(ask.call_args.args[0].body)["highest"]
+
+    def test_lookups_find_issued_and_void_documents(self):
+        reference = uuid.uuid4()
+        taken = self.series.take(reference, date=datetime.date(2020, 1, 2), period="x",
+                                 fingerprint="é +")
+        self.assertEqual(("x-1", 1, "x", "issued", str(reference), "2020-01-02", "é +"), taken[:7])
+        self.assertEqual(taken, self.series.lookup(reference))
+        void = self.series.void(reference, "why", fingerprint="é +")
+        self.assertEqual(("void", "why"), (void.state, void.reason))
+        self.assertEqual(void, self.series.lookup(reference))
+        self.assertEqual(void, self.series.lookup_number("x-1"))
+        self.assertIsNone(self.series.lookup("other"))
+        self.assertIsNone(self.series.lookup_number("x-2"))
+        self.assertRaises(errors.NoSeries, self.client.series("undeclared").take, "a")
+
+    def test_the_register_and_the_periods_span_pages(self):
+        texts = self.series.take_many(Take(f"r{n}", period="x") for n in range(2001))
+        self.assertEqual([f"x-{n + 1}" for n in range(2001)], texts)
+        texts.append(self.take("last", "y"))
+        self.assertEqual(texts, [each.text for each in self.series.register()])
+        self.assertEqual([2001], [each.number for each in self.series.register("x", after=2000)])
+        self.series.take_many(Take(f"p{n}", period=f"p{n}") for n in range(1000))
+        self.assertEqual({"x": 2001, "y": 1, **{f"p{n}": 1 for n in range(1000)}},
+                         self.series.periods())
+
+    def test_refused_batches_and_wrong_arguments_take_nothing(self):
+        self.series.void("b", "why")
+        with self.assertRaises(errors.Void) as raised:
+            self.series.take_many(Take(each, period="x") for each in "ab")
+        error = pickle.loads(pickle.dumps(raised.exception))  # as a task queue does
+        self.assertEqual(("void", 410, False, "b"),
+                         (error.name, error.status, error.retry, error.details["reference"]))
+        self.assertRaises(ValueError, self.take, None)
+        self.assertRaises(TypeError, self.series.take, "a", date=datetime.datetime(2020, 1, 2))
+        self.assertRaises(TypeError, self.series.take, "a", fingerprint=b"digest")
+        self.assertEqual([], self.series.take_many([]))
+        self.assertEqual("x-1", self.take("c"))
+
+    def test_highest_follows_batches_and_ignores_old_numbers(self):
+        self.series.take_many(Take(each, period="x") for each in "abcdefghija")
+        self.take("a")
+        self.series.take_many([Take("b", period="x")])
+        self.assertEqual("x-10", self.highest())
+        self.client.series("a/b").take("its reply was lost", period="x")
+        self.series.take_many([Take("its reply was lost", period="x")])
+        self.assertEqual("x-11", self.highest())
+        self.take("k", "a")
+        self.take("j")
+        self.assertEqual("a-1", self.highest())
+        self.series = self.client.series("a/b", highest=lambda: "x-5")
+        self.take("a")
+        self.assertEqual("x-5", self.highest())
+        self.take("j")
+        self.assertEqual("x-10", self.highest())
+
+    def test_a_connection_is_reused_but_not_by_a_fork(self):
+        with mock.patch("socket.create_connection", wraps=socket.create_connection) as connect:
+            self.take("a")
+            if (child := os.fork()) == 0:
+                try:
+                    self.take("b")
+                    self.client.close()
+                finally:
+                    os._exit(connect.call_count)  # pylint: disable=protected-access
+            self.assertEqual(2, os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]))
+            self.assertEqual(("x-3", 1), (self.take("c"), connect.call_count))
+
+    def test_a_stale_connection_costs_no_attempt(self):
+        self.take("a")
+        impatient = Client(self.node.url, retry_seconds=0, timeout=60).series("a/b")
+        impatient.lookup("a")
+        self.node.stop()
+        self.node.rejoin()
+        self.take("b")
+        self.assertEqual("x-2", impatient.lookup("b").text)
+
+    def test_throwaway_nodes_replace_the_cluster_and_stop_in_any_order(self):
+        self.take("a")
+        before = dict(os.environ)
+        with contextlib.ExitStack() as first:
+            first.enter_context(throwaway(TICKETD))
+            self.assertEqual("x-1", self.take("b"))
+            with throwaway(TICKETD) as url:
+                first.close()
+                self.assertEqual(("x-1", url), (self.take("c"), os.environ["NODES"]))
+        self.assertEqual(before, dict(os.environ))
+        self.assertEqual("x-2", self.take("d"))
+        with self.assertRaisesRegex(errors.Error, "(?s)did not start.*/missing"):
+            self.enterContext(throwaway("/missing"))
+
+
+class WithBrokenServers(ProcessTest):
+    def test_a_response_that_drips_times_out(self):
+        def drip(listener, beginning):
+            with listener.accept()[0] as connection, contextlib.suppress(OSError):
+                connection.sendall(beginning)
+                while not threading.Event().wait(0.02):
+                    connection.sendall(b"x")
+
+        for beginning in (b"HTTP/1.1 200 OK\r\nSlow: ", b"HTTP/1.1 200 OK\r\n\r\n"):
+            with socket.create_server(("127.0.0.1", 0)) as listener, ThreadPoolExecutor() as pool:
+                pool.submit(drip, listener, beginning)
+                url = f"http://127.0.0.1:{listener.getsockname()[1]}"
+                with self.assertRaisesRegex(errors.Unavailable, "timed out"):
+                    Client(url, retry_seconds=0, timeout=0.2).series("a").take("b")
+
+    def test_no_message_has_a_secret(self):
+        echo = ScriptedServer(self, [lambda it: response(429, it.headers["Authorization"])])
+        for user, token in (("", "secret\nsecond line"), ("me:secret@", ""), ("", "secret")):
+            with self.assertRaises((ValueError, errors.Refusal)) as raised:
+                Client(f"http://{user}{echo.address}", token=token).series("a").take("b")
+            self.assertNotIn("secret", "".join(traceback.format_exception(raised.exception)))
+        self.assertEqual((None, True), (raised.exception.name, raised.exception.retry))
+
+
+if __name__ == "__main__":
+    main()

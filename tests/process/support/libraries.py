@@ -1,0 +1,38 @@
+"""The client libraries, and the packages from npm that their tests need."""
+
+import importlib
+import os
+import subprocess
+import sys
+import unittest
+
+from support.node import ROOT, TICKETD
+from support.packages import skip_message
+
+NODE_MODULES = ROOT / "build/npm/node_modules"
+
+
+def python_library(module=""):
+    sys.path.insert(0, str(ROOT / "clients/python"))
+    try:
+        return importlib.import_module(f"ticketd.{module}".rstrip("."))
+    finally:
+        del sys.path[0]
+
+
+def require_node_modules(*names):
+    if not all((NODE_MODULES / name).exists() for name in names):
+        raise unittest.SkipTest(skip_message(f"run scripts/test --all to get {', '.join(names)}"))
+
+
+def environment(**variables):
+    """Has none of the variables that may lead to the developer's own cluster or database."""
+    return {"PATH": os.environ["PATH"], "TICKETD": str(TICKETD),
+            **{name: str(value) for name, value in variables.items()}}
+
+
+def output_of(*command, cwd=None, **variables):
+    done = subprocess.run(command, cwd=cwd, env=environment(**variables), text=True, check=False,
+                          stdin=subprocess.DEVNULL, capture_output=True, timeout=200)
+    assert done.returncode == 0, f"{command}:\n{done.stdout}{done.stderr}"
+    return done.stdout
