@@ -121,12 +121,13 @@ class Series:
         """Gives the reference the next number, or returns the one that it has. `highest` replaces
         the remembered number for this take."""
         reference = _checked(reference)
+        is_issued = _has(reference=reference, state="issued")
         cluster = self._client.cluster
         before = self._highest(cluster, highest)
         reply = self._change(cluster, Request(
             "PUT", self._path(["refs", reference], date=date, fingerprint=fingerprint,
                               period=period, highest=before.text or None),
-            lambda it: _has(reference=reference, state="issued")(it) and bool(it.get("text"))))
+            lambda it: is_issued(it) and bool(it.get("text"))))
         document = _document_of(reply.json)
         self._remember(cluster, before, document, reply.is_replayed)
         return document
@@ -262,4 +263,5 @@ def _given(values: dict[str, Any]) -> dict[str, str]:
 
 def _document_of(fields: dict[str, Any]) -> Document:
     known = {name: fields[name] for name in Document._fields if fields.get(name) is not None}
-    return Document(**{**known, "number": int(known.get("number", 0))})
+    known["number"] = int(known.get("number", 0))
+    return Document(**known)
