@@ -22,7 +22,8 @@ async function textsOf(register) {
 
 async function serve(t, handler) {
   const server = http.createServer(handler).listen(0, "127.0.0.1");
-  t.after(() => server.close().closeAllConnections());
+  t.after(() => server.close());
+  t.after(() => server.closeAllConnections());
   await once(server, "listening");
   return `http://127.0.0.1:${server.address().port}`;
 }
