@@ -112,7 +112,7 @@ class Manual(ProcessTest):
         self.shell(command.format("recipes"))
         self.assertEqual(["1|", "2|INV-2020-00001", "3|INV-2020-00002", "4|"], self.postgres.sql(
             self.database, "SELECT id, number FROM invoices ORDER BY id"))
-        self.assertRegex(self.shell("ticketd-claims settle --wait 0"),
+        self.assertRegex(self.shell("ticketd-claims settle invoices --wait 0"),
                          r"^void\tinvoices\tINV-2020-00003\t.*\nvoided: 1, doubtful: 0")
 
     def test_the_python_code_runs(self):
