@@ -28,7 +28,8 @@ COMMON = {"bin/ticketd", "share/man/man1/ticketd.1.gz", "share/man/man5/ticketd.
           "lib/systemd/system/ticketd-backup.service", "lib/systemd/system/ticketd-backup.timer",
           "share/doc/ticketd/README.md", "share/doc/ticketd/LICENSE",
           *(f"share/doc/ticketd/{path.relative_to(ROOT)}"
-            for folder in ("docs", "examples", "contrib") for path in (ROOT / folder).rglob("*")
+            for folder in ("docs", "examples", "clients", "contrib")
+            for path in (ROOT / folder).rglob("*")
             if path.is_file() and "__pycache__" not in path.parts)}
 
 
