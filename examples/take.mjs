@@ -15,7 +15,7 @@ async function loadLibrary() {
     }
   }
   throw new Error("take.mjs needs the library ticketd. Install it from ticketd's repository: " +
-    "npm install --install-links REPOSITORY/clients/node");
+    'npm install "./$(npm pack --silent REPOSITORY/clients/node)"');
 }
 
 /** Returns the number of the reference, or throws one of the library's errors. */
