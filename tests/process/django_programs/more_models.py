@@ -1,0 +1,33 @@
+"""django_library_test.py adds these to the models of docs/django.md."""
+# pylint: disable=import-error,no-name-in-module,too-few-public-methods
+
+from django.db import models
+
+from ticketd.django.models import NumberedAfterCommit, Series
+
+
+class Note(NumberedAfterCommit):
+    """Lives in SQLite."""
+
+    series = Series("notes", format="{number}/{period}")
+    branch = models.CharField(max_length=10, default="north")
+
+    def number_period(self):
+        return self.branch
+
+    def fingerprint(self):
+        return f"note {self.pk}"
+
+
+class NoteProxy(Note):
+    class Meta:
+        proxy = True
+
+
+class Refund(NumberedAfterCommit):
+    series = Series("invoices", format="INV-{year}-{number:5}")
+
+
+class Router:
+    def db_for_write(self, model, **_):
+        return "small" if issubclass(model, Note) else None
