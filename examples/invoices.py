@@ -25,12 +25,12 @@ import hashlib
 import sqlite3
 import sys
 import uuid
-from typing import Any
-from urllib.error import HTTPError
+from pathlib import Path
 
-from take import explain, parse, put
+sys.path.append(str(Path(__file__).resolve().parents[1] / "clients/python"))  # if not installed
+import ticketd  # pylint: disable=wrong-import-position
 
-SERIES = "invoices"
+SERIES = ticketd.Client().series("invoices")
 REASON = "abandoned"  # of every void
 
 
@@ -50,7 +50,7 @@ def init(sql: sqlite3.Connection) -> None:
                      number    TEXT UNIQUE,
                      created   REAL NOT NULL DEFAULT (julianday()),
                      restores  INTEGER NOT NULL DEFAULT 0)""")
-    put(["series", SERIES], {"name": SERIES}, format="INV-{year}-{number:5}")
+    ticketd.Client().series(SERIES.name, format="INV-{year}-{number:5}").declare()
 
 
 def draft(sql: sqlite3.Connection, order: int, date: datetime.date, customer: str) -> None:
@@ -91,42 +91,39 @@ def finish(sql: sqlite3.Connection, order: int) -> None:
                WHERE id = ? AND state IN ('final', 'abandoned')"""
     while row := sql.execute(query, (order,)).fetchone():
         reference, state, date, customer, restores = row
-        document = tell_ticketd(reference, state, date, customer, newest_number(sql, date))
+        answer = tell_ticketd(reference, state, date, customer, newest_number(sql, date))
         # If cancel() or restored() changed the row meanwhile, drop the answer and ask again.
-        sql.execute("""UPDATE invoices SET state = ?, number = ?
+        sql.execute("""UPDATE invoices SET state = ?, number = nullif(?, '')
                        WHERE id = ? AND state = ? AND restores = ?""",
-                    (document["state"], document["text"], order, state, restores))
+                    (*answer, order, state, restores))
 
 
 def newest_number(sql: sqlite3.Connection, date: str) -> str:
     """Returns the newest number up to the end of the date's year, or an empty string. ticketd
     refuses the take if it has not reached that number. Numbers of five digits sort as text."""
-    row = sql.execute("""SELECT number FROM invoices WHERE number IS NOT NULL AND date <= ?
-                         ORDER BY number DESC LIMIT 1""", (f"{date[:4]}-12-31",)).fetchone()
-    return str(row[0]) if row else ""
+    query = "SELECT ifnull(max(number), '') FROM invoices WHERE date <= ?"
+    return str(sql.execute(query, (f"{date[:4]}-12-31",)).fetchone()[0])
 
 
 def fingerprint(reference: str, date: str, customer: str) -> str:
-    """Returns the SHA-256 of all that must not change once the invoice has a number."""
+    """Includes the customer, because this program never corrects an invoice that has a number."""
     return hashlib.sha256(f"{reference} {date} {customer}".encode()).hexdigest()
 
 
-def tell_ticketd(reference: str, state: str, date: str, customer: str, highest: str = "") -> Any:
-    """Returns ticketd's record of the reference, which is either issued or void."""
-    path = ["series", SERIES, "refs", reference]
-    void = {"reference": reference, "state": "void"}
+def tell_ticketd(reference: str, state: str, date: str, customer: str,
+                 highest: str = "") -> tuple[str, str]:
+    """Returns the state and the number that ticketd has for the reference."""
     digest = fingerprint(reference, date, customer)
     if state == "abandoned":
         # A take may have succeeded or still be on its way, so void even without a stored number.
-        return put([*path, "void"], void, reason=REASON, fingerprint=digest)
+        return "void", SERIES.void(reference, REASON, fingerprint=digest).text
     try:
         # The date comes from the invoice, not from the clock, so a retry after midnight agrees.
-        return put(path, {"reference": reference, "state": "issued"}, date=date, fingerprint=digest,
-                   highest=highest)
-    except HTTPError as error:
-        if error.code != 410:
+        return "issued", SERIES.take(reference, date=date, fingerprint=digest, highest=highest).text
+    except ticketd.errors.Void as void:  # a void came first
+        if (document := void.details["document"])["reference"] != reference:
             raise
-        return parse(error.read(), void)  # a void came first
+        return "void", document["text"]
 
 
 def job(sql: sqlite3.Connection, days: float = 30) -> list[str]:
@@ -139,8 +136,10 @@ def job(sql: sqlite3.Connection, days: float = 30) -> list[str]:
     for (order,) in unfinished.fetchall():
         try:
             finish(sql, order)
-        except (HTTPError, ValueError) as error:  # a timeout ends the run: the cluster is down
-            refusals.append(f"order {order}: {explain(error)}")
+        except ticketd.Refusal as refusal:
+            if refusal.status in (502, 503, 504):  # each further invoice would wait as long
+                raise
+            refusals.append(f"order {order}: {refusal}")
     return refusals
 
 
@@ -205,5 +204,5 @@ def main(sql: sqlite3.Connection) -> None:
 if __name__ == "__main__":
     try:
         main(connect())
-    except (OSError, ValueError, sqlite3.Error) as failure:
-        sys.exit(explain(failure))
+    except (ticketd.Error, OSError, ValueError, sqlite3.Error) as failure:
+        sys.exit(str(failure))

@@ -1,6 +1,6 @@
 """A Django application that numbers its invoices with ticketd. See docs/examples.md."""
 
-INSTALLED_APPS = ["billing"]
+INSTALLED_APPS = ["billing", "ticketd.django"]
 ROOT_URLCONF = "billing.views"
 SECRET_KEY = "replace this before you use sessions or signatures"
 ALLOWED_HOSTS = ["127.0.0.1", "localhost"]

@@ -3,6 +3,7 @@
 committed invoice gets one number, and no request fails or waits long because of ticketd."""
 
 import contextlib
+import hashlib
 import importlib.util
 import json
 import os
@@ -52,6 +53,7 @@ class Django(ProcessTest):
         """Installs and starts the application before ticketd, which `migrate` must not need."""
         self.cluster = self.new_cluster()
         (self.cluster.directory / "examples").symlink_to(EXAMPLES)
+        (self.cluster.directory / "clients").symlink_to(ROOT / "clients")
         self.node = self.cluster.add(1, directory=self.cluster.directory / "store")
         self.nodes = [self.node.http]
         self.address = f"127.0.0.1:{isolation.free_port()}"
@@ -112,6 +114,20 @@ class Django(ProcessTest):
         for command, expected in session("Using it"):
             answer = self.assert_exit(0, self.shell(f"{command} 2>&1"))
             self.assertEqual(without_today(expected), without_today(answer.out), command)
+
+    def test_a_database_of_the_released_example_works_without_a_migration(self):
+        reference = uuid.uuid4()
+        fingerprint = hashlib.sha256(f"{reference} 2024-03-31 4200 Ada".encode()).hexdigest()
+        self.sql(f"""DROP TABLE billing_invoice;
+            CREATE TABLE billing_invoice (
+                id bigserial PRIMARY KEY, reference uuid NOT NULL UNIQUE, date date NOT NULL,
+                customer varchar(100) NOT NULL, cents integer NOT NULL, state varchar(8) NOT NULL,
+                number varchar(100) UNIQUE);
+            INSERT INTO billing_invoice
+            VALUES (DEFAULT, '{reference}', '2024-03-31', 'Ada', 4200, 'pending')""")
+        self.assert_exit(0, self.shell(f"{JOB} --settings billing.settings"))
+        self.assertIn(f"{reference},SHOP-2024-00001,2024-03-31,{fingerprint},issued,\n",
+                      self.shell("django-admin invoices export").out)
 
     def test_a_request_that_is_rolled_back_takes_no_number(self):
         self.serve()

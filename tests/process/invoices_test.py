@@ -20,7 +20,7 @@ from support.certificates import Authority
 from support.harness import TICKETD, ProcessTest, main, seeded_random, wait_until
 from support.http_client import curl
 from support.invoicing import (DATE, EXAMPLES, Shop, connect, invoices, is_canceled, reference_of,
-                               session, take)
+                               session, use_cluster)
 from support.node import Answer
 from support.scripted_server import ScriptedServer, response
 from support.users import Users
@@ -47,7 +47,7 @@ class InvoicesTest(ProcessTest):
         self.cluster = self.new_cluster(self.nodes)
         self.database = self.cluster.directory / "invoices.db"
         self.backup = self.cluster.directory / "backup"
-        take.NODES = [f"http://{node.http}" for node in self.cluster.nodes.values()]
+        use_cluster(self, self.cluster)
         self.sql = connect(self.database)
         self.addCleanup(self.sql.close)
         invoices.init(self.sql)
@@ -83,15 +83,17 @@ class Races(InvoicesTest):
     def during_request(self, before=lambda: None, after=lambda: None):
         """Calls these functions before the example's next request, and before it sees the
         response. They stand for other processes."""
-        def interrupted(*segments, **parameters):
-            invoices.put = take.put
+        tell = invoices.tell_ticketd
+
+        def interrupted(*arguments):
+            invoices.tell_ticketd = tell
             before()
-            document = take.put(*segments, **parameters)
+            document = tell(*arguments)
             after()
             return document
-        with mock.patch.object(invoices, "put", interrupted):
+        with mock.patch.object(invoices, "tell_ticketd", interrupted):
             yield
-            self.assertIs(take.put, invoices.put, "the example sent no request")
+            self.assertIs(tell, invoices.tell_ticketd, "the example sent no request")
 
     def assert_outcome(self, *expected):
         """Checks (order, state, number) of all but the drafts, in the database and the register."""
@@ -307,7 +309,7 @@ class Commands(ProcessTest):
         self.settings.update(NODES=f"http://{node.http}")
         self.assert_exit(0, self.run_example("init"))
         lost = str(uuid.uuid4())
-        take.NODES = [f"http://{node.http}"]
+        use_cluster(self, self.cluster)
         invoices.tell_ticketd(lost, "final", str(DATE), "Ada")
         sql = self.save("draft")
         self.assert_exit(1, self.run_example("enter", 1, DATE, "Ada", lost), "invoices.id")
@@ -319,8 +321,10 @@ class Commands(ProcessTest):
 
     def test_the_job_goes_on_after_a_refused_void_and_stores_only_answers_to_its_requests(self):
         def document(order, state, number, status=200):
-            return response(status, json.dumps(
-                {"reference": reference_of(sql, order), "state": state, "text": text(number)}))
+            body = {"reference": reference_of(sql, order), "state": state, "text": text(number)}
+            if status == 410:
+                body = {"name": "void", "detail": "of another order", "document": body}
+            return response(status, json.dumps(body))
         server = ScriptedServer(self, [response(200, "{}"), response(200, '{"name":"invoices"}')])
         self.settings.update(NODES=f"http://{server.address}")
         self.assert_exit(0, self.run_example("init"))
@@ -331,7 +335,7 @@ class Commands(ProcessTest):
                          document(1, "void", 1), document(3, "issued", 3), document(3, "void", 3),
                          document(2, "issued", 2), document(4, "issued", 4)]
         self.assert_exit(1, self.run_example("job"),
-                         "^order 1: 507 no space\norder 2: unexpected response.*\n$")
+                         "^order 1: 507 no space\norder 2: 410 of another order\n$")
         self.assertEqual(
             [("abandoned", None), ("final", None), ("void", text(3)), ("issued", text(4))],
             sql.execute("SELECT state, number FROM invoices").fetchall())

@@ -10,7 +10,7 @@ import json
 import re
 
 from support.harness import SLOWDOWN, ProcessTest, main, seeded_random, wait_until
-from support.invoicing import UNFINISHED, connect, invoices, start, take
+from support.invoicing import UNFINISHED, connect, invoices, start, use_cluster
 
 ORDERS = 20  # of each service in each quarter
 FIRST_FORMAT = "INV-{year}-{number:5}"  # which each worker declares whenever it starts
@@ -56,7 +56,7 @@ class TenYears(ProcessTest):  # pylint: disable=too-many-instance-attributes
         self.random = seeded_random()
         self.cluster = self.new_cluster(3)
         self.files = self.cluster.directory
-        take.NODES = [f"http://{node.http}" for node in self.cluster.nodes.values()]
+        use_cluster(self, self.cluster)
         self.series("create", "--format", FIRST_FORMAT, "--dates", "ordered")
         self.services = [Service(self, "shop.db"), Service(self, "workshop.db")]
         self.shop, self.workshop = self.services

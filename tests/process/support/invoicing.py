@@ -9,13 +9,13 @@ import subprocess
 import sys
 import uuid
 from pathlib import Path
-from urllib.error import HTTPError
+from unittest import mock
 
 TESTS = Path(__file__).resolve().parents[1]
 EXAMPLES = TESTS.parents[1] / "examples"
 sys.path.append(str(EXAMPLES))
 invoices = importlib.import_module("invoices")
-take = importlib.import_module("take")
+errors = invoices.ticketd.errors
 
 DATE = datetime.date(2026, 3, 31)
 # All orders in the queue have this length, so that each read gets exactly one.
@@ -31,6 +31,13 @@ def session(heading):
     steps = re.findall(r"^\$ (.*)\n((?:[^$].*\n)*)", blocks, re.M)
     assert len(steps) > 4, steps
     return steps
+
+
+def use_cluster(test, cluster):
+    """Points the example at this cluster, here and in new processes, until the end of `test`."""
+    nodes = ",".join(f"http://{node.http}" for node in cluster.nodes.values())
+    test.enterContext(mock.patch.dict(os.environ, NODES=nodes))
+    invoices.SERIES = test.enterContext(invoices.ticketd.Client()).series("invoices")
 
 
 def connect(path):
@@ -75,23 +82,18 @@ def catch_up(sql):
     while row := sql.execute(UNFINISHED).fetchone():
         try:
             invoices.issue(sql, *row)
-        except HTTPError as error:
-            refusal = error.headers["Ticketd-Error"]
-            if refusal == "date-out-of-order":  # the message ends with the earliest possible date
-                column, value = "date", datetime.date.fromisoformat(take.explain(error).split()[-1])
-            elif refusal == "other-document":  # the reference belongs to another invoice
-                column, value = "reference", uuid.uuid4()
-            else:
-                raise
-            sql.execute(f"UPDATE invoices SET {column} = ? WHERE id = ?", (str(value), *row))
+        except errors.DateOutOfOrder as refusal:
+            sql.execute("UPDATE invoices SET date = ? WHERE id = ?",
+                        (refusal.details["earliest_date"], *row))
+        except errors.OtherDocument:  # the reference belongs to another invoice
+            sql.execute("UPDATE invoices SET reference = ? WHERE id = ?", (str(uuid.uuid4()), *row))
 
 
 def start(role, database, **pipes):
     """Runs the function named `role` in a new process, which retries for longer than a restore."""
-    settings = {"NODES": ",".join(take.NODES), "RETRY_SECONDS": "200"}
     return subprocess.Popen(
         ["setpriv", "--pdeathsig", "KILL", "--", sys.executable, "-B", "-m", __name__, role,
-         database], cwd=TESTS, env={**os.environ, **settings}, **pipes)
+         database], cwd=TESTS, env={**os.environ, "RETRY_SECONDS": "200"}, **pipes)
 
 
 class Shop:
