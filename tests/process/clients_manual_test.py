@@ -62,8 +62,8 @@ MORE_FILES = {
 class Manual(ProcessTest):
     @classmethod
     def setUpClass(cls):
-        if not all(map(importlib.util.find_spec, ("pip", "pytest"))):
-            raise unittest.SkipTest(absent("python3-pip", "python3-pytest"))
+        if not all(map(importlib.util.find_spec, ("flit_core", "pip", "pytest"))):
+            raise unittest.SkipTest(absent("flit", "python3-pip", "python3-pytest"))
         cls.postgres = cls.enterClassContext(Postgres())
         cls.home = Path(tempfile.mkdtemp(prefix="ticketd-test-"))
         cls.addClassCleanup(shutil.rmtree, cls.home)
@@ -87,8 +87,10 @@ class Manual(ProcessTest):
             return {path: path.is_file() and path.read_bytes() for path in clone.rglob("*")
                     if "__pycache__" not in path.parts}  # git ignores that
         before = contents()
-        output_of("sh", "-c", command, cwd=cls.shop, PIP_NO_INDEX=1, npm_config_offline="true",
-                  npm_config_audit="false", npm_config_update_notifier="false", **cls.variables)
+        output_of("sh", "-c", command, cwd=cls.shop, PIP_NO_INDEX=1,
+                  PIP_NO_BUILD_ISOLATION=0,  # despite the 0, this makes pip use the installed flit
+                  npm_config_offline="true", npm_config_audit="false",
+                  npm_config_update_notifier="false", **cls.variables)
         assert before == contents()
         shutil.rmtree(clone)
 

@@ -23,22 +23,11 @@ The database may have lost the documents with the doubtful numbers. Look for the
   If there is none, as after an ordinary restart, run:      {program} void SERIES NUMBER..."""
 
 
-def add_actions(parser: argparse.ArgumentParser) -> Any:
-    """Adds the actions of run(). Returns their group."""
-    actions = parser.add_subparsers(dest="action", required=True)
-    settle = actions.add_parser("settle", help="void the numbers of rollbacks; list doubtful ones")
-    settle.add_argument("series", nargs="*", metavar="SERIES",
-                        help="besides those of which the database has a claim")
-    settle.add_argument("--wait", type=count, default=WAIT_SECONDS, metavar="SECONDS",
+def add_options_of_settle(parser: argparse.ArgumentParser) -> None:
+    parser.add_argument("--wait", type=count, default=WAIT_SECONDS, metavar="SECONDS",
                         help="keep a number for another attempt of its draft [%(default)s]")
-    settle.add_argument("--in-a-row", type=count, default=IN_A_ROW, metavar="COUNT",
+    parser.add_argument("--in-a-row", type=count, default=IN_A_ROW, metavar="COUNT",
                         help="so many unclaimed numbers are a sign of a restore [%(default)s]")
-    for name, text in (("keep", "confirm that documents have these doubtful numbers"),
-                       ("void", "void these doubtful numbers")):
-        decide = actions.add_parser(name, help=text)
-        decide.add_argument("series", metavar="SERIES")
-        decide.add_argument("numbers", nargs="+", metavar="NUMBER")
-    return actions
 
 
 def count(text: str) -> int:
@@ -98,7 +87,16 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="ticketd-claims", description=__doc__)
     parser.add_argument("--database", default=os.environ.get("DATABASE_URL", ""), metavar="URL",
                         help="the application's database [DATABASE_URL, or PGDATABASE and so on]")
-    actions = add_actions(parser)
+    actions = parser.add_subparsers(dest="action", required=True)
+    settle = actions.add_parser("settle", help="void the numbers of rollbacks; list doubtful ones")
+    settle.add_argument("series", nargs="*", metavar="SERIES",
+                        help="besides those of which the database has a claim")
+    add_options_of_settle(settle)
+    for name, text in (("keep", "confirm that documents have these doubtful numbers"),
+                       ("void", "void these doubtful numbers")):
+        decide = actions.add_parser(name, help=text)
+        decide.add_argument("series", metavar="SERIES")
+        decide.add_argument("numbers", nargs="+", metavar="NUMBER")
     actions.add_parser("install", help="create or update the schema ticketd in the database")
     actions.add_parser("sql", help="print the statements of `install`, for a migration")
     given = parser.parse_args()

@@ -32,8 +32,7 @@ class Command(BaseCommand):
         parser.add_argument("numbers", nargs="*", default=[], help="for keep and void")
         parser.add_argument("--database", choices=list(connections),
                             help="the default is the database to which each model is written")
-        for option in ("--wait", "--in-a-row"):
-            parser.add_argument(option, type=command.count, help="as for `ticketd-claims settle`")
+        command.add_options_of_settle(parser)
 
     def handle(self, *_: Any, **options: Any) -> None:
         action = options["action"]
@@ -61,17 +60,12 @@ class Command(BaseCommand):
             raise CommandError("\n".join(faults))
 
     def _run_claims(self, using: str, names: list[str], options: dict[str, Any]) -> int:
-        if options["numbers"]:
-            words = [options["action"], "--", options["series"], *options["numbers"]]
-        else:
-            words = ["settle", *(f"--{name.replace('_', '-')}={options[name]}"
-                                 for name in ("wait", "in_a_row") if options[name] is not None),
-                     "--", *names]
-        parser = argparse.ArgumentParser()
-        command.add_actions(parser)
+        given = argparse.Namespace(**options)
+        if not given.numbers:
+            given.action, given.series = "settle", names
         self.stdout.ending = ""  # print() writes its own
         with contextlib.redirect_stdout(self.stdout):
-            return command.run(Job(connections[using], client()), parser.parse_args(words),
+            return command.run(Job(connections[using], client()), given,
                                f"python manage.py ticketd --database {using}")
 
     def _export(self, tables: list[Table]) -> None:
