@@ -13,8 +13,8 @@ ticketd_library(jepsen
           nemesis/snapshot_nemesis.cpp nemesis/voter_nemesis.cpp
           report/report_charts.cpp report/report_data.cpp report/report_page.cpp
           report/run_facts.cpp
-          series/check.cpp series/history.cpp series/operations.cpp series/plugin.cpp
-          series/protocols.cpp series/workload.cpp
+          series/batch_check.cpp series/check.cpp series/evidence.cpp series/history.cpp
+          series/operations.cpp series/plugin.cpp series/protocols.cpp series/workload.cpp
           ticket/check.cpp ticket/clients.cpp ticket/commands.cpp ticket/connection.cpp
           ticket/cross_check.cpp ticket/fast_checker.cpp ticket/general_checker.cpp
           ticket/http_answer.cpp ticket/node_client.cpp ticket/plugin.cpp ticket/redis_answer.cpp

@@ -3,8 +3,8 @@ ticketd_test(jepsen
           checker_test.cpp fault_window_test.cpp history_test.cpp http_answer_test.cpp link_test.cpp
           lock_check_test.cpp network_test.cpp node_client_test.cpp node_status_test.cpp
           peer_frames_test.cpp process_test.cpp redis_answer_test.cpp report_test.cpp
-          series_check_test.cpp series_protocols_test.cpp step_history_test.cpp tree_check_test.cpp
-          tree_session_test.cpp workload_test.cpp
+          series_batch_check_test.cpp series_check_test.cpp series_protocols_test.cpp
+          step_history_test.cpp tree_check_test.cpp tree_session_test.cpp workload_test.cpp
   LINKS jepsen base jute rapidcheck::rapidcheck
   LABELS harness)
 

@@ -1,92 +1,13 @@
 // Each check of series histories catches its violation, and accepts correct histories.
 #include <doctest/doctest.h>
 
-#include <cstdint>
 #include <string>
-#include <string_view>
-#include <utility>
-#include <vector>
 
 #include "jepsen/series/check.h"
+#include "tests/jepsen/series_histories.h"
 
 namespace ticketd::jepsen::series {
 namespace {
-
-using Texts = std::vector<std::string>;
-
-/// Builds a history of one period, in which each request is sent after the previous answer.
-class SeriesHistory {
- public:
-  explicit SeriesHistory(std::int64_t period = 0) : period_(period) {}
-
-  /// Adds a successful request. Returns it, so that tests can change it.
-  Step& add(StepFunction function, const std::string& reference, Texts documents) {
-    Step& step = history_.steps.emplace_back();
-    step.type = EventType::kOk;
-    step.function = function;
-    step.path = reference;
-    step.data = period_;
-    if (is_dated(period_) && (function == kTake || function == kVoid)) {
-      step.day = 2;
-      step.fingerprint = 0;
-    }
-    step.names = std::move(documents);
-    step.invoked_ns = ++now_ns_;
-    step.time_ns = ++now_ns_;
-    return step;
-  }
-  Step& take(const std::string& reference, int number) {
-    return add(kTake, reference, {"issued " + text_of(Place{0, number}) + " " + reference});
-  }
-  Step& refused(StepFunction function, const std::string& reference,
-                std::string_view error = "503") {
-    Step& step = add(function, reference, {});
-    step.type = EventType::kFail;
-    step.error = error;
-    return step;
-  }
-  Step& unknown(StepFunction function, const std::string& reference) {
-    Step& step = add(function, reference, {});
-    step.type = EventType::kInfo;
-    return step;
-  }
-  /// Adds a batch with a reference for each letter. Without numbers, its outcome is unknown.
-  Step& batch(std::string_view letters, const std::vector<int>& numbers = {}) {
-    Step& step = numbers.empty() ? unknown(kBatch, "") : add(kBatch, "", {});
-    for (const char letter : letters) step.takes.push_back({std::string(1, letter), period_});
-    for (const int number : numbers) {
-      step.names.push_back("issued " + text_of(Place{period_, number}) + " " +
-                           letters[step.names.size()]);
-    }
-    return step;
-  }
-  void read(Texts lines) { add(kRegister, "", std::move(lines)); }
-  void event(const std::string& name) { history_.faults.push_back({++now_ns_, name, ""}); }
-
-  Result<Verdict> verdict() const { return series::check(history_); }
-  /// Returns the texts of all findings, or "" if the history is correct.
-  std::string findings() const {
-    const Result<Verdict> checked = verdict();
-    std::string found;
-    for (const Finding& finding : checked->findings) {
-      found += (found.empty() ? "" : "; ") + finding.what;
-    }
-    return found;
-  }
-  /// Like findings(), after a last read of the register.
-  std::string findings_with(Texts lines) {
-    read(std::move(lines));
-    return findings();
-  }
-
- private:
-  std::int64_t period_;
-  StepHistory history_;
-  std::int64_t now_ns_ = 0;
-};
-
-constexpr const char *kFirstA = "issued INV-0-1 a", *kSecondB = "issued INV-0-2 b",
-                     *kVoidA = "void INV-0-1 a", *kVoidB = "void - b";
 
 /// Returns a history in which "a" has number 1.
 SeriesHistory with_first_number() {
@@ -263,15 +184,6 @@ TEST_CASE("the series checker finds a refused void that took effect") {
 }
 
 // --- The dated series ----------------------------------------------------------------------------
-
-constexpr const char *kLineA = "issued CN-190001-1 a 1900-01-02 0",
-                     *kVoidLineA = "void CN-190001-1 a 1900-01-02 0";
-
-/// A history of the first month, in which "a" has number 1. Requests have day 2 and fingerprint 0.
-struct DatedHistory : SeriesHistory {
-  DatedHistory() : SeriesHistory(kFirstMonth) { add(kTake, "a", {"issued CN-190001-1 a"}); }
-  void close(int last) { add(kClose, "", {}).number = last; }
-};
 
 TEST_CASE_FIXTURE(DatedHistory, "a text never changes, and belongs to one document") {
   add(kReformat, "", {});
@@ -463,159 +375,6 @@ TEST_CASE("no number of a series is lost without a disaster") {
   history.unknown(kTake, "a");
   CHECK_EQ(history.findings_with({"lost INV-0-1 "}),
            "more numbers are lost than a disaster can explain: period 0");
-}
-
-// --- Batches -------------------------------------------------------------------------------------
-
-/// Returns a register with a reference for each letter.
-Texts register_of(std::string_view letters) {
-  Texts lines;
-  for (const char letter : letters) {
-    lines.push_back("issued " + text_of(Place{0, std::ssize(lines) + 1}) + " " + letter);
-  }
-  return lines;
-}
-
-TEST_CASE_FIXTURE(SeriesHistory, "batches with new, known and repeated references are valid") {
-  take("a", 1);
-  unknown(kTake, "b");
-  take("c", 3);
-  batch("daebd", {4, 1, 5, 2, 4});
-  batch("fg");
-  batch("xhy");  // takes nothing
-  take("h", 8);
-  batch("fg", {6, 7});
-  batch("iaj");  // takes all
-  batch("az").type = EventType::kFail;
-  CHECK_EQ(findings_with(register_of("abcdefghij")), "");
-  CHECK_EQ(
-      describe(verdict()->batches),
-      "2 succeeded with 7 takes, 3 unknown, 1 failed (0 at an old node, 0 in an old log format)");
-}
-
-TEST_CASE_FIXTURE(SeriesHistory, "a refused batch takes nothing") {
-  batch("ab").type = EventType::kFail;
-  CHECK_EQ(findings_with({kFirstA}),
-           "a reference has a number, although no take can have succeeded: a");
-}
-
-TEST_CASE_FIXTURE(SeriesHistory,
-                  "the refusal of a batch is evidence about the take that it names") {
-  take("a", 1);
-  Step& step = refused(kBatch, "b", kHasDocument);
-  step.takes = {{"a", 0}, {"b", 0}};
-  step.names = {kVoidB};
-  CHECK_EQ(findings_with({kFirstA}), "a reference is void, although no void can have succeeded: b");
-}
-
-TEST_CASE_FIXTURE(SeriesHistory, "a batch with an unknown outcome takes all or nothing") {
-  batch("ab");
-  SUBCASE("the rest never comes") { read({kFirstA}); }
-  SUBCASE("the rest comes with a repetition") {
-    add(kLookUp, "a", {kFirstA});
-    SUBCASE("after a lookup") { add(kLookUp, "b", {}); }
-    SUBCASE("after a read of the register") { read({kFirstA}); }
-    batch("ab", {1, 2});
-    read({kFirstA, kSecondB});
-  }
-  CHECK_EQ(findings(), "a batch takes only some of its numbers: a");
-  CHECK_EQ(verdict()->findings.at(0).operations, std::vector<std::uint32_t>{0, 1});
-}
-
-TEST_CASE_FIXTURE(SeriesHistory, "a batch takes nothing if one of its takes must be refused") {
-  take("a", 1);
-  SUBCASE("a void reference") {
-    add(kVoid, "a", {kVoidA});
-    batch("ab");
-    read({kVoidA, kSecondB});
-  }
-  SUBCASE("a reference of another period") {
-    batch("ba").takes[1].data = 1;
-    read({kFirstA, kSecondB});
-  }
-  CHECK_EQ(findings(), "a batch takes only some of its numbers: b");
-}
-
-TEST_CASE_FIXTURE(DatedHistory, "a batch takes nothing if one take has another fingerprint") {
-  batch("").takes = {{"a", kFirstMonth, 2, 1}, {"b", kFirstMonth, 2, 0}};
-  CHECK_EQ(findings_with({kLineA, "issued CN-190001-2 b 1900-01-02 0"}),
-           "a batch takes only some of its numbers: b");
-}
-
-TEST_CASE_FIXTURE(SeriesHistory, "the new references of a batch get consecutive numbers in order") {
-  unknown(kTake, "b");
-  unknown(kTake, "c");
-  SUBCASE("another take in between") { batch("ac", {1, 3}); }
-  SUBCASE("another order") { batch("ba", {2, 1}); }
-  SUBCASE("the order of a reference's second take") { batch("bab", {2, 1, 2}); }
-  SUBCASE("an unknown outcome") { batch("ac"); }
-  SUBCASE("a register that ends in between") {
-    batch("ab");
-    read({kFirstA});
-  }
-  CHECK_EQ(findings_with(register_of("abc")),
-           "a batch does not take its numbers at once and in order: a");
-}
-
-TEST_CASE_FIXTURE(SeriesHistory, "a batch is consecutive in each period, and atomic across them") {
-  batch("axb").takes[1].data = 1;
-  read({kFirstA, kSecondB});
-  std::string expected;
-  SUBCASE("both periods at once") {}
-  SUBCASE("one period after the other") {
-    add(kRegister, "", {}).data = 1;
-    expected =
-        "a batch takes only some of its numbers: a; a batch takes only some of its numbers: b";
-  }
-  add(kRegister, "", {"issued INV-1-1 x"}).data = 1;
-  CHECK_EQ(findings(), expected);
-}
-
-TEST_CASE_FIXTURE(SeriesHistory, "a repeated batch gets the same numbers") {
-  batch("ab", {1, 2});
-  batch("ab", {1, 3});
-  CHECK_EQ(findings_with(register_of("abb")), "a reference has two numbers: b");
-}
-
-TEST_CASE_FIXTURE(SeriesHistory, "a disaster may split only a batch of the time that it loses") {
-  std::string expected = "a batch takes only some of its numbers: b";
-  batch("abc");
-  SUBCASE("seen before") {
-    add(kLookUp, "b", {kSecondB});
-    event("begin-restore");
-  }
-  SUBCASE("seen during") {
-    event("begin-restore");
-    add(kLookUp, "b", {kSecondB});
-    expected = "";
-  }
-  SUBCASE("seen afterwards") { event("begin-restore"); }
-  event("restore");
-  event("end-restore");
-  CHECK_EQ(findings_with({"lost INV-0-1 ", kSecondB}), expected);
-}
-
-TEST_CASE_FIXTURE(SeriesHistory, "no batch succeeds while a node runs a release without batches") {
-  refused(kBatch, "", kOldNode).takes = {{"a", 0}};
-  batch("a", {1});
-  CHECK_EQ(findings_with({kFirstA}), "");
-  refused(kBatch, "", kOldNode).takes = {{"a", 0}};
-  CHECK_EQ(findings_with({kFirstA}), "a batch succeeds before all nodes support batches");
-}
-
-TEST_CASE_FIXTURE(SeriesHistory, "a successful batch with too few documents is an error") {
-  batch("ab", {1});
-  CHECK_FALSE(verdict().ok());
-}
-
-TEST_CASE("the takes of a batch are written as they were read") {
-  const std::string line =
-      R"({:process 1, :type :invoke, :f :take-many, :takes [["a" 0] ["b" 190001 2 0]], :time 5})";
-  const Result<Step> step = parse_step(line);
-  REQUIRE(step.ok());
-  std::string written;
-  append_line(written, *step);
-  CHECK_EQ(written, line + "\n");
 }
 
 // --- The whole history ---------------------------------------------------------------------------
