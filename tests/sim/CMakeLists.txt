@@ -17,7 +17,8 @@ ticketd_library(sim
           script/scenario.cpp script/scenario_expect.cpp script/scenario_messages.cpp
           script/scenario_nodes.cpp script/scenario_requests.cpp script/scenario_run.cpp
           script/scenario_script.cpp script/scenario_text.cpp
-          series/series_audit.cpp series/series_recovery.cpp series/series_workload.cpp
+          series/series_audit.cpp series/series_recovery.cpp series/series_requests.cpp
+          series/series_workload.cpp
           ticket/audit.cpp ticket/clients.cpp ticket/clients_answers.cpp ticket/clients_requests.cpp
           ticket/ticket_request_kinds.cpp
           tree/tree_clients.cpp tree/tree_clients_reads.cpp tree/tree_clients_writes.cpp
