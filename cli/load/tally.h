@@ -12,7 +12,7 @@
 
 namespace ticketd::load {
 
-/// The results of a benchmark. Requests that were due during the warm-up are not counted. A
+/// The results of a benchmark. Requests scheduled for the warm-up are not counted. A
 /// batch counts as one request for each of its numbers, but has only one latency.
 struct Report {
   /// Length of the measurement: from the end of the warm-up until the last request or answer.
@@ -56,7 +56,7 @@ class Tally {
   /// Each request counts `weight` times, except in the latencies.
   explicit Tally(std::uint64_t weight = 1) : weight_(weight) {}
 
-  /// Starts the measurement. Requests that were due before `start` do not count.
+  /// Starts the measurement. Requests scheduled before `start` do not count.
   void begin(Nanos start);
 
   /// Counts a request that was due at `due` and ended at `at`.
