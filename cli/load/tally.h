@@ -12,7 +12,7 @@
 
 namespace ticketd::load {
 
-/// The results of a benchmark. Requests scheduled for the warm-up are not counted. A
+/// The results of a benchmark. Requests scheduled for the warm-up are excluded. A
 /// batch counts as one request for each of its numbers, but has only one latency.
 struct Report {
   /// Length of the measurement: from the end of the warm-up until the last request or answer.

@@ -71,7 +71,7 @@ struct Contradiction {
 };
 
 struct Evidence {
-  /// These return an empty value if no step mentions the reference or the period.
+  /// Both lookups return an empty value for a key that no step mentions.
   const Reference& reference(const std::string& name) const;
   const Period& period(std::int64_t label) const;
 
