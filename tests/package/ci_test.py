@@ -27,7 +27,8 @@ case $call in "$FAILING"*) exit 1 ;; esac
 STAND_INS = {
     **dict.fromkeys(("bench/compare", "bench/cost", "bin/cmake", "bin/npm", "bin/sleep", "bin/tail",
                      "scripts/applications", "scripts/demo", "scripts/jepsen", "scripts/lint",
-                     "scripts/planted-bugs", "scripts/setup", "tests/sim/seeds_test.py"), ""),
+                     "scripts/planted-bugs", "scripts/setup", "scripts/tryton",
+                     "tests/sim/seeds_test.py"), ""),
     "bin/ctest": "echo 100% tests passed", "bin/git": 'echo "$COMMIT"',
     "scripts/when-idle": 'exec "$@"'}
 
@@ -56,7 +57,7 @@ def tests_of(calls):
     """Returns the tests of this build that the commands select, as pairs of preset and name."""
     rules = "".join(file.read_text("utf-8") for file in BUILD.glob("tests/**/CTestTestfile.cmake"))
     tests = re.findall(r'set_tests_properties\(\W*(\w+).* LABELS "(.*?)"', rules)
-    selected = [("step", name) for name in re.findall(r"(?m)^applications\b", calls)]
+    selected = [("step", name) for name in re.findall(r"(?m)^(applications|tryton)\b", calls)]
     for preset, skipped in re.findall(r"ctest --preset (\w+)(?:.* --exclude-regex (\S+))?", calls):
         selected += [(preset, name) for name, labels in tests
                      if LABEL_OF_PRESET[preset] in labels.split(";")
@@ -114,7 +115,7 @@ class Shares(unittest.TestCase):
 
     def test_a_release_skips_nothing_and_needs_more_steps_to_pass(self):
         self.assertNotRegex(self.calls("--release"), "--exclude|--share")
-        for step in ("applications", "ctest --preset release", "ctest --preset asan",
+        for step in ("applications", "tryton", "ctest --preset release", "ctest --preset asan",
                      "planted-bugs", "compare", "cost"):
             self.assertEqual(1, run_ci("--release", failing=step)[0].returncode, step)
 
