@@ -14,6 +14,7 @@ from support.postgres import PROGRAMS
 
 PASSWORD = "Quartz-7-flying"
 TIMEOUT_S = 300
+WAITERS = "FROM pg_locks WHERE locktype = 'advisory' AND NOT granted"  # postings at a gate
 
 
 def manual(words):
@@ -71,7 +72,7 @@ class Installation:
         """Closes a gate of gates.sql. Yields a function that tells whether a posting waits."""
         with self._cursor() as cursor:
             def is_waiting():
-                cursor.execute("SELECT FROM pg_locks WHERE locktype = 'advisory' AND NOT granted")
+                cursor.execute(f"SELECT {WAITERS}")
                 return cursor.rowcount > 0
             cursor.execute("SELECT pg_advisory_lock(hashtext(%s))", (name,))
             yield is_waiting

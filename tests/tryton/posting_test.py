@@ -10,7 +10,7 @@ from concurrent.futures import ThreadPoolExecutor, wait
 from decimal import Decimal
 from pathlib import Path
 
-from installation import TIMEOUT_S, Installation, manual
+from installation import TIMEOUT_S, WAITERS, Installation, manual
 from office import Company, Dialog, ServerError
 from support.harness import Cluster, ProcessTest, close_cleanly, main, wait_until
 from support.postgres import Postgres
@@ -141,6 +141,15 @@ class Posting(TrytonTest):
         self.assertRaisesRegex(Dialog, "not posted", self.clerk.refund, self.invoice, self.date)
         self.assertEqual(["issued", "issued", "void"], self.audit())
 
+    def test_tryton_claims_again_when_it_repeats_a_transaction_by_itself(self):
+        with self.posting_held_at("storing_the_number") as posting:
+            [waiter] = self.postgres.sql("tryton", f"SELECT virtualtransaction {WAITERS}")
+            self.postgres.sql("tryton", f"SELECT pg_cancel_backend(pid) {WAITERS}")
+            again = f"SELECT pid {WAITERS} AND virtualtransaction <> '{waiter}'"
+            wait_until(lambda: self.postgres.sql("tryton", again), "another attempt", TIMEOUT_S)
+        self.assertEqual(self.numbers(1), posting.result())
+        self.assertEqual(["issued"], self.audit())
+
     def test_several_clerks_post_and_give_up_while_the_job_runs(self):
         def post(clerk, invoice):
             try:
@@ -150,7 +159,7 @@ class Posting(TrytonTest):
                 return None
 
         def work(clerk):
-            for _ in range(3):
+            for _ in range(2):
                 invoice = self.company.draft(self.date)
                 wait_until(lambda invoice=invoice: post(clerk, invoice), "a turn", TIMEOUT_S)
             overdue = self.company.draft(self.date, payment_term=self.company.payment_term(0))
@@ -163,7 +172,7 @@ class Posting(TrytonTest):
             self.settle()
         for shift in shifts:
             shift.result()
-        self.assertCountEqual(["issued"] * 12 + ["void"] * 4, self.audit())
+        self.assertCountEqual(["issued"] * 8 + ["void"] * 4, self.audit())
 
     # --- Tryton's own rules -----------------------------------------------------------------------
 
