@@ -4,16 +4,23 @@
 const { only, strings } = require("./arguments.js");
 const errors = require("./errors.js");
 
+// By the error code of PostgreSQL.
+const ADVICE = {
+  "25P01": "a claim needs a transaction. Pass the connection that has sent BEGIN, and not a pool",
+  "3F000": "this database has no schema ticketd. Run: ticketd-claims install",
+};
+
 const running = new WeakMap(); // by connection
 
 async function take(connection, series, options = {}) {
-  const { draft: id, date, period, signal } = only(options, "draft", "date", "period", "signal");
-  return alone(connection, () => withClaims(connection, series, [strings({ id, date, period })],
-    ([{ reference }]) => series.take(reference, { date, period, signal })));
+  const { draft, ...others } = only(options, "draft", "date", "period", "highest", "signal");
+  const { date, period } = others;
+  return alone(connection, () => withClaims(connection, series, [strings({ draft, date, period })],
+    ([{ reference }]) => series.take(reference, others)));
 }
 
 async function takeMany(connection, series, drafts, options = {}) {
-  const listed = [...drafts].map((draft) => strings(only(draft, "id", "date", "period")));
+  const listed = [...drafts].map((draft) => strings(only(draft, "draft", "date", "period")));
   return alone(connection, () => withClaims(connection, series, listed, async (takes) => {
     const texts = await series.takeMany(takes, options);
     return takes.map(({ reference }, index) => ({ reference, text: texts[index] }));
@@ -27,8 +34,12 @@ async function alone(connection, work) {
     await running.get(connection);
     throw new TypeError("takes on one connection must not overlap: await each, or use takeMany");
   }
-  running.set(connection, work().finally(() => running.delete(connection)));
+  running.set(connection, work().catch(explain).finally(() => running.delete(connection)));
   return running.get(connection);
+}
+
+function explain(cause) {
+  throw ADVICE[cause?.code] ? new errors.TicketdError(ADVICE[cause.code], { cause }) : cause;
 }
 
 async function withClaims(connection, series, drafts, send) {
@@ -58,7 +69,8 @@ async function withClaims(connection, series, drafts, send) {
 
 async function claim(connection, series, drafts) {
   // A take with another period needs another reference, so the period is part of the key.
-  const keys = drafts.map(({ id, period }) => (id == null ? null : JSON.stringify([id, period])));
+  const keys = drafts.map(({ draft, period }) =>
+    (draft == null ? null : JSON.stringify([draft, period])));
   const { rows } = await connection.query(
     `SELECT ticketd.claim($1, draft, date::date)
      FROM unnest($2::text[], $3::text[]) WITH ORDINALITY AS given (draft, date)

@@ -159,4 +159,4 @@ function refusalOf(details) {
 /** Promises of the clusters that ticketd/testing runs. All clients use the last one. */
 const replacements = [];
 
-module.exports = { Cluster, replacements };
+module.exports = { Cluster, RETRIED_STATUSES, replacements };

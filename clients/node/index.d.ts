@@ -20,7 +20,7 @@ export interface ClientOptions {
 
 export interface SeriesOptions {
   /** Sent with each take, until the series has got a newer number. */
-  highest?: Highest | (() => Highest | PromiseLike<Highest>);
+  highest?: Highest | (() => string | null | PromiseLike<string | null>);
   /** Such as "INV-{year}-{number:5}". */
   format?: string;
   restart?: "never" | "yearly" | "monthly" | "daily";
@@ -101,4 +101,23 @@ export class Series {
   /** Yields the lines of one period, or of all, whose counter is above `after`. */
   register(options?: { period?: string; after?: Counter } & CallOptions):
     AsyncIterableIterator<Document>;
+}
+
+/** A Pool of pg. */
+export interface Pool {
+  readonly totalCount: number;
+  query(text: string, values?: any[]): Promise<{ rows: any[]; rowCount: number | null }>;
+}
+
+/** Numbers the rows of a table in PostgreSQL that has the columns id, reference, date, state and
+ * number. You commit the state "pending" or "canceled", which becomes "issued" or "void". */
+export class Table {
+  /** The name is case-sensitive, and may have a schema: "shop.invoices". */
+  constructor(pool: Pool, name: string, series: Series);
+  /** Call this after the commit. Returns the row's number if it is issued. It never throws: after
+   * a failure or two seconds, it logs a warning, and leaves the row to the job. */
+  finish(id: string | number | bigint): Promise<string | null>;
+  /** The job. It goes on after a refused row, and stops at an outage. Then it throws an
+   * AggregateError if any row has failed. */
+  finishAll(): Promise<void>;
 }

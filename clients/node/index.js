@@ -4,6 +4,7 @@
 const { only, required, strings } = require("./arguments.js");
 const { Cluster, replacements } = require("./cluster.js");
 const errors = require("./errors.js");
+const { Table } = require("./table.js");
 
 const PAGE_SIZE = 1000;
 
@@ -129,6 +130,9 @@ class Series {
     if (this.#newest.has(cluster)) return this.#newest.get(cluster);
     const first = this.#firstHighest;
     const highest = await (typeof first === "function" ? first() : first);
+    if (first !== undefined && highest === undefined) {
+      throw new TypeError("highest gave undefined. Return your newest number, or null for none");
+    }
     return { text: strings({ highest }).highest ?? "" };
   }
 
@@ -209,4 +213,4 @@ function documentOf({ void_time: voidTime, void_user: voidUser, ...others }) {
   return { text: "", number: "0", period: "", reference: "", ...Object.fromEntries(given) };
 }
 
-module.exports = { Client, Series, errors };
+module.exports = { Client, Series, Table, errors };

@@ -123,13 +123,24 @@ class Transactions(Claims):
     def test_a_claim_needs_a_transaction_and_makes_its_commit_durable(self):
         cursor = self.begin()
         cursor.connection.autocommit = True
-        self.assertRaisesRegex(Exception, "transaction blocks", self.take, cursor)
+        self.assertRaisesRegex(ticketd.Error, "turn autocommit off", self.take, cursor)
         for given, used in (("off", "local"), ("remote_apply", "remote_apply")):
             cursor.execute(f"BEGIN; SET synchronous_commit = {given}")
             self.take(cursor)
             cursor.execute("SHOW synchronous_commit")
             self.assertEqual((used,), cursor.fetchone())
             cursor.execute("COMMIT")
+
+    def test_a_take_sends_highest_and_says_what_is_missing(self):
+        cursor = self.begin()
+        with self.assertRaises(ticketd.errors.RegisterBehind):
+            claims.take(cursor, self.series, highest="7")
+        with self.assertRaises(ticketd.errors.RegisterBehind):
+            claims.take_many(cursor, self.series, [claims.Draft(draft=1)], highest="7")
+        self.assertRaisesRegex(TypeError, "a cursor", claims.take, cursor.connection, self.series)
+        cursor.execute("DROP SCHEMA ticketd CASCADE")
+        self.assertRaisesRegex(ticketd.Error, "ticketd-claims install", self.take, cursor)
+        cursor.connection.rollback()
 
     def test_a_repeated_batch_gets_its_numbers_again_except_for_a_void_one(self):
         if not importlib.util.find_spec("psycopg"):

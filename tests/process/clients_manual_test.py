@@ -13,31 +13,39 @@ from pathlib import Path
 
 from support.harness import ProcessTest, absent, main
 from support.libraries import NODE_MODULES, output_of, require_node_modules
-from support.node import ROOT
+from support.node import ROOT, TICKETD
 from support.postgres import PROGRAMS, Postgres
 
 PAGE = (ROOT / "docs/clients.md").read_text("utf-8")
-PIP, NPM, INSTALL_CLAIMS = "".join(re.findall(r"```sh\n(.*?)```", PAGE, re.DOTALL)).splitlines()
-FILES = dict(re.findall(r"```(?:python|ts|sql)\n\S+ (\S+)\n(.*?)```", PAGE, re.DOTALL))
-# The recipes run the job, roll back drafts 3 and 4, and then post draft 3.
+PIP, NPM, INSTALL_CLAIMS, DECLARE_TS, DECLARE_PY = "".join(
+    re.findall(r"```sh\n(?!#)(.*?)```", PAGE, re.DOTALL)).splitlines()
+FILES = dict(re.findall(r"```\w+\n(?:#|//|--) (\S+)\n(.*?)```", PAGE, re.DOTALL))
+# The recipes replace the invoice of an earlier run, roll back drafts 3 and 4, and post draft 3.
+RESET = "TRUNCATE invoices; INSERT INTO invoices (id) VALUES (3), (4)"
 MORE_FILES = {
-    "recipes.py": """if True:
-        import after, inside
-        after.job()
+    "recipes.py": f"""if True:
+        import inside
+        inside.database.cursor().execute("{RESET}")
+        inside.database.commit()
         for draft, end in ((3, "rollback"), (4, "rollback"), (3, "commit")):
             inside.post(inside.database.cursor(), draft, "2020-01-02")
             getattr(inside.database, end)()""",
     "recipes.ts": """
-        import * as after from "./after.js";
         import { pool, post } from "./inside.js";
-        await after.job();
+        await pool.query("RESET");
         const db = await pool.connect();
         for (const [draft, end] of [[3, "ROLLBACK"], [4, "ROLLBACK"], [3, "COMMIT"]] as const) {
           await db.query("BEGIN");
           await post(db, draft, "2020-01-02");
           await db.query(end);
         }
-        process.exit();""",
+        process.exit();""".replace("RESET", RESET),
+    "caller.ts": """
+        import { bill, cancel, pool } from "./after.js";
+        const { id } = await bill("2020-01-02");
+        await bill("2020-01-02");
+        await cancel(id);
+        await pool.end();""",
     "test_plugin.py": """if True:
         import ticketd
         def test_the_node_is_empty():
@@ -53,7 +61,7 @@ MORE_FILES = {
           await series.take("a", { date: new Date() });
           // @ts-expect-error
           all.push(await series.lookup("a"));
-          return (await takeMany(db, series, [{ id: 1 }]))[0].text;
+          return (await takeMany(db, series, [{ draft: 1 }]))[0].text;
         }
         import("ticketd").then((it) => console.log(it.errors === errors, Client.name,
                                                    takeMany.name, throwaway.name));"""}
@@ -75,6 +83,7 @@ class Manual(ProcessTest):
                   cls.home / "venv")
         cls.variables = {"PATH": f"{cls.home}/venv/bin:{PROGRAMS}:{os.environ['PATH']}",
                          "HOME": cls.home, **cls.postgres.environment}
+        (cls.home / "venv/bin/ticketd").symlink_to(Path(TICKETD).resolve())
         cls.install(PIP)
 
     @classmethod
@@ -101,24 +110,34 @@ class Manual(ProcessTest):
 
     def shell(self, command):
         return output_of("bash", "-o", "pipefail", "-c", command, cwd=self.shop, **self.variables,
-                         NODES=self.node.url, PGDATABASE=self.database, TZ="Asia/Tokyo")
+                         NODES=self.node.url, PEER=self.node.peer, PGDATABASE=self.database,
+                         TZ="Asia/Tokyo")
 
-    def check_programs(self, command, suffix):
+    def check_programs(self, command, suffix, declare):
         for name in ("first", "refused", "batch"):
             shown = re.search(r" (?:#|//) (.*\n)", FILES[name + suffix])[1]
             self.assertEqual(shown, self.shell(command.format(name)))
-        self.shell(INSTALL_CLAIMS)
-        # The first invoice is refused, which must not stop the job.
-        self.postgres.sql(self.database, FILES["invoices.sql"] + """INSERT INTO invoices (date)
-                          VALUES ('1800-01-01'), ('2020-01-01'), (NULL), (NULL)""")
+        self.postgres.sql(self.database, FILES["invoices.sql"] +
+                          "INSERT INTO invoices (number) VALUES ('INV-2020-00009')")
+        self.shell(f"{INSTALL_CLAIMS} && {declare} && ticketd-claims settle invoices")
         self.shell(command.format("recipes"))
-        self.assertEqual(["1|", "2|INV-2020-00001", "3|INV-2020-00002", "4|"], self.postgres.sql(
+        self.assertEqual(["3|INV-2020-00001", "4|"], self.postgres.sql(
             self.database, "SELECT id, number FROM invoices ORDER BY id"))
         self.assertRegex(self.shell("ticketd-claims settle invoices --wait 0"),
-                         r"^void\tinvoices\tINV-2020-00003\t.*\nvoided: 1, doubtful: 0")
+                         r"^void\tinvoices\tINV-2020-00002\t.*\nvoided: 1, doubtful: 0")
+
+    def check_the_recipe_after_the_commit(self):
+        self.node = self.new_cluster(1)[1]
+        self.postgres.sql(self.database, "TRUNCATE invoices")
+        self.shell("node job.js && sh nightly.sh && node caller.js")
+        self.postgres.sql(self.database, """INSERT INTO invoices (date, state)
+            VALUES ('2020-01-03', 'pending'), (NULL, 'canceled'), (NULL, 'draft')""")
+        self.assertIn("differences: 0", self.shell("node job.js && sh nightly.sh"))
+        self.assertEqual(["void", "issued", "issued", "void", "draft"],
+                         self.postgres.sql(self.database, "SELECT state FROM invoices ORDER BY id"))
 
     def test_the_python_code_runs(self):
-        self.check_programs("python3 {}.py", ".py")
+        self.check_programs("python3 {}.py", ".py", DECLARE_PY)
         self.shell("python3 -m unittest test_receipts")
         self.assertIn("2 passed", self.shell("python3 -m pytest test_plugin.py test_receipts.py"))
 
@@ -134,11 +153,13 @@ class Manual(ProcessTest):
                 re.sub("export (?=class|function)", "export declare ", file.read_text("utf-8")))
         self.shell("../node_modules/.bin/tsc --strict --module nodenext --target es2022 "
                    "--lib es2022 --skipLibCheck *.ts *.cts types/*.ts")
-        self.check_programs("node {}.js", ".ts")
+        self.check_programs("node {}.js", ".ts", DECLARE_TS)
         self.shell("node receipts.test.js")
         self.assertEqual("true Client takeMany throwaway\n", self.shell("node required.cjs"))
-        shutil.copy(Path(__file__).parent / "node_library/claims.mjs", self.shop)
-        self.shell("node claims.mjs")
+        for name in ("claims.mjs", "table.mjs"):
+            shutil.copy(Path(__file__).parent / "node_library" / name, self.shop)
+            self.shell(f"node {name}")
+        self.check_the_recipe_after_the_commit()
         for recipe in ("after.ts", "inside.ts"):
             self.assertLessEqual(len(list(filter(None, FILES[recipe].splitlines()))), 15)
 

@@ -33,7 +33,7 @@ test("only the same draft, date and period get a number again", async (t) => {
 
 test("a draft whose number was voided gets a new one", async (t) => {
   const [db, series] = await begin(t);
-  const drafts = [{ id: 1, date }, { id: 2n }, { id: '"{3},' }];
+  const drafts = [{ draft: 1, date }, { draft: 2n }, { draft: '"{3},' }];
   const first = await takeMany(db, series, drafts);
   await db.query("ROLLBACK; BEGIN");
   await series.void(first[1].reference, "by a person");
@@ -53,10 +53,19 @@ test("the claim of a failed take does not commit", async (t) => {
   assert.deepEqual(await commit(db, series), [reference]);
 });
 
+test("a take sends highest, and says what is missing", async (t) => {
+  const [db, series] = await begin(t);
+  await assert.rejects(take(db, series, { highest: "7" }), errors.RegisterBehind);
+  await assert.rejects(take(db, series, { draft: {} }), /draft must be/);
+  await assert.rejects(take(new pg.Pool(), series), /not a pool/);
+  await db.query("DROP SCHEMA ticketd CASCADE");
+  await assert.rejects(take(db, series), /ticketd-claims install/);
+});
+
 test("takes that overlap, or have no transaction, leave no claim", async (t) => {
   const [db, series] = await begin(t);
   await assert.rejects(Promise.all([take(db, series), take(db, series)]), /overlap/);
   await db.query("ROLLBACK");
-  await assert.rejects(take(db, series), /transaction/);
+  await assert.rejects(take(db, series), /sent BEGIN/);
   assert.deepEqual(await commit(db, series), []);
 });

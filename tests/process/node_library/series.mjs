@@ -79,6 +79,12 @@ test("refused batches and wrong arguments take nothing", async (t) => {
   assert.equal((await series.take("c", x)).text, "x-1");
 });
 
+test("a function for highest may return null, but not undefined", async (t) => {
+  const take = (it) => client.series(t.name, { start: 1, highest: async () => it }).take("a");
+  await assert.rejects(take(undefined), /highest gave undefined/);
+  assert.equal((await take(null)).text, "1");
+});
+
 test("highest follows batches and ignores old numbers", async (t) => {
   const { mock } = t.mock.method(http, "request");
   let series = client.series(t.name, { format });

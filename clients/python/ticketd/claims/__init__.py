@@ -11,7 +11,7 @@ transactions that were rolled back.
 import contextlib
 import importlib.resources
 import json
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from typing import Any, NamedTuple, TypeVar
 
 from ticketd import errors
@@ -19,11 +19,15 @@ from ticketd.client import Date, Document, Series, Take
 
 Result = TypeVar("Result")
 
+# By the error code of PostgreSQL.
+_ADVICE = {"25P01": "a claim needs a transaction. Begin one, or turn autocommit off",
+           "3F000": "this database has no schema ticketd. Run: ticketd-claims install"}
+
 
 class Draft(NamedTuple):
     """One document of a batch. See take()."""
 
-    id: object = None
+    draft: object = None
     date: Date | None = None
     period: str | None = None
 
@@ -34,21 +38,36 @@ def schema() -> str:
 
 
 def take(cursor: Any, series: Series, *, draft: object = None, date: Date | None = None,
-         period: str | None = None) -> Document:
+         period: str | None = None, highest: str | None = None) -> Document:
     """Takes a number that is used if the cursor's transaction commits. `draft` is the id of what
-    is numbered: after a rollback, the same draft and date get the same number."""
-    return _with_claims(cursor, series, [Draft(draft, date, period)],
-                        lambda takes: series.take(takes[0].reference, date=date, period=period))
+    is numbered: after a rollback, the same draft and date normally get the same number."""
+    return _with_claims(cursor, series, [Draft(draft, date, period)], lambda takes: series.take(
+        takes[0].reference, date=date, period=period, highest=highest))
 
 
-def take_many(cursor: Any, series: Series, drafts: Iterable[Draft]) -> list[tuple[str, str]]:
+def take_many(cursor: Any, series: Series, drafts: Iterable[Draft], *,
+              highest: str | None = None) -> list[tuple[str, str]]:
     """Like take(), for a batch. Returns the reference and the number of each draft."""
     return _with_claims(cursor, series, list(drafts), lambda takes: list(
-        zip((str(each.reference) for each in takes), series.take_many(takes))))
+        zip((str(each.reference) for each in takes), series.take_many(takes, highest=highest))))
 
 
+@contextlib.contextmanager
+def _explained() -> Iterator[None]:
+    try:
+        yield
+    except Exception as error:
+        details = getattr(error.__cause__ or error, "diag", None)  # Django wraps the driver's error
+        if details and details.sqlstate in _ADVICE:
+            raise errors.Error(_ADVICE[details.sqlstate]) from error
+        raise
+
+
+@_explained()
 def _with_claims(cursor: Any, series: Series, drafts: list[Draft],
                  send: Callable[[list[Take]], Result]) -> Result:
+    if not hasattr(cursor, "fetchall"):
+        raise TypeError("pass a cursor of your transaction, and not a connection or a pool")
     # The caller may catch an error and commit. The claim of a failed take must not commit then,
     # because it would keep the job from voiding the number. This also refuses autocommit.
     cursor.execute("SAVEPOINT ticketd")
@@ -71,7 +90,8 @@ def _with_claims(cursor: Any, series: Series, drafts: list[Draft],
 
 def _claim(cursor: Any, series: Series, drafts: list[Draft]) -> list[Take]:
     # A take with another period needs another reference, so the period is part of the key.
-    keys = [None if each.id is None else json.dumps([str(each.id), each.period]) for each in drafts]
+    keys = [None if each.draft is None else json.dumps([str(each.draft), each.period])
+            for each in drafts]
     cursor.execute("""SELECT ticketd.claim(%s, draft, date::date)
                       FROM unnest(%s::text[], %s::text[]) WITH ORDINALITY AS given (draft, date)
                       ORDER BY ordinality""",

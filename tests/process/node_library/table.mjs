@@ -1,0 +1,76 @@
+// Numbers after the commit. clients_manual_test.py runs this where the library and pg are installed.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import pg from "pg";
+import { Client, Table, errors } from "ticketd";
+
+/** Rows 1 to 3 are pending, and 4 is a draft. The time of finish() ends only at `clock.abort()`. */
+async function prepare(t) {
+  const pool = new pg.Pool({ max: 1, options: "-c DateStyle=German" });
+  t.after(() => pool.end());
+  await pool.query(`DROP TABLE IF EXISTS "Bills"; CREATE TABLE "Bills" (LIKE invoices INCLUDING ALL);
+    INSERT INTO "Bills" (id, date, state) SELECT generate_series(1, 3), '2020-01-02', 'pending';
+    INSERT INTO "Bills" (id) VALUES (4)`);
+  const series = new Client().series(t.name, { format: "{number}" });
+  const clock = new AbortController();
+  t.mock.method(AbortSignal, "timeout", () => clock.signal);
+  return {
+    pool, series, clock,
+    table: new Table(pool, "public.Bills", series),
+    warnings: t.mock.method(console, "warn", () => {}).mock,
+    set: (id, change) => pool.query(`UPDATE "Bills" SET ${change} WHERE id = ${id}`),
+    stored: async () => (await pool.query('SELECT * FROM "Bills" ORDER BY id')).rows
+      .map((row) => `${row.state} ${row.number}`).join(", "),
+  };
+}
+
+test("finish can be repeated, and leaves a draft alone", async (t) => {
+  const { table, set, stored } = await prepare(t);
+  await set(2, "state = 'canceled'");
+  assert.deepEqual(await Promise.all([1, 1, 2, 4, 5].map((id) => table.finish(id))),
+    ["1", "1", null, null, null]);
+  assert.equal(await table.finish(1), "1");
+  assert.equal(await stored(), "issued 1, void null, pending null, draft null");
+});
+
+test("a cancellation during the take wins", async (t) => {
+  const { table, series, set, stored } = await prepare(t);
+  const take = series.take.bind(series);
+  series.take = (...given) => set(1, "state = 'canceled'").then(() => take(...given));
+  assert.equal(await table.finish(1), null);
+  series.take = take;
+  await table.finishAll();
+  assert.equal(await stored(), "void 1, issued 2, issued 3, draft null");
+  assert.equal((await series.lookupNumber("1")).state, "void");
+});
+
+test("the job goes by date, and reports a refused row at its end", async (t) => {
+  const { table, set, stored } = await prepare(t);
+  await set(1, "date = '1800-01-01'");
+  await set(3, "date = '2020-01-01'");
+  await assert.rejects(table.finishAll(), /AggregateError: row 1 of /);
+  assert.equal(await stored(), "pending null, issued 2, issued 1, draft null");
+});
+
+test("in an outage, the job fails at its first row, and finish only warns", async (t) => {
+  const { table, series, warnings } = await prepare(t);
+  for (const error of [new errors.Unavailable("down"), new errors.NoLeader({ status: 503 })]) {
+    series.take = () => Promise.reject(error);
+    await assert.rejects(table.finishAll(), { errors: [error] });
+    assert.equal(await table.finish(1), null);
+  }
+  assert.equal(warnings.calls.length, 2);
+});
+
+test("finish gives up on an exhausted pool, and a connection is no pool", async (t) => {
+  const { table, series, pool, clock } = await prepare(t);
+  const db = await pool.connect();
+  try {
+    assert.throws(() => new Table(db, "Bills", series), /pass a Pool/);
+    const finished = table.finish(1);
+    clock.abort();
+    assert.equal(await finished, null);
+  } finally {
+    db.release();
+  }
+});
