@@ -60,16 +60,14 @@ def draft(sql: sqlite3.Connection, order: int, date: datetime.date, customer: st
     database. Two invoices with one reference would get the same number."""
     sql.execute("""INSERT INTO invoices (id, reference, date, customer) VALUES (?, ?, ?, ?)
                    ON CONFLICT (id) DO UPDATE SET date = excluded.date, customer = excluded.customer
-                   WHERE state = 'draft'""", (order, str(uuid.uuid4()), date.isoformat(), customer))
+                   WHERE state = 'draft'""", (order, str(uuid.uuid4()), str(date), customer))
 
 
 def enter(sql: sqlite3.Connection, order: int, date: datetime.date, customer: str,
           reference: uuid.UUID) -> None:
-    """Enters an invoice that this database has lost. With its old reference, date and customer, it
-    gets its old number."""
+    """Enters a lost invoice. With its old reference, date and customer, it gets its old number."""
     sql.execute("""INSERT INTO invoices (id, reference, date, customer, state)
-                   VALUES (?, ?, ?, ?, 'final')""",
-                (order, str(reference), date.isoformat(), customer))
+                   VALUES (?, ?, ?, ?, 'final')""", (order, str(reference), str(date), customer))
     finish(sql, order)
 
 
@@ -87,22 +85,19 @@ def cancel(sql: sqlite3.Connection, order: int) -> None:
 
 def finish(sql: sqlite3.Connection, order: int) -> None:
     """Takes the number of a final invoice, or voids an abandoned one, and stores the answer."""
-    query = """SELECT reference, state, date, customer, restores FROM invoices
-               WHERE id = ? AND state IN ('final', 'abandoned')"""
+    # ticketd refuses the take if it has not reached `highest`, our newest number up to the end of
+    # the invoice's year. Numbers of five digits sort as text.
+    query = """SELECT reference, state, date, customer, restores,
+                      (SELECT ifnull(max(number), '') FROM invoices
+                       WHERE date <= strftime('%Y-12-31', this.date)) AS highest
+               FROM invoices AS this WHERE id = ? AND state IN ('final', 'abandoned')"""
     while row := sql.execute(query, (order,)).fetchone():
-        reference, state, date, customer, restores = row
-        answer = tell_ticketd(reference, state, date, customer, newest_number(sql, date))
+        reference, state, date, customer, restores, highest = row
+        answer = tell_ticketd(reference, state, date, customer, highest)
         # If cancel() or restored() changed the row meanwhile, drop the answer and ask again.
         sql.execute("""UPDATE invoices SET state = ?, number = nullif(?, '')
                        WHERE id = ? AND state = ? AND restores = ?""",
                     (*answer, order, state, restores))
-
-
-def newest_number(sql: sqlite3.Connection, date: str) -> str:
-    """Returns the newest number up to the end of the date's year, or an empty string. ticketd
-    refuses the take if it has not reached that number. Numbers of five digits sort as text."""
-    query = "SELECT ifnull(max(number), '') FROM invoices WHERE date <= ?"
-    return str(sql.execute(query, (f"{date[:4]}-12-31",)).fetchone()[0])
 
 
 def fingerprint(reference: str, date: str, customer: str) -> str:
