@@ -58,8 +58,8 @@ class Project(ProcessTest):
                                  "    management.execute_from_command_line()\n")
         self.append("settings.py", SETTINGS)
         for block in blocks("python"):
-            self.append(block.split()[1], block.replace("127.0.0.1:8000", self.node.http))
-        self.append("settings.py", "TICKETD['WORKER_SECONDS'] = 60  # the machine may be busy\n")
+            self.append(block.split()[1], block)
+        self.append("settings.py", "TICKETD = {'WORKER_SECONDS': 60}  # the machine may be busy\n")
 
     def append(self, name, text):
         with (self.directory / name).open("a", encoding="utf-8") as file:
@@ -70,6 +70,7 @@ class Project(ProcessTest):
             ["bash", "-o", "pipefail", "-c", command], cwd=self.directory, capture_output=True,
             env={**os.environ, **self.postgres.environment, "DJANGO_SETTINGS_MODULE": "settings",
                  "PYTHONPATH": str(ROOT / "clients/python"), "TICKETD": str(TICKETD),
+                 "NODES": f"http://{self.node.http}",
                  "PATH": f"{TICKETD.parent}:{PYTHON.parent}:{os.environ['PATH']}"},
             text=True, check=False)
         self.assertEqual(0, done.returncode, f"{command}\n{done.stdout}{done.stderr}")
@@ -79,14 +80,18 @@ class Project(ProcessTest):
         self.assertEqual(expected, self.shell(command).stdout)
 
     def test_the_page_works_and_the_projects_tests_take_no_real_number(self):
-        *migrations, job, check = re.findall(r"^\$ (.*)\n((?:[^$].*\n)*)",
-                                             "".join(blocks("shell-session")), re.M)
+        session = "".join(blocks("shell-session")).replace("10.0.0.1:9000", self.node.peer)
+        *migrations, job, nightly_job, check = re.findall(r"^\$ (.*)\n((?:[^$].*\n)*)", session,
+                                                          re.M)
         for step in migrations:
             self.assert_prints(*step)
         self.node.start()
         self.assert_prints(*job)
         self.append("session", "\n".join(blocks("pycon")))
         self.shell(f"python3 manage.py shell -c {shlex.quote(TYPE_THE_SESSION)}")
+        self.assert_prints(*nightly_job)
+        without_runner = "! python3 manage.py test --testrunner django.test.runner.DiscoverRunner"
+        self.assertIn("Set TEST_RUNNER", self.shell(without_runner).stderr)
 
         self.append("settings.py", MORE_SETTINGS)
         self.append("shop/models.py", (PROGRAMS / "more_models.py").read_text("utf-8"))

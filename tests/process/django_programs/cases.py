@@ -11,13 +11,14 @@ from unittest import mock
 
 from django.core.exceptions import ImproperlyConfigured
 from django.core.management import CommandError, call_command
-from django.db import NotSupportedError, connection, connections, transaction
+from django.db import NotSupportedError, connection, connections, router, transaction
+from django.db.models import ProtectedError
 from django.db.models.signals import post_save
-from django.test import TransactionTestCase
+from django.test import TestCase, TransactionTestCase
 from django.utils import timezone
 from shop.models import Invoice, Note, NoteProxy, Receipt, Refund
 
-from ticketd import errors
+from ticketd import errors, testing
 from ticketd.django.conf import client
 from ticketd.django.models import Series
 from ticketd.django.testing import throwaway
@@ -50,6 +51,23 @@ def rolled_back(using="default"):
         transaction.set_rollback(True, using)
 
 
+@mock.patch.dict(os.environ, THROWAWAY_TICKETD="")
+class WithoutThrowaway(TestCase):
+    def test_neither_recipe_nor_the_job_talks_to_ticketd(self):
+        for model in (Invoice, Receipt):
+            issued = model.objects.create(cents=1, state="issued", reference="1" * 32)
+            for call in (draft(model).issue, issued.cancel, lambda: command("job")):
+                self.assertRaisesRegex(ImproperlyConfigured, "TEST_RUNNER", call)
+            self.assertEqual([("issued", None), ("draft", None)], stored(model))
+
+    def test_check_finds_a_mistyped_setting(self):
+        call_command("check", stdout=io.StringIO())
+        for setting, message in (({"NODE": ""}, "'NODE'"), ({"NODES": ["htp://127.0.0.1"]}, "URL"),
+                                 ({"WORKER_SECONDS": "2"}, "str"), ("a text", "keys")):
+            with self.settings(TICKETD=setting):
+                self.assertRaisesRegex(CommandError, f"E004.*{message}", call_command, "check")
+
+
 class Cases(TransactionTestCase):
     databases = "__all__"
 
@@ -69,6 +87,34 @@ class Cases(TransactionTestCase):
             stale.save()
             self.assertFalse(stale.issue())
             self.assertEqual(([("void", 1)], ["void"]), (stored(model), register(model)))
+
+    def test_only_drafts_can_be_deleted(self):
+        for model, fields in ((Invoice, {"cents": 1}), (Receipt, {"cents": 1}), (NoteProxy, {})):
+            document = model.objects.create(date=DATE, **fields)
+            rows = model.objects.using(router.db_for_write(model))
+            stale = rows.get()
+            for step in (document.issue, document.cancel):
+                step()
+                self.assertRaises(ProtectedError, stale.delete)
+                self.assertRaises(ProtectedError, rows.delete)
+            model.objects.create(**fields).delete()
+            self.assertEqual(document, rows.get())
+        refund = Refund.objects.create(invoice=draft(Invoice), state="pending")
+        self.assertRaisesRegex(ProtectedError, "refund .* pending", refund.invoice.delete)
+
+    def test_a_take_inside_a_transaction_needs_no_earlier_job(self):
+        with testing.throwaway():
+            draft(Receipt).issue()
+            with rolled_back():
+                draft(Receipt).issue()
+            self.assertIn("voided: 1, doubtful: 0,", command("job", "--wait=0"))
+            self.assertEqual("", command("job", "invoices"))
+
+    def test_old_numbers_block_nothing_and_the_job_reports_an_edited_format(self):
+        Receipt.objects.create(cents=1, date=DATE, state="issued", reference="old", number="X0077")
+        draft(Receipt).issue()
+        with mock.patch.object(Receipt, "series", Series("receipts", format="Q-{year}-{number}")):
+            self.assertRaisesRegex(CommandError, "^receipts: 409", command, "job")
 
     def test_a_copy_gets_its_own_number(self):
         for model in (Invoice, Receipt):
@@ -180,10 +226,11 @@ class Cases(TransactionTestCase):
         self.assertRaises(NotSupportedError, draft(Receipt, "small").issue)
         with self.settings(TICKETD={"NODE": ""}):
             self.assertRaisesRegex(ImproperlyConfigured, "'NODE'", client)
+        sender = client()
         with mock.patch.dict(os.environ), transaction.atomic():
             del os.environ["THROWAWAY_TICKETD"]
             with self.assertRaises(transaction.TransactionManagementError):
-                Invoice.take_or_void(1, connection.alias, client())
+                Invoice.take_or_void(1, connection.alias, sender)
         for code, model, name in ((1, Invoice, "series"), (2, NoteProxy, "fingerprint"),
                                   (3, Receipt, "fingerprint")):
             with mock.patch.object(model, name, "wrong"):

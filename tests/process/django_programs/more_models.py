@@ -26,6 +26,7 @@ class NoteProxy(Note):
 
 class Refund(NumberedAfterCommit):
     series = Series("invoices", format="INV-{year}-{number:5}")
+    invoice = models.ForeignKey("Invoice", models.CASCADE, null=True)
 
 
 class Router:

@@ -1,9 +1,12 @@
 """The setting TICKETD, and the clients that it describes."""
 
 import functools
+import os
+import sys
 from typing import Any
 
 from django.conf import settings
+from django.core import checks
 from django.core.exceptions import ImproperlyConfigured
 
 from ticketd.client import Client
@@ -15,6 +18,32 @@ WORKER_SECONDS = 2
 
 def client(*, for_worker: bool = False) -> Client:
     """Returns the job's client, or that for requests, which gives up sooner."""
+    # Every runner calls setup_test_environment(), which sets this. The public mail.outbox would
+    # also exist on a server that keeps its mail in memory.
+    test_state = getattr(sys.modules.get("django.test.utils"), "_TestState", None)
+    if hasattr(test_state, "saved_data") and not uses_throwaway():
+        raise ImproperlyConfigured(
+            'a test must not use real numbers. Set TEST_RUNNER = "ticketd.django.testing.Runner", '
+            "or run the tests inside ticketd.django.testing.throwaway()")
+    return _configured_client(for_worker)
+
+
+def uses_throwaway() -> bool:
+    return bool(os.environ.get("THROWAWAY_TICKETD"))
+
+
+def check_setting(**_: Any) -> list[Any]:
+    """A system check. Creating a client sends no request."""
+    try:
+        for for_worker in (False, True):
+            _configured_client(for_worker)
+    except (ImproperlyConfigured, AttributeError, OSError, TypeError, ValueError) as error:
+        return [checks.Error(str(error), obj="settings.TICKETD", id="ticketd.E004",
+                             hint="Check its keys, and the environment variables for the others.")]
+    return []
+
+
+def _configured_client(for_worker: bool) -> Client:
     given = getattr(settings, "TICKETD", {})
     if unknown := sorted(given.keys() - KEYS):
         raise ImproperlyConfigured(f"TICKETD has no key {unknown[0]!r}. Use {', '.join(KEYS)}")

@@ -13,7 +13,6 @@ An instance may be stale, copied, or left from a rollback. So each decision is m
 
 import datetime
 import logging
-import os
 import uuid
 from typing import Any, ClassVar
 
@@ -25,7 +24,7 @@ from django.utils import timezone
 
 from ticketd import claims
 from ticketd.client import Client
-from ticketd.django.conf import client
+from ticketd.django.conf import client, uses_throwaway
 from ticketd.django.series import Series
 
 __all__ = ["NumberedAfterCommit", "NumberedInTransaction", "Series"]
@@ -118,7 +117,7 @@ class Numbered(models.Model):
     def take_or_void(cls, key: object, using: str, sender: Client) -> dict[str, Any]:
         """Takes or voids the number of a committed row. Returns the fields that it has stored."""
         # Django's TestCase never commits, and the numbers of a throwaway node do not matter.
-        if not transaction.get_autocommit(using) and "THROWAWAY_TICKETD" not in os.environ:
+        if not transaction.get_autocommit(using) and not uses_throwaway():
             raise transaction.TransactionManagementError(
                 "a rollback cannot undo a take or a void: run the job outside any transaction")
         row = cls.all_documents(using).filter(pk=key, state__in=UNFINISHED).first()
@@ -182,10 +181,11 @@ class Numbered(models.Model):
 
     def _finish_on_commit(self, using: str) -> None:
         key = self.pk  # by the time of the commit, this instance may have become a copy
+        sender = client(for_worker=True)  # a wrong setup must fail now, and not just be logged
 
         def try_to_finish() -> None:
             try:
-                fields = self.take_or_void(key, using, client(for_worker=True))
+                fields = self.take_or_void(key, using, sender)
                 if self.pk == key:
                     self.__dict__.update(fields)
             except Exception as error:  # pylint: disable=broad-except
@@ -233,6 +233,14 @@ def numbered_models() -> list[type[Numbered]]:
     """Returns one model for each table that has numbers, so no proxies and no children."""
     return [model for model in apps.get_models()
             if issubclass(model, Numbered) and model._meta.get_field("number").model is model]
+
+
+def protect_unless_draft(instance: Numbered, using: str, **_: Any) -> None:
+    """Receives pre_delete, because querysets and cascades do not call a model's delete()."""
+    if instance._lock_and_reload(using) and instance.state != "draft":
+        raise models.ProtectedError(
+            f"cannot delete {instance._meta.model_name} {instance.pk}, which is {instance.state}. "
+            "Only drafts can be deleted: cancel() the others, and keep them", {instance})
 
 
 def _today() -> datetime.date:
