@@ -1,6 +1,7 @@
 #include "http/connection.h"
 
 #include <algorithm>
+#include <bit>
 #include <functional>
 #include <optional>
 #include <utility>
@@ -16,6 +17,12 @@
 namespace ticketd::http {
 
 namespace {
+
+/// Returns the part of a response that these probes have sent. It grows by a byte whenever their
+/// number doubles, which leaves time for a distant client's reset. All responses begin alike.
+std::string_view probed_bytes(std::size_t probes) {
+  return std::string_view("HTTP/1.1 ").substr(0, static_cast<unsigned>(std::bit_width(probes)));
+}
 
 struct Credentials {
   /// Empty if the client sends only a token.
@@ -251,13 +258,30 @@ bool Connection::begin_answer(std::uint64_t place, metrics::Outcome outcome) {
 }
 
 void Connection::write_answer(std::uint64_t place, const Response& response) {
-  pipeline_.answer_written(place, written(response, pipeline_.framing(place)));
+  std::string bytes = written(response, pipeline_.framing(place));
+  drop_probed(place, bytes);
+  pipeline_.answer_written(place, std::move(bytes));
 }
 
 void Connection::write_part(std::uint64_t place, std::string bytes, Reply::NextPart next) {
+  drop_probed(place, bytes);
   if (next == nullptr) return pipeline_.answer_written(place, std::move(bytes));
   pipeline_.answer_partly(place, std::move(bytes));
   next_parts_.emplace(place, std::move(next));
+}
+
+/// A closed connection looks like a half-closed one until we send something. Then its other end
+/// resets it, and the next write fails.
+[[gnu::noinline]] void Connection::probe(std::uint64_t place) {
+  if (!pipeline_.is_first(place)) return;
+  const std::size_t sent = probed_bytes(probes_).size();
+  connection_.output() += probed_bytes(++probes_).substr(sent);
+  connection_.write_soon();
+}
+
+void Connection::drop_probed(std::uint64_t place, std::string& bytes) {
+  if (probes_ == 0 || !pipeline_.is_first(place)) return;
+  bytes.erase(0, probed_bytes(std::exchange(probes_, 0)).size());
 }
 
 [[gnu::noinline]] void Connection::ask_for_part() {

@@ -94,6 +94,9 @@ class Connection final : public serve::Protocol {
   /// `next` is null for the last part.
   void write_part(std::uint64_t place, std::string bytes, Reply::NextPart next);
   void ask_for_part();
+  void probe(std::uint64_t place);
+  /// Removes the bytes that probe() has sent from the front of a response.
+  void drop_probed(std::uint64_t place, std::string& bytes);
   /// May destroy the connection.
   void end_answer() { connection_.call_ended(); }
   [[gnu::cold, gnu::noinline]] void log_slow(serve::SlowRequests& slow, std::uint64_t place);
@@ -112,6 +115,8 @@ class Connection final : public serve::Protocol {
   Pipeline pipeline_;
   /// The responses in parts that are not asking for a part at the moment, by their places.
   std::map<std::uint64_t, Reply::NextPart> next_parts_;
+  /// Number of calls of probe() for the first pending response.
+  std::size_t probes_ = 0;
 };
 
 }  // namespace ticketd::http

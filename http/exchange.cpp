@@ -58,6 +58,12 @@ void Reply::break_off() const {
 
 bool Reply::client_has_left() const { return connection_->connection_.client_has_left(); }
 
+bool Reply::probe_is_abandoned() const {
+  if (!connection_->connection_.serving()) return true;
+  if (client_has_left()) connection_->probe(place_);
+  return false;
+}
+
 // --- The request ---------------------------------------------------------------------------------
 
 bool Exchange::may_redirect() const {

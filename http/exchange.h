@@ -42,6 +42,10 @@ class Reply {
   /// Returns true if the client has closed or half-closed the connection. The request must still be
   /// answered.
   bool client_has_left() const;
+  /// Returns true if nobody can read the response anymore, unlike after a half-close. Finding that
+  /// out takes several calls, so call it in each step of long work, until the response has begun.
+  /// The request must still be answered, but not with send_number().
+  bool probe_is_abandoned() const;
 
  private:
   Connection* connection_;

@@ -20,6 +20,7 @@ class CsvDownload : public std::enable_shared_from_this<CsvDownload> {
       : service_(service), file_(std::move(file)), next_(file_.numbers), needs_size_(needs_size) {}
 
   void ask(const Reply& reply) {
+    if (!has_begun_ && reply.probe_is_abandoned()) return reply.break_off();
     service_.ask(next_, [self = shared_from_this(), reply](const series::Answer& answer) {
       const auto* page = std::get_if<series::Outcome>(&answer);
       if (page != nullptr && !page->is_refused()) return self->add(*page, reply);
