@@ -24,7 +24,7 @@ Html card(const Visit& visit, const std::string& name, const series::Document& d
                 << facts({{"State", state},
                           {"In", place},
                           {"Reference", text(document.reference)},
-                          {"Date", words(document.date.is_set() ? document.date.text() : "")},
+                          {"Date", date_if_any(document.date)},
                           {"Recorded", document.number ? stamp(document.recorded) : Html()},
                           {"Voided", is_void ? stamp(document.voided) : Html()},
                           {"Imported", words(is_void && document.is_imported ? "yes" : "")},
@@ -34,7 +34,7 @@ Html card(const Visit& visit, const std::string& name, const series::Document& d
 
 /// Returns a sentence for each place in which the search has not looked.
 Html blind_spots(const Visit& visit, const Wanted& wanted, const series::DocumentSearch& search) {
-  Html out;
+  Html out = wanted.series.empty() ? login_notice(visit) : Html();
   if (!wanted.after.empty()) {
     out << notice(Html() << "This page covers only the series after " << text(wanted.after) << ".");
   }

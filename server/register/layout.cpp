@@ -45,8 +45,9 @@ Html Visit::link(const Html& label, std::string_view page, Parameters parameters
 std::string html_of(const Page& page, const Visit& visit, std::uint64_t now_s) {
   Html out;
   out << "<!doctype html><html lang=\"en\"><head><meta charset=\"utf-8\">"
-         "<meta name=\"viewport\" content=\"width=device-width\"><title>"
-      << page.title << " - ticketd</title><link rel=\"icon\" href=\"data:,\"><style>";
+         "<meta name=\"viewport\" content=\"width=device-width\">";
+  if (page.reloads) out << "<meta http-equiv=\"refresh\" content=\"1\">";
+  out << "<title>" << page.title << " - ticketd</title><link rel=\"icon\" href=\"data:,\"><style>";
   out.raw(status::page_style()) << "</style></head><body class=\"register\">" << top_of(page, visit)
                                 << "<main><h1>" << text(page.title) << "</h1>";
   if (!visit.is_current) {
@@ -121,7 +122,7 @@ Html pager(std::initializer_list<Html> links) {
 
 Html form(const Visit& visit, std::string_view page, Visit::Parameters hidden,
           std::string_view label, std::string_view name, std::string_view value,
-          std::string_view button) {
+          std::string_view button, std::string_view type) {
   Html out;
   out << "<form role=\"search\" aria-label=\"" << label << "\" action=\"" << visit.url(page)
       << "\">";
@@ -131,11 +132,24 @@ Html form(const Visit& visit, std::string_view page, Visit::Parameters hidden,
         << "\">";
   }
   return out << "<label for=\"" << name << "\">" << label << "</label><input id=\"" << name
-             << "\" name=\"" << name << "\" type=\"search\" value=\"" << value << "\"><button>"
-             << button << "</button></form>";
+             << "\" name=\"" << name << "\" type=\"" << type << "\" value=\"" << value
+             << "\"><button>" << button << "</button></form>";
 }
 
 Html notice(const Html& sentence) { return Html() << "<p class=\"notice\">" << sentence << "</p>"; }
+
+/// The link leads to /register itself, because a browser sends a password unasked only within the
+/// directory of the page that has demanded it.
+Html login_notice(const Visit& visit) {
+  if (!visit.needs_login) return {};
+  return notice(Html() << "This page covers only public series. "
+                       << visit.link(words("Log in"), "", {{"login", "yes"}})
+                       << " with your name, and your token as the password.");
+}
+
+Html marked(const Html& content) {
+  return content.size() == 0 ? content : Html() << "<mark>" << content << "</mark>";
+}
 
 Html text(std::string_view users_text) {
   return users_text.empty() ? Html() : Html() << "<bdi>" << status::visible(users_text) << "</bdi>";
@@ -145,12 +159,24 @@ Html words(std::string_view own_text) { return Html() << own_text; }
 Html count(std::uint64_t value) { return words(series::grouped(value)); }
 Html count_if_any(std::uint64_t value) { return value == 0 ? Html() : count(value); }
 
+Html count_of_lost(const series::Counts& counts) {
+  return counts.lost == 0 ? count(0) : marked(count(counts.lost));
+}
+
+Html date_if_any(series::Date date) { return date.is_set() ? words(date.text()) : Html(); }
+
+Html format_of(const series::Summary& summary, std::uint64_t index) {
+  return text(
+      (index < summary.earlier.size() ? summary.earlier[index] : summary.definition).format);
+}
+
 Html stamp(const series::Stamp& stamp) {
   const std::string time = status::time_of_day(stamp.time_s);
   const std::size_t space = time.find(' ');
   Html out;
-  out << "<time>" << time.substr(0, space) << "</time> " << time.substr(space + 1);
-  return stamp.user.empty() ? out : out << " by " << text(stamp.user);
+  out << "<span><time>" << time.substr(0, space) << "</time> " << time.substr(space + 1);
+  if (!stamp.user.empty()) out << " by " << text(stamp.user);
+  return out << "</span>";
 }
 
 }  // namespace ticketd::register_pages

@@ -29,6 +29,8 @@ struct Visit {
   /// The relative URL of the node. All links are relative, so that they work behind a proxy.
   std::string root{};
   bool may_observe = false;
+  /// True if the client has not logged in, and may therefore not read all series.
+  bool needs_login = false;
   /// False if the leader has not confirmed that this node's data is up to date.
   bool is_current = false;
   /// See series::Scan::awaits_resume().
@@ -44,6 +46,8 @@ struct Page {
   std::string searched{};
   /// True if the series or the period does not exist.
   bool is_missing = false;
+  /// True if the browser should load the page again in a moment.
+  bool reloads = false;
 };
 
 /// Returns the whole document. It has no script, and loads nothing.
@@ -83,8 +87,12 @@ Html pager(std::initializer_list<Html> links);
 /// Returns a form with one field for the user. `hidden` are the further parameters of `page`.
 Html form(const Visit& visit, std::string_view page, Visit::Parameters hidden,
           std::string_view label, std::string_view name, std::string_view value,
-          std::string_view button);
+          std::string_view button, std::string_view type = "search");
 Html notice(const Html& sentence);
+/// Returns nothing unless Visit::needs_login is set.
+Html login_notice(const Visit& visit);
+/// Highlights something that needs an explanation. Returns nothing if `content` is empty.
+Html marked(const Html& content);
 
 /// Shows users' text. Returns nothing for an empty one.
 Html text(std::string_view users_text);
@@ -92,6 +100,11 @@ Html words(std::string_view own_text);
 Html count(std::uint64_t value);
 /// Returns nothing for 0.
 Html count_if_any(std::uint64_t value);
+/// Shows the number of lost numbers, and marks it unless it is 0.
+Html count_of_lost(const series::Counts& counts);
+Html date_if_any(series::Date date);
+/// `index` is an Imprint::format.
+Html format_of(const series::Summary& summary, std::uint64_t index);
 /// Returns text such as "2026-03-31 07:12:03 by anna".
 Html stamp(const series::Stamp& stamp);
 

@@ -5,6 +5,7 @@
 
 #include "server/register/layout.h"
 #include "services/series/reads/accounts.h"
+#include "services/series/reads/digests.h"
 #include "services/series/reads/searches.h"
 
 namespace ticketd::register_pages {
@@ -33,9 +34,14 @@ Html status_section(const Visit& visit, const series::NameSearch& search,
 
 // --- period_page.cpp -----------------------------------------------------------------------------
 /// Requires that the series exists.
-Page one_period(const Visit& visit, const series::LineScan& scan);
+Page one_period(const Visit& visit, const series::LineScan& scan, const series::DigestScan& digest);
 /// Returns text such as "invoices 2026".
 std::string title_of(const std::string& series, const std::string& period);
+
+// --- period_tables.cpp ---------------------------------------------------------------------------
+Html tables_of_numbers(const Visit& visit, const series::LineScan& scan);
+/// The numbers that need an explanation come first.
+Html tables_of_exceptions(const Visit& visit, const series::LineScan& scan);
 
 // --- document_page.cpp ---------------------------------------------------------------------------
 Html cards(const Visit& visit, const series::DocumentSearch& search);

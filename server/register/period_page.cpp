@@ -3,8 +3,6 @@
 #include <string>
 
 #include "server/register/pages.h"
-#include "services/series/text/register_csv.h"
-#include "services/series/text/words.h"
 
 namespace ticketd::register_pages {
 
@@ -22,26 +20,34 @@ class PeriodPage {
         summary_(summary),
         period_(scan.account()->period) {}
 
-  Html body() const {
+  Html body(const series::DigestScan& digest) const {
     Html out;
-    out << summary_section() << "<section><div class=\"top\"><nav aria-label=\"Views\">"
+    out << summary_section(digest) << "<section><div class=\"top\"><nav aria-label=\"Views\">"
         << view("All numbers", false) << view("Exceptions", true) << "</nav>"
         << form(visit_, "/period", {{"series", summary_.name}, {"period", period_.label}},
                 "Go to number", "number", query_.number, "Go")
+        << form(visit_, "/period",
+                {{"series", summary_.name},
+                 {"period", period_.label},
+                 {"show", query_.has_only_exceptions ? "exceptions" : ""}},
+                "From date", "date", query_.date.is_set() ? query_.date.text() : "", "Show", "date")
         << "</div>";
     if (!query_.number.empty() && !scan_.has_number()) {
       out << notice(Html() << text(query_.number) << " is not among the numbers of this period.");
     }
+    if (scan_.seeks_date()) return out << date_not_found() << "</section>";
     return out << (query_.has_only_exceptions ? exceptions() : all_numbers()) << "</section>";
   }
 
  private:
-  Html to(std::string_view label, std::uint64_t from, bool has_only_exceptions) const {
+  Html to(std::string_view label, std::uint64_t from, bool has_only_exceptions,
+          const std::string& date = {}) const {
     return visit_.link(words(label), "/period",
                        {{"series", summary_.name},
                         {"period", period_.label},
                         {"show", has_only_exceptions ? "exceptions" : ""},
-                        {"from", from > scan_.account()->first ? std::to_string(from) : ""}});
+                        {"from", from > scan_.account()->first ? std::to_string(from) : ""},
+                        {"date", date}});
   }
 
   Html view(std::string_view label, bool has_only_exceptions) const {
@@ -55,63 +61,49 @@ class PeriodPage {
         {{"series", summary_.name}, {"period", period_.label}, {"separator", separator}});
   }
 
-  Html summary_section() const {
+  Html digest_of(const series::DigestScan& scan) const {
+    if (!period_.closed) return {};
+    if (!scan.digest().empty())
+      return Html() << "<code id=\"digest\">" << scan.digest() << "</code>";
+    return marked(words("not computed yet"))
+           << " The node has read " << count(scan.lines_hashed()) << " of "
+           << count(period_.last + 1 - period_.first_line())
+           << " lines. This page reloads until it is done.";
+  }
+
+  Html summary_section(const series::DigestScan& digest) const {
     Html out;
     out << "<section id=\"summary\">"
         << facts({{"First number", text(scan_.account()->first_text)},
                   {"Last number", text(period_.last_text)},
                   {"Issued", count(period_.counts.issued)},
                   {"Void", count(period_.counts.voids)},
-                  {"Lost", count(period_.counts.lost)},
-                  {"Gaps of an import", count_if_any(period_.contents.gaps)},
+                  {"Lost", count_of_lost(period_.counts)},
+                  {"Gaps of an import", marked(count_if_any(period_.contents.gaps))},
                   {"From before ticketd", count_if_any(scan_.account()->before)},
                   {"Imported, issued or void", count_if_any(period_.contents.imported)},
-                  {"Closed", period_.closed ? stamp(*period_.closed) : words("not yet")}});
+                  {"Closed", period_.closed ? stamp(*period_.closed) : words("not yet")},
+                  {"Books closed until", date_if_any(summary_.closed_until)},
+                  {"SHA-256 of the CSV with commas", digest_of(digest)}});
     return out << "<nav aria-label=\"Downloads\">" << download("Download CSV", "")
                << download("CSV with semicolons", "semicolon") << "</nav></section>";
   }
 
-  /// A single document links to its own page.
-  Html numbers_of(const LineScan::Run& run) const {
-    const series::Document& first = run.first;
-    if (run.count > 1) {
-      return Html() << text(first.text) << " to " << text(run.last_text) << " (" << count(run.count)
-                    << ")";
-    }
-    if (first.reference.empty()) return text(first.text);
-    return visit_.link(text(first.text), "/find",
-                       {{"series", summary_.name}, {"document", first.text}});
+  /// Returns text such as "the numbers from 1 to 1,024".
+  Html covered_numbers() const {
+    return Html() << "the numbers from " << count(std::max(query_.from, scan_.account()->first))
+                  << " to " << (scan_.has_more() ? count(scan_.next() - 1) : words("the last one"));
   }
 
-  /// The reason of a void would hide where its line is from.
-  static Html reason_of(const series::Document& line) {
-    Html out = text(series::explanation(line));
-    if (line.state != series::State::kVoid || !(line.is_recovered || line.is_imported)) return out;
-    return out << " (" << (line.is_imported ? "imported" : series::kRecoveredReason) << ")";
-  }
-
-  Html table() const {
-    Table table({{"Number"},
-                 {"State", "word"},
-                 {"Reason", "why"},
-                 {"Reference", "id"},
-                 {"Date", "word"},
-                 {"Recorded"},
-                 {"Voided"}});
-    for (const LineScan::Run& run : scan_.runs()) {
-      const series::Document& first = run.first;
-      const bool is_one = run.count == 1;
-      const bool is_wanted = scan_.has_number() && &run == scan_.runs().data();
-      table.add(
-          {numbers_of(run), words(series::word_for(first.state)), reason_of(first),
-           text(is_one ? first.reference : ""),
-           words(is_one && first.date.is_set() ? first.date.text() : ""),
-           query_.has_only_exceptions ? Html() : stamp(first.recorded),
-           query_.has_only_exceptions && first.state == series::State::kVoid ? stamp(first.voided)
-                                                                             : Html()},
-          is_wanted && !query_.has_only_exceptions ? "wanted" : "");
-    }
-    return table.html("numbers");
+  Html date_not_found() const {
+    const std::string date = query_.date.text();
+    return notice(Html() << "No document of " << date << " or later was found among "
+                         << covered_numbers() << "."
+                         << words(scan_.has_more() ? " The search is not complete." : ""))
+           << pager({to("First page", 0, query_.has_only_exceptions),
+                     scan_.has_more()
+                         ? to("Search on", scan_.next(), query_.has_only_exceptions, date)
+                         : Html()});
   }
 
   /// Each number after those from before ticketd has a line, so all pages can be computed.
@@ -124,7 +116,7 @@ class PeriodPage {
     };
     const bool has_earlier = query_.from > start;
     const std::uint64_t previous = page_before(std::min(query_.from, period_.last + 1));
-    return table() << pager(
+    return tables_of_numbers(visit_, scan_) << pager(
                {has_earlier ? to("First page", start, false) : Html(),
                 has_earlier ? to("Previous page", previous, false) : Html(),
                 scan_.has_more() ? to("Next page", scan_.next(), false) : Html(),
@@ -134,13 +126,11 @@ class PeriodPage {
   /// Always says which numbers it covers, because the list may be printed.
   Html exceptions() const {
     const bool has_earlier = query_.from > scan_.account()->first;
-    Html out = table();
+    Html out = tables_of_exceptions(visit_, scan_);
     if (has_earlier || scan_.has_more()) {
-      const std::uint64_t from = std::max(query_.from, scan_.account()->first);
-      out << notice(Html() << "This list is not complete. It covers only the numbers from "
-                           << count(from) << " to "
-                           << (scan_.has_more() ? count(scan_.next() - 1) : words("the last one"))
-                           << ".");
+      out =
+          notice(Html() << "This list is not complete. It covers only " << covered_numbers() << ".")
+          << out;
     } else if (visit_.is_certain() || period_.closed) {
       out << "<p id=\"complete\">"
           << words(scan_.runs().empty() ? "There are no exceptions: all numbers are simply issued."
@@ -165,7 +155,7 @@ std::string title_of(const std::string& series, const std::string& period) {
   return period.empty() ? series : series + " " + period;
 }
 
-Page one_period(const Visit& visit, const LineScan& scan) {
+Page one_period(const Visit& visit, const LineScan& scan, const series::DigestScan& digest) {
   const series::Summary summary = scan.summary();
   const std::string title = title_of(summary.name, scan.query().period);
   const Html parent = visit.link(text(summary.name), "/series", {{"series", summary.name}});
@@ -176,7 +166,8 @@ Page one_period(const Visit& visit, const LineScan& scan) {
               << words(visit.is_certain() ? "The register has" : "This node knows")
               << " no number of this period. See all periods of " << parent << ".</p></section>";
   } else {
-    page.body = PeriodPage(visit, scan, summary).body();
+    page.body = PeriodPage(visit, scan, summary).body(digest);
+    page.reloads = scan.account()->period.closed && digest.digest().empty();
   }
   return page;
 }

@@ -30,6 +30,8 @@ constexpr std::uint64_t kLinesPerDownloadStep = 250;
 constexpr std::size_t kWholeDownloadBytesMax = 1 << 20;
 /// After this time a page ends where it is, and links to the next one.
 constexpr raft::Micros kScanTimeMax = 800'000;
+/// A page waits this long for a digest. Then it appears without one, and reloads.
+constexpr raft::Micros kDigestTimeMax = 5'000'000;
 constexpr raft::Micros kCatchUpTimeout = 800'000;
 
 /// `only` is the name of one series, or empty for all.
@@ -73,6 +75,25 @@ http::Response error_page(http::Response error, Visit visit) {
   return as_page(std::move(error), page, visit);
 }
 
+/// A request whose page is not sent yet.
+struct PendingPage {
+  /// Returns a callback for scans. It sends their refusal, or else calls `next`.
+  series::Done unless_refused(std::function<void(PendingPage)> next) const {
+    return [*this, next = std::move(next)](const series::Answer& answer) {
+      const auto* refusal = std::get_if<services::Refusal>(&answer);
+      refusal == nullptr ? next(*this) : reply.send(error_page(http::refused(*refusal), visit));
+    };
+  }
+  void send(const Page& page) const {
+    const http::Status status = page.is_missing ? http::Status::kNotFound : http::Status::kOk;
+    reply.send(as_page({.status = status}, page, visit));
+  }
+
+  series::Series& service;
+  http::Reply reply;
+  Visit visit;
+};
+
 /// One request, from its parameters to its page. Unknown parameters are ignored, because other
 /// programs add some to the links that people share.
 class PageRequest : public http::StrictParameters {
@@ -98,6 +119,24 @@ class PageRequest : public http::StrictParameters {
     if (!label.empty()) require(series::check_period(label));
     return label;
   }
+  /// Returns an unset date if the parameter is missing or empty.
+  series::Date date() {
+    const std::string typed = given("date");
+    const Result<series::Date> parsed = series::Date::parse(typed);
+    if (!parsed && !typed.empty()) fail(parsed.error().message);
+    return parsed ? *parsed : series::Date{};
+  }
+
+  /// If the client has followed the link of login_notice(), and has yet to log in, answers with the
+  /// 401 that makes a browser ask, and returns true.
+  bool demand_login() {
+    if (given("login").empty() || !visit().needs_login) return false;
+    http::Response error =
+        exchange_.refuse(Permission::kRead, {.name = "", .is_prefix = true}).value();
+    error.body = "Reload this page, and log in with your name, and your token as the password.\n";
+    exchange_.answer(error_page(std::move(error), visit()));
+    return true;
+  }
 
   /// If the request is invalid or forbidden, answers it and returns true.
   bool refuse() const {
@@ -107,24 +146,25 @@ class PageRequest : public http::StrictParameters {
     return error.has_value();
   }
 
-  /// Runs the scans, and answers with the page that `write` makes of them.
-  void show(Scans scans, std::function<Page(const Visit&)> write) const {
+  /// Runs the scans, and calls `next` if they succeed and their series exists.
+  void read(Scans scans, std::function<void(const PendingPage&)> next) const {
     if (refuse()) return;
     const http::Reply reply = exchange_.later(nullptr, kExceptionsPerPage * http::kElementBytes);
-    source_.catch_up(kCatchUpTimeout, [&service = source_.series, scans = std::move(scans),
-                                       write = std::move(write), reply,
-                                       visit = visit()](bool is_current) mutable {
-      visit.is_current = is_current;
-      run_all(service, scans, [=](const series::Answer& answer) mutable {
-        if (const auto* refusal = std::get_if<services::Refusal>(&answer)) {
-          return reply.send(error_page(http::refused(*refusal), visit));
-        }
-        visit.awaits_resume = scans.front()->awaits_resume();
-        const Page page = scans.front()->lacks_series() ? no_such_series(visit) : write(visit);
-        const http::Status status = page.is_missing ? http::Status::kNotFound : http::Status::kOk;
-        reply.send(as_page({.status = status}, page, visit));
-      });
+    auto scanned = [first = scans.front(), next = std::move(next)](PendingPage page) {
+      page.visit.awaits_resume = first->awaits_resume();
+      first->lacks_series() ? page.send(no_such_series(page.visit)) : next(page);
+    };
+    source_.catch_up(kCatchUpTimeout, [page = PendingPage{source_.series, reply, visit()},
+                                       scans = std::move(scans), scanned](bool is_current) mutable {
+      page.visit.is_current = is_current;
+      run_all(page.service, scans, page.unless_refused(scanned));
     });
+  }
+
+  /// Runs the scans, and answers with the page that `write` makes of them.
+  void show(Scans scans, std::function<Page(const Visit&)> write) const {
+    read(std::move(scans),
+         [write = std::move(write)](const PendingPage& page) { page.send(write(page.visit)); });
   }
 
   void download() {
@@ -138,8 +178,11 @@ class PageRequest : public http::StrictParameters {
 
  private:
   Visit visit() const {
+    access::Principal& client = exchange_.principal();
     return {exchange_.request().path() == "/register" ? "" : "../",
-            exchange_.may(Permission::kObserve)};
+            exchange_.may(Permission::kObserve),
+            client.has_access_file() && client.user() == nullptr &&
+                !client.may(Permission::kRead, {.name = "", .is_prefix = true})};
   }
 
   const Source& source_;
@@ -148,6 +191,7 @@ class PageRequest : public http::StrictParameters {
 };
 
 void show_all_series(PageRequest& request) {
+  if (request.demand_login()) return;
   const Wanted wanted{.text = request.given("name"), .after = request.given("after")};
   const auto search = std::make_shared<series::NameSearch>(
       readable(request.exchange(), "", wanted.after), wanted.text, kRowsPerPage);
@@ -169,7 +213,7 @@ void show_voids(PageRequest& request) {
                [=](const Visit& visit) { return voids_without_number(visit, after, *scan); });
 }
 
-void show_period(PageRequest& request) {
+void show_period(const std::shared_ptr<series::DigestScan::Cache>& digests, PageRequest& request) {
   const std::string name = request.series(), show = request.given("show");
   if (!show.empty() && show != "exceptions") request.fail("show must be exceptions");
   const auto scan = std::make_shared<series::LineScan>(
@@ -178,8 +222,19 @@ void show_period(PageRequest& request) {
                               .from = request.number("from", 0, series::kNumberMax).value_or(0),
                               .number = request.given("number"),
                               .has_only_exceptions = !show.empty(),
-                              .limit = show.empty() ? kRowsPerPage : kExceptionsPerPage});
-  request.show({scan}, [=](const Visit& visit) { return one_period(visit, *scan); });
+                              .limit = show.empty() ? kRowsPerPage : kExceptionsPerPage,
+                              .date = request.date()});
+  // The digest comes second, because a typed number may lead to another period.
+  request.read({scan}, [=](const PendingPage& pending) {
+    const auto digest = std::make_shared<series::DigestScan>(
+        name, scan->query().period, digests,
+        [reply = pending.reply] { return reply.probe_is_abandoned(); });
+    const auto send = [scan, digest](const PendingPage& page) {
+      page.send(one_period(page.visit, *scan, *digest));
+    };
+    if (!scan->account() || !scan->account()->period.closed) return send(pending);
+    pending.service.run(digest, kDigestTimeMax, pending.unless_refused(send));
+  });
 }
 
 void find_document(PageRequest& request) {
@@ -196,10 +251,11 @@ void find_document(PageRequest& request) {
 }  // namespace
 
 std::vector<http::Route> routes(const Source& source) {
-  const auto get = [&source](std::string_view path, auto handler) {
+  const auto get = [&source](std::string_view path,
+                             const std::function<void(PageRequest&)>& handler) {
     const auto answer = [source, handler](const http::Exchange& exchange) {
       PageRequest request(source, exchange);
-      std::invoke(handler, request);
+      handler(request);
     };
     return http::Route{.path = path,
                        .method = http::Method::kGet,
@@ -207,10 +263,11 @@ std::vector<http::Route> routes(const Source& source) {
                        .needs = Permission::kRead,
                        .has_names_in_parameters = true};
   };
+  const auto digests = std::make_shared<series::DigestScan::Cache>();
   return {get("/register", show_all_series),
           get("/register/series", show_series),
           get("/register/voids", show_voids),
-          get("/register/period", show_period),
+          get("/register/period", std::bind_front(show_period, digests)),
           get("/register/csv", &PageRequest::download),
           get("/register/find", find_document)};
 }

@@ -73,30 +73,43 @@ Html definition_section(const Visit& visit, const series::Summary& summary) {
                                                  : "")},
                           {"Dates", words(definition.has_ordered_dates ? "in order" : "")},
                           {"State", state_of(summary)},
+                          {"Books closed until", date_if_any(summary.closed_until)},
                           {"Closed", summary.closed ? stamp(*summary.closed) : Html()}})
                 << "<nav aria-label=\"More\">"
                 << visit.link(words("Voids without a number"), "/voids", {{"series", summary.name}})
                 << "</nav></section>";
 }
 
-Html periods_table(const Visit& visit, const std::string& name, const series::PeriodScan& scan) {
+/// Returns nothing if the series has never had another format.
+Html formats_of(const series::Summary& summary, const series::Account& account) {
+  if (summary.earlier.empty()) return {};
+  Html out = format_of(summary, account.first_format);
+  if (account.last_format == account.first_format) return out;
+  return out << "<br><b>then</b> " << format_of(summary, account.last_format);
+}
+
+Html periods_table(const Visit& visit, const series::Summary& summary,
+                   const series::PeriodScan& scan) {
   Table table({{"Period"},
-               {"First number"},
-               {"Last number"},
+               {"First number", "whole"},
+               {"Last number", "whole"},
+               {"Format"},
                {"Issued", "n"},
                {"Void", "n"},
                {"Lost", "n"},
                {"Imported", "n"},
                {"Gaps", "n"},
                {"Before ticketd", "n"},
-               {"State"}});
-  for (const auto& [period, first, first_text, before] : scan.accounts()) {
+               {"State", "word"}});
+  for (const series::Account& account : scan.accounts()) {
+    const series::Period& period = account.period;
     const Html label = period.label.empty() ? words("All numbers") : text(period.label);
-    table.add({visit.link(label, "/period", {{"series", name}, {"period", period.label}}),
-               text(first_text), text(period.last_text), count(period.counts.issued),
-               count(period.counts.voids), count(period.counts.lost),
-               count(period.contents.imported), count_if_any(period.contents.gaps),
-               count_if_any(before), words(period.closed ? "closed" : "open")});
+    table.add({visit.link(label, "/period", {{"series", summary.name}, {"period", period.label}}),
+               text(account.first_text), text(period.last_text), formats_of(summary, account),
+               count(period.counts.issued), count(period.counts.voids),
+               count_of_lost(period.counts), count(period.contents.imported),
+               marked(count_if_any(period.contents.gaps)), count_if_any(account.before),
+               words(period.closed ? "closed" : "open")});
   }
   return table.html("periods");
 }
@@ -110,14 +123,17 @@ Page all_series(const Visit& visit, const Wanted& wanted, const series::NameSear
                {"Issued", "n"},
                {"Void", "n"},
                {"Lost", "n"},
-               {"State"}});
+               {"State"},
+               {"Books closed until", "word"}});
   for (const series::Summary& each : search.found()) {
     table.add({link_to(visit, each), text(each.definition.format), last_number(each),
-               count(each.counts.issued), count(each.counts.voids), count_if_any(each.counts.lost),
-               state_of(each)});
+               count(each.counts.issued), count(each.counts.voids),
+               marked(count_if_any(each.counts.lost)), state_of(each),
+               date_if_any(each.closed_until)});
   }
   Page page{"All series"};
-  page.body << "<section>" << form(visit, "", {}, "Name contains", "name", wanted.text, "Search")
+  page.body << login_notice(visit) << "<section>"
+            << form(visit, "", {}, "Name contains", "name", wanted.text, "Search")
             << table.html("all");
   if (search.found().empty()) {
     page.body << "<p>"
@@ -146,7 +162,7 @@ Page one_series(const Visit& visit, const std::string& after, const series::Peri
     page.body << form(visit, "/series", {{"series", summary.name}}, "Periods after", "after", after,
                       "Show");
   }
-  page.body << periods_table(visit, summary.name, periods);
+  page.body << periods_table(visit, summary, periods);
   if (periods.accounts().empty()) {
     page.body << "<p>" << words(after.empty() ? "No number yet." : "No later period.") << "</p>";
   }
@@ -165,7 +181,7 @@ Page voids_without_number(const Visit& visit, const std::string& after,
   const series::Summary summary = scan.summary();
   std::vector<series::Document> voids = scan.voids();
   std::ranges::stable_sort(voids, {}, [](const auto& each) { return each.voided.time_s; });
-  Table table({{"Reference"}, {"Reason"}, {"Voided"}});
+  Table table({{"Reference"}, {"Reason"}, {"Voided", "when"}});
   for (const series::Document& each : voids) {
     table.add({text(each.reference), text(each.reason), stamp(each.voided)});
   }

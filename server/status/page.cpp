@@ -153,7 +153,7 @@ Html member(const StatusView& view, const MemberRow& row, std::uint64_t now_s) {
         << "</a>";
   }
   out << "</td><td data-is=\"Version\">" << (row.status ? row.status->version : "")
-      << "</td><td data-is=\"TLS\">"
+      << "</td><td data-is=\"Peer TLS\">"
       << (row.status && row.status->tls ? to_string(row.status->tls->mode) : "-")
       << "</td><td class=\"n\" data-is=\"Entries behind\">" << (row.lag ? number(*row.lag) : "-")
       << "</td><td class=\"n\" data-is=\"Last heard\">" << (is_silent(row) ? "\u26a0 " : "")
@@ -169,7 +169,7 @@ Html members(const StatusView& view, std::uint64_t now_s) {
   Html out;
   out << "<section id=\"members\" data-live><h2>Members</h2><table class=\"members\"><thead><tr>"
          "<th scope=\"col\">Node</th><th scope=\"col\">Role</th><th scope=\"col\">Address</th>"
-         "<th scope=\"col\">Version</th><th scope=\"col\">TLS</th>"
+         "<th scope=\"col\">Version</th><th scope=\"col\">Peer TLS</th>"
          "<th scope=\"col\" class=\"n\">Entries behind</th>"
          "<th scope=\"col\" class=\"n\">Last heard</th><th scope=\"col\" class=\"n\">Verified</th>"
          "<th scope=\"col\" class=\"n\">Free space</th></tr></thead><tbody>";

@@ -4,7 +4,7 @@ ticketd_library(series
           changes/changes.cpp changes/edits.cpp changes/insertion.cpp changes/migration.cpp
           changes/refusals.cpp changes/taking.cpp
           numbering/collisions.cpp numbering/date.cpp numbering/format.cpp numbering/numbering.cpp
-          reads/accounts.cpp reads/reads.cpp reads/scan.cpp reads/searches.cpp
+          reads/accounts.cpp reads/digests.cpp reads/reads.cpp reads/scan.cpp reads/searches.cpp
           text/register_csv.cpp text/views.cpp text/words.cpp
           text/written_take.cpp
   LINKS services raft metrics base)

@@ -315,7 +315,7 @@ class InABrowser(SeriesTest):
             self.follow(label)
             self.arrives_at(title)
         self.assertEqual([f"INV-2025-{number:05}" for number in range(5, 301, 5)],
-                         re.findall(r"(\S+)\s+void\s+payment failed", self.browser.text("numbers")))
+                         re.findall(r"(\S+)\s+payment failed", self.browser.text("voids")))
         printed = base64.b64decode(self.browser.call("Page.printToPDF")["data"])
         self.assertIn(len(re.findall(rb"/Type /Page\b", printed)), (1, 2))
         if SCREENSHOTS:

@@ -90,11 +90,34 @@ def row_of(run, **stamps):
     return shown(cells | stamps | {"State": line["state"], "Reason": explanation_of(line) + origin})
 
 
+def kind_of(line):
+    return line["state"], origin_of(line), line["state"] == "void" and line["number"]
+
+
+def runs_of(lines):
+    """Returns the runs of like lines that are not simply issued."""
+    return [list(run) for key, run in itertools.groupby(lines, kind_of)
+            if key[:2] != ("issued", "")]
+
+
 def exceptions_of(lines):
-    def kind(line):
-        return line["state"], origin_of(line), line["state"] == "void" and line["number"]
-    runs = [list(run) for key, run in itertools.groupby(lines, kind) if key[:2] != ("issued", "")]
-    return [row_of(run, Voided=stamp_of(run[0], "void_")) for run in runs]
+    """Returns the rows of each table, for the lines that one page covers."""
+    def rows(runs, *titles):
+        whole = (row_of(run, Voided=stamp_of(run[0], "void_")) for run in runs)
+        return [shown({title: row.get(title) for title in ("Number", "Reason", *titles)})
+                for row in whole]
+    runs, formats = runs_of(lines), {}
+    for line in lines:
+        if line["reference"]:
+            formats.setdefault(line["text"][0] + FORMAT[1:], []).append(line["text"])
+    return {"missing": rows((run for run in runs if run[0]["state"] in ("gap", "lost")), "State"),
+            "voids": rows((run for run in runs if run[0]["state"] == "void"),
+                          "Reference", "Date", "Voided"),
+            "formats": [shown({"Format": each, "First document": texts[0],
+                               "Last document": texts[-1], "Documents": len(texts)})
+                        for each, texts in formats.items()],
+            "origins": rows(runs_of(each for each in lines
+                                    if each["state"] in ("issued", "before")), "State")}
 
 
 def counts_of(lines):
@@ -224,11 +247,14 @@ class Periods(Views):
                 self.check_numbers(url, lines)
                 self.check_exceptions(self.link(url, "Exceptions"), lines)
                 self.check_documents(url, lines)
+            ends = dict.fromkeys(line["text"][0] + FORMAT[1:] for line in (lines[0], lines[-1]))
             accounts.append(shown({"Period": label, "State": "closed" if closing else "open",
-                                   **counts_of(lines)}))
+                                   "Format": " then ".join(ends), **counts_of(lines)}))
         self.assert_same(accounts, self.all_rows("/register/series?series=inv", "periods"))
         self.assertEqual(digests, [each["sha256"]
                                    for each in self.json("close", "inv", "--yes")["periods"]])
+        for label, digest in zip(PERIODS, digests):
+            self.assertIn(digest, self.get(f"/register/period?series=inv&period={label}").text)
         self.check_closed_series(counts_of(register))
 
     def close(self, label, lines, digest):
@@ -245,7 +271,8 @@ class Periods(Views):
         renamed = {"Gaps of an import": counts.pop("Gaps"),
                    "From before ticketd": counts.pop("Before ticketd"),
                    "Imported, issued or void": counts.pop("Imported") or None,
-                   "Closed": stamp_of(closing, "close_") or "not yet"}
+                   "Closed": stamp_of(closing, "close_") or "not yet",
+                   "SHA-256 of the CSV with commas": closing.get("sha256")}
         page = self.get(url)
         self.assertEqual([shown(counts | renamed)], facts_of(page))
         self.assertEqual({"series": "inv", "period": lines[0]["period"]}, hidden_fields_of(page))
@@ -280,14 +307,17 @@ class Periods(Views):
                           for number in (START - 1, START, end, end + 1)])
 
     def check_exceptions(self, url, lines):
-        rows = exceptions_of(lines)
-        pages = [words_of(page) for page in self.follow(url)]
-        listed = self.all_rows(url, "numbers", 1_000)
-        self.assert_same(rows, listed)
-        if len(rows) <= 1_000:
-            self.assertIn("This list is complete" if rows else "There are no exceptions", pages[0])
+        runs, responses = runs_of(lines), self.follow(url)
+        end = lines.index(runs[1_000][0]) if len(runs) > 1_000 else len(lines)
+        for page, part in zip(responses, filter(None, (lines[:end], lines[end:])), strict=True):
+            for table, rows in exceptions_of(part).items():
+                self.assert_same(rows, rows_of(page, table))
+        self.assert_same(exceptions_of(lines)["voids"], self.all_rows(url, "voids", 1_000))
+        pages = [words_of(page) for page in responses]
+        if len(runs) <= 1_000:
+            self.assertIn("This list is complete" if runs else "There are no exceptions", pages[0])
             return
-        cut = int(rows[1_000]["Number"].rpartition("-")[2])
+        cut = int(lines[end]["number"])
         self.assertEqual([[f"{START} to {cut - 1:,}"], [f"{cut:,} to the last one"]],
                          [re.findall(r"only the numbers from (.*?)\.", page) for page in pages])
         self.assertNotIn("is complete", "".join(pages))

@@ -19,8 +19,18 @@ Account account_of(const services::StateStore& state, const OpenSeries& series,
   const std::uint64_t start = series.first_number(period);
   const Line first = find_record<Line>(state, first_line_key(series, label, period))
                          .value_or(period.line_before());
-  return {series.period(label, period), start, series.numbering.text(label, start, first.imprint),
-          period.before >= start ? *period.before - start + 1 : 0};
+  return {series.period(label, period),
+          start,
+          series.numbering.text(label, start, first.imprint),
+          period.before >= start ? *period.before - start + 1 : 0,
+          first.imprint.format,
+          period.last_imprint.format};
+}
+
+/// Returns an unset date if the day is unknown. Only a take records when a document was issued.
+Date day_of(const Line& line) {
+  const bool was_taken = line.state <= State::kVoid && !line.is_imported && !line.is_recovered;
+  return line.date().is_set() || !was_taken ? line.date() : Date::at(line.recorded.time_s);
 }
 
 }  // namespace
@@ -98,20 +108,25 @@ void SampleScan::look_up(const services::StateStore& state) {
 services::Range LineScan::begin() {
   read_number();
   next_ = query_.from;
+  notes_formats_ = !series().stored.earlier.empty();
   const std::uint64_t id = series().stored.id;
   return {std::string(lines_prefix(id, query_.period)),
           next_ == 0 ? "" : std::string(line_key(id, query_.period, next_ - 1)),
-          query_.has_only_exceptions ? kRecordsPerStep : query_.limit + 1};
+          query_.has_only_exceptions || seeks_date() ? kRecordsPerStep : query_.limit + 1};
 }
 
 /// Digits may be a counter, or the whole text of a number. In doubt they stay in this period.
 void LineScan::read_number() {
   for (const std::string& text : spellings_of(query_.number)) {
     const std::optional<std::uint64_t> counter = whole_number(text);
-    const std::optional<PrintedNumber> printed = series().numbering.read(text);
-    if (printed && (!counter || printed->place.period == query_.period)) {
-      query_.period = printed->place.period;
-      query_.from = printed->place.number;
+    const std::vector<Reading> readings = readings_of(series().numbering, text);
+    auto reading = std::ranges::find_if(readings, [&](const Reading& each) {
+      return each.place.period == query_.period && (!counter || each.text == text);
+    });
+    if (reading == readings.end() && !counter) reading = readings.begin();
+    if (reading != readings.end()) {
+      query_.period = reading->place.period;
+      query_.from = reading->place.number;
     } else if (counter) {
       query_.from = std::min(*counter, kNumberMax);
     } else {
@@ -141,6 +156,7 @@ void LineScan::look_up(const services::StateStore& state) {
   const auto period = find_record<StoredPeriod>(state, period_key(series().stored.id, label));
   if (!period) return;
   account_ = account_of(state, series(), label, *period);
+  if (seeks_date()) return;
   if (!runs_.empty() || account_->before == 0 || period->before < query_.from) return;
   const Line line = period->line_before();
   runs_.push_back({series().document(label, series().stored.definition.start, line),
@@ -150,19 +166,45 @@ void LineScan::look_up(const services::StateStore& state) {
 
 void LineScan::visit(std::string_view key, std::string_view record) {
   const std::uint64_t number = number_in_key(key);
-  if (!query_.has_only_exceptions || !is_simply_issued(record)) {
-    Line line = decode_record<Line>(record).value();
-    if (query_.has_only_exceptions && continues_run(number, line)) {
-      ++runs_.back().count;
-      last_imprint_ = line.imprint;
-    } else if (runs_.size() == query_.limit) {
-      return end_page();
-    } else {
-      end_run();
-      runs_.push_back({series().document(query_.period, number, std::move(line))});
-    }
+  if (seeks_date() && day_of(decode_record<Line>(record).value()) >= query_.date) {
+    query_.from = number;
+    is_number_ = true;
+  }
+  const bool is_listed = !query_.has_only_exceptions || !is_simply_issued(record);
+  if (!seeks_date() && (is_listed || notes_formats_)) {
+    const Line line = decode_record<Line>(record).value();
+    if (is_listed && !add_to_runs(number, line)) return end_page();
+    if (notes_formats_ && line.state <= State::kVoid) note_format(number, line.imprint);
   }
   next_ = number + 1;
+}
+
+bool LineScan::add_to_runs(std::uint64_t number, const Line& line) {
+  if (query_.has_only_exceptions && continues_run(number, line)) {
+    ++runs_.back().count;
+    last_imprint_ = line.imprint;
+    return true;
+  }
+  if (runs_.size() == query_.limit) return false;
+  end_run();
+  runs_.push_back({series().document(query_.period, number, line)});
+  return true;
+}
+
+void LineScan::note_format(std::uint64_t number, Imprint imprint) {
+  for (FormatUse& use : formats_) {
+    if (use.first.imprint.format != imprint.format) continue;
+    use.last.place.number = number;
+    use.last.imprint = imprint;
+    ++use.documents;
+    return;
+  }
+  const PrintedNumber first{{query_.period, number}, imprint};
+  formats_.push_back({first, first, 1});
+}
+
+std::string LineScan::text_of(const PrintedNumber& number) const {
+  return series().numbering.text(number.place.period, number.place.number, number.imprint);
 }
 
 bool LineScan::continues_run(std::uint64_t number, const Line& line) const {

@@ -21,6 +21,8 @@ struct Account {
   std::string first_text;
   /// How many of its numbers are from before ticketd.
   std::uint64_t before = 0;
+  /// The Imprint::format of its first and its last number.
+  std::uint64_t first_format = 0, last_format = 0;
 };
 
 /// Reads the periods whose labels sort after `after`.
@@ -74,6 +76,9 @@ class LineScan final : public Scan {
     /// Skips the lines that are simply issued, and joins like ones that are not void.
     bool has_only_exceptions = false;
     std::size_t limit = 0;
+    /// If set, moves `from` on to the first document of this day or a later one. A document without
+    /// a date counts by the day of its take.
+    Date date{};
   };
   /// Consecutive numbers that are in the same state.
   struct Run {
@@ -82,15 +87,25 @@ class LineScan final : public Scan {
     /// May be empty if the run is one number.
     std::string last_text{};
   };
+  /// The documents in one format, among all lines that the page covers.
+  struct FormatUse {
+    PrintedNumber first, last;
+    std::uint64_t documents = 0;
+  };
 
   LineScan(std::string series, Query query) : Scan(std::move(series)), query_(std::move(query)) {}
   /// Once the scan has begun, `period` and `from` are what `number` stands for.
   const Query& query() const { return query_; }
-  /// Returns true if Query::number is one of the period's numbers.
+  /// Returns true if Query::number or Query::date has led to one of the period's numbers.
   bool has_number() const;
+  /// Returns true until the scan has found a document for Query::date.
+  bool seeks_date() const { return query_.date.is_set() && !is_number_; }
   /// Unset if the period has no number.
   const std::optional<Account>& account() const { return account_; }
   const std::vector<Run>& runs() const { return runs_; }
+  /// In the order of their first documents. Empty if the series has never had another format.
+  const std::vector<FormatUse>& formats() const { return formats_; }
+  std::string text_of(const PrintedNumber& number) const;
   /// The first number of the next page.
   std::uint64_t next() const { return next_; }
 
@@ -100,13 +115,19 @@ class LineScan final : public Scan {
   std::vector<std::string> wanted(const services::StateStore& state) const override;
   void look_up(const services::StateStore& state) override;
   void read_number();
+  /// Returns false if the line belongs to the next page.
+  bool add_to_runs(std::uint64_t number, const Line& line);
+  void note_format(std::uint64_t number, Imprint imprint);
   bool continues_run(std::uint64_t number, const Line& line) const;
   void end_run();
 
   Query query_;
   bool is_number_ = false;
+  /// Decided in the first step, so that `formats_` covers all lines or none.
+  bool notes_formats_ = false;
   std::optional<Account> account_;
   std::vector<Run> runs_;
+  std::vector<FormatUse> formats_;
   /// Set until end_run() has printed the end of the last run. Printing each line would be slow.
   std::optional<Imprint> last_imprint_;
   std::uint64_t next_ = 0;

@@ -20,7 +20,57 @@ std::string in_upper_case(std::string_view text) {
   return changed;
 }
 
+/// The position of the counter in the texts of a format.
+struct CounterPosition {
+  explicit CounterPosition(const Format& format) {
+    bool is_after = false;
+    for (const auto& [part, fixed] : format.pieces()) {
+      is_after = is_after || part == Format::Part::kNumber;
+      if (part == Format::Part::kPeriod) follows_period = !is_after;
+      (is_after ? bytes_after : bytes_before) += fixed.size() + digits_of(part);
+    }
+  }
+
+  /// Neither includes the period.
+  std::size_t bytes_before = 0, bytes_after = 0;
+  bool follows_period = false;
+};
+
+/// A period has no fixed length, so this tries each length of the counter.
+void add_padded_readings(const Numbering& numbering, const Format& format, std::string_view text,
+                         std::vector<Reading>& readings) {
+  const auto [before, after, follows_period] = CounterPosition(format);
+  if (text.size() <= before + after) return;
+  const std::size_t room = text.size() - before - after;
+  for (std::size_t digits = format.has_period() ? 1 : room;
+       digits <= std::min(room, Format::kWidthMax); ++digits) {
+    const std::size_t at = follows_period ? text.size() - after - digits : before;
+    const std::optional<std::uint64_t> counter = whole_number(text.substr(at, digits));
+    if (!counter) return;
+    const std::string bare = std::to_string(*counter);
+    const std::size_t width = std::max(format.width(), bare.size());
+    if (width == digits) continue;
+    std::string padded(text.substr(0, at));
+    padded.append(width - bare.size(), '0').append(bare).append(text.substr(at + digits));
+    std::optional<PrintedNumber> printed = numbering.read(padded);
+    if (printed && printed->place.number == *counter) {
+      readings.push_back({std::move(printed->place), std::move(padded)});
+    }
+  }
+}
+
 }  // namespace
+
+std::vector<Reading> readings_of(const Numbering& numbering, const std::string& text) {
+  std::vector<Reading> readings;
+  const std::optional<PrintedNumber> exact = numbering.read(text);
+  if (exact) readings.push_back({exact->place, text});
+  for (std::size_t index = numbering.formats().size(); index-- > 0;) {
+    if (exact && exact->imprint.format == index) continue;
+    add_padded_readings(numbering, numbering.formats()[index], text, readings);
+  }
+  return readings;
+}
 
 std::vector<std::string> spellings_of(std::string_view typed) {
   std::string_view text = typed;
@@ -79,13 +129,12 @@ bool DocumentSearch::search(std::string_view name, std::string_view record) {
   candidates_.push_back({std::string(name), stored.id, {}});
   Candidate& candidate = candidates_.back();
   for (const std::string& text : spellings_) {
-    std::optional<PrintedNumber> printed = numbering.read(text);
-    if (printed && printed->place.number <= stored.highest) {
-      candidate.numbers.emplace_back(std::move(printed->place), text);
+    for (Reading& reading : readings_of(numbering, text)) {
+      if (reading.place.number <= stored.highest) candidate.numbers.push_back(std::move(reading));
     }
   }
   if (counter_ && counter_ <= stored.highest) {
-    candidate.numbers.emplace_back(Place{stored.last_period, *counter_}, "");
+    candidate.numbers.push_back({{stored.last_period, *counter_}, ""});
     has_skipped_periods_ = has_skipped_periods_ || numbering.has_periods();
   }
   return true;
@@ -129,10 +178,10 @@ void DocumentSearch::look_up(const services::StateStore& state) {
     }
     for (const auto& number : candidate.numbers) {
       const auto period =
-          find_record<StoredPeriod>(state, period_key(candidate.id, number.first.period));
+          find_record<StoredPeriod>(state, period_key(candidate.id, number.place.period));
       if (!period) continue;
       find_in_series([&](const OpenSeries& series) {
-        return series.find_number(state, period, number.first, number.second);
+        return series.find_number(state, period, number.place, number.text);
       });
     }
     if (found_.size() >= limit_) return end_page_after(candidate.name);

@@ -18,6 +18,15 @@ namespace ticketd::series {
 /// around it, and that in lower and in upper case. Leaves out what no reference can be.
 std::vector<std::string> spellings_of(std::string_view typed);
 
+/// A number that a user may mean, with the text that its document must have.
+struct Reading {
+  Place place;
+  std::string text;
+};
+/// Reads the text of a number whose counter may have too few or too many leading zeros. The exact
+/// reading comes first.
+std::vector<Reading> readings_of(const Numbering& numbering, const std::string& text);
+
 /// Selects series by their names.
 struct Selection {
   std::function<bool(std::string_view name)> includes;
@@ -63,7 +72,7 @@ class NameSearch final : public Search {
 };
 
 /// Finds the documents that have one of the spellings_of() a text as their reference or their
-/// number. Mere digits also stand for that number of a series' current period.
+/// number, by readings_of(). Mere digits also stand for that number of a series' current period.
 class DocumentSearch final : public Search {
  public:
   struct Found {
@@ -84,8 +93,8 @@ class DocumentSearch final : public Search {
   struct Candidate {
     std::string name;
     std::uint64_t id = 0;
-    /// Each place with the text that it must have, or with an empty one.
-    std::vector<std::pair<Place, std::string_view>> numbers;
+    /// An empty text fits any document.
+    std::vector<Reading> numbers;
   };
 
   bool search(std::string_view name, std::string_view record) override;

@@ -2,7 +2,6 @@
 #include <doctest/doctest.h>
 
 #include <algorithm>
-#include <array>
 #include <functional>
 #include <random>
 #include <type_traits>
@@ -10,92 +9,10 @@
 #include "services/series/reads/accounts.h"
 #include "services/series/reads/searches.h"
 #include "tests/seed.h"
-#include "tests/services/series/applied.h"
+#include "tests/services/series/scanned.h"
 
 namespace ticketd::series {
 namespace {
-
-/// While a scan runs, fails the test for each record that the scan reads without having loaded it.
-struct UnloadedRecords : services::MapRecords {
-  std::optional<std::string> find(std::string_view key) override {
-    if (!is_cached(key)) FAIL("a scan has waited for the disk");
-    return MapRecords::find(key);
-  }
-  bool is_cached(std::string_view key) override { return !loaded || loaded->contains(key); }
-
-  std::optional<std::set<std::string, std::less<>>> loaded;
-};
-
-struct Scanned : Applied<UnloadedRecords> {
-  template <class Kind>
-  void run(Kind& scan, bool is_late = false) {
-    for (bool more = true; more;) {
-      records.loaded.emplace();
-      for (auto keys = scan.needs(state).keys; !keys.empty(); keys = scan.needs(state).keys) {
-        records.loaded->insert(keys.begin(), keys.end());
-      }
-      more = scan.step(state, is_late);
-      records.loaded.reset();
-      if (between_steps) between_steps();
-    }
-  }
-  void declare(const std::string& name, const std::string& format) {
-    REQUIRE(verdict(Declare{name, {format}}) == Verdict::kDone);
-  }
-  void take_many(std::size_t count, const std::string& period) {
-    for (std::size_t i = 0; i < count; ++i) apply_all({Take{"s", reference(), period}});
-  }
-  std::string reference() { return "r" + std::to_string(++references); }
-  std::vector<Document> all_lines(const std::string& period) {
-    std::vector<Document> all;
-    for (bool more = true; more;) {
-      const Outcome page = ask(Numbers{"s", period, all.empty() ? 0 : *all.back().number + 1});
-      all.insert(all.end(), page.documents.begin(), page.documents.end());
-      more = page.more;
-    }
-    return all;
-  }
-  /// Returns the documents that a search finds, as in "a:A-1 b:B-1".
-  std::string found(std::string_view text) {
-    DocumentSearch search({[](std::string_view) { return true; }}, text, 100);
-    run(search);
-    std::string all;
-    for (const auto& [name, document] : search.found()) {
-      all += (all.empty() ? "" : " ") + name + ":" + document.text;
-    }
-    return all;
-  }
-
-  std::size_t references = 0;
-  std::function<void()> between_steps;
-};
-
-/// Fills period "26" with stretches of numbers in each state, in more lines than one step reads.
-void fill_at_random(Scanned& series, std::mt19937_64& random) {
-  series.declare("s", "{period}-{number}");
-  for (const char* neighbor : {"2", "260"}) {
-    series.apply_all({Take{"s", neighbor, neighbor}, Void{"s", neighbor, "canceled"}});
-  }
-  std::uint64_t last =
-      std::array<std::uint64_t, 5>{0, 1, 40, 65'000, 4'294'967'000}.at(random() % 5);
-  if (last > 0) series.ask(Continue{"s", "26", last});
-  for (const std::uint64_t end = last + 2 * kRecordsPerStep; last < end;) {
-    const std::size_t count = 1 + random() % (random() % 4 == 0 ? 400 : 3);
-    const auto kind = random() % 6;
-    const Source source = kind % 2 == 0 ? Source::kImport : Source::kList;
-    Insert insert{"s", "26", source, {}};
-    for (std::size_t i = 0; i < count; ++i) {
-      Document line{.reference = kind < 2 ? "" : series.reference(), .number = ++last};
-      line.text = "26-" + std::to_string(last);
-      if (kind < 2) line.state = source == Source::kImport ? State::kGap : State::kLost;
-      if (random() % 2 == 0 && kind >= 2) line.date = Date::of(1970, 1, 1);
-      if (kind < 4) insert.documents.push_back(line);
-      if (kind >= 4) series.apply_all({Take{"s", line.reference, "26", "anna", line.date}});
-    }
-    if (kind < 4) REQUIRE(series.apply_all({insert}).at(0).verdict == Verdict::kDone);
-    if (kind >= 2) series.apply_all({VoidNumber{"s", "26-" + std::to_string(last), "canceled"}});
-  }
-}
 
 /// The simple twin of LineScan::Run: a word for each number that is not simply issued.
 using Exceptions = std::map<std::uint64_t, std::string>;
@@ -281,6 +198,54 @@ TEST_CASE("a document is found by its reference, and by its number in any format
   series.apply_all({Reformat{"t", "T-{number}"}, Take{"t", "second"}});
   CHECK(series.found("2") == "t:T-2");
   for (const char* text : {"B-25-1", "A-24-1", "3", "", ".."}) CHECK(series.found(text) == "");
+}
+
+TEST_CASE("a number is found with any number of leading zeros, wherever its format has it") {
+  for (const auto& around :
+       std::vector<std::pair<std::string, std::string>>{{"INV-{year}-", ""},
+                                                        {"{yy}", "0"},
+                                                        {"{period}/", "-A"},
+                                                        {"A", "/{period}"},
+                                                        {"{period}-{month}", ""}}) {
+    const auto format = [&around](int width) {
+      return around.first + "{number:" + std::to_string(width) + "}" + around.second;
+    };
+    CAPTURE(format(4));
+    const Date date = Date::of(2025, 3, 1);
+    const auto text = [&](int width, std::uint64_t number) {
+      return Format::parse(format(width)).value().text("26", number, date);
+    };
+    const Numbering numbering({format(4)});
+    for (int width = 1; width <= 6; ++width) {
+      const std::vector<Reading> readings = readings_of(numbering, text(width, 70));
+      CHECK(std::ranges::count(readings, text(4, 70), &Reading::text) == 1);
+    }
+  }
+  Scanned series;
+  series.declare("s", "A-{number}");
+  series.apply_all({Take{"s", "a"}, Reformat{"s", "A-{number:3}"}, Take{"s", "b"}});
+  CHECK(series.found("A-001") == "s:A-1");
+  CHECK(series.found("a-2") == "s:A-002");
+  for (const char* text : {"A-", "A-20", "B-2", "A-2x"}) CHECK(series.found(text).empty());
+}
+
+TEST_CASE("a jump to a date skips only earlier documents, also if it runs out of time") {
+  Scanned series;
+  series.declare("s", "{number}");
+  series.ask(Continue{"s", "", 5});
+  series.take_many(kRecordsPerStep, "");
+  const Date taken = Date::at(series.all_lines("").back().recorded.time_s);
+  const Date wanted = taken.next_day();
+  series.apply_all({Take{"s", "later", "", "", wanted.next_day()},
+                    Take{"s", "earlier", "", "", taken}, Take{"s", "exact", "", "", wanted}});
+  LineScan undated("s", {"", 0, "", false, 10, taken}), late("s", {"", 0, "", false, 10, wanted});
+  series.run(undated);
+  CHECK(undated.runs().at(0).first.number == 6);
+  series.run(late, true);
+  CHECK((late.seeks_date() && late.has_more() && late.runs().empty()));
+  LineScan rest("s", {"", late.next(), "", false, 10, wanted});
+  series.run(rest);
+  CHECK((rest.has_number() && rest.runs().size() == 3));
 }
 
 TEST_CASE("a series may get a new format, or be deleted, between any two steps of any scan") {

@@ -23,7 +23,7 @@ BUGS = (
         ), test=VIEWS),
     Bug("exception-shows-time-of-take",
         "the list of exceptions shows the time and the user of the take for a void", (
-            Edit("server/register/period_page.cpp", "stamp(first.voided)", "stamp(first.recorded)"),
+            Edit("server/register/period_tables.cpp", "stamp(line.voided)", "stamp(line.recorded)"),
         ), test=VIEWS),
     Bug("last-page-of-exceptions-is-complete",
         "the last page of exceptions claims to be the whole list", (
