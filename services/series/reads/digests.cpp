@@ -8,7 +8,7 @@ namespace ticketd::series {
 namespace {
 
 /// Fewer than kRecordsPerStep, because printing a line takes much longer than reading it.
-constexpr std::size_t kHashedLinesPerStep = 128;
+constexpr std::size_t kHashedLinesPerStep = 32;
 constexpr std::size_t kCachedDigestsMax = 4'096;
 
 }  // namespace
