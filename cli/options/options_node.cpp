@@ -141,6 +141,8 @@ void complete_node(Values& values) {
   if (by_list && !given.has("host") && !is_on_this_machine(node.cluster)) node.host = "0.0.0.0";
   if (node.host == "0.0.0.0") {
     node.host = server::any_host(by_list ? node.cluster : std::vector<std::string>());
+  } else if (node.host == "::" && server::lacks_ipv6()) {
+    node.host = "0.0.0.0";
   }
   server::SecurityOptions& security = node.security;
   const bool proves =

@@ -57,6 +57,12 @@ std::string any_host(const std::vector<std::string>& cluster,
   return lists_ipv6 || (has_ipv6 && !has_ipv4) ? "::" : "0.0.0.0";
 }
 
+bool lacks_ipv6(const std::vector<asio::ip::address>& own) {
+  // An empty list means that the addresses could not be read.
+  return !own.empty() &&
+         std::none_of(own.begin(), own.end(), [](const auto& each) { return each.is_v6(); });
+}
+
 std::vector<std::string> host_warnings(const std::string& host, const std::string& advertise,
                                        const LookUp& addresses_of) {
   std::vector<std::string> warnings;

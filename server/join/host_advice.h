@@ -21,6 +21,9 @@ std::vector<asio::ip::address> own_addresses();
 std::string any_host(const std::vector<std::string>& cluster,
                      const std::vector<asio::ip::address>& own = own_addresses());
 
+/// Returns true if IPv6 is turned off, so that not even the loopback interface has such an address.
+bool lacks_ipv6(const std::vector<asio::ip::address>& own = own_addresses());
+
 /// Returns warnings about the values of --host and --advertise. `advertise` is empty if that option
 /// is unset.
 std::vector<std::string> host_warnings(const std::string& host, const std::string& advertise,

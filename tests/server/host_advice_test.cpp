@@ -52,6 +52,13 @@ TEST_CASE("a node listens on :: instead of 0.0.0.0 if the cluster needs IPv6") {
   CHECK(host({}, {}) == "0.0.0.0");
 }
 
+TEST_CASE("a machine lacks IPv6 only if its addresses are known, and all are IPv4") {
+  using asio::ip::make_address;
+  CHECK(lacks_ipv6({make_address("127.0.0.1"), make_address("10.0.0.1")}));
+  CHECK_FALSE(lacks_ipv6({make_address("10.0.0.1"), make_address("::1")}));
+  CHECK_FALSE(lacks_ipv6({}));
+}
+
 TEST_CASE("look_up() returns a numeric address unchanged") {
   CHECK(look_up("127.0.0.1") == std::vector<std::string>{"127.0.0.1"});
 }
