@@ -87,7 +87,7 @@ backup with its hashes instead, and prints when it was made.
 
   ticketd backup /var/backups/tickets
   ticketd backup --verify /var/backups/tickets
-  ticketd backup - --peer tickets-2.example:9000 | zstd > tickets.zst
+  ticketd backup tickets --peer tickets-2.example:9000 && zstd --force --rm tickets
 )"},
     {CommandName::kRestore, "restore", "FILE", "start a new cluster from a backup",
      R"(Creates the data directory --path for node --id, the only member of a new cluster with the
@@ -115,7 +115,7 @@ until `ticketd series resume`.
 issued. The unnamed sequence comes first, with an empty key. Control characters, backslashes and
 bytes that are not UTF-8 are printed as \xHH. Series are not exported: use `ticketd backup`.
 
-  ticketd export > numbers.tsv
+  ticketd export > new.tsv && mv new.tsv numbers.tsv
 )"},
     {CommandName::kImport, "import", "FILE", "move sequences forward to the numbers of a list",
      R"(Moves each sequence on the list forward to its new last number. Sequences that are already
@@ -263,7 +263,7 @@ it has received. For `take`, FILE has only references, and optionally date, fing
 
   ticketd series create invoices --format 'INV-{year}-{number:5}'
   ticketd series take invoices 6f1c2a7e-5b0d-4c3e-9a41-2d8e7f60b1c9 --date 2026-03-31
-  ticketd series list invoices --period 2026 --csv > invoices-2026.csv
+  ticketd series list invoices --period 2026 --csv > new.csv && mv new.csv invoices-2026.csv
 )",
      "create take get void list check reformat close pause resume continue import delete"},
     {CommandName::kToken, "token", "NAME", "create a token for a user of the access file",
