@@ -1,7 +1,7 @@
 # A cluster of three nodes, for those who do not use Helm. See docs/kubernetes.md, "Without Helm".
 # This file is the output of:
 #
-#   helm template tickets contrib/helm/ticketd --no-hooks --set newCluster=false,existingSecret=tickets
+#   helm template tickets contrib/helm/ticketd --set existingSecret=tickets
 ---
 # Source: ticketd/templates/nodes.yaml
 apiVersion: policy/v1
@@ -39,6 +39,8 @@ spec:
   selector: {app: tickets}
   ports:
     - {name: http, port: 8000}
+    # For commands, such as `ticketd series check`.
+    - {name: peer, port: 9000}
 ---
 # Source: ticketd/templates/services.yaml
 apiVersion: v1
@@ -78,10 +80,11 @@ spec:
         app.kubernetes.io/name: ticketd
         app.kubernetes.io/instance: tickets
     spec:
-      # Nodes share a machine only if there are fewer machines than nodes.
+      # Nodes share a machine only if there are fewer usable machines than nodes.
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: DoNotSchedule
+          nodeTaintsPolicy: Honor
           maxSkew: 1
           labelSelector: {matchLabels: {app: tickets}}
         - topologyKey: topology.kubernetes.io/zone
@@ -125,6 +128,7 @@ spec:
             - {name: TICKETD_ADVERTISE, value: "$(POD).tickets-peers"}
             - {name: TICKETD_DB_SIZE, value: "1G"}
             - {name: TICKETD_FOUND, value: "no"}
+            - {name: TICKETD_HOST, value: "::"}
             - {name: TICKETD_REDIRECT, value: "proxy"}
             - {name: TICKETD_SHUTDOWN_DELAY, value: "5s"}
           ports: [{name: http, containerPort: 8000}, {name: peer, containerPort: 9000}]
@@ -158,7 +162,8 @@ metadata:
 spec:
   schedule: "17 * * * *"
   suspend: false
-  concurrencyPolicy: Forbid
+  # A backup that hangs must not hold up the later ones.
+  concurrencyPolicy: Replace
   jobTemplate:
     spec:
       backoffLimit: 2

@@ -2,15 +2,18 @@
 """What the Helm chart renders. scripts/kubernetes runs it on a real Kubernetes."""
 
 import base64
+import os
 import re
 import shutil
 import subprocess
+import tempfile
 import unittest
 
 from support import markdown
 from support.certificates import Certificate
 from support.harness import ProcessTest, absent, main
 from support.http_client import curl
+from support.kubernetes_api import serving
 from support.node import ROOT, ticketd
 
 try:
@@ -23,12 +26,16 @@ MISSING = ("" if shutil.which("helm") else absent("helm")) or ("" if yaml else
                                                                absent("python3-yaml"))
 EVERYTHING = ("replicas=5,tlsSecret=certificate,redis=true,zookeeper=true,storage.className=fast,"
               "backup.className=far,image.pullSecrets[0].name=registry,nodeSelector.disk=ssd,"
-              "tolerations[0].key=database,podAnnotations.scrape=yes")
+              "tolerations[0].key=database,podAnnotations.scrape=yes,jobAnnotations.mesh=disabled,"
+              "openShift=true")
+# The ConfigMap that each namespace has.
+NAMESPACE = {"kind": "ConfigMap", "metadata": {"name": "kube-root-ca.crt"}}
 
 
 def helm(*arguments):
-    return subprocess.run(["helm", *arguments], cwd=ROOT, capture_output=True, text=True,
-                          check=False)
+    with tempfile.TemporaryDirectory() as cache:
+        return subprocess.run(["helm", *arguments], cwd=ROOT, capture_output=True, text=True,
+                              check=False, env={**os.environ, "KUBECACHEDIR": cache})
 
 
 @unittest.skipIf(MISSING, MISSING)
@@ -39,6 +46,11 @@ class Chart(ProcessTest):
         self.assertEqual(0, done.returncode, done.stderr)
         return {f"{each['kind']}/{each['metadata']['name']}": each
                 for each in yaml.safe_load_all(done.stdout) if each}
+
+    def assert_refused(self, words, *options):
+        done = helm("template", "tickets", CHART, *options)
+        self.assertNotEqual(0, done.returncode)
+        self.assertIn(words, done.stderr)
 
     def test_the_chart_passes_lint_with_any_values(self):
         for values in ("replicas=3", EVERYTHING, "maintenance=true", "backup.schedule="):
@@ -52,12 +64,61 @@ class Chart(ProcessTest):
         self.assertEqual(list(yaml.safe_load_all(rendered)), list(yaml.safe_load_all(text)))
 
     def test_only_an_installation_starts_a_new_cluster(self):
-        self.assertIn("Job/tickets-found", self.render())
-        for options in (["--is-upgrade"], ["--set", "newCluster=false"]):
-            objects = self.render(*options)
+        with serving([NAMESPACE]) as api:
+            self.assertIn("Job/tickets-found", self.render(*api))
+            others = self.render(*api, "--is-upgrade"), self.render(*api, "--set=newCluster=false")
+        for objects in others:
             self.assertNotIn("Job/tickets-found", objects)
             node, = objects["StatefulSet/tickets"]["spec"]["template"]["spec"]["containers"]
             self.assertIn({"name": "TICKETD_FOUND", "value": "no"}, node["env"])
+
+    def test_a_chart_that_is_only_rendered_has_no_job_and_no_hook(self):
+        self.assertEqual([], [name for name in self.render("--set", "existingSecret=own")
+                              if name.startswith(("Job/", "ConfigMap/"))])
+
+    def test_a_deleted_namespace_gets_no_second_cluster(self):
+        name = "ConfigMap/ticketd.billing.tickets"
+        with serving([]) as api:
+            first = self.render(*api)
+        self.assertIn("Job/tickets-found", first)
+        with serving([first[name]]) as api:
+            self.assert_refused("its namespace is gone", *api)
+            self.assertNotIn("Job/tickets-found", self.render(*api, "--set", "newCluster=false"))
+            self.assertNotIn(name, self.render(*api, "--set", "markerNamespace="))
+
+    def test_a_configmap_with_data_of_an_application_is_not_replaced(self):
+        for labels, key in (({}, "replicas"), ({"app.kubernetes.io/name": "ticketd"}, "database")):
+            with serving([NAMESPACE, {"kind": "ConfigMap", "data": {key: "3"},
+                                      "metadata": {"name": "tickets", "labels": labels}}]) as api:
+                self.assert_refused("belongs to another application", *api)
+
+    def test_an_upgrade_keeps_the_secrets_and_never_falls_back_to_default_permissions(self):
+        narrow = "--set=users.auditor=read:inv*"
+        secret = self.render(narrow)["Secret/tickets"]
+        with serving([NAMESPACE, secret]) as api:
+            self.assertEqual(secret["data"], self.render(*api, narrow)["Secret/tickets"]["data"])
+            self.assert_refused("users.auditor is no longer set", *api)
+            for removal in ("users.auditor=", "users.auditor=null", "users=null"):
+                access = self.render(*api, "--set", removal)["Secret/tickets"]["data"]["access"]
+                self.assertNotIn(b"auditor", base64.b64decode(access))
+
+    def test_commands_reach_the_peer_port_through_the_service(self):
+        service = self.render("--set", "existingSecret=own")["Service/tickets"]
+        self.assertIn({"name": "peer", "port": 9000}, service["spec"]["ports"])
+
+    def test_mistyped_values_are_refused(self):
+        for name, setting in (("newcluster", "newcluster=false"), ("newCluster", "newCluster=no"),
+                              ("shedule", "backup.shedule=@daily")):
+            self.assert_refused(name, "--set", setting)
+
+    def test_all_pods_get_their_annotations_and_leave_the_user_to_openshift(self):
+        objects = self.render("--set", f"{EVERYTHING},maintenance=true")
+        pods = [objects["StatefulSet/tickets"]["spec"]["template"],
+                objects["CronJob/tickets-backup"]["spec"]["jobTemplate"]["spec"]["template"],
+                objects["Pod/tickets-maintenance-0"], objects["Pod/tickets-backups"]]
+        self.assertEqual([{"scrape": "yes"}] + 3 * [{"mesh": "disabled"}],
+                         [pod["metadata"]["annotations"] for pod in pods])
+        self.assertNotRegex(str(pods), r"\b(runAsUser|runAsGroup|fsGroup)\b")
 
     def test_ticketd_accepts_the_options_the_key_and_the_tokens(self):
         cluster = self.new_cluster()

@@ -10,19 +10,22 @@ image:
   tag: ""
   pullSecrets: []
 
-# If true, the first `helm install` starts a new cluster. Set it to false to restore a backup instead.
+# If true, the first `helm install` starts a new cluster, whose numbers begin at 1. Set it to false in
+# the values of a pipeline, and to restore a backup.
 newCluster: true
+# With `--create-namespace`, the chart leaves a marker in this other namespace, so that it starts no
+# second cluster after its own namespace was deleted. "" leaves none.
+markerNamespace: default
 # If true, the nodes stop, and each volume gets a pod for `ticketd recover` and `ticketd restore`.
 maintenance: false
 
-# The users and their permissions. Each gets a token in the Secret. Set a user to null to remove it.
-users:
-  app: take read
-  auditor: read
-  monitoring: observe
+# The users and their permissions. Each gets a token in the Secret. Set a user to "" to remove it.
+# These users exist unless you set them: {app: take read, auditor: read, monitoring: observe}
+users: {}
 # The name of your own Secret with the files `cluster.key` and `access`. It replaces `users`.
 existingSecret: ""
-# The name of a Secret of the type kubernetes.io/tls. It turns on TLS for clients.
+# The name of a Secret of the type kubernetes.io/tls. Clients must then use TLS. If some still use
+# plain text, also set `options: {client-tls: accept}` until they have changed.
 tlsSecret: ""
 
 # Serve the Redis protocol at port 6379, and ZooKeeper's at 2181.
@@ -40,6 +43,7 @@ storage:
 
 backup:
   # A backup replaces the one from the same hour of an earlier day. "" makes none.
+  # A backup that still runs when the next one is due is stopped.
   schedule: "17 * * * *"
   size: 20Gi
   # Best a class whose volumes do not fail together with those of the nodes.
@@ -50,4 +54,9 @@ resources:
   limits: {memory: 2Gi}
 nodeSelector: {}
 tolerations: []
+# For the pods of the nodes.
 podAnnotations: {}
+# For all other pods, such as `linkerd.io/inject: disabled`.
+jobAnnotations: {}
+# If true, the pods name no user and no group, because OpenShift assigns them.
+openShift: false

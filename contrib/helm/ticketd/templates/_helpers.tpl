@@ -9,9 +9,11 @@ automountServiceAccountToken: false
 enableServiceLinks: false
 securityContext:
   runAsNonRoot: true
+  {{- if not .Values.openShift }}
   runAsUser: 990
   runAsGroup: 990
   fsGroup: 990
+  {{- end }}
   # Otherwise a new pod changes the owner of each file, and ticketd checks all data.
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile: {type: RuntimeDefault}
@@ -32,8 +34,12 @@ volumes:
         - secret:
             name: {{ .Values.existingSecret | default .Release.Name }}
             items: [{key: cluster.key, path: cluster.key}, {key: access, path: access}]
-        {{- with .Values.tlsSecret }}
-        - secret: {name: {{ . }}}
+        {{- if .Values.tlsSecret }}
+        - secret: {name: {{ .Values.tlsSecret }}}
+        {{- else if not .Values.existingSecret }}
+        - secret:
+            name: {{ .Release.Name }}
+            items: [{key: tls.crt, path: tls.crt}, {key: tls.key, path: tls.key}]
         {{- end }}
 {{- end }}
 
@@ -66,9 +72,10 @@ volumeMounts:
 
 {{/* The further options of a node. The variable POD must have the name of its pod. */}}
 {{- define "ticketd.nodeEnv" -}}
-{{- $options := dict "found" "no" "access" "/etc/ticketd/access" "db-size" .Values.dbSize "shutdown-delay" "5s" "redirect" "proxy" }}
+{{- $options := dict "host" "::" "found" "no" "access" "/etc/ticketd/access" "db-size" .Values.dbSize "shutdown-delay" "5s" "redirect" "proxy" }}
 {{- $_ := set $options "advertise" (printf "$(POD).%s-peers" .Release.Name) }}
-{{- if .Values.tlsSecret }}
+{{- if or .Values.tlsSecret (not .Values.existingSecret) }}
+{{- if not .Values.tlsSecret }}{{ $_ = set $options "client-tls" "accept" }}{{ end }}
 {{- $_ = merge $options (dict "tls-cert" "/etc/ticketd/tls.crt" "tls-key" "/etc/ticketd/tls.key") }}
 {{- end }}
 {{- if .Values.redis }}
@@ -94,6 +101,9 @@ volumeMounts:
 metadata:
   labels:
     {{- include "ticketd.labels" .root | nindent 4 }}
+  {{- with .root.Values.jobAnnotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
 spec:
   restartPolicy: Never
   {{- include "ticketd.pod" .root | nindent 2 }}

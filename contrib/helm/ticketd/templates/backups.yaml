@@ -22,7 +22,8 @@ metadata:
 spec:
   schedule: {{ quote .Values.backup.schedule }}
   suspend: {{ .Values.maintenance }}
-  concurrencyPolicy: Forbid
+  # A backup that hangs must not hold up the later ones.
+  concurrencyPolicy: Replace
   jobTemplate:
     spec:
       backoffLimit: 2

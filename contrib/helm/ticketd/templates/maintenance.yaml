@@ -8,6 +8,9 @@ metadata:
   name: {{ $.Release.Name }}-maintenance-{{ . }}
   labels:
     {{- include "ticketd.labels" $ | nindent 4 }}
+  {{- with $.Values.jobAnnotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
 spec:
   terminationGracePeriodSeconds: 1
   {{- include "ticketd.pod" $ | nindent 2 }}

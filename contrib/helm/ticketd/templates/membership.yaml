@@ -1,8 +1,22 @@
 {{- $name := .Release.Name }}
 {{- $namespace := .Release.Namespace }}
 {{- $replicas := int .Values.replicas }}
-{{- /* 0 if this name was never installed, or if the chart is only rendered. */}}
-{{- $previous := lookup "v1" "ConfigMap" $namespace $name | dig "data" "replicas" "0" | int }}
+{{- if not (has $replicas (list 3 5 7)) }}
+{{- fail "replicas must be 3, 5 or 7" }}
+{{- end }}
+{{- /* Kubernetes puts this ConfigMap into every namespace. */}}
+{{- $hasNamespace := lookup "v1" "ConfigMap" $namespace "kube-root-ca.crt" }}
+{{- /* A chart that is only rendered cannot see what exists, so it must not change the members. Only
+       then does a lookup return nothing, instead of an empty list. */}}
+{{- if or $hasNamespace (lookup "v1" "Secret" $namespace "") }}
+{{- $memory := lookup "v1" "ConfigMap" $namespace $name }}
+{{- $isOurs := and ($memory | dig "metadata" "labels" "app.kubernetes.io/name" "" | eq "ticketd") (not (omit (dig "data" dict $memory) "replicas" "founders")) }}
+{{- /* 0 if this name was never installed. */}}
+{{- $previous := $memory | dig "data" "replicas" "0" | int }}
+{{- /* A forbidden lookup would end the installation. But a user who installs into a namespace that
+       does not exist yet must have permissions for all namespaces. */}}
+{{- $markerNamespace := and (not $hasNamespace) .Values.markerNamespace }}
+{{- $marker := printf "ticketd.%s.%s" $namespace $name }}
 {{- $founds := and .Release.IsInstall .Values.newCluster (not $previous) }}
 {{- $claims := list }}
 {{- $removedClaims := list }}
@@ -15,8 +29,10 @@
 {{- end }}
 {{- $isRunning := lookup "apps/v1" "StatefulSet" $namespace $name | dig "spec" "replicas" 0 }}
 
-{{- if not (has $replicas (list 3 5 7)) }}
-{{- fail "replicas must be 3, 5 or 7" }}
+{{- if and $memory (not $isOurs) }}
+{{- fail (printf "the ConfigMap %s belongs to another application, and the chart would replace it. Give the release or that ConfigMap another name" $name) }}
+{{- else if and $founds $markerNamespace (lookup "v1" "ConfigMap" $markerNamespace $marker) }}
+{{- fail (printf "%s was installed before, and its namespace is gone. To restore a backup, install with --set newCluster=false. To start at 1 again, first run: kubectl delete configmap --namespace %s %s" $name $markerNamespace $marker) }}
 {{- else if and $previous .Release.IsInstall .Values.newCluster (not $claims) }}
 {{- fail (printf "%s was installed before, and its volumes are gone. To restore a backup, install with --set newCluster=false. To start at 1 again and overwrite the backups, first run: kubectl delete configmap --namespace %s %s" $name $namespace $name) }}
 {{- else if and $claims (ne $previous $replicas) (or .Values.maintenance (not $isRunning)) }}
@@ -55,6 +71,18 @@ data:
   {{- if $founds }}
   founders: {{ include "ticketd.peers" . }}
   {{- end }}
+{{- with $markerNamespace }}
+---
+# Outlives the namespace of the release.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $marker }}
+  namespace: {{ quote . }}
+  labels:
+    {{- include "ticketd.labels" $ | nindent 4 }}
+  annotations: {helm.sh/hook: pre-install}
+{{- end }}
 {{- if $founds }}
 ---
 # The nodes never start a new cluster by themselves. This is no hook, because `helm install --wait`
@@ -71,4 +99,5 @@ spec:
   template:
     {{- $env := printf "- {name: TICKETD_CLUSTER, valueFrom: {configMapKeyRef: {name: %s, key: founders}}}\n- {name: TICKETD_CLUSTER_KEY, value: /etc/ticketd/cluster.key}" $name }}
     {{- include "ticketd.jobPod" (dict "root" . "command" (list "ticketd" "found") "env" $env "backups" .Values.backup.schedule) | nindent 4 }}
+{{- end }}
 {{- end }}

@@ -23,10 +23,11 @@ spec:
       annotations: {{ toJson . }}
       {{- end }}
     spec:
-      # Nodes share a machine only if there are fewer machines than nodes.
+      # Nodes share a machine only if there are fewer usable machines than nodes.
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: DoNotSchedule
+          nodeTaintsPolicy: Honor
           maxSkew: 1
           labelSelector: {matchLabels: {app: {{ .Release.Name }}}}
         - topologyKey: topology.kubernetes.io/zone

@@ -9,6 +9,8 @@ spec:
   selector: {app: {{ .Release.Name }}}
   ports:
     - {name: http, port: 8000}
+    # For commands, such as `ticketd series check`.
+    - {name: peer, port: 9000}
     {{- if .Values.redis }}
     - {name: redis, port: 6379}
     {{- end }}
