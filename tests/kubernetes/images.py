@@ -7,16 +7,20 @@ Usage: images.py TICKETD
 import hashlib
 import io
 import json
+import lzma
 import os
 import re
 import shutil
 import subprocess
 import sys
 import tarfile
+import tempfile
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-TOOLS = ("cat", "date", "ls", "sh", "sleep", "tar")
+# The commit of the last release, from which the test upgrades.
+RELEASE = "e35b860"
+TOOLS = ("cat", "date", "ls", "rm", "sh", "sleep", "tar")
 
 
 def archive(files):
@@ -30,27 +34,41 @@ def archive(files):
     return buffer.getvalue()
 
 
-def main():
-    programs = {"ticketd": sys.argv[1], **{tool: shutil.which(tool) for tool in TOOLS}}
+def layer_with(program):
+    programs = {"ticketd": program, **{tool: shutil.which(tool) for tool in TOOLS}}
     libraries = subprocess.check_output(["ldd", *programs.values()], text=True)
     sources = {**{f"/usr/bin/{name}": path for name, path in programs.items()},
                **{path: path for path in re.findall(r"(/\S+) \(0x", libraries)}}
-    layer = archive({path: Path(source).read_bytes() for path, source in sources.items()})
+    return archive({path: Path(source).read_bytes() for path, source in sources.items()})
+
+
+def released_layer():
+    packed = ROOT / "tests/process/released" / RELEASE / "ticketd.xz"
+    with tempfile.TemporaryDirectory() as directory:
+        program = Path(directory) / "ticketd"
+        program.write_bytes(lzma.decompress(packed.read_bytes()))
+        program.chmod(0o755)
+        return layer_with(program)
+
+
+def main():
+    files, manifest = {"new.tar": layer_with(sys.argv[1]), "old.tar": released_layer()}, []
     dockerfile = (ROOT / "package/Dockerfile").read_text("utf-8")
     settings = {"Env": ["PATH=/usr/bin", *re.findall(r"(?m)^ENV (.*)", dockerfile)],
                 "User": re.search(r"(?m)^USER (.*)", dockerfile)[1],
                 "Entrypoint": json.loads(re.search(r"(?m)^ENTRYPOINT (.*)", dockerfile)[1])}
     version = re.search(r"appVersion: (.*)", (ROOT / "contrib/helm/ticketd/Chart.yaml").read_text())
-    images = {f"ticketd:{version[1]}": settings, "ticketd:next": settings,
-              "localhost/pause:1": {**settings, "Entrypoint": ["sleep", "infinity"]}}
-    files, manifest = {"layer.tar": layer}, []
-    for number, (name, config) in enumerate(images.items()):
+    images = {f"ticketd:{version[1]}": ("new.tar", settings),
+              "ticketd:next": ("new.tar", settings),
+              f"ticketd:{RELEASE}": ("old.tar", settings),
+              "localhost/pause:1": ("new.tar", {**settings, "Entrypoint": ["sleep", "infinity"]})}
+    for number, (name, (layer, config)) in enumerate(images.items()):
+        digest = hashlib.sha256(files[layer]).hexdigest()
         files[f"{number}.json"] = json.dumps({
             "os": "linux", "architecture": {"x86_64": "amd64"}.get(os.uname().machine, "arm64"),
             "config": config,
-            "rootfs": {"type": "layers",
-                       "diff_ids": [f"sha256:{hashlib.sha256(layer).hexdigest()}"]}}).encode()
-        manifest.append({"Config": f"{number}.json", "RepoTags": [name], "Layers": ["layer.tar"]})
+            "rootfs": {"type": "layers", "diff_ids": [f"sha256:{digest}"]}}).encode()
+        manifest.append({"Config": f"{number}.json", "RepoTags": [name], "Layers": [layer]})
     sys.stdout.buffer.write(archive({**files, "manifest.json": json.dumps(manifest).encode()}))
 
 
