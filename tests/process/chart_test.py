@@ -111,6 +111,11 @@ class Chart(ProcessTest):
                               ("shedule", "backup.shedule=@daily")):
             self.assert_refused(name, "--set", setting)
 
+    def test_other_spellings_that_the_released_chart_understood_are_accepted(self):
+        usual = "existingSecret=own,redis=true,zookeeper=true"
+        others = "x-anchor=a,redis=1,zookeeper=yes,tolerations=,nodeSelector=,image.pullSecrets="
+        self.assertEqual(self.render("--set", usual), self.render("--set", f"{usual},{others}"))
+
     def test_all_pods_get_their_annotations_and_leave_the_user_to_openshift(self):
         objects = self.render("--set", f"{EVERYTHING},maintenance=true")
         pods = [objects["StatefulSet/tickets"]["spec"]["template"],
