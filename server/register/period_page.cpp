@@ -35,6 +35,10 @@ class PeriodPage {
     if (!query_.number.empty() && !scan_.has_number()) {
       out << notice(Html() << text(query_.number) << " is not among the numbers of this period.");
     }
+    if (query_.date.is_set()) {
+      out << "<p>This search skips numbers from another system or a recovery that have no "
+             "date.</p>";
+    }
     if (scan_.seeks_date()) return out << date_not_found() << "</section>";
     return out << (query_.has_only_exceptions ? exceptions() : all_numbers()) << "</section>";
   }

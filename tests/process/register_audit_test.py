@@ -74,6 +74,8 @@ class ClosedYear(SeriesTest):
         late = words_of(curl(self.url + "&show=exceptions&date=2025-12-31"))
         self.assertIn("No document of 2025-12-31 or later", late)
         self.assertNotIn("no exceptions", late)
+        for words in (late, words_of(page)):
+            self.assertRegex(words, "skips numbers .* that have no date")
         self.assertEqual(400, curl(self.url + "&date=2025-02-30").status)
         self.assertIn("INV-2025-00077 State issued",
                       words_of(curl(self.node.url + "register/find?document=INV-2025-77")))
