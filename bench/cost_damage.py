@@ -59,7 +59,8 @@ def damage_first_line(cluster: Cluster, place: int, is_noticed: Callable[[], obj
         with open(cluster.directory / f"node{place + 1}" / "data.mdb", "r+b", 0) as file:
             with mmap.mmap(file.fileno(), 0, prot=mmap.PROT_READ) as data:
                 offset = -1
-                while (offset := data.find(reference, offset + 1)) >= 0:
+                # Python 3.11 reads one byte beyond the end of a search, which may not be mapped.
+                while (offset := data.find(reference, offset + 1, -1)) >= 0:
                     os.pwrite(file.fileno(), bytes([reference[0] ^ 1]), offset)
         http(cluster.http[place], FIRST_LINE)
         time.sleep(RESTART_S)

@@ -189,7 +189,8 @@ class Trial:
             while not over.wait(0.1):  # a checkpoint may write an intact copy
                 with mmap.mmap(file.fileno(), 0, prot=mmap.PROT_READ) as data:
                     offset = -1
-                    while (offset := data.find(FIRST_REFERENCE.encode(), offset + 1)) >= 0:
+                    # Python 3.11 reads one byte beyond a search, and that byte may not be mapped.
+                    while (offset := data.find(FIRST_REFERENCE.encode(), offset + 1, -1)) >= 0:
                         os.pwrite(file.fileno(), b"T", offset)
                 ask(self.bad, "GET", "/series/invoices/numbers?limit=1", 0.1)
         with open(path, "r+b") as file:
