@@ -25,7 +25,8 @@
 # of the compiler's time goes into headers and their templates. So local names must be unique within
 # a target.
 
-set(TICKETD_TEST_TIMEOUT_S 180)
+# This only ends a test that hangs. With the address sanitizer, some take 150 s on a busy machine.
+set(TICKETD_TEST_TIMEOUT_S 360)
 
 # Profile-guided and link-time optimization are off. They gain about a tenth, but the program would
 # have to be built twice.
