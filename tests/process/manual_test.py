@@ -1,0 +1,147 @@
+#!/usr/bin/python3
+"""Runs the transcripts of the README and the manual: each command must print what the page shows.
+
+    manual_test.py Pages.test_docs_guides_restore      runs one page
+
+The test has a private network, where the ports of the examples are free.
+"""
+
+import re
+import tempfile
+import unittest
+from pathlib import Path
+
+from support import isolation
+from support.harness import ProcessTest, main
+from support.node import ROOT, TICKETD
+from support.packages import require
+from support.transcripts import Shell, Step, listings, matches, on_screen, steps
+
+NO_PRIVATE_NETWORK = isolation.enter_namespaces(network=True)
+
+PAGES = {str(page.relative_to(ROOT)): page.read_text("utf-8")
+         for page in [ROOT / "README.md", *sorted(ROOT.glob("docs/**/*.md"))]}
+EMPTY_NODE = Step("ticketd start --id 1 --redis-port 7000 --pid-file node.pid --daemonize")
+PACKAGES = {"http": "httpie", "jq": "jq", "node": "nodejs", "sqlite3": "sqlite3"}
+
+
+class Transcripts(unittest.TestCase):
+    def test_console_blocks_are_split_into_commands_and_output(self):
+        text = ("```console\n$ one\na\n$ two \\\n  three\n```\n```sh\n$ no\n```\n"
+                "1. x\n   ```console\n   $ cat <<'END'\n   it's\n   END\n   b\n   ```\n")
+        self.assertEqual([Step("one", ["a"]), Step("two \\\n  three"),
+                          Step("cat <<'END'\nit's\nEND", ["b"])], steps(text))
+
+    def test_output_may_be_wrapped_or_shortened_and_may_have_other_times(self):
+        for shown, printed in (("a\nb", "a b"), ('{"a":1,\n "b":2}', '{"a":1,"b":2}'),
+                               ("a\n...\nd", "a\nb\nc\nd"),
+                               ("at 2026-03-31T09:00:00Z", "at 2031-01-01T00:00:01Z"),
+                               ("Server: ticketd/0.1.0", "Server: ticketd/0.2.0+15.g47ce03f")):
+            self.assertTrue(matches(Step("curl", shown.split("\n")), printed.split("\n")), shown)
+
+    def test_any_other_difference_is_found(self):
+        for shown, printed in (("1", "2"), ("", "error"), ("a", ""), ("a", "a b"), ("a b", "ab"),
+                               ("a ... c", "a b d"), ("2026-03-31", "2026-03-30"),
+                               ("31.03.2026", "30.03.2026"), ("127.0.0.1", "127.0.0.2")):
+            self.assertFalse(matches(Step("curl", [shown]), [printed]), shown)
+
+    def test_the_status_may_have_another_leader_but_not_other_voters(self):
+        self.assertTrue(matches(Step("ticketd status", ["1 leader 0 ms"]), ["2 follower 31 ms"]))
+        self.assertFalse(matches(Step("ticketd status", ["1 voter"]), ["1 learner"]))
+
+    def test_colors_links_and_progress_are_not_output(self):
+        self.assertEqual("Location: x", on_screen(
+            "5 of 9\r\x1b[K\x1b[1mLocation\x1b[0m: \x1b]8;;http://x/\x1b\\x\x1b]8;;\x1b\\\r"))
+
+
+def retries_without_a_key(text):
+    """Returns the curl commands in the text that repeat a POST without an Idempotency-Key."""
+    # Joins lines that are continued in a shell, or as C++ string literals.
+    joined = re.sub(r'\\\n|"\n\s*"', " ", text)
+    return [command for command in re.findall(r"\bcurl [^`\n]*", joined)
+            if "--retry" in command and re.search(r"POST| -[a-zA-Z]*d\b|--data|--json", command)
+            and "idempotency-key:" not in command.lower()]
+
+
+class Retries(unittest.TestCase):
+    def test_a_command_that_repeats_a_post_without_a_key_is_found(self):
+        for text in ("$ curl -d '' --retry 9 URL", "curl --retry 2 \\\n  -X POST URL",
+                     'say("curl -sd x "\n    "--retry 2 URL");'):
+            self.assertEqual(1, len(retries_without_a_key(text)), text)
+        for text in ("curl -d '' URL", "curl --retry 9 URL/readyz",
+                     "curl --retry 9 -d '' \\\n  -H 'Idempotency-Key: a' URL"):
+            self.assertEqual([], retries_without_a_key(text), text)
+
+    def test_no_page_script_or_message_repeats_a_post_without_a_key(self):
+        files = [*ROOT.glob("*.md"), *(file for folder in ROOT.iterdir()
+                                       if folder.name not in ("build", "tests", ".git")
+                                       for file in folder.rglob("*") if file.is_file())]
+        self.assertIn(ROOT / "docs/first-cluster.md", files)
+        self.assertEqual([], [(file, command) for file in files for command in
+                              retries_without_a_key(file.read_text("utf-8", "replace"))])
+
+
+@unittest.skipIf(NO_PRIVATE_NETWORK, NO_PRIVATE_NETWORK)
+class Pages(ProcessTest):
+    """Has one test for each page with a transcript."""
+
+    def follow(self, text):
+        transcript = steps(text)
+        for program, package in PACKAGES.items():
+            if any(re.search(rf"(^|\s){program} ", step.command) for step in transcript):
+                require(program, package)
+        if not any("ticketd start" in step.command for step in transcript):
+            transcript.insert(0, EMPTY_NODE)
+        directory = self.clone_with(listings(text))
+        shell = Shell(directory)
+        self.addCleanup(shell.close)
+        shell.type(Step("PATH=$PWD/build/release:$PATH"))
+        wrong = []
+        for step in transcript:
+            printed = type_step(shell, directory, step)
+            if not matches(step, printed):
+                wrong += [f"\n$ {step.command}", *printed, "--- but the page has:", *step.output]
+        if wrong:
+            for log in sorted(directory.glob("*/ticketd.log")):
+                print(f"----- {log}", log.read_text("utf-8", "replace"), sep="\n", flush=True)
+            self.fail("\n".join(wrong))
+
+    def clone_with(self, files):
+        """Returns a directory that looks like a built clone, and also has these files."""
+        directory = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="ticketd-test-")))
+        isolation.adopt_daemons()
+        self.addCleanup(isolation.kill_daemons)
+        (directory / "build/release").mkdir(parents=True)
+        (directory / "build/release/ticketd").symlink_to(TICKETD)
+        for folder in ("clients", "examples"):
+            (directory / folder).symlink_to(ROOT / folder)
+        for name, content in files.items():
+            (directory / name).write_text(content, "utf-8")
+        return directory
+
+    def test_a_page_with_a_wrong_reply_or_an_unexpected_question_fails(self):
+        for transcript in ("$ echo 1\n2", "$ false\n$ echo $?\n0", "$ read -p 'Sure? [y/N] '"):
+            with self.assertRaisesRegex(AssertionError, "but the page has"):
+                self.follow(f"```console\n$ : ticketd start\n{transcript}\n```")
+
+
+def type_step(shell, directory, step):
+    # A page presents an input file by printing it.
+    shown = re.fullmatch(r"cat ([\w.-]+)", step.command)
+    if shown and not (directory / shown[1]).exists():
+        (directory / shown[1]).write_text("\n".join(step.output) + "\n", "utf-8")
+    killed = [int((directory / file).read_text("ascii"))
+              for file in re.findall(r"cat ([\w.]+)", step.command) if "kill" in step.command]
+    printed = shell.type(step)
+    for pid in killed:  # the next command expects the process to be gone
+        isolation.wait_daemon(pid)
+    return printed
+
+
+for path, page_text in PAGES.items():
+    if steps(page_text):
+        setattr(Pages, "test_" + re.sub(r"\W", "_", path.removesuffix(".md").lower()),
+                lambda self, text=page_text: self.follow(text))
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,118 @@
+"""Reads the transcripts of the manual, and types them into a shell. "Transcripts" in
+docs/internals/contributing.md says how to write one."""
+
+import os
+import pty
+import re
+import subprocess
+import sys
+import textwrap
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from support import isolation
+
+END_OF_OUTPUT = "--- end of output ---"
+QUESTION = " [y/N] "
+
+
+@dataclass
+class Step:
+    command: str
+    output: list = field(default_factory=list)
+
+    def answers(self):
+        return [line.partition(QUESTION)[2] for line in self.output if QUESTION in line]
+
+
+def steps(text):
+    """Returns the commands of all `console` blocks, including those in HTML comments."""
+    found = []
+    for _, block in re.findall(r"^( *)```console\n(.*?)^\1```$", text, re.MULTILINE | re.DOTALL):
+        for line in textwrap.dedent(block).splitlines():
+            if line.startswith("$ "):
+                found.append(Step(line[2:]))
+            elif is_unfinished(found[-1].command):
+                found[-1].command += "\n" + line
+            else:
+                found[-1].output.append(line)
+    return found
+
+
+def is_unfinished(command):
+    if document := re.search(r"<<'(\w+)'", command):
+        return not command.endswith("\n" + document[1])
+    return command.endswith(("\\", "|", "&&")) or command.count("'") % 2 == 1
+
+
+def listings(text):
+    """Returns the code blocks that begin with a comment that names their file."""
+    return {name: code for code, name in re.findall(
+        r"^```\w+\n((?:#|//|--) ([\w.]+\.\w+)\n.*?)^```$", text, re.MULTILINE | re.DOTALL)}
+
+
+def shape(command, line):
+    """Replaces everything that may differ from run to run by a placeholder."""
+    line = re.sub(r"\w{3}, \d\d \w{3} \d{4} \d\d:\d\d:\d\d GMT", "<date>", line)
+    line = re.sub(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ( \([^)]* ago\))?", "<time>", line)
+    line = re.sub(r"(?<=ticketd[ /])\d+\.\d+\.\d+(\+\w+(\.\w+)*)?", "<version>", line)
+    line = re.sub(r"\b[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\b", "<uuid>", line)
+    line = re.sub(r"\b([0-9a-f]{16}|[0-9a-f]{64})\b", "<hash>", line)
+    if command.startswith("ticketd status") and "--check" not in command:
+        # Also replace a lone dash, which the output shows for a number that is not known yet.
+        line = re.sub(r"\b\d+(\.\d+)?( s| ms)?\b|(?<= )-(?= |$)", "<number>", line)
+        line = re.sub(r"\b(leader|follower)\b", "<role>", line)
+    return line
+
+
+def matches(step, printed):
+    """Returns true if these lines are the step's output. A page may wrap long lines, and `...`
+    stands for any text."""
+    def joined(lines):
+        words = " ".join(shape(step.command, line) for line in lines).split()
+        return " ".join(words).replace(', "', ',"').replace(", {", ",{").replace("[ {", "[{")
+
+    pattern = ".*".join(re.escape(part.strip()) for part in joined(step.output).split("..."))
+    return re.fullmatch(pattern, joined(printed)) is not None
+
+
+def on_screen(line):
+    """Removes colors, links, and progress that was overwritten."""
+    visible = line.rstrip("\r").rpartition("\r")[2].lstrip("\ufeff")
+    return re.sub(r"\x1b(\[[0-9;]*[mK]|\].*?\x1b\\)", "", visible)
+
+
+class Shell:
+    """A bash with its own terminal, into which the test types commands."""
+
+    def __init__(self, directory):
+        self._controller, terminal = pty.openpty()
+        self._process = subprocess.Popen(
+            ["setpriv", "--pdeathsig", "KILL", "--", "bash", "--norc", "--noprofile"],
+            cwd=directory, stdin=subprocess.PIPE, stdout=terminal, stderr=terminal,
+            # Programs in the examples need the Python libraries that this interpreter has.
+            env={**os.environ, "TMPDIR": str(directory), "PYTHONDONTWRITEBYTECODE": "1",
+                 "PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}"})
+        os.close(terminal)
+        isolation.started.add(self._process.pid)
+
+    def type(self, step):
+        """Types a command, and returns the lines that it prints. A question that the step does not
+        expect gets a no."""
+        # The command reads the terminal, or it would consume the lines that are meant for the
+        # shell. It also sees the exit code of the previous command.
+        self._process.stdin.write(f"(exit ${{status:-0}}); {{ {step.command}\n}} <&1\n"
+                                  f"status=$?; printf %s '{END_OF_OUTPUT}'\n".encode())
+        self._process.stdin.flush()
+        printed, answers = b"", iter(step.answers())
+        while END_OF_OUTPUT.encode() not in printed:
+            printed += os.read(self._controller, 1 << 16)
+            if printed.endswith(QUESTION.encode()):
+                os.write(self._controller, f"{next(answers, 'n')}\n".encode())
+        text = printed.decode().replace(END_OF_OUTPUT, "").rstrip()
+        return [on_screen(line) for line in text.split("\n")] if text else []
+
+    def close(self):
+        self._process.stdin.close()
+        self._process.wait()
+        os.close(self._controller)
