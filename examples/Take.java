@@ -87,7 +87,7 @@ public class Take {
     }
 
     /** Creates the series unless it exists. The definition has keys such as "format". */
-    public void declare(String series, Map<String, String> definition)
+    public void create(String series, Map<String, String> definition)
         throws Failure, InterruptedException {
       put(target(definition, series), reply -> field(reply, "name").equals(series));
     }

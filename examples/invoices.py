@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """A small invoicing program. It keeps invoices in invoices.db, and gets numbers from ticketd.
 
-  invoices.py init                        create the table, and declare the series
+  invoices.py init                        create the table, and create the series
   invoices.py draft ORDER DATE CUSTOMER   save or change a draft
   invoices.py issue ORDER                 make the draft final, and give it a number
   invoices.py cancel ORDER                abandon an invoice that is not issued yet
@@ -50,7 +50,7 @@ def init(sql: sqlite3.Connection) -> None:
                      number    TEXT UNIQUE,
                      created   REAL NOT NULL DEFAULT (julianday()),
                      restores  INTEGER NOT NULL DEFAULT 0)""")
-    ticketd.Client().series(SERIES.name, format="INV-{year}-{number:5}").declare()
+    ticketd.Client().series(SERIES.name, format="INV-{year}-{number:5}").create()
 
 
 def draft(sql: sqlite3.Connection, order: int, date: datetime.date, customer: str) -> None:

@@ -87,8 +87,8 @@ func NewClient(config Config) (*Client, error) {
 	}}, nil
 }
 
-// Declare creates the series unless it exists. The definition has keys such as "format".
-func (c *Client) Declare(ctx context.Context, series string, definition map[string]string) error {
+// Create creates the series unless it exists. The definition has keys such as "format".
+func (c *Client) Create(ctx context.Context, series string, definition map[string]string) error {
 	_, err := c.put(ctx, []string{series}, definition, fields{"name": series})
 	return err
 }

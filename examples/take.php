@@ -54,7 +54,7 @@ final class TicketdClient
     }
 
     /** Creates the series unless it exists. The definition has keys such as 'format'. */
-    public function declare(string $series, array $definition = []): void
+    public function create(string $series, array $definition = []): void
     {
         $this->put([$series], $definition, fn ($reply) => ($reply['name'] ?? null) === $series);
     }

@@ -51,7 +51,7 @@ export class NoSpace extends Refusal { readonly code: "no-space" }
 export class OldLogFormat extends Refusal { readonly code: "old-log-format" }
 /** The request may still take effect. */
 export class OutcomeUnknown extends Refusal { readonly code: "outcome-unknown" }
-/** The series is not declared. */
+/** The series does not exist. */
 export class NoSeries extends Refusal { readonly code: "no-series" }
 /** The reference has no number. */
 export class NoReference extends Refusal { readonly code: "no-reference" }
@@ -83,7 +83,7 @@ export class PeriodClosed extends Refusal { readonly code: "period-closed" }
 export class SeriesClosed extends Refusal { readonly code: "series-closed" }
 /** The period has no numbers left. */
 export class MaxReached extends Refusal { readonly code: "max-reached" }
-/** The series is declared differently. */
+/** The series has another definition. */
 export class OtherDefinition extends Refusal { readonly code: "other-definition" }
 /** A void has a number in place of a reference. */
 export class NumberAsReference extends Refusal { readonly code: "number-as-reference" }

@@ -71,7 +71,7 @@ export interface Document {
 /** Talks to one cluster. Create it once: it connects on first use, and calls may overlap. */
 export class Client {
   constructor(options?: ClientOptions);
-  /** Returns a series, without a request. With a definition, such as `format`, a take declares the
+  /** Returns a series, without a request. With a definition, such as `format`, a take creates the
    * series if it is missing. */
   series(name: string, options?: SeriesOptions): Series;
   /** Closes the idle connections. They do not keep the process alive, so this is optional. */
@@ -84,7 +84,7 @@ export class Series {
   private constructor();
   readonly name: string;
   /** Creates the series, or throws OtherDefinition if it has issued numbers of another kind. */
-  declare(options?: CallOptions): Promise<void>;
+  create(options?: CallOptions): Promise<void>;
   /** Gives the reference the next number, or returns the one that it has. */
   take(reference: string, options?: Omit<Take, "reference"> & TakeOptions): Promise<Document>;
   /** Takes up to 10,000 numbers, all or none. Returns their texts in the order of the takes. */

@@ -49,8 +49,8 @@ class Series {
     this.#firstHighest = highest;
   }
 
-  async declare(options = {}) {
-    await this.#declare(await this.#begin(options));
+  async create(options = {}) {
+    await this.#create(await this.#begin(options));
   }
 
   async take(reference, options = {}) {
@@ -145,7 +145,7 @@ class Series {
     }
   }
 
-  #declare(call) {
+  #create(call) {
     const target = this.#target([], this.#definition);
     return call.ask({ method: "PUT", target, isExpected: (it) => it.name === this.name });
   }
@@ -156,7 +156,7 @@ class Series {
     } catch (error) {
       if (!(error instanceof errors.NoSeries && Object.keys(this.#definition).length)) throw error;
     }
-    await this.#declare(call);
+    await this.#create(call);
     return call.ask(request);
   }
 

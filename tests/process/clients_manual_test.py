@@ -17,7 +17,7 @@ from support.node import ROOT, TICKETD
 from support.postgres import PROGRAMS, Postgres
 
 PAGE = (ROOT / "docs/clients.md").read_text("utf-8")
-PIP, NPM, INSTALL_CLAIMS, DECLARE_TS, DECLARE_PY = "".join(
+PIP, NPM, INSTALL_CLAIMS, CREATE_TS, CREATE_PY = "".join(
     re.findall(r"```sh\n(?!#)(.*?)```", PAGE, re.DOTALL)).splitlines()
 FILES = dict(re.findall(r"```\w+\n(?:#|//|--) (\S+)\n(.*?)```", PAGE, re.DOTALL))
 # The recipes replace the invoice of an earlier run, roll back drafts 3 and 4, and post draft 3.
@@ -113,13 +113,13 @@ class Manual(ProcessTest):
                          NODES=self.node.url, PEER=self.node.peer, PGDATABASE=self.database,
                          TZ="Asia/Tokyo")
 
-    def check_programs(self, command, suffix, declare):
+    def check_programs(self, command, suffix, create):
         for name in ("first", "refused", "batch"):
             shown = re.search(r" (?:#|//) (.*\n)", FILES[name + suffix])[1]
             self.assertEqual(shown, self.shell(command.format(name)))
         self.postgres.sql(self.database, FILES["invoices.sql"] +
                           "INSERT INTO invoices (number) VALUES ('INV-2020-00009')")
-        self.shell(f"{INSTALL_CLAIMS} && {declare} && ticketd-claims settle invoices")
+        self.shell(f"{INSTALL_CLAIMS} && {create} && ticketd-claims settle invoices")
         self.shell(command.format("recipes"))
         self.assertEqual(["3|INV-2020-00001", "4|"], self.postgres.sql(
             self.database, "SELECT id, number FROM invoices ORDER BY id"))
@@ -137,7 +137,7 @@ class Manual(ProcessTest):
                          self.postgres.sql(self.database, "SELECT state FROM invoices ORDER BY id"))
 
     def test_the_python_code_runs(self):
-        self.check_programs("python3 {}.py", ".py", DECLARE_PY)
+        self.check_programs("python3 {}.py", ".py", CREATE_PY)
         self.shell("python3 -m unittest test_receipts")
         self.assertIn("2 passed", self.shell("python3 -m pytest test_plugin.py test_receipts.py"))
 
@@ -153,7 +153,7 @@ class Manual(ProcessTest):
                 re.sub("export (?=class|function)", "export declare ", file.read_text("utf-8")))
         self.shell("../node_modules/.bin/tsc --strict --module nodenext --target es2022 "
                    "--lib es2022 --skipLibCheck *.ts *.cts types/*.ts")
-        self.check_programs("node {}.js", ".ts", DECLARE_TS)
+        self.check_programs("node {}.js", ".ts", CREATE_TS)
         self.shell("node receipts.test.js")
         self.assertEqual("true Client takeMany throwaway\n", self.shell("node required.cjs"))
         for name in ("claims.mjs", "table.mjs"):

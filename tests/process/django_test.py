@@ -77,12 +77,12 @@ class Django(ProcessTest):
     def sql(self, statement):
         self.assert_exit(0, self.shell(f"psql --no-psqlrc billing -c {shlex.quote(statement)}"))
 
-    def serve(self, declare=True):
+    def serve(self, create=True):
         def is_serving():
             with contextlib.suppress(NotConnected):
                 return curl(f"http://{self.address}/invoices/0").status == 404
             return False
-        if declare:
+        if create:
             self.assert_exit(0, self.shell(JOB))
         server = self.enterContext(self.process(f"exec {RUN_SERVER}"))
         self.addCleanup(server.kill)
@@ -110,7 +110,7 @@ class Django(ProcessTest):
     def test_the_session_on_the_examples_page_works(self):
         def without_today(text):
             return re.sub(r"\b20\d\d(-\d\d-\d\d)?\b", "<today>", text).strip()
-        self.serve(declare=False)
+        self.serve(create=False)
         for command, expected in session("Using it"):
             answer = self.assert_exit(0, self.shell(f"{command} 2>&1"))
             self.assertEqual(without_today(expected), without_today(answer.out), command)
@@ -141,7 +141,7 @@ class Django(ProcessTest):
         self.assert_job_finishes(("issued", 1))
 
     def test_a_committed_request_succeeds_quickly_whatever_fails_and_the_job_finishes_it(self):
-        self.serve(declare=False)
+        self.serve(create=False)
         self.order()
         self.assert_invoices(("pending", None))
         self.assert_job_finishes(("issued", 1))
@@ -167,7 +167,7 @@ class Django(ProcessTest):
         hanging.pause()
         self.addCleanup(hanging.resume)
         self.nodes.insert(0, hanging.http)
-        self.serve(declare=False)
+        self.serve(create=False)
         self.order()
         self.assert_invoices(("issued", 1))
 
@@ -179,7 +179,7 @@ class Django(ProcessTest):
         def cancel_and_pass_on(request):
             self.sql("UPDATE billing_invoice SET state = 'canceled'")
             return pass_on(request)
-        self.serve(declare=False)
+        self.serve(create=False)
         self.order()
         self.nodes = [ScriptedServer(self, [pass_on, cancel_and_pass_on]).address]
         self.assert_exit(0, self.shell(JOB))

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """One suite for the clients in all five languages: the libraries in clients/, and the files in
-examples/. They declare, take and void, ask the next node until one decides, and report errors."""
+examples/. They create, take and void, ask the next node until one decides, and report errors."""
 
 import functools
 import json
@@ -101,7 +101,7 @@ class Python(ProcessTest):
         void = functools.partial(client.void, "invoices", reason="canceled")
         other = ("other-document", 422, False)
         for _ in range(2):
-            self.assertEqual("", client.declare("invoices", format="{period}-{number}", start="7"))
+            self.assertEqual("", client.create("invoices", format="{period}-{number}", start="7"))
             self.assertEqual("A-7", take(REFERENCE, fingerprint="0"))  # "0" is false in PHP
         self.assert_fails(other, take(REFERENCE, fingerprint="1"))
         self.assert_fails(other, void(REFERENCE))
@@ -114,12 +114,12 @@ class Python(ProcessTest):
     def test_a_refusal_has_its_name_and_its_values(self):
         client = self.client([self.new_cluster(1)[1].http])
         self.assert_fails(("no-series", 404, False), client.take("invoices", "a"))
-        self.assertEqual("", client.declare("invoices", dates="ordered"))
+        self.assertEqual("", client.create("invoices", dates="ordered"))
         self.assertEqual("1", client.take("invoices", "a", date="2026-03-31"))
         early = client.take("invoices", "b", date="2026-03-30")
         self.assert_fails(("date-out-of-order", 409, False), early, "^409 series 'invoices' has")
         self.assertEqual("2026-03-31", early.earliest_date)
-        self.assert_fails(("other-definition", 409, False), client.declare("invoices", start="9"))
+        self.assert_fails(("other-definition", 409, False), client.create("invoices", start="9"))
 
     def test_a_dead_leader_and_a_lost_response_cost_no_number(self):
         cluster = self.new_cluster(3)
@@ -148,7 +148,7 @@ class Python(ProcessTest):
         note = prefix + "%41 Büro?"
         client = self.client([node.http])
         take = functools.partial(client.take, series, date=date)
-        self.assertEqual("", client.declare(series, format=prefix + "{year}:{number}"))
+        self.assertEqual("", client.create(series, format=prefix + "{year}:{number}"))
         for dots in (".", ".."):
             self.assertRegex(take(dots).message, r"^40\d ")
             self.assertRegex(client.void(series, dots, note).message, r"^40\d ")
@@ -224,12 +224,12 @@ class Python(ProcessTest):
                             document("INV-00007", REFERENCE + "0"),
                             document("INV-00007", REFERENCE, "void"))
 
-    def test_a_declaration_and_a_void_are_retried_until_they_are_confirmed(self):
+    def test_a_creation_and_a_void_are_retried_until_they_are_confirmed(self):
         server = ScriptedServer(self, [
             response(504), response(200, '{"name":"other"}'), response(200, '{"name":"invoices"}'),
             "", NUMBER, document("7", "other", "void"), document("INV-00041", REFERENCE, "void")])
         client = self.client([server.address])
-        self.assertEqual(("", 3), (client.declare("invoices"), len(server.requests)))
+        self.assertEqual(("", 3), (client.create("invoices"), len(server.requests)))
         self.assertEqual(("", 7), (client.void("invoices", REFERENCE, "why"), len(server.requests)))
 
     def test_a_refusal_is_reported_without_a_retry(self):

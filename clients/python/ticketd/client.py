@@ -83,7 +83,7 @@ class Client:
     def series(self, name: str, *, highest: str | Callable[[], str | None] | None = None,
                **definition: str | int) -> "Series":
         """Returns a series, without a request. `highest` is the newest number that you have stored,
-        or a function that finds it. With a definition, such as `format`, a take declares the
+        or a function that finds it. With a definition, such as `format`, a take creates the
         series if it is missing."""
         return Series(self, name, highest, definition)
 
@@ -111,9 +111,9 @@ class Series:
         # By cluster, because each throwaway node begins empty.
         self._newest: weakref.WeakKeyDictionary[Cluster, Document] = weakref.WeakKeyDictionary()
 
-    def declare(self) -> None:
+    def create(self) -> None:
         """Creates the series. Raises OtherDefinition if it has issued numbers of another kind."""
-        self._client.cluster.ask(self._declaration())
+        self._client.cluster.ask(self._creation())
 
     def take(self, reference: Reference, *, date: Date | None = None,
              fingerprint: str | None = None, period: str | None = None,
@@ -193,7 +193,7 @@ class Series:
             if (known.text == before.text and not is_replayed) or _is_later(document, known):
                 self._newest[cluster] = document
 
-    def _declaration(self) -> Request:
+    def _creation(self) -> Request:
         return Request("PUT", self._path([], **self._definition), _has(name=self.name))
 
     def _change(self, cluster: Cluster, request: Request) -> Reply:
@@ -202,7 +202,7 @@ class Series:
         except errors.NoSeries:
             if not self._definition:
                 raise
-        cluster.ask(self._declaration())
+        cluster.ask(self._creation())
         return cluster.ask(request)
 
     def _find(self, segments: list[str], **expected: str) -> Document | None:

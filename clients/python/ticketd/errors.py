@@ -84,7 +84,7 @@ class OutcomeUnknown(Refusal):
 
 
 class NoSeries(Refusal):
-    """The series is not declared."""
+    """The series does not exist."""
 
 
 class NoReference(Refusal):
@@ -148,7 +148,7 @@ class MaxReached(Refusal):
 
 
 class OtherDefinition(Refusal):
-    """The series is declared differently."""
+    """The series has another definition."""
 
 
 class NumberAsReference(Refusal):

@@ -12,7 +12,7 @@ public class Driver {
     }
     String reference = given.remove("reference");
     if (words[0].equals("take")) return client.take(words[1], reference, given);
-    if (words[0].equals("declare")) client.declare(words[1], given);
+    if (words[0].equals("create")) client.create(words[1], given);
     else client.voidReference(words[1], reference, given.get("reason"), given.get("fingerprint"));
     return "";
   }

@@ -19,8 +19,8 @@ func call(client *ticketd.Client, words []string) (string, error) {
 		given[name] = value
 	}
 	switch words[0] {
-	case "declare":
-		return "", client.Declare(ctx, series, given)
+	case "create":
+		return "", client.Create(ctx, series, given)
 	case "void":
 		return "", client.Void(ctx, series, given["reference"], given["reason"], given["fingerprint"])
 	}

@@ -6,7 +6,7 @@ const client = new Client();
 
 async function call(action, name, ...args) {
   const { reference, reason, ...given } = Object.fromEntries(args.map((it) => it.split(/=(.*)/s)));
-  if (action === "declare") await client.series(name, given).declare();
+  if (action === "create") await client.series(name, given).create();
   else if (action === "void") await client.series(name).void(reference, reason, given);
   else return (await client.series(name).take(reference, given)).text;
   return "";

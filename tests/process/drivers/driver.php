@@ -9,7 +9,7 @@ while ($line = fgets(STDIN)) {
     $given = array_column($pairs, 1, 0);
     try {
         echo match ($action) {
-            'declare' => $client->declare($series, $given),
+            'create' => $client->create($series, $given),
             'take' => $client->take($series, ...$given),
             'void' => $client->void($series, ...$given),
         }, "\n";

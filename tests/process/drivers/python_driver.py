@@ -7,8 +7,8 @@ import ticketd
 
 def call(client, action, name, *arguments):
     given = dict(each.split("=", 1) for each in arguments)
-    if action == "declare":
-        client.series(name, **given).declare()
+    if action == "create":
+        client.series(name, **given).create()
     elif action == "void":
         client.series(name).void(**given)
     else:

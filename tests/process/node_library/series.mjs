@@ -122,8 +122,8 @@ test("a stale connection costs no attempt", async (t) => {
   const nodes = await serve(t, ({ socket }, response) =>
     (socket.bytesWritten ? socket.destroy() : response.end('{"name":"a"}')));
   const series = new Client({ nodes, retrySeconds: 0, timeoutSeconds: 60 }).series("a");
-  await series.declare();
-  await series.declare();
+  await series.create();
+  await series.create();
 });
 
 test("a response that drips times out", async (t) => {

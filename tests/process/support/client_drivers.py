@@ -20,8 +20,8 @@ class Driver:
             encoding="utf-8"))
         test.addCleanup(self._process.kill)
 
-    def declare(self, series, **definition):
-        return self._call("declare", series, **definition)
+    def create(self, series, **definition):
+        return self._call("create", series, **definition)
 
     def take(self, series, reference, **options):
         return self._call("take", series, reference=reference, **options)

@@ -27,8 +27,8 @@ class Series:
         restart = definition.get("restart", "never" if "{period}" in text else "yearly")
         self._shared = ("{period}", *SHARED_PARTS.get(restart, ()))
 
-    def declare(self) -> None:
-        client().series(self.name, **self.definition).declare()
+    def create(self) -> None:
+        client().series(self.name, **self.definition).create()
 
     def newest_number(self, tables: Sequence[Any], date: datetime.date, period: str | None) -> str:
         """Returns the number with the highest counter that these querysets have in a document's

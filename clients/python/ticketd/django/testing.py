@@ -12,10 +12,10 @@ from ticketd.django.models import numbered_models
 
 @contextlib.contextmanager
 def throwaway() -> Iterator[str]:
-    """Like ticketd.testing.throwaway(), and declares the series of all models."""
+    """Like ticketd.testing.throwaway(), and creates the series of all models."""
     with testing.throwaway() as url:
         for model in numbered_models():
-            model.series.declare()
+            model.series.create()
         yield url
 
 

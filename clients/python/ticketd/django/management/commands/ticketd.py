@@ -1,4 +1,4 @@
-"""job: declares the series, finishes interrupted documents, and settles. Run it every minute.
+"""job: creates the series, finishes interrupted documents, and settles. Run it every minute.
 export: prints the list for `ticketd series check` and `resume`.
 settle: voids the numbers of rollbacks, and lists doubtful ones. keep, void: decide about those."""
 
@@ -95,7 +95,7 @@ def _finish(model: type[Numbered], using: str) -> Iterator[str]:
     """Yields a message for each failure. One bad document must not hold up the others."""
     try:
         # In a migration or in AppConfig.ready(), this would make `migrate` depend on ticketd.
-        model.series.declare()
+        model.series.create()
     except Error as error:
         yield f"{model.series.name}: {error}"
         return
