@@ -8,7 +8,7 @@ endif()
 execute_process(COMMAND ${CPACK_TICKETD} --version OUTPUT_VARIABLE version
                 OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
 string(REPLACE "ticketd " "" version "${version}")
-# Until v1.0.0 is tagged, 1.0.0+1720.g47ce03f precedes it. apt must see the release as an upgrade.
+# Without any tag, 1.1.0+1720.g47ce03f precedes 1.1.0. apt must see the release as an upgrade.
 execute_process(COMMAND git describe --tags --match "v[0-9]*" WORKING_DIRECTORY ${CPACK_TICKETD_SOURCE}
                 RESULT_VARIABLE untagged OUTPUT_QUIET ERROR_QUIET)
 if(untagged)

@@ -101,8 +101,15 @@ class Release(unittest.TestCase):
         rendered = run("helm", "template", chart).stdout
         self.assertEqual({f"ticketd:{VERSION}"}, set(re.findall(r'image: "?([^"\s]+)', rendered)))
 
+    def test_the_libraries_and_the_api_have_the_version_of_the_program(self):
+        for file in ("clients/node/package.json", "clients/python/pyproject.toml",
+                     "http/openapi.json"):
+            self.assertEqual(VERSION, find(r'^ *"?version(?:":| =) "(.*)"', file), file)
+
     def test_the_table_of_releases_has_this_version_and_its_formats(self):
-        row = rf"^\| `{re.escape(VERSION)}`(?:.*\n\| later builds)?[^|]*\| (\d+) \| (\d+) \|"
+        # Between releases, a row "later builds" above this version has the newer formats.
+        row = (rf"---\|\n(?=(?:\| later builds.*\n)?\| `{re.escape(VERSION)}`)"
+               r"\|[^|]*\| (\d+) \| (\d+) \|")
         formats = find(row, "docs/upgrading.md")
         self.assertEqual((find(r"kNewestLogFormat = (\d+)", "raft/log_format.h"),
                           find(r"kProtocolVersion = (\d+)", "net/wire/protocol_version.h")),
@@ -113,7 +120,7 @@ class Release(unittest.TestCase):
                           re.MULTILINE)
         for index, name in enumerate(releases.NAMES):
             printed = run(releases.unpack_program(name, self.directory), "--version").stdout
-            self.assertIn(f"`{printed.split()[1]}`", rows[index])
+            self.assertIn(f"`{printed.split()[1]}`", rows[-1 - index])
 
 
 if __name__ == "__main__":
