@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """A small invoicing program. It keeps invoices in invoices.db, and gets numbers from ticketd.
 
-  invoices.py init                        create the table, and create the series
+  invoices.py init                        create the table and the series
   invoices.py draft ORDER DATE CUSTOMER   save or change a draft
   invoices.py issue ORDER                 make the draft final, and give it a number
   invoices.py cancel ORDER                abandon an invoice that is not issued yet

@@ -117,9 +117,9 @@ bytes that are not UTF-8 are printed as \xHH. Series are not exported: use `tick
 
   ticketd export > new.tsv && mv new.tsv numbers.tsv
 )"},
-    {CommandName::kImport, "import", "FILE", "move sequences forward to the numbers of a list",
-     R"(Moves each sequence on the list forward to its new last number. Sequences that are already
-higher do not change. The list has a key and a number on each line. It comes from `ticketd export`,
+    {CommandName::kImport, "import", "FILE", "move sequences forward to the numbers in a file",
+     R"(Moves each sequence in FILE forward to its new last number. Sequences that are already
+higher do not change. FILE has a key and a number on each line. It comes from `ticketd export`,
 a database client or a spreadsheet: columns may be separated by tabs, commas, semicolons or bars,
 and may have a header. Use - for standard input. If a line is invalid or ambiguous, nothing
 changes. The command can be repeated safely.
@@ -174,8 +174,8 @@ removed node is running, it exits with code 3 once it learns of this. Its data s
   ticketd transfer 2
 )"},
     {CommandName::kUpgrade, "upgrade", "", "activate the newest log format",
-     R"(After an upgrade, the cluster keeps writing its log in the old format, so that the previous
-ticketd can still run on the data. The new format is activated an hour after all members support
+     R"(After an upgrade, the cluster keeps writing the old log format, so that the previous
+ticketd can still run on the data. The new log format is activated an hour after all members support
 it, or immediately by this command. If a member runs an older ticketd or does not respond, the
 command fails and names it.
 
@@ -210,7 +210,7 @@ to standard error. The command exits with 1 if nobody answers, or if the numbers
 do not grow. To measure any other server, use --command or --target.
 
 Use --idempotent and --series only on a test cluster. The keys count toward --idempotency-keys until
-they expire. A series is declared if it is missing, and can never be deleted after the run.
+they expire. A series is created if it is missing, and can never be deleted after the run.
 
   ticketd bench --clients 64
   ticketd bench --clients 64 --series test
@@ -232,8 +232,9 @@ prints the reason and exits with 1.
      R"(A series issues consecutive numbers, each to one reference, and remembers that for ever.
 Taking again prints the same number, so it is safe to repeat. Use a random UUID that you store with
 the document as its reference: the ids of rows repeat in another service, and after a restore.
+To get started, read docs/guides/first-invoice.md, which the package has in /usr/share/doc/ticketd.
 
-  create NAME            declare a series, or raise its --max
+  create NAME            create a series, or raise its --max
   take NAME REFERENCE    print the number of the reference, and issue one if it has none
   take NAME --file FILE  the same for each line, as CSV; all or nothing up to 10,000 lines
   get NAME REFERENCE     print its number; exit with 1 if it has none or is void

@@ -69,7 +69,7 @@ std::string command_line(const CommandRow& row) {
 namespace {
 
 constexpr const char* kOverview =
-    R"(Usage: ticketd [COMMAND] [OPTIONS]      Issues unique numbers that only grow.
+    R"(Usage: ticketd [COMMAND] [OPTIONS]      Invoice numbers, sequences and locks.
 
 Numbers and locks                       Nodes and members
   series     number documents             (none)    run the node in --path
@@ -127,7 +127,7 @@ std::string help() { return kOverview; }
 
 std::string help_all() {
   std::string out =
-      "ticketd: a cluster that issues tickets, unique numbers that only grow.\n\nUsage:\n";
+      "ticketd: a cluster that numbers invoices, and also has sequences and locks.\n\nUsage:\n";
   for (const CommandRow& row : command_rows()) {
     append_line(out, "  " + command_line(row), row.text);
   }

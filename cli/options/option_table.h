@@ -219,7 +219,7 @@ inline constexpr OptionRow kOptions[] = {
      FIELD(copy.copy.dry_run),
      "change nothing, and print what would be imported, copied or resumed"},
     {client(only(kImport)), "never_used", 0, nullptr, nullptr, kNoField,
-     "declare that the listed names were never used, so that new sequences may begin low even "
+     "confirm that the names in FILE were never used, so that new sequences may begin low even "
      "after `recover` or `restore`"},
     {client(kClientCommands), "peer", 0, "HOST:PORT", nullptr, FIELD(peers, .repeats = true),
      "peer address of a member; may be repeated, or a list separated by commas"},
@@ -263,7 +263,7 @@ inline constexpr OptionRow kOptions[] = {
     {kOfSeries, "dates", 0, "ORDER", nullptr, kDateOrders,
      "create: with ordered, dates never go back as numbers rise [any]"},
     {kOfSeries, "file", 0, "FILE", nullptr, kNoField,
-     "take: a list or a table of references; - is standard input"},
+     "take: a file of references; - is standard input"},
     {kOfSeries, "no_header", 0, nullptr, nullptr, kNoField,
      "with --file: every line is one reference, even the first"},
     {kOfSeries, "date", 0, "YYYY-MM-DD", nullptr, kNoField, "take: the date of the document"},

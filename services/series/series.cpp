@@ -180,7 +180,7 @@ std::vector<std::string> Series::names_behind() const {
 
 void Series::write_metrics(metrics::Page& page) const {
   using metrics::Kind;
-  page.only("ticketd_series", Kind::kGauge, "Declared series.", totals_.series);
+  page.only("ticketd_series", Kind::kGauge, "Number of series.", totals_.series);
   page.only("ticketd_series_paused", Kind::kGauge,
             "Series that issue no numbers until they are resumed.", totals_.paused_series);
   page.only("ticketd_series_nearly_full", Kind::kGauge,
