@@ -53,6 +53,7 @@ void FormatUpgrades::follow() {
       context_.options.upgrade_after && now >= common_since_ + *context_.options.upgrade_after;
   if (!due || common <= configuration.log_format() || !context_.node.ready_to_serve()) return;
   if (obstacle_to(common).empty() && context_.node.raise_log_format(now, common)) {
+    const LogEvent event("log_format", {{"format", std::uint64_t{common}}});
     logger::info("activating log format {}: all members have supported it for long enough", common);
   }
 }

@@ -85,6 +85,18 @@ TEST_CASE("the documentation lists exactly the options that a running node reloa
   }
 }
 
+TEST_CASE("the ten options to know are options of a node") {
+  const std::vector<std::string> names =
+      markdown::names(markdown::section(configuration_page(), "## Ten options to know"));
+  CHECK(names.size() == 10);
+  for (const std::string& name : names) {
+    CAPTURE(name);
+    CHECK(std::ranges::any_of(kOptions, [&name](const OptionRow& row) {
+      return row.commands == kEveryCommand && spelled(row) == name;
+    }));
+  }
+}
+
 TEST_CASE("the documentation lists every command") {
   const std::vector<std::string> names =
       markdown::names(markdown::section(cli_page(), "## Commands"));

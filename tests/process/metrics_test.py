@@ -92,6 +92,14 @@ class Metrics(ProcessTest):
     def test_the_documentation_lists_exactly_the_exported_metrics(self):
         self.assertEqual(documented(), families(page(self.leader)))
 
+    def test_the_ten_metrics_to_watch_exist_and_have_alerts(self):
+        marked = {markdown.names(row[0])[0]
+                  for row in markdown.rows("docs/metrics.md", "## Ten metrics to watch")}
+        self.assertEqual(10, len(marked))
+        self.assertLessEqual(marked, {name for name, *_ in families(page(self.leader))})
+        for name in marked:
+            self.assertIn(name, ALERTS.read_text("utf-8"))
+
     def test_request_counters_exist_before_the_first_request(self):
         node = self.cluster.followers()[0]
         before = series(node)
