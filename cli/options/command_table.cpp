@@ -230,9 +230,8 @@ prints the reason and exits with 1.
 )"},
     {CommandName::kSeries, "series", "ACTION ...", "number documents, and account for every number",
      R"(A series issues consecutive numbers, each to one reference, and remembers that for ever.
-Taking again prints the same number, so it is safe to repeat. Use a random UUID that you store with
-the document as its reference: the ids of rows repeat in another service, and after a restore.
-To get started, read docs/guides/first-invoice.md, which the package has in /usr/share/doc/ticketd.
+Taking again prints the same number, so it is safe to repeat. As the reference, use a random UUID
+that you store with the document. To get started, read docs/guides/first-invoice.md.
 
   create NAME            create a series, or raise its --max
   take NAME REFERENCE    print the number of the reference, and issue one if it has none
