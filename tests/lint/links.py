@@ -1,48 +1,112 @@
 #!/usr/bin/python3
-"""Checks that links between pages, and mentions of pages in code, lead to an existing heading.
+"""Checks the tables and links of all pages, mentions of pages in code, and released addresses.
 
-    links.py ROOT      prints each broken link; exits with 1 if there is one"""
+    links.py ROOT             prints each fault; exits with 1 if there is one
+    links.py ROOT --release   adds the manual's current addresses to the released ones"""
 
 import re
+import shutil
 import sys
+import textwrap
+from collections.abc import Iterator
 from pathlib import Path
+from urllib.parse import unquote, urlsplit
 
-SOURCES = {".cpp", ".h", ".py", ".yaml", ".yml", ".txt", ".in", ".conf", ".service", ""}
+from rendered import RENDERER, Page
 
-
-def anchors(page: Path) -> set[str]:
-    """The anchors that GitHub creates for the headings of a page, except for repeated headings."""
-    text = re.sub(r"^```.*?^```", "", page.read_text("utf-8"), flags=re.M | re.S)
-    return {re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-")
-            for heading in re.findall(r"^#+ (.+)$", text, re.M)}
-
-
-def is_broken(target: Path, anchor: str) -> bool:
-    """Returns True if the file or the heading is missing."""
-    return not target.exists() or (anchor != "" and anchor not in anchors(target))
+SOURCES = {".cpp", ".h", ".py", ".yaml", ".yml", ".txt", ".in", ".conf", ".service", ".json", ".js",
+           ".ts", ""}
+# Has the path of each page, followed by its anchors.
+RELEASED = "tests/lint/released_addresses.txt"
 
 
-def violations(root: Path) -> list[str]:
-    """Returns PATH:LINE: TARGET for each broken link."""
-    found = []
-    pages = [*root.glob("*.md"), *root.glob("docs/**/*.md"), *root.glob("tests/*/*.md")]
+def manual(root: Path) -> list[Path]:
+    return [root / "README.md", *sorted(root.glob("docs/**/*.md"))]
+
+
+def links_of(file: Path, page: Page) -> Iterator[tuple[int, Path, str]]:
+    """Yields the line, the target and the anchor of each link or image within the repository."""
+    for line, link in page.links:
+        url = urlsplit(link)
+        if not url.scheme:
+            target = file.parent / unquote(url.path) if url.path else file
+            yield line, target.resolve(), unquote(url.fragment)
+
+
+def mentions(root: Path) -> Iterator[tuple[Path, int, Path, str]]:
+    """Yields the file, the line, the target and the anchor of each mention of a page in code."""
     # Skips tests/lint, whose tests contain broken links.
     sources = [file for folder in [*root.iterdir(), *root.glob("tests/*")]
                if folder.is_dir() and folder.name not in ("build", "docs", "tests", "lint", ".git")
                for file in folder.rglob("*") if file.suffix in SOURCES and file.is_file()]
-    for file in sorted(pages + sources):
+    for file in sources:
         text = file.read_text("utf-8", errors="replace")
-        if file.suffix == ".md":
-            links, base = re.finditer(r"\]\((?!\w+:)([^)#\s]*)#?([^)\s]*)\)", text), file.parent
+        for link in re.finditer(r"\b(docs/[\w/-]+\.md)\b#?([\w-]*)", text):
+            yield file, text.count("\n", 0, link.start()) + 1, root / link[1], link[2]
+
+
+def released(root: Path) -> Iterator[tuple[int, Path, str]]:
+    """Yields the line, the page and the anchor of each released address."""
+    page = root
+    for line, text in enumerate((root / RELEASED).read_text("utf-8").splitlines(), 1):
+        if text.startswith(" "):
+            yield from ((line, page, anchor) for anchor in text.split())
         else:
-            links, base = re.finditer(r"\b(docs/[\w/-]+\.md)\b#?([\w-]*)", text), root
-        for link in links:
-            target = base / link[1] if link[1] else file
-            if is_broken(target, link[2]):
-                line = text.count("\n", 0, link.start()) + 1
-                found.append(f"{file.relative_to(root)}:{line}: {link[0].strip(']()')}")
-    return found
+            page = root / text
+            yield line, page, ""
+
+
+def release(root: Path) -> None:
+    anchors = {file: set(Page(file.read_text("utf-8")).anchors) for file in manual(root)}
+    for _, file, anchor in released(root):
+        anchors.setdefault(file, set()).add(anchor)
+    lines = []
+    for file, names in sorted(anchors.items()):
+        wrapped = textwrap.wrap(" ".join(sorted(names)).strip(), 98, break_on_hyphens=False,
+                                break_long_words=False)
+        lines += [f"{file.relative_to(root)}\n", *(f"  {line}\n" for line in wrapped)]
+    (root / RELEASED).write_text("".join(lines), "utf-8")
+
+
+def reachable(start: Path, pages: dict[Path, Page]) -> set[Path]:
+    reached, waiting = set(), [start]
+    while waiting:
+        file = waiting.pop()
+        if file in pages and file not in reached:
+            reached.add(file)
+            waiting += [target / "README.md" if target.is_dir() else target
+                        for _, target, _ in links_of(file, pages[file])]
+    return reached
+
+
+def violations(root: Path) -> list[str]:
+    """Returns PATH:LINE: TEXT for each fault."""
+    pages = {file: Page(file.read_text("utf-8"))
+             for file in {*manual(root), *root.glob("*.md"), *root.glob("tests/*/*.md")}}
+    found = [(file, *fault) for file, page in pages.items() for fault in page.faults]
+    links = [(file, *link) for file, page in pages.items() for link in links_of(file, page)]
+    links += [(root / RELEASED, *address) for address in released(root)]
+    for file, line, target, anchor in [*links, *mentions(root)]:
+        if not target.exists():
+            found.append((file, line, f"missing file {target}"))
+        elif anchor and (target not in pages or anchor not in pages[target].anchors):
+            found.append((file, line, f"missing anchor {target.name}#{anchor}"))
+    found += [(file, 1, "no links lead here from the README")
+              for file in set(manual(root)) - reachable(root / "README.md", pages)]
+    return [f"{file.relative_to(root)}:{line}: {text}" for file, line, text in sorted(set(found))]
+
+
+def main() -> None:
+    if not shutil.which(RENDERER):
+        sys.exit(f"this check needs {RENDERER}: run scripts/setup")
+    match sys.argv[1:]:
+        case [root]:
+            sys.exit("\n".join(violations(Path(root).resolve())) or None)
+        case [root, "--release"]:
+            release(Path(root).resolve())
+        case _:
+            sys.exit(__doc__)
 
 
 if __name__ == "__main__":
-    sys.exit("\n".join(violations(Path(sys.argv[1]).resolve())) or None)
+    main()

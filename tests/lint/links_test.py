@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""links.py reports broken links of every kind, and accepts valid ones."""
+"""links.py reports faults of every kind, and accepts valid pages."""
 
 import tempfile
 import unittest
@@ -9,41 +9,88 @@ import links
 
 PAGE = """# Running
 
-## Data, `--path` and size
+## Data, `--path` and [size](a.md)
+
+<a id="old"></a>
+<!--
+# Hidden
+-->
+```
+# Comment <a id="code"></a>
+```
 """
+README = "[run](docs/run.md)"
+TREE = {"README.md": README, "docs/run.md": PAGE, "docs/a.md": "", links.RELEASED: ""}
+HEADER = "| a | b |\n|---|---|\n"
 
 
 class Links(unittest.TestCase):
-    """Each test checks a tree with the page above and one more file."""
+    """Each test changes the tree above."""
 
-    def violations_of(self, path: str, text: str) -> list[str]:
-        """Returns the broken links in a file with this text."""
-        with tempfile.TemporaryDirectory() as directory:
-            root = Path(directory).resolve()
-            for name, content in (("docs/run.md", PAGE), (path, text)):
-                (root / name).parent.mkdir(parents=True, exist_ok=True)
-                (root / name).write_text(content, encoding="utf-8")
-            return links.violations(root)
+    def tree_with(self, path: str, text: str) -> Path:
+        root = Path(self.enterContext(tempfile.TemporaryDirectory())).resolve()
+        for name, content in {**TREE, path: text}.items():
+            (root / name).parent.mkdir(parents=True, exist_ok=True)
+            (root / name).write_text(content, encoding="utf-8")
+        return root
 
-    def test_links_to_a_missing_page_or_heading_are_reported(self) -> None:
-        """In a page, in the README, in a comment and in a message."""
-        for path, text in (("docs/a.md", "\n[its\npage](gone.md)"), ("docs/a.md", "\n\n[b](#gone)"),
-                           ("docs/a.md", "\n\n[b](run.md#gone)"),
-                           ("README.md", "\n\n[b](run.md#running)"),
-                           ("net/a.cpp", "\n\n// See docs/gone.md."),
-                           ("net/a.cpp", "\n\n// See docs/internals/gone.md."),
-                           ("tests/net/a.cpp", '\n\n"see docs/run.md#gone"')):
-            with self.subTest(path=path, text=text):
-                found = self.violations_of(path, text)
-                self.assertEqual(1, len(found), found)
-                self.assertTrue(found[0].startswith(f"{path}:3: "), found)
+    def assert_fault(self, fault: str, text: str, path: str = "docs/a.md") -> None:
+        found = links.violations(self.tree_with(path, text))
+        self.assertEqual(1, len(found), (text, found))
+        self.assertIn(f"{path}:{fault}", found[0])
 
-    def test_valid_links_are_accepted(self) -> None:
-        """Links to pages, headings and other sites."""
+    def test_links_and_images_need_their_files(self) -> None:
+        for text in ("[its\npage](gone.md)", "![b](gone.svg)", 'a <img src="gone.png">',
+                     "[b][c]\n\n[c]: gone.md", '[b](gone.md "title")'):
+            self.assert_fault("3: missing file", f"\n\n{text}")
+        self.assert_fault("3: missing file", f"{README}\n\n[b](run.md#running)", "README.md")
+
+    def test_links_need_an_anchor_that_is_rendered(self) -> None:
+        for link in ("#gone", "run.md#gone", "run.md#hidden", "run.md#comment", "run.md#code"):
+            self.assert_fault("1: missing anchor", f"[b]({link})")
+
+    def test_comments_and_messages_are_checked(self) -> None:
+        self.assert_fault("2: missing file", "\n// See docs/gone.md.", "net/a.cpp")
+        self.assert_fault("1: missing file", "// See docs/internals/gone.md.", "net/a.cpp")
+        self.assert_fault("1: missing anchor", '"see docs/run.md#gone"', "tests/net/a.cpp")
+
+    def test_a_link_that_is_not_rendered_is_reported(self) -> None:
+        for text in ("[b](run.md#two words)", "[b](run.md", "[b][undefined]"):
+            self.assert_fault("1: a link is shown as text", text)
+
+    def test_rows_that_lose_or_lack_cells_are_reported(self) -> None:
+        for row in ("| 1 |", "| 1 | 2 | 3 |", "| `1|2` | 3 |", "| 1 | 2 | 3", "1 | 2 | 3 |",
+                    "The next paragraph."):
+            self.assert_fault("3: this row needs 2 cells", HEADER + row)
+
+    def test_rows_that_are_not_rendered_are_reported(self) -> None:
+        self.assert_fault("4: a table is shown as text", HEADER + "\n| `1` | 2 |")
+        for text in ("| a | b |\n|---|", "- Text | a | b | |---|---| | 1 | 2 |"):
+            self.assert_fault("1: a table is shown as text", text)
+
+    def test_repeated_anchors_are_reported(self) -> None:
+        for text in ("# A\n## `a`", '# A\n<a id="a"></a>'):
+            self.assert_fault("2: repeated anchor #a", text)
+
+    def test_a_page_that_only_links_to_itself_is_reported(self) -> None:
+        self.assert_fault("1: no links lead here", "[b](b.md)", "docs/guides/b.md")
+
+    def test_a_released_page_must_stay(self) -> None:
+        self.assert_fault("1: missing file", "docs/gone.md\n", links.RELEASED)
+
+    def test_a_released_anchor_must_stay_even_after_the_next_release(self) -> None:
+        root = self.tree_with("docs/a.md", "# First")
+        links.release(root)
+        (root / "docs/a.md").write_text("# Second", "utf-8")
+        links.release(root)
+        self.assertEqual([f"{links.RELEASED}:3: missing anchor a.md#first"], links.violations(root))
+
+    def test_valid_links_and_tables_are_accepted(self) -> None:
         text = ("# A\n[b](run.md#data---path-and-size) [c](#a) [d](https://a.example/b.md#c)\n"
-                "[e](../docs)")
-        self.assertEqual([], self.violations_of("docs/a.md", text + "\n[f](run.md)"))
-        self.assertEqual([], self.violations_of("net/a.h", "// See docs/run.md#running."))
+                "[e](../docs) [f](run.md#old) `[g](gone.md)`\n\n    | a diagram |\n\n"
+                f"{HEADER}| `1\\|2` | |\n\n1. Step\n\n   | a |\n   |---|\n   | 1 |\n")
+        for path, content in (("docs/a.md", text), ("net/a.h", "// See docs/run.md#running.")):
+            self.assertEqual([], links.violations(self.tree_with(path, content)))
 
 
 if __name__ == "__main__":
