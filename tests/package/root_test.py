@@ -17,7 +17,8 @@ from deb_test import make
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests/process"))
 
-from support import packages  # pylint: disable=import-error,wrong-import-position
+# pylint: disable-next=import-error,wrong-import-position
+from support import isolation, packages, transcripts
 
 # A memory file system is faster than a disk.
 FAST = "/dev/shm" if os.access("/dev/shm", os.W_OK) else None
@@ -31,16 +32,6 @@ def require_mmdebstrap() -> None:
     if os.getuid() != 0:
         raise unittest.SkipTest(packages.skip_message("only root can create a Debian system"))
     packages.require("mmdebstrap", "mmdebstrap")
-
-
-def process_tests():
-    """Imports and returns `isolation` and `readme_test`. Create the Debian system first, because
-    importing `readme_test` moves this process to a private network."""
-    # pylint: disable=import-error,import-outside-toplevel
-    from support import isolation
-    import readme_test
-    assert readme_test.NO_PRIVATE_NETWORK is None, readme_test.NO_PRIVATE_NETWORK
-    return isolation, readme_test
 
 
 def build_clone(clone: Path) -> subprocess.Popen:
@@ -101,6 +92,8 @@ class Package(unittest.TestCase):
         self.package = make(directory / "package")
         self.debian = BareDebian(directory, self.package)
         self.assertEqual(0, building.wait())
+        # The downloads are done, and the README's nodes need their default ports.
+        self.assertIsNone(isolation.enter_namespaces(network=True))
         # Makes it look as if systemd were running.
         (self.debian.root / "run/systemd/system").mkdir(parents=True)
         (self.debian.root / "usr/bin/systemctl").write_text(SYSTEMCTL, "utf-8")
@@ -113,7 +106,7 @@ class Package(unittest.TestCase):
         self.upgrade_while_nodes_run()
         self.back_up_as_the_timer_does()
         self.purge()
-        process_tests()[0].kill_daemons()
+        isolation.kill_daemons()
         self.install_clone()
         self.follow_the_readme("/var/lib/ticketd/clone")
 
@@ -128,32 +121,28 @@ class Package(unittest.TestCase):
     def follow_the_readme(self, directory: str) -> None:
         """Starts the README's nodes as the package's user, and sends its HTTP requests from
         outside."""
-        isolation, readme = process_tests()
         isolation.adopt_daemons()
         self.addCleanup(isolation.kill_daemons)
-        # Stops before the README kills a node.
-        text = (ROOT / "README.md").read_text("utf-8").split("\nKill the first node.")[0]
         shown_lines, assignments = [], ""
-        for commands in readme.blocks(text):
-            for command, expected in commands:
-                if command.startswith("curl"):
-                    shown = subprocess.run(["bash", "-ec", f"{assignments}{command} -sS"],
-                                           check=True, capture_output=True, text=True).stdout
-                elif command.startswith("ticketd"):
-                    shown = self.debian.run("sh", "-c", f"cd {directory} && {command}",
-                                            user="ticketd")
-                else:
-                    self.assertRegex(command, r"^\w+=")
-                    assignments += f"{command}\n"
-                    continue
-                self.assertEqual(readme.shapes(command, expected),
-                                 readme.shapes(command, shown.splitlines()), command)
-                shown_lines += shown.splitlines()
+        for step in transcripts.steps((ROOT / "README.md").read_text("utf-8")):
+            command = step.command
+            if command.startswith("kill"):
+                break
+            if command.startswith("curl"):
+                shown = subprocess.run(["bash", "-ec", f"{assignments}{command} -sS"],
+                                       check=True, capture_output=True, text=True).stdout
+            elif command.startswith("ticketd"):
+                shown = self.debian.run("sh", "-c", f"cd {directory} && {command}", user="ticketd")
+            else:
+                self.assertRegex(command, r"^\w+=")
+                assignments += f"{command}\n"
+                continue
+            self.assertTrue(transcripts.matches(step, shown.splitlines()), f"{step}\n{shown}")
+            shown_lines += shown.splitlines()
         self.assertIn("INV-2026-00001", shown_lines)
 
     def upgrade_while_nodes_run(self) -> None:
         """The nodes keep running, and the edited configuration is kept."""
-        isolation, _ = process_tests()
         configuration = self.debian.root / "etc/ticketd/ticketd.conf"
         configuration.write_text("path = /var/lib/ticketd/one\n", "utf-8")
         nodes = isolation.daemons()

@@ -58,8 +58,8 @@ class Django(ProcessTest):
         self.nodes = [self.node.http]
         self.address = f"127.0.0.1:{isolation.free_port()}"
         self.addCleanup(self.shell, "dropdb --force billing")
-        for command, _ in INSTALLATION:
-            self.assert_exit(0, self.shell(command))
+        for command, expected in INSTALLATION:
+            self.assertEqual(expected, self.assert_exit(0, self.shell(command)).out, command)
         self.node.start()
 
     def process(self, command, **options):

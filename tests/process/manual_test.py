@@ -15,7 +15,7 @@ from support import isolation
 from support.harness import ProcessTest, main
 from support.node import ROOT, TICKETD
 from support.packages import require
-from support.transcripts import Shell, Step, listings, matches, on_screen, steps
+from support.transcripts import Shell, Step, listings, matches, on_screen, other_prompts, steps
 
 NO_PRIVATE_NETWORK = isolation.enter_namespaces(network=True)
 
@@ -23,6 +23,37 @@ PAGES = {str(page.relative_to(ROOT)): page.read_text("utf-8")
          for page in [ROOT / "README.md", *sorted(ROOT.glob("docs/**/*.md"))]}
 EMPTY_NODE = Step("ticketd start --id 1 --redis-port 7000 --pid-file node.pid --daemonize")
 PACKAGES = {"http": "httpie", "jq": "jq", "node": "nodejs", "sqlite3": "sqlite3"}
+# For each test: its page, the part that it reads, and the types of the blocks that it runs there.
+OTHER_TESTS = {
+    "claims_test.py": ("docs/claims.md", r"\A.*?\n## Tryton", "shell-session"),
+    "django_library_test.py": ("docs/django.md", r".*", "shell-session|pycon"),
+    "django_test.py": ("docs/examples.md", r"### (Running|Using) it\n.*?\n(?=###? )",
+                       "shell-session"),
+    "invoices_test.py": ("docs/examples.md", r"## An invoicing program\n.*?\n## ", "shell-session"),
+    "proxies_test.py": ("docs/proxies.md", r"To test any proxy.*?\n```\n", "shell-session"),
+}
+
+
+def commands_without_a_test(name, text):
+    for page, part, types in OTHER_TESTS.values():
+        if page == name:
+            for found in re.finditer(part, text, re.DOTALL):
+                text = text.replace(found[0], re.sub(f"```({types})", "```console", found[0]))
+    return other_prompts(text)
+
+
+class Coverage(unittest.TestCase):
+    def test_a_transcript_that_no_test_runs_is_found(self):
+        for text in ("    $ ls", "```sh\n$ ls\n```", "```pycon\n>>> 1\n```", "```console\n$ ls",
+                     "    127.0.0.1:7000(TX)> EXEC", "    shop=# SELECT 1;",
+                     "> ```console\n> $ ls\n> ```", "## Tryton\n```shell-session\n$ ls\n```"):
+            page = f"```shell-session\n$ tested\n```\n{text}\n## Tryton"
+            self.assertEqual(1, len(commands_without_a_test("docs/claims.md", page)), text)
+
+    def test_every_transcript_has_a_test(self):
+        found = [f"{name}: {command}" for name, text in PAGES.items()
+                 for command in commands_without_a_test(name, text)]
+        self.assertFalse(found, "put these into console blocks")
 
 
 class Transcripts(unittest.TestCase):
@@ -31,6 +62,10 @@ class Transcripts(unittest.TestCase):
                 "1. x\n   ```console\n   $ cat <<'END'\n   it's\n   END\n   b\n   ```\n")
         self.assertEqual([Step("one", ["a"]), Step("two \\\n  three"),
                           Step("cat <<'END'\nit's\nEND", ["b"])], steps(text))
+
+    def test_only_an_open_quote_continues_a_command(self):
+        self.assertEqual([Step('a "it\'s"', ["b"]), Step('c "d\ne"')],
+                         steps('```console\n$ a "it\'s"\nb\n$ c "d\ne"\n```'))
 
     def test_output_may_be_wrapped_or_shortened_and_may_have_other_times(self):
         for shown, printed in (("a\nb", "a b"), ('{"a":1,\n "b":2}', '{"a":1,"b":2}'),
@@ -88,7 +123,7 @@ class Pages(ProcessTest):
     def follow(self, text):
         transcript = steps(text)
         for program, package in PACKAGES.items():
-            if any(re.search(rf"(^|\s){program} ", step.command) for step in transcript):
+            if any(re.search(rf"(^|[\s(]){program} ", step.command) for step in transcript):
                 require(program, package)
         if not any("ticketd start" in step.command for step in transcript):
             transcript.insert(0, EMPTY_NODE)
@@ -97,9 +132,12 @@ class Pages(ProcessTest):
         self.addCleanup(shell.close)
         shell.type(Step("PATH=$PWD/build/release:$PATH"))
         wrong = []
-        for step in transcript:
+        for step, following in zip(transcript, [*transcript[1:], Step("")]):
             printed = type_step(shell, directory, step)
-            if not matches(step, printed):
+            is_outcome_shown = "".join(step.output).strip(". ") or "$?" in following.command
+            if shell.exit_code and not is_outcome_shown:
+                wrong += [f"\n$ {step.command}", *printed, "--- fails, but the page has no error"]
+            elif not matches(step, printed):
                 wrong += [f"\n$ {step.command}", *printed, "--- but the page has:", *step.output]
         if wrong:
             for log in sorted(directory.glob("*/ticketd.log")):
@@ -119,8 +157,9 @@ class Pages(ProcessTest):
             (directory / name).write_text(content, "utf-8")
         return directory
 
-    def test_a_page_with_a_wrong_reply_or_an_unexpected_question_fails(self):
-        for transcript in ("$ echo 1\n2", "$ false\n$ echo $?\n0", "$ read -p 'Sure? [y/N] '"):
+    def test_a_page_with_a_wrong_reply_an_unexpected_question_or_a_hidden_error_fails(self):
+        for transcript in ("$ echo 1\n2", "$ false\n$ echo $?\n0", "$ read -p 'Sure? [y/N] '",
+                           "$ false", "$ ls missing\n..."):
             with self.assertRaisesRegex(AssertionError, "but the page has"):
                 self.follow(f"```console\n$ : ticketd start\n{transcript}\n```")
 

@@ -4,6 +4,8 @@ docs/internals/contributing.md says how to write one."""
 import os
 import pty
 import re
+import select
+import shlex
 import subprocess
 import sys
 import textwrap
@@ -14,6 +16,8 @@ from support import isolation
 
 END_OF_OUTPUT = "--- end of output ---"
 QUESTION = " [y/N] "
+CONSOLE_BLOCK = re.compile(r"^( *)```console\n(.*?)^\1```$", re.MULTILINE | re.DOTALL)
+SILENCE_MAX_S = 60
 
 
 @dataclass
@@ -28,7 +32,7 @@ class Step:
 def steps(text):
     """Returns the commands of all `console` blocks, including those in HTML comments."""
     found = []
-    for _, block in re.findall(r"^( *)```console\n(.*?)^\1```$", text, re.MULTILINE | re.DOTALL):
+    for _, block in CONSOLE_BLOCK.findall(text):
         for line in textwrap.dedent(block).splitlines():
             if line.startswith("$ "):
                 found.append(Step(line[2:]))
@@ -42,7 +46,18 @@ def steps(text):
 def is_unfinished(command):
     if document := re.search(r"<<'(\w+)'", command):
         return not command.endswith("\n" + document[1])
-    return command.endswith(("\\", "|", "&&")) or command.count("'") % 2 == 1
+    try:
+        shlex.split(command, comments=True)
+    except ValueError:  # an open quote, or a final backslash
+        return True
+    return command.endswith(("|", "&&"))
+
+
+def other_prompts(text):
+    """Returns the lines outside `console` blocks that have the prompt of a shell, of Python, of
+    redis-cli or of a database."""
+    return re.findall(r"^[ >]*((?:\$|>>>|\w[\w.:()=]*>|\w+=#) .*)", CONSOLE_BLOCK.sub("", text),
+                      re.MULTILINE)
 
 
 def listings(text):
@@ -54,7 +69,7 @@ def listings(text):
 def shape(command, line):
     """Replaces everything that may differ from run to run by a placeholder."""
     line = re.sub(r"\w{3}, \d\d \w{3} \d{4} \d\d:\d\d:\d\d GMT", "<date>", line)
-    line = re.sub(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ( \([^)]* ago\))?", "<time>", line)
+    line = re.sub(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d{3})?Z( \([^)]* ago\))?", "<time>", line)
     line = re.sub(r"(?<=ticketd[ /])\d+\.\d+\.\d+(\+\w+(\.\w+)*)?", "<version>", line)
     line = re.sub(r"\b[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\b", "<uuid>", line)
     line = re.sub(r"\b([0-9a-f]{16}|[0-9a-f]{64})\b", "<hash>", line)
@@ -86,6 +101,7 @@ class Shell:
     """A bash with its own terminal, into which the test types commands."""
 
     def __init__(self, directory):
+        self.exit_code = 0  # of the last command
         self._controller, terminal = pty.openpty()
         self._process = subprocess.Popen(
             ["setpriv", "--pdeathsig", "KILL", "--", "bash", "--norc", "--noprofile"],
@@ -101,18 +117,24 @@ class Shell:
         expect gets a no."""
         # The command reads the terminal, or it would consume the lines that are meant for the
         # shell. It also sees the exit code of the previous command.
-        self._process.stdin.write(f"(exit ${{status:-0}}); {{ {step.command}\n}} <&1\n"
-                                  f"status=$?; printf %s '{END_OF_OUTPUT}'\n".encode())
+        self._process.stdin.write(f"(exit {self.exit_code}); {{ {step.command}\n}} <&1\n"
+                                  f"printf '%3d{END_OF_OUTPUT}' $?\n".encode())
         self._process.stdin.flush()
         printed, answers = b"", iter(step.answers())
         while END_OF_OUTPUT.encode() not in printed:
+            if not select.select([self._controller], [], [], SILENCE_MAX_S)[0]:
+                raise TimeoutError(f"`{step.command}` hangs after printing {printed}")
             printed += os.read(self._controller, 1 << 16)
             if printed.endswith(QUESTION.encode()):
                 os.write(self._controller, f"{next(answers, 'n')}\n".encode())
-        text = printed.decode().replace(END_OF_OUTPUT, "").rstrip()
+        before, _, after = printed.decode().partition(END_OF_OUTPUT)
+        self.exit_code = int(before[-3:])
+        text = (before[:-3] + after).rstrip()
         return [on_screen(line) for line in text.split("\n")] if text else []
 
     def close(self):
         self._process.stdin.close()
+        self._process.kill()  # it may still wait for a command
         self._process.wait()
+        isolation.started.remove(self._process.pid)
         os.close(self._controller)
