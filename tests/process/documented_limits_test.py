@@ -122,7 +122,7 @@ LIMITS = [
     (redis_limit("numbers in one request"), lambda n: [("TICKET", "s", "COUNT", n)],
      lambda n: [("INCRBY", "n", n)], lambda n: script(CALL, "INCRBY", "n", n),
      lambda n: transaction([("INCRBY", "n", n)])),
-    (redis_limit("an idempotency token"), lambda n: [("TICKET", "s", "IDEMPOTENT", text(n))]),
+    (redis_limit("an idempotency key"), lambda n: [("TICKET", "s", "IDEMPOTENT", text(n))]),
     (redis_limit("a script"), lambda n: script(" " * n), lambda n: [("SCRIPT", "LOAD", " " * n)]),
     (redis_limit("locks that a script uses"), lambda n: script(USE_LOCKS, n),
      lambda n: transaction(spread("MSETNX", [text(255) for _ in range(2 * n)])),

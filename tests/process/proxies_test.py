@@ -109,7 +109,7 @@ class Proxies(ProcessTest):
     def test_the_documented_test_of_paths_passes_only_proxies_that_keep_references_apart(self):
         node = self.cluster.begin(1)[1]
         curl("-X", "PUT", node.url + "series/invoices")
-        path, expected = re.search(r"\$ curl http://tickets.example:8080/(\S+)\n +(.*\n)",
+        path, expected = re.search(r"\$ curl http://tickets.example:8080/(\S+)\n(.*\n)",
                                    (ROOT / PAGE).read_text("utf-8")).groups()
         for kind in PROXIES:
             proxy = self.in_front_of(kind, [node.http] * 3)

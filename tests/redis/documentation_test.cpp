@@ -71,7 +71,7 @@ TEST_CASE("docs/redis-api.md lists every limit with its value") {
   CHECK(limit(text, "keys in the lock commands of a transaction") ==
         std::to_string(kTransactionLockKeysMax));
   CHECK(limit(text, "numbers in one request") == std::to_string(ticket::kMaxCount));
-  CHECK(limit(text, "an idempotency token") == bytes(ticket::kMaxKeyBytes));
+  CHECK(limit(text, "an idempotency key") == bytes(ticket::kMaxKeyBytes));
   CHECK(limit(text, "a script") == bytes(kScriptBytesMax));
   CHECK(limit(text, "cached scripts on a node") == std::to_string(kScriptsMax));
   CHECK(limit(text, "memory of a script") == bytes(kScriptMemoryBytesMax));
