@@ -79,13 +79,15 @@ def reachable(start: Path, pages: dict[Path, Page]) -> set[Path]:
     return reached
 
 
-def violations(root: Path) -> list[str]:
-    """Returns PATH:LINE: TEXT for each fault."""
+def violations(root: Path, is_installed: bool = False) -> list[str]:
+    """Returns PATH:LINE: TEXT for each fault. An installed manual has no released addresses."""
+    root = root.resolve()
     pages = {file: Page(file.read_text("utf-8"))
              for file in {*manual(root), *root.glob("*.md"), *root.glob("tests/*/*.md")}}
     found = [(file, *fault) for file, page in pages.items() for fault in page.faults]
     links = [(file, *link) for file, page in pages.items() for link in links_of(file, page)]
-    links += [(root / RELEASED, *address) for address in released(root)]
+    if not is_installed:
+        links += [(root / RELEASED, *address) for address in released(root)]
     for file, line, target, anchor in [*links, *mentions(root)]:
         if not target.exists():
             found.append((file, line, f"missing file {target}"))
@@ -101,7 +103,7 @@ def main() -> None:
         sys.exit(f"this check needs {RENDERER}: run scripts/setup")
     match sys.argv[1:]:
         case [root]:
-            sys.exit("\n".join(violations(Path(root).resolve())) or None)
+            sys.exit("\n".join(violations(Path(root))) or None)
         case [root, "--release"]:
             release(Path(root).resolve())
         case _:

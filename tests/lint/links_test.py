@@ -28,6 +28,7 @@ class Links(unittest.TestCase):
     """Each test changes the tree above."""
 
     def tree_with(self, path: str, text: str) -> Path:
+        # pylint: disable-next=consider-using-with
         root = Path(self.enterContext(tempfile.TemporaryDirectory())).resolve()
         for name, content in {**TREE, path: text}.items():
             (root / name).parent.mkdir(parents=True, exist_ok=True)

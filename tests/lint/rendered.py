@@ -8,7 +8,7 @@ RENDERER = "cmark-gfm"
 HEADINGS = {f"h{level}" for level in range(1, 7)}
 
 
-class Page(HTMLParser):
+class Page(HTMLParser):  # pylint: disable=too-many-instance-attributes
     """The anchors and links of a page, and its faults. Each link and each fault comes with the
     first line of its paragraph or row."""
 

@@ -74,7 +74,8 @@ class Install(unittest.TestCase):
 
     def test_the_links_of_the_installed_manual_work(self) -> None:
         self.install(self.directory)
-        self.assertEqual([], links.violations(self.directory / "share/doc/ticketd"))
+        manual = self.directory / "share/doc/ticketd"
+        self.assertEqual([], links.violations(manual, is_installed=True))
 
     def test_an_installation_keeps_an_edited_configuration(self) -> None:
         self.install(self.directory)

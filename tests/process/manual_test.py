@@ -24,18 +24,22 @@ PAGES = {str(page.relative_to(ROOT)): page.read_text("utf-8")
 EMPTY_NODE = Step("ticketd start --id 1 --redis-port 7000 --pid-file node.pid --daemonize")
 PACKAGES = {"http": "httpie", "jq": "jq", "node": "nodejs", "sqlite3": "sqlite3"}
 # For each test: its page, the part that it reads, and the types of the blocks that it runs there.
-OTHER_TESTS = {
-    "claims_test.py": ("docs/claims.md", r"\A.*?\n## Tryton", "shell-session"),
-    "django_library_test.py": ("docs/django.md", r".*", "shell-session|pycon"),
-    "django_test.py": ("docs/examples.md", r"### (Running|Using) it\n.*?\n(?=###? )",
-                       "shell-session"),
-    "invoices_test.py": ("docs/examples.md", r"## An invoicing program\n.*?\n## ", "shell-session"),
-    "proxies_test.py": ("docs/proxies.md", r"To test any proxy.*?\n```\n", "shell-session"),
-}
+OTHER_TESTS = [
+    # claims_test.py
+    ("docs/claims.md", r"\A.*?\n## Tryton", "shell-session"),
+    # django_library_test.py
+    ("docs/django.md", r".*", "shell-session|pycon"),
+    # django_test.py
+    ("docs/examples.md", r"### (Running|Using) it\n.*?\n(?=###? )", "shell-session"),
+    # invoices_test.py
+    ("docs/examples.md", r"## An invoicing program\n.*?\n## ", "shell-session"),
+    # proxies_test.py
+    ("docs/proxies.md", r"To test any proxy.*?\n```\n", "shell-session"),
+]
 
 
 def commands_without_a_test(name, text):
-    for page, part, types in OTHER_TESTS.values():
+    for page, part, types in OTHER_TESTS:
         if page == name:
             for found in re.finditer(part, text, re.DOTALL):
                 text = text.replace(found[0], re.sub(f"```({types})", "```console", found[0]))
@@ -146,6 +150,7 @@ class Pages(ProcessTest):
 
     def clone_with(self, files):
         """Returns a directory that looks like a built clone, and also has these files."""
+        # pylint: disable-next=consider-using-with
         directory = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="ticketd-test-")))
         isolation.adopt_daemons()
         self.addCleanup(isolation.kill_daemons)

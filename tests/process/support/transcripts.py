@@ -103,6 +103,7 @@ class Shell:
     def __init__(self, directory):
         self.exit_code = 0  # of the last command
         self._controller, terminal = pty.openpty()
+        # pylint: disable-next=consider-using-with
         self._process = subprocess.Popen(
             ["setpriv", "--pdeathsig", "KILL", "--", "bash", "--norc", "--noprofile"],
             cwd=directory, stdin=subprocess.PIPE, stdout=terminal, stderr=terminal,
