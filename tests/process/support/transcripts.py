@@ -13,6 +13,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from support import isolation
+from support.node import TICKETD
 
 END_OF_OUTPUT = "--- end of output ---"
 QUESTION = " [y/N] "
@@ -109,6 +110,7 @@ class Shell:
             cwd=directory, stdin=subprocess.PIPE, stdout=terminal, stderr=terminal,
             # Programs in the examples need the Python libraries that this interpreter has.
             env={**os.environ, "TMPDIR": str(directory), "PYTHONDONTWRITEBYTECODE": "1",
+                 "TICKETD": str(TICKETD),  # our own variable may be a relative path
                  "PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}"})
         os.close(terminal)
         isolation.started.add(self._process.pid)
