@@ -76,6 +76,12 @@ bool agrees(const std::string& question) {
   return answer == "y" || answer == "Y" || answer == "yes" || answer == "Yes";
 }
 
+int fail_usage(const std::string& message) {
+  print_error(message);
+  print_note("`ticketd --help` lists the commands, and `ticketd --help-all` the options.");
+  return server::kExitUsage;
+}
+
 int fail_unchanged(const Error& error) { return fail("nothing was changed: " + error.message); }
 
 Status ask_to_go_ahead(bool yes) {

@@ -30,6 +30,8 @@ int print(std::string_view result);
 int fail(const std::string& message);
 int fail(const Error& error);
 
+/// Like fail(), for a wrong command line.
+int fail_usage(const std::string& message);
 /// Like fail(), and says that nothing was changed.
 int fail_unchanged(const Error& error);
 

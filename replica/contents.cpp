@@ -7,6 +7,8 @@
 #include "services/lock/encoding.h"
 #include "services/lock/records.h"
 #include "services/series/records.h"
+#include "services/ticket/records.h"
+#include "services/ticket/state_machine.h"
 #include "services/tree/records.h"
 #include "store/offline/read_only.h"
 
@@ -14,8 +16,6 @@ namespace ticketd::replica {
 namespace {
 
 constexpr std::size_t kRecordsCountedAtOnce = 1'000;
-/// The root and the nodes of /zookeeper are not counted, because every recovery creates them.
-constexpr std::uint64_t kBuiltInTreeNodes = 4;
 
 std::string count_of(std::uint64_t count, const std::string& noun) {
   return std::to_string(count) + " " + noun + (count == 1 ? "" : "s");
@@ -43,6 +43,7 @@ void Contents::add(const services::Record& record) {
   if (key.front() == series::kSeriesTag) ++series_;
   if (key.front() == series::kLineTag) ++numbers_;
   if (key.starts_with(tree::kNodesPrefix)) ++tree_nodes_;
+  if (ticket::sequence_name(key) == "") last_unnamed_ = ticket::decode_last(record.value);
   if (key.starts_with(lock::kLockPrefix)) {
     const auto stored = lock::decode_lock(record.value);
     if (stored && stored->holder) ++held_locks_;
@@ -54,7 +55,11 @@ std::string Contents::text(const services::Position& position) const {
   if (series_ > 0) {
     text = std::to_string(series_) + " series with " + count_of(numbers_, "number") + ", ";
   }
-  text += machines().summary(position);
+  // A recovery creates the unnamed sequence. Do not report that to a user of only series.
+  const ticket::Counters counters = ticket::counters_of(position);
+  const bool is_only_moved = series_ > 0 && counters.sequences == 1 && counters.keys() == 0 &&
+                             last_unnamed_ == counters.beginning;
+  text += machines().summary(is_only_moved ? services::Position{} : position);
   if (held_locks_ > 0) text += ", " + count_of(held_locks_, "held lock");
   if (tree_nodes_ > kBuiltInTreeNodes) {
     text += ", " + count_of(tree_nodes_ - kBuiltInTreeNodes, "ZooKeeper node");

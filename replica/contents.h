@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "base/result.h"
@@ -9,6 +10,9 @@
 #include "services/state_store.h"
 
 namespace ticketd::replica {
+
+/// The root and the nodes of /zookeeper are not counted, because every recovery creates them.
+inline constexpr std::uint64_t kBuiltInTreeNodes = 4;
 
 /// Counts the records of a state. Call add() for each record, and then text().
 class Contents {
@@ -23,6 +27,7 @@ class Contents {
   std::uint64_t numbers_ = 0;
   std::uint64_t held_locks_ = 0;
   std::uint64_t tree_nodes_ = 0;
+  std::optional<std::uint64_t> last_unnamed_;
 };
 
 /// Describes the state after the last entry of a stopped node's log. Requires a verified directory.

@@ -9,10 +9,13 @@
 
 #include "base/check.h"
 #include "base/text/times.h"
+#include "replica/contents.h"
 #include "replica/members/old_members.h"
 #include "replica/services.h"
+#include "services/lock/records.h"
 #include "services/ticket/records.h"
 #include "services/ticket/state_machine.h"
+#include "services/tree/records.h"
 
 namespace ticketd::replica {
 
@@ -152,6 +155,30 @@ std::uint64_t RecoveryPlan::moved(const ticket::Found& found) const {
   return floor == floors.end() ? moved(*found.last) : floor->second;
 }
 
+void RecoveryPlan::note_use(const services::Record& record) {
+  // The last fencing number and the totals of the tree outlast all locks and sessions. But a
+  // recovery writes them too.
+  const bool was_recovered = beginning != forward;
+  if (record.key.starts_with(lock::kLockPrefix) ||
+      (record.key == lock::kNumberKey && !was_recovered)) {
+    uses_locks = true;
+  } else if (record.key == tree::kTotalsKey) {
+    const std::optional<tree::Totals> totals = tree::decode_totals(record.value);
+    uses_tree =
+        totals && (!was_recovered || totals->sessions > 0 || totals->nodes > kBuiltInTreeNodes);
+  }
+}
+
+bool RecoveryPlan::uses_sequences() const {
+  return sequences.size() != 1 || sequences.front().last != beginning - forward;
+}
+
+bool RecoveryPlan::uses_series() const {
+  return std::ranges::any_of(records, [](const services::Record& record) {
+    return record.key.front() == series::kSeriesTag;
+  });
+}
+
 raft::LogFormat RecoveryPlan::log_format() const {
   const raft::LogFormat old = members.log_format();
   return beginning == 0 ? std::max(old, raft::kSeriesSince) : old;
@@ -178,6 +205,8 @@ bool RecoveryPlan::include(const RecoveryPlan& other) {
       other.last_index <= last_index) {
     return false;
   }
+  uses_locks = uses_locks || other.uses_locks;
+  uses_tree = uses_tree || other.uses_tree;
   const std::optional<std::uint64_t> unknown_here = last_of_unknown(*this);
   const std::optional<std::uint64_t> unknown_there = last_of_unknown(other);
   bool is_ahead = unknown_there > unknown_here;
@@ -274,6 +303,11 @@ Result<RecoveryPlan> plan_recovery(const store::Opened& opened, services::Record
                  ", and adding --forward to that number would exceed the maximum of 2^64 - 1"};
   }
   plan.beginning = beginning + forward;
+  for (const std::string_view prefix : {lock::kLockPrefix, lock::kNumberKey, tree::kTotalsKey}) {
+    for (const services::Record& record : state_store.list({std::string(prefix), "", 1})) {
+      plan.note_use(record);
+    }
+  }
   return plan;
 }
 

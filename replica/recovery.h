@@ -58,7 +58,15 @@ struct RecoveryPlan {
   std::set<std::string> old_addresses;
   /// The cluster with the highest generation among the included ones (old_members.h).
   std::optional<std::uint64_t> later_cluster_id;
+  /// True if the data shows that clients have used the service. Affects only what is printed.
+  bool uses_locks = false;
+  bool uses_tree = false;
 
+  /// Sets `uses_locks` or `uses_tree` if the record shows such a use. Set `beginning` first.
+  void note_use(const services::Record& record);
+  /// Returns false if the only sequence is the unnamed one, and only recoveries have moved it.
+  bool uses_sequences() const;
+  bool uses_series() const;
   /// Returns the id of the cluster that the new one succeeds.
   std::uint64_t predecessor() const { return later_cluster_id.value_or(before.cluster_id); }
   /// Returns the log format of the new cluster. It stays as it was, so that members with an earlier

@@ -15,6 +15,7 @@ void add(const services::Record& record, RecoveryPlan& plan) {
     plan.sequences.push_back({std::string(*name), ticket::decode_last(record.value)});
     return;
   }
+  plan.note_use(record);
   for (const services::StateMachine* machine : machines().all()) {
     const std::string_view prefix = machine->recovery_prefix();
     if (!prefix.empty() && record.key.starts_with(prefix)) plan.records.push_back(record);
@@ -47,6 +48,7 @@ Result<RecoveryPlan> plan_restoration(store::SnapshotReader& snapshot, std::uint
   plan.last_index = state.position.index;
   plan.commit_index = state.position.index;
   plan.forward = forward;
+  plan.beginning = ticket::counters_of(state.position).beginning + forward;
   plan.stamp_us = state.position.time_us;
   while (true) {
     const Result<store::Records> records = snapshot.next();
@@ -58,7 +60,6 @@ Result<RecoveryPlan> plan_restoration(store::SnapshotReader& snapshot, std::uint
   if (plan.sequences.empty() || !plan.sequences.front().sequence.empty()) {
     plan.sequences.insert(plan.sequences.begin(), ticket::Found{"", 0});
   }
-  plan.beginning = ticket::counters_of(state.position).beginning + forward;
   return plan;
 }
 

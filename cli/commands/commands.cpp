@@ -179,11 +179,7 @@ int run_command_line(int argument_count, const char* const* arguments) try {
                               std::vector<std::string>(arguments + 1, arguments + argument_count),
                           surroundings] { return parse_arguments(given, surroundings); };
   const Result<Invocation> invocation = read();
-  if (!invocation) {
-    print_error(invocation.error().message);
-    print_note("`ticketd --help` lists the commands, and `ticketd --help-all` the options.");
-    return server::kExitUsage;
-  }
+  if (!invocation) return fail_usage(invocation.error().message);
   set_up_log(invocation->log);
   return std::visit(Runner{read, invocation->security, invocation->token, invocation->keyed_file},
                     invocation->command);

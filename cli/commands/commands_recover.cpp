@@ -32,6 +32,9 @@ namespace {
 constexpr std::chrono::seconds kSearchTime{2};
 /// Time limit for a second check, if a member claims to lead. It may be behind a slow link.
 constexpr std::chrono::seconds kLongSearchTime{10};
+constexpr const char* kBackUpTheJump =
+    "Make a new backup as soon as the node runs. Earlier backups do not know of this\n"
+    "jump, so restoring one of them could repeat numbers.\n";
 
 std::string others(const replica::RecoveryPlan& plan) {
   std::string text;
@@ -92,41 +95,50 @@ Status ask_members(replica::RecoveryPlan& plan, NewerData& newer, const net::Sec
   return newer.add_to(plan);
 }
 
-std::string described(const replica::RecoveryPlan& plan, const NewerData& newer,
-                      const Directory& directory) {
-  std::string text =
+std::string node_summary(const replica::RecoveryPlan& plan, const Directory& directory) {
+  const std::string text =
       "Node " + std::to_string(plan.before.node.value) + " in " + directory.in_words() +
       " has a log up to index " + std::to_string(plan.last_index.value) + " of term " +
       std::to_string(plan.last_term.value) + ". Entries are known to be committed up to index " +
       std::to_string(plan.commit_index.value) +
       (plan.must_rejoin ? ". The node may have lost later entries.\n" : ".\n");
-  text += "Other members: " + others(plan) + ".\n\n";
-  text +=
-      "recover makes this node the only member of a new cluster, without the others' data.\n"
-      "Numbers will repeat if another member is ahead by more than --forward (" +
-      std::to_string(plan.forward) +
-      "),\n"
-      "so recover the node with the highest term and index.\n" +
-      newer.report() +
-      "Other members may have issued numbers from named sequences that this node never saw.\n"
-      "To skip those numbers, all new named sequences will start at " +
-      std::to_string(plan.beginning) +
-      ".\nThe node's whole log is treated as committed.\n"
-      "Every known sequence moves forward (" +
-      std::to_string(plan.sequences.size()) + " in total):\n";
-  return text + recovery_preview(plan) + kLocksAndTree + series_preview(plan);
+  return text + series_totals(plan) + "Other members: " + others(plan) + ".\n\n";
+}
+
+std::string sequences_preview(const replica::RecoveryPlan& plan, const NewerData& newer) {
+  return "Numbers will repeat if another member is ahead by more than --forward (" +
+         std::to_string(plan.forward) +
+         "),\n"
+         "so recover the node with the highest term and index.\n" +
+         newer.report(plan) +
+         "Other members may have issued numbers from named sequences that this node never saw.\n"
+         "To skip those numbers, all new named sequences will start at " +
+         std::to_string(plan.beginning) +
+         ".\nThe node's whole log is treated as committed.\n"
+         "Every known sequence moves forward (" +
+         std::to_string(plan.sequences.size()) + " in total):\n" + recovery_preview(plan);
+}
+
+std::string described(const replica::RecoveryPlan& plan, const NewerData& newer) {
+  return "recover makes this node the only member of a new cluster, without the others' data.\n" +
+         (concerns_sequences(plan)
+              ? sequences_preview(plan, newer)
+              : "If several nodes have data, recover the node with the highest term and index.\n" +
+                    newer.report(plan)) +
+         services_preview(plan);
 }
 
 int recover_disk(store::LmdbDisk& disk, const RecoverCommand& command, const Numbers& floors,
                  NewerData& newer, const net::Security& security) {
   Result<replica::RecoveryPlan> plan = replica::plan_recovery(disk, command.forward);
   if (!plan) return fail(plan.error());
+  const std::string data = node_summary(*plan, command.directory);
   Status possible = set_floors(*plan, floors);
   if (possible) possible = newer.add_to(*plan);
   if (possible) possible = check_others(*plan, security, kSearchTime);
   if (possible) possible = ask_members(*plan, newer, security);
   if (!possible) return fail("nothing was changed: " + possible.error().message);
-  print_note(described(*plan, newer, command.directory));
+  print_note(data + described(*plan, newer));
   if (Status agreed = ask_to_go_ahead(command.yes); !agreed) return fail(agreed.error());
   if (Status recovered = replica::recover(disk, *plan); !recovered) {
     return fail("nothing was changed: " + recovered.error().message);
@@ -134,8 +146,7 @@ int recover_disk(store::LmdbDisk& disk, const RecoverCommand& command, const Num
   const raft::Member* self = plan->members.find_node(plan->before.node);
   print_note(command.directory.commands.new_cluster(address_to_join(self->addresses.peer),
                                                     ids_besides(plan->members, plan->before.node)) +
-             "Make a new backup as soon as the node runs. Earlier backups do not know of this\n"
-             "jump, so restoring one of them could repeat numbers.\n" +
+             (concerns_sequences(*plan) ? kBackUpTheJump : "") +
              how_to_resume(*plan, command.directory.commands));
   return print("recovered: start the node, then let the other nodes join its new cluster\n");
 }

@@ -35,6 +35,10 @@ constexpr std::uint64_t kDayS = 86'400;
 /// backup, at a rate that no statistics show. A million numbers per second take 11 days to get this
 /// far, and the numbers stay exact in JavaScript.
 constexpr std::uint64_t kForwardWithoutSequences = 1'000'000'000'000;
+constexpr const char* kNeedsForward =
+    "restore needs --forward N, with N high enough to skip all numbers issued since the "
+    "backup. To estimate N from the backup's age, use --forward auto. If you use only series, "
+    "give auto too";
 
 Status check_directory(const Directory& directory) {
   const std::string& path = directory.path;
@@ -54,16 +58,11 @@ struct Forward {
   std::string reason;
 };
 
-/// Returns true if the only sequence is the unnamed one, and only recoveries have moved it.
-bool has_no_used_sequence(const replica::RecoveryPlan& unmoved) {
-  return unmoved.sequences.size() == 1 && unmoved.sequences.front().last == unmoved.beginning;
-}
-
 /// `unmoved` is the plan for --forward 0.
 Result<Forward> forward_of(const RestoreCommand& command, const store::BackupPreface& preface,
                            const replica::RecoveryPlan& unmoved) {
   if (command.forward) return Forward{*command.forward, ""};
-  if (has_no_used_sequence(unmoved)) {
+  if (!unmoved.uses_sequences()) {
     const std::uint64_t estimate =
         replica::forward_after(now_s() - std::min(now_s(), preface.time_s), preface.busiest_minute);
     return Forward{
@@ -143,20 +142,25 @@ Status check_old_cluster_is_gone(const replica::RecoveryPlan& plan, NewerData& n
   return {};
 }
 
-std::string described(const replica::RecoveryPlan& plan, const store::BackupPreface& preface,
-                      const Forward& forward, const NewerData& newer, const Directory& directory) {
-  return "The backup is from " + origin(preface) + ".\n\n" +
-         "restore creates a new one-node cluster from this backup, in " + directory.in_words() +
-         ".\nEvery sequence moves forward by " + std::to_string(forward.numbers) + ".\n" +
+std::string sequences_preview(const replica::RecoveryPlan& plan, const Forward& forward,
+                              const NewerData& newer) {
+  return "Every sequence moves forward by " + std::to_string(forward.numbers) + ".\n" +
          forward.reason +
          "If a sequence has advanced further than that since the backup, it will repeat numbers.\n"
          "To prevent this, give the last numbers of such sequences with --floor LIST.\n" +
-         newer.report() +
+         newer.report(plan) +
          "Make a new backup right after the restore.\n\n"
          "Named sequences that are not in the backup will start at " +
          std::to_string(plan.beginning) + ". The others move forward (" +
-         std::to_string(plan.sequences.size()) + " in total):\n" + recovery_preview(plan) +
-         kLocksAndTree + series_preview(plan);
+         std::to_string(plan.sequences.size()) + " in total):\n" + recovery_preview(plan);
+}
+
+std::string described(const replica::RecoveryPlan& plan, const Forward& forward,
+                      const NewerData& newer, const Directory& directory) {
+  return "restore creates a new one-node cluster from this backup, in " + directory.in_words() +
+         ".\n" +
+         (concerns_sequences(plan) ? sequences_preview(plan, forward, newer) : newer.report(plan)) +
+         services_preview(plan);
 }
 
 raft::Member self_of(const RestoreCommand& command) {
@@ -186,25 +190,21 @@ Status write_node(const RestoreCommand& command, const BackupReader& backup,
   return replica::restore(std::move(**lock), options, *snapshot, plan, self_of(command));
 }
 
-/// Returns the plan, and the distance that it uses.
-Result<std::pair<replica::RecoveryPlan, Forward>> plan_of(const RestoreCommand& command,
-                                                          const BackupReader& backup) {
+/// Applies --forward and --floor to a plan for --forward 0. Returns the distance.
+Result<Forward> move_forward(replica::RecoveryPlan& plan, const RestoreCommand& command,
+                             const store::BackupPreface& preface,
+                             const store::SnapshotHeader& header) {
   const Result<Numbers> floors = read_floor_file(command.floor);
   if (!floors) return floors.error();
-  Result<store::SnapshotReader> snapshot = backup.snapshot();
-  if (!snapshot) return snapshot.error();
-  auto plan = replica::plan_restoration(*snapshot, 0);
-  if (!plan) return backup.unusable(plan.error());
-  Result<Forward> forward = forward_of(command, backup.preface(), *plan);
-  if (!forward) return forward.error();
-  if (Status possible = replica::check_forward(snapshot->header(), forward->numbers); !possible) {
+  Result<Forward> forward = forward_of(command, preface, plan);
+  if (!forward) return forward;
+  if (Status possible = replica::check_forward(header, forward->numbers); !possible) {
     return possible.error();
   }
-  plan->forward = forward->numbers;
-  plan->beginning += forward->numbers;
-  if (Status set = set_floors(*plan, *floors); !set) return set.error();
-  plan->before.cluster_id = backup.preface().cluster_id;
-  return std::pair(*std::move(plan), *std::move(forward));
+  plan.forward = forward->numbers;
+  plan.beginning += forward->numbers;
+  if (Status set = set_floors(plan, *floors); !set) return set.error();
+  return forward;
 }
 
 }  // namespace
@@ -218,14 +218,23 @@ int restore(const RestoreCommand& command, const net::Security& security) {
   }
   const auto backup = BackupReader::open(command.file);
   if (!backup) return fail(backup.error());
-  auto planned = plan_of(command, **backup);
-  if (!planned) return fail(planned.error());
-  auto& [plan, forward] = *planned;
+  Result<store::SnapshotReader> snapshot = (*backup)->snapshot();
+  if (!snapshot) return fail(snapshot.error());
+  auto planned = replica::plan_restoration(*snapshot, 0);
+  if (!planned) return fail((*backup)->unusable(planned.error()));
+  replica::RecoveryPlan& plan = *planned;
+  const store::BackupPreface& preface = (*backup)->preface();
+  plan.before.cluster_id = preface.cluster_id;
+  if (!command.has_forward && (plan.uses_sequences() || !plan.uses_series()))
+    return fail_usage(kNeedsForward);
+  const Result<Forward> forward = move_forward(plan, command, preface, snapshot->header());
+  if (!forward) return fail(forward.error());
+  const std::string data = "The backup is from " + origin(preface) + ".\n" + series_totals(plan);
   NewerData newer(plan.before.cluster_id, path, command.file);
   if (Status added = newer.add_to(plan); !added) return fail(added.error());
   if (Status gone = check_old_cluster_is_gone(plan, newer, security); !gone)
     return fail(gone.error());
-  print_note(described(plan, (*backup)->preface(), forward, newer, command.directory));
+  print_note(data + "\n" + described(plan, *forward, newer, command.directory));
   if (Status agreed = ask_to_go_ahead(command.yes); !agreed) return fail(agreed.error());
   if (Status written = write_node(command, **backup, plan); !written) {
     return fail(Error{"nothing was restored: " + written.error().message});

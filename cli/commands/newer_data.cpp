@@ -11,6 +11,7 @@
 
 #include "base/text/escaped.h"
 #include "cli/commands/backup_file.h"
+#include "cli/commands/recovery_preview.h"
 #include "cli/rpc/membership.h"
 #include "cli/rpc/rpc_client.h"
 #include "replica/members/old_members.h"
@@ -208,16 +209,28 @@ Status NewerData::add_to(replica::RecoveryPlan& plan) {
   return {};
 }
 
-std::string NewerData::report() const {
-  std::string text =
-      ahead_.empty() ? "No data with higher numbers was found.\n"
-                     : "--forward counts from the higher numbers that were found in:\n" + ahead_;
+std::string NewerData::report(const replica::RecoveryPlan& plan) const {
+  const bool has_sequences = concerns_sequences(plan);
+  std::string text;
+  if (!ahead_.empty()) {
+    text = has_sequences ? "--forward counts from the higher numbers that were found in:\n"
+                         : "Warning: newer data was found in:\n";
+    text += ahead_;
+    if (plan.uses_series()) {
+      text +=
+          "Its numbers are not added to the registers. If you can, continue from that data "
+          "instead.\n";
+    }
+  } else if (has_sequences) {
+    text = "No data with higher numbers was found.\n";
+  }
   if (!unreadable_.empty()) {
     text += "This data may have higher numbers, but cannot be read:\n" + unreadable_;
   }
   if (!unrelated_.empty())
     text += "This data is not used, because its cluster has another origin:\n";
   for (const auto& [cluster_id, source] : unrelated_) text += "    " + source + "\n";
+  if (!has_sequences) return text;
   return "\n" + text +
          "Warning: every earlier `recover` or `restore` has made the numbers jump. If this data\n"
          "is older than such a jump, numbers will repeat. Then put a data directory or a backup\n"

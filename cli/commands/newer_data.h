@@ -44,9 +44,9 @@ class NewerData {
   /// Raises the plan's numbers to the ones read since the last call. Fails if that leaves no number
   /// for new sequences.
   Status add_to(replica::RecoveryPlan& plan);
-  /// Returns lines that name the data that was ahead or was not used, and that warn of data that
-  /// was not found.
-  std::string report() const;
+  /// Returns lines that name the data that was ahead or was not used. For sequences, they also warn
+  /// of data that was not found.
+  std::string report(const replica::RecoveryPlan& plan) const;
 
  private:
   void read_directory(const std::string& path);

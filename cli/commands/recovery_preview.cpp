@@ -37,7 +37,43 @@ class MovementList {
   std::size_t count_ = 0;
 };
 
+std::string series_preview(const replica::RecoveryPlan& plan) {
+  if (plan.log_format() != plan.members.log_format()) {
+    return "Warning: --forward 0 activates log format " + std::to_string(plan.log_format()) +
+           ", so nodes with an earlier release cannot join.\nTo keep the old format, give "
+           "--forward 1 or more.\n";
+  }
+  if (!plan.uses_series() || !plan.uses_sequences()) return "";
+  return "Series do not move. They are paused until you resume them with your application's "
+         "lists.\n";
+}
+
 }  // namespace
+
+bool concerns_sequences(const replica::RecoveryPlan& plan) {
+  return plan.uses_sequences() || !plan.floors.empty() || !plan.unused_floors.empty() ||
+         !(plan.uses_series() || plan.uses_locks || plan.uses_tree);
+}
+
+std::string services_preview(const replica::RecoveryPlan& plan) {
+  std::string text;
+  if (plan.uses_locks) {
+    text +=
+        "Locks, even those first used after this data, continue with higher fencing numbers if "
+        "this\n"
+        "machine's clock is right. A holder that this data does not know may still be running.\n";
+  }
+  if (plan.uses_tree) {
+    text += "ZooKeeper sessions end. Sequential names continue from this data, and may repeat.\n";
+  }
+  if (!concerns_sequences(plan)) {
+    text += "Any sequence or lock first used after this data skips ahead (sequences by " +
+            std::to_string(plan.forward) + ").\n";
+  } else if (!plan.uses_locks) {
+    text += "Any lock first used after this data continues with higher fencing numbers.\n";
+  }
+  return text + series_preview(plan);
+}
 
 std::string address_to_join(const std::string& own) {
   return server::is_wildcard(own) ? "HOST" + own.substr(own.rfind(':')) : own;

@@ -1,4 +1,4 @@
-// How far `recover` and `restore` move each sequence forward.
+// What `recover` and `restore` will do. Each service is described only if the data uses it.
 #pragma once
 
 #include <string>
@@ -9,11 +9,13 @@
 
 namespace ticketd::cli {
 
-/// What happens to locks and to the ZooKeeper tree, even if the data has none.
-inline constexpr const char* kLocksAndTree =
-    "Locks, even those first used after this data, continue with higher fencing numbers if this\n"
-    "machine's clock is right. A holder that this data does not know may still be running.\n"
-    "ZooKeeper sessions end. Sequential names continue from this data, and may repeat.\n";
+/// Returns true if the data or --floor has sequences. Also returns true for data that uses no
+/// service, because any of them may have been lost.
+bool concerns_sequences(const replica::RecoveryPlan& plan);
+
+/// Returns what happens to locks, the ZooKeeper tree and series, and one line about unused
+/// services.
+std::string services_preview(const replica::RecoveryPlan& plan);
 
 /// Returns `own` for use in a suggested `ticketd join`, with HOST in place of a wildcard address.
 std::string address_to_join(const std::string& own);

@@ -101,8 +101,10 @@ cluster, except an empty node that waits for data. If a data directory or a back
 or FILE has higher numbers, --forward counts from those.
 
 If you use no sequences, but only series, locks or the ZooKeeper tree, auto always works. It then
-moves by 10^12, in case a sequence was first used after the backup.
+moves by 10^12, in case a sequence was first used after the backup. If such a backup has series,
+you can leave out --forward.
 
+  ticketd restore tickets --path store1 --id 1
   ticketd restore tickets --path store1 --id 1 --forward auto
   ticketd restore tickets --path store1 --id 1 --forward 5000000 --floor numbers.tsv
 

@@ -207,7 +207,8 @@ inline constexpr OptionRow kOptions[] = {
      "do not ask for confirmation"},
     {membership(only(kRecover, kRestore)), "forward", 0, "N", "1000000", kNoField,
      "how far to advance every sequence; must be far enough to skip all numbers that were already "
-     "issued. `restore` requires this option, and also accepts auto"},
+     "issued. `restore` also accepts auto, and requires this option unless the backup has series "
+     "and no sequences"},
     {membership(only(kRecover, kRestore)), "floor", 0, "LIST", nullptr, FIELD(restore.floor),
      "file with the last issued numbers of some sequences, in a form that `import` reads. "
      "These sequences continue after those numbers instead of using --forward"},

@@ -132,12 +132,8 @@ RestoreCommand restore_command(Values& values) {
   if (!given.has("id")) {
     values.wrong("restore needs --id ID, the id to give to the restored node");
   }
-  if (!given.has("forward")) {
-    values.wrong(
-        "restore needs --forward N, with N high enough to skip all numbers issued since the "
-        "backup. To estimate N from the backup's age, use --forward auto. If you use only series, "
-        "give auto too");
-  } else if (values.text("forward") != "auto") {
+  command.has_forward = given.has("forward");
+  if (command.has_forward && values.text("forward") != "auto") {
     command.forward = values.number("forward");
   }
   return command;

@@ -120,6 +120,8 @@ struct RestoreCommand {
   raft::NodeId id;
   /// How far to move each sequence. If unset, it is computed from the backup's age.
   std::optional<std::uint64_t> forward;
+  /// True if --forward was given, as a number or as auto.
+  bool has_forward = false;
   /// Path of the --floor file, or an empty string.
   std::string floor;
   bool yes = false;

@@ -84,7 +84,7 @@ int delete_series(const SeriesCommand& command, SeriesClient& client) {
     return fail(deleted.error());
   for (const series::Period& period : shown ? shown->periods : std::vector<series::Period>()) {
     print_note("Forgot that the series continued after " + period.last_text +
-               ". If you declare it again, run " +
+               ". If you create it again, run " +
                series::command_for("continue", command.name, " " + std::to_string(period.last),
                                    series::period_option(period.label)));
   }

@@ -25,9 +25,6 @@ namespace {
 constexpr std::uint64_t kRecoveryTakesS = 60;
 /// Maximum age of a list if the time of the recovery is unknown.
 constexpr std::uint64_t kFreshListS = 600;
-constexpr const char* kRepeatBeforeResuming =
-    "Before you resume a series, repeat its lost formats and imports, and close its periods again\n"
-    "with their CSV files. Afterward, a period can no longer get its old SHA-256.\n";
 
 /// One run of `import` or `resume`. All plans are complete before anything changes.
 class Insertion {
@@ -203,7 +200,7 @@ class Insertion {
     std::set<std::string> unknown = list_.other_series;
     for (const series::Summary& each : *declared) unknown.erase(each.name);
     if (unknown.empty()) return {};
-    doubt(distrust("undeclared-series", "The list has series that are not declared (" +
+    doubt(distrust("undeclared-series", "The list has series that were not created (" +
                                             series::some_names(unknown) + ")"));
     return {};
   }
@@ -251,7 +248,7 @@ class Insertion {
     if (command_.yes) return {};
     if (!is_for_all_ || ::isatty(STDIN_FILENO) == 0) return ask_to_go_ahead(doubts_.empty());
     print_note(
-        "A series that was declared in the lost time, and is not declared again by now, will issue "
+        "A series that was created in the lost time, and is not created again by now, will issue "
         "its numbers a second time.");
     return ask_to_go_ahead(false);
   }
@@ -349,20 +346,18 @@ int import_or_resume(const SeriesCommand& command, SeriesClient& client) {
   return text ? print(*text) : fail(text.error());
 }
 
-std::string series_preview(const replica::RecoveryPlan& plan) {
-  if (plan.log_format() != plan.members.log_format()) {
-    return "Warning: --forward 0 activates log format " + std::to_string(plan.log_format()) +
-           ", so nodes with an earlier release cannot join.\nTo keep the old format, give "
-           "--forward 1 or more.\n";
+std::string series_totals(const replica::RecoveryPlan& plan) {
+  std::uint64_t known = 0, numbers = 0;
+  for (const services::Record& record : plan.records) {
+    if (record.key.front() != series::kSeriesTag) continue;
+    const series::Counts counts = series::decode_record<series::StoredSeries>(record.value)->counts;
+    ++known;
+    numbers += counts.documents() + counts.lost;
   }
-  const auto is_series = [](const services::Record& record) {
-    return record.key.front() == series::kSeriesTag;
-  };
-  if (std::ranges::none_of(plan.records, is_series)) return "";
-  return "Series do not move. They are paused until you resume them with your application's "
-         "lists.\n"
-         "Data with higher numbers does not add to their registers: if you can, continue from "
-         "it.\n";
+  if (known == 0) return "";
+  return "It has " + std::to_string(known) + " series with " + std::to_string(numbers) +
+         (numbers == 1 ? " number" : " numbers") +
+         ". Series will be paused until you resume them.\n";
 }
 
 std::string how_to_resume(const replica::RecoveryPlan& plan, const SuggestedCommands& commands) {
@@ -384,19 +379,17 @@ std::string how_to_resume(const replica::RecoveryPlan& plan, const SuggestedComm
     const bool is_old = plan.log_format() < raft::kSeriesSince;
     return "Series are paused, although this data has none." +
            (is_old ? " They need `" + commands.with_options("ticketd upgrade") + "` first." : "") +
-           "\nIf you had some, declare them again "
+           "\nIf you had some, create them again "
            "once the cluster runs, and run\n`" +
            commands.with_options("ticketd series resume NAME FILE") + "` for each.\nThen run `" +
            all + "`, so that new series can issue numbers.\n";
   }
-  return "All series are paused, so that none skips or repeats a number. Once the cluster runs,\n"
-         "export the documents of each from your applications to a new FILE, and run:\n" +
-         lines +
-         "Series and definitions that are newer than this data are lost: declare them again,\n"
-         "and resume those series too. Then end the pause:\n  " +
-         all +
-         "\nIf one FILE has all series, and a column series, add FILE to that command instead.\n" +
-         (plan.log_format() < raft::kSeriesDatesSince ? "" : kRepeatBeforeResuming);
+  return "All series are paused. First repeat any lost definitions (new series too), imports and "
+         "closings.\n"
+         "Then export the list of each series from your application to a new FILE, and resume "
+         "each:\n" +
+         lines + "  " + all +
+         "\nThen make a new backup. docs/guides/restore.md explains each step.";
 }
 
 }  // namespace ticketd::cli

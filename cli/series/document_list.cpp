@@ -246,8 +246,8 @@ class DocumentReader {
     }
     if (rules_.is_for_all && !list_.other_series.empty()) {
       return Error{
-          "the list has series that are not declared: " + series::some_names(list_.other_series) +
-          ". Correct the names, or declare each with " +
+          "the list has series that were not created: " + series::some_names(list_.other_series) +
+          ". Correct the names, or create each with " +
           series::command_for("create", "NAME", "", " --format FORMAT")};
     }
     return is_import_ ? judge_import(list_.series.begin()->second) : Status();

@@ -72,6 +72,16 @@ void doubt_below_import(const Survey& survey, Doubts& all) {
   }
 }
 
+/// Like distrust(). An application's export often leaves out the documents of the old system.
+Objection distrust_missing(const Survey& survey, std::string_view kind, const std::string& sign) {
+  Objection doubt = distrust(kind, sign);
+  if (survey.unused_imports > 0) {
+    doubt.text += " Imported documents belong in the list too, and it lacks " +
+                  std::to_string(survey.unused_imports) + " of them.";
+  }
+  return doubt;
+}
+
 void doubt_resume(const Survey& survey, const Plan& plan, bool has_states, Doubts& all) {
   std::map<std::string, std::string> unused_last = survey.unused_last;
   std::string previous;
@@ -106,11 +116,11 @@ void doubt_resume(const Survey& survey, const Plan& plan, bool has_states, Doubt
     all.push_back(
         {"new-voids", "The series is not paused, but the list has new voids, which are final."});
   } else if (is_paused && !unused_last.empty()) {
-    all.push_back(
-        distrust("list-ends-early", "The list does not even have " + unused_last.rbegin()->second));
+    all.push_back(distrust_missing(survey, "list-ends-early",
+                                   "The list does not even have " + unused_last.rbegin()->second));
   } else if (is_paused && unlisted > std::min(kUnlistedUnaskedMax, known / 3)) {
-    all.push_back(distrust(
-        "list-lacks-numbers",
+    all.push_back(distrust_missing(
+        survey, "list-lacks-numbers",
         "The list lacks " + std::to_string(unlisted) + " of the " + std::to_string(known) +
             " numbers that the register knows" +
             (survey.unused.count == 0 ? ", which are void" : ", such as " + survey.unused.first)));

@@ -308,7 +308,7 @@ std::string ListAdvice::text() const {
   if (!choice(ColumnRole::kNumber)) {
     text +=
         "\nNo column clearly has the numbers. Replace TITLE below. If they do not fit the format, "
-        "declare the series with theirs first.";
+        "create the series with theirs first.";
   }
   if (!dates) text += "\nNo column clearly has readable dates of issue, so the command names none.";
   if (options.titles.contains(ColumnRole::kState))

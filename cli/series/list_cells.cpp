@@ -207,7 +207,7 @@ Error NumberReader::not_a_number(std::string_view cell) const {
   if (const auto printed = numbering_.read(cell);
       printed && printed->place.number > definition.max) {
     return Error{in_quotes(cell) + " is above the max of " + std::to_string(definition.max) +
-                 ": if the max was raised, declare the series with the higher one"};
+                 ": if the max was raised, create the series again with the higher one"};
   }
   std::string text = in_quotes(cell) + std::string(kNotInFormat) + definition.format;
   if (numbering_.current_format() > 0) text += ", or in an earlier one";

@@ -143,8 +143,10 @@ std::vector<std::string> ListColumns::description() const {
   if (titles_.empty()) return {"columns used: the first as reference, the second as number"};
   std::string used, ignored;
   for (std::size_t i = 0; i < positions_.size(); ++i) {
-    if (const auto at = positions_[i])
-      used += ", " + in_quotes(titles_[*at]) + " as " + std::string(kColumnRoles[i]);
+    const auto at = positions_[i];
+    if (!at) continue;
+    const std::string role(kColumnRoles[i]);
+    used += ", " + (titles_[*at] == role ? role : in_quotes(titles_[*at]) + " as " + role);
   }
   if (!has(ColumnRole::kReference)) used += ", none as reference";
   std::size_t count = 0;

@@ -150,6 +150,10 @@ std::vector<DateOrder> DateColumn::orders() const {
   return orders;
 }
 
+bool DateColumn::needs_example(DateOrder order) const {
+  return example_ != reading_in(readings_, order).text();
+}
+
 std::string DateColumn::example(DateOrder order) const {
   return in_quotes(example_) + " is " + reading_in(readings_, order).text();
 }

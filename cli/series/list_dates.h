@@ -29,6 +29,8 @@ class DateColumn {
   std::vector<DateOrder> orders() const;
   /// Returns text such as "'03/04/2025' is 2025-04-03". Requires a date.
   std::string example(DateOrder order) const;
+  /// Returns true if the example is not already written as YYYY-MM-DD. Requires a date.
+  bool needs_example(DateOrder order) const;
   bool empty() const { return example_.empty(); }
 
  private:

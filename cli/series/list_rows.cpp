@@ -174,7 +174,8 @@ void RowReader::finish() {
 }
 
 void RowReader::describe() {
-  if (!dates_.empty() && dates_.orders().size() == 1)
+  if (!dates_.empty() && dates_.orders().size() == 1 &&
+      dates_.needs_example(dates_.orders().front()))
     list_.warnings.push_back("the date " + dates_.example(dates_.orders().front()));
   if (!issued_words_.empty())
     list_.warnings.push_back("states that count as issued: " + series::some_names(issued_words_));

@@ -104,6 +104,7 @@ void Survey::note(const Difference& difference) {
     case kUnused:
       if (list.unnumbered_voids.contains(document->reference)) return;
       if (++unused.count == 1) unused.first = document->text;
+      if (document->is_imported) ++unused_imports;
       unused_last[document->period] = document->text;
   }
 }

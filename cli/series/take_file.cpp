@@ -254,7 +254,7 @@ class TakeReader {
     }
     if (notes_.empty > 0)
       file_.notes.push_back("skipped empty lines: " + std::to_string(notes_.empty));
-    if (order_ && !open_dates_.empty())
+    if (order_ && !open_dates_.empty() && dates_.needs_example(*order_))
       file_.notes.push_back("the date " + dates_.example(*order_));
     return {};
   }

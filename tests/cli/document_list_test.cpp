@@ -188,7 +188,7 @@ TEST_CASE("a list for all series names the series of each line") {
   check_refused({{"reference,number\na,C-1\n", "--all needs a header"},
                  {"series,reference,number\ncredits,a,C-1\nreference,number\nb,C-2\n", "line 4"},
                  {"series,reference,number\ninvoices,a,C-1\n", "not a number in the format I-"},
-                 {"series,reference,number\nx,a,1\ny,a,1\n", "not declared: 'x', 'y'"}},
+                 {"series,reference,number\nx,a,1\ny,a,1\n", "not created: 'x', 'y'"}},
                 all);
 }
 

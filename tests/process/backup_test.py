@@ -76,7 +76,7 @@ class Backups(ProcessTest):
             node.stop()
 
         node, restored = self.restore(cluster, backup, "--forward", 1000000)
-        self.assert_exit(0, restored)
+        self.assert_exit(0, restored, "ZooKeeper sessions end")
         node.rejoin()
         for _ in range(20):
             self.assertNotIn(ticket(node), given)
@@ -150,7 +150,7 @@ class Backups(ProcessTest):
         shutil.rmtree(node.directory)
 
         node, restored = self.restore(cluster, backup, "--forward", "auto")
-        self.assert_exit(0, restored, "(?s)by 1000000000000.*first used after the backup.*Locks")
+        self.assert_exit(0, restored, "sequence or lock first used after .* by 1000000000000")
         # The jump itself does not count as use, so a second rehearsal works too.
         self.assert_exit(0, node.rejoin().ticketd("backup", backup, "--request-timeout", "15s"))
         self.assertGreater(ticket(node), lost)

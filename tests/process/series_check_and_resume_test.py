@@ -163,7 +163,7 @@ class CheckAndResume(ProcessTest):
         self.assert_exit(0, self.node.ticketd("backup", backup))
         self.node.stop()
         self.node = self.cluster.add(2)
-        # A restore needs --forward, which makes sequences skip numbers. It does not affect series.
+        # --forward makes sequences skip numbers. It does not affect series.
         self.assert_exit(0, ticketd(*self.node.command_line("restore", backup, "--id", 2,
                                                             "--forward", 1, "--yes")))
         self.shim = Clock(self.node, speed=1)  # a Shim that also controls the monotonic clock

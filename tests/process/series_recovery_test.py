@@ -39,7 +39,7 @@ class AfterARestore(SeriesTest):
         restored = ticketd(*node.command_line("restore", backup, "--id", 2, "--forward", 9,
                                               "--yes"))
         self.assert_exit(0, restored)
-        self.assertRegex(restored.err, f"higher numbers that were found in:\n.*{old.directory}")
+        self.assertRegex(restored.err, f"newer data was found in:\n.*{old.directory}")
         resume, resume_all = (shlex.split(line)[1:] for line in restored.err.splitlines()
                               if line.startswith("  ticketd series resume"))
         node.rejoin()
@@ -72,7 +72,7 @@ class AfterARestore(SeriesTest):
                 ("reference,number,state\na,26-1,\nb,26-2,\n,25-9,before\n",
                  "would continue after 25-9"),
                 (f"series,reference,number\n{self.name},a,26-1\n{self.name},b,26-2\n"
-                 "mistyped,c,26-3\n", "not declared .'mistyped'"),
+                 "mistyped,c,26-3\n", "not created .'mistyped'"),
                 (self.series(node, "list", "--csv").out, "comes from a register"),
                 ("b,26-2\nc,26-3\n", "lacks 1 of the 2 numbers"),
                 ("x,26-30\n", "27 numbers would be recorded as lost"),
@@ -150,7 +150,7 @@ class AfterARestore(SeriesTest):
         self.assertEqual(["INV-7\n", "1\n"], [run(node, f"take {name} new").out
                                               for name in ("invoices", "unused")])
         at_a_terminal = follow("`ticketd series resume --all`", "series resume", node)
-        self.assert_exit(0, at_a_terminal, "declared in the lost time(?s:.*)Continue")
+        self.assert_exit(0, at_a_terminal, "created in the lost time(?s:.*)Continue")
 
 
 if __name__ == "__main__":

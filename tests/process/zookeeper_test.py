@@ -225,7 +225,8 @@ class OneNode(ProcessTest):
         client.create("/lock", ephemeral=True)
         before = client.exists("/kept").czxid
         self.assertEqual(0, node.stop())
-        self.assert_exit(0, ticketd("recover", "--path", node.directory, "--yes"))
+        self.assert_exit(0, ticketd("recover", "--path", node.directory, "--yes"),
+                         "ZooKeeper sessions end")
         node.rejoin()
         after = self.client(node)
         self.assertEqual(b"x" * 5000, after.get("/kept")[0])
