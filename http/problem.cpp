@@ -15,7 +15,8 @@ std::string Problem::json(Status status) const {
             {"detail", message},
             {"name", name},
             {"done", verdict == Verdict::kOutcomeUnknown ? "unknown" : "nothing"},
-            {"retry", may_retry}};
+            {"retry", may_retry},
+            {"manual", "docs/errors.md#" + name}};
   for (const auto& [field, value] : details) body.add(field, value);
   return body.text();
 }

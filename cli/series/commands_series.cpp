@@ -1,5 +1,7 @@
 #include "cli/series/commands_series.h"
 
+#include <unistd.h>
+
 #include <utility>
 #include <variant>
 
@@ -144,11 +146,15 @@ int get_document(const SeriesCommand& command, SeriesClient& client) {
                   ? print_json(series::json_for(document))
                   : print(by_number != nullptr ? line_for(document) : document.text + "\n");
   }
-  if (found.is_refused()) return fail(found.message);
+  if (found.is_refused()) return fail(client.refuse(found.verdict, found.message));
   if (!found.documents.empty()) return printed;
-  if (by_number != nullptr) return fail(no_number_text(by_number->text, found.series.front()));
+  if (by_number != nullptr) {
+    return fail(client.refuse(series::Verdict::kNoNumber,
+                              no_number_text(by_number->text, found.series.front())));
+  }
   const std::string& reference = std::get<series::Find>(*command.request).references.front();
-  return fail(series::without_number(reference, found.series.front()));
+  return fail(client.refuse(series::Verdict::kNoReference,
+                            series::without_number(reference, found.series.front())));
 }
 
 int show_series(const SeriesCommand& command, SeriesClient& client) {
@@ -168,7 +174,7 @@ int take_or_void(const SeriesCommand& command, SeriesClient& client) {
           : !outcome->documents.front().number;
   const auto* voided = std::get_if<series::Void>(&*command.request);
   if (voided != nullptr && may_have_missed) note_if_number(command.name, voided->reference, client);
-  if (outcome->is_refused()) return fail(outcome->message);
+  if (outcome->is_refused()) return fail(client.refuse(outcome->verdict, outcome->message));
   const series::Document& document = outcome->documents.front();
   if (command.json) return print_json(series::json_for(document));
   const bool is_void = document.state == series::State::kVoid;
@@ -183,16 +189,8 @@ int change_series(const SeriesCommand& command, SeriesClient& client,
   return command.json ? print_json(series::json_for(summary)) : print(text_for(summary));
 }
 
-}  // namespace
-
-int run_series(const SeriesCommand& command, RpcClient& rpc) {
-  Result<Addresses> contacts = contacts_of(command.target);
+int run_action(const SeriesCommand& command, SeriesClient& client) {
   using enum SeriesAction;
-  const bool has_report =
-      command.action == kCheck || command.action == kImport || command.action == kResume;
-  if (!contacts && command.json && has_report) return JsonReport().finish(contacts.error());
-  if (!contacts) return fail(contacts.error());
-  SeriesClient client(rpc, *std::move(contacts), command.target.timeout);
   switch (command.action) {
     case kCreate:
     case kReformat:
@@ -222,6 +220,31 @@ int run_series(const SeriesCommand& command, RpcClient& rpc) {
       break;
   }
   return delete_series(command, client);
+}
+
+/// Scripts may read a date from the end of some messages, so only a terminal gets more after those.
+void point_to_manual(series::Verdict refusal) {
+  using enum series::Verdict;
+  const bool may_end_with_date =
+      refusal == kDateOutOfOrder || refusal == kDateClosed || refusal == kConflict;
+  if (may_end_with_date && ::isatty(STDERR_FILENO) == 0) return;
+  print_note("See docs/errors.md#" + std::string(services::name_of(refusal)));
+}
+
+}  // namespace
+
+int run_series(const SeriesCommand& command, RpcClient& rpc) {
+  Result<Addresses> contacts = contacts_of(command.target);
+  using enum SeriesAction;
+  const bool has_report =
+      command.action == kCheck || command.action == kImport || command.action == kResume;
+  if (!contacts && command.json && has_report) return JsonReport().finish(contacts.error());
+  if (!contacts) return fail(contacts.error());
+  SeriesClient client(rpc, *std::move(contacts), command.target.timeout);
+  const int code = run_action(command, client);
+  const std::optional<series::Verdict> refusal = client.refusal();
+  if (code != server::kExitOk && refusal) point_to_manual(*refusal);
+  return code;
 }
 
 }  // namespace ticketd::cli

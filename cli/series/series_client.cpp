@@ -48,6 +48,8 @@ Result<series::Outcome> SeriesClient::ask_for_verdict(series::Request request) {
           rpc_.renew();
         return answer;
       });
+  refusal_.reset();
+  if (outcome && outcome->is_refused()) refusal_ = outcome->verdict;
   if (outcome && !has_promised_parts(request, *outcome)) return Error{services::kUndecodableReply};
   // If the reference has a document, an earlier attempt cannot change the answer. But a batch may
   // have got its numbers before one of them was voided.
@@ -57,7 +59,8 @@ Result<series::Outcome> SeriesClient::ask_for_verdict(series::Request request) {
   std::string why = outcome ? outcome->message : outcome.error().message;
   // The refusal of a batch says that nothing was taken, which may be wrong here.
   if (outcome && is_batch) why = "a reply was lost, and the repeated batch was refused";
-  return Error{"outcome unknown: " + why + ". " + advice_for(request)};
+  return refuse(series::Verdict::kOutcomeUnknown,
+                "outcome unknown: " + why + ". " + advice_for(request));
 }
 
 series::Answer SeriesClient::attempt(series::Request& request) {

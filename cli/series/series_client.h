@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <functional>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -47,6 +48,13 @@ class SeriesClient {
   bool is_older_than(raft::LogFormat format);
   /// Returns true if the last request lacked a permission, or the series refused it.
   bool was_refused() const { return was_refused_; }
+  /// Returns the series' refusal of the last request, or kOutcomeUnknown.
+  std::optional<series::Verdict> refusal() const { return refusal_; }
+  /// Records a refusal that the command has derived from an answer, and returns it as an error.
+  Error refuse(series::Verdict verdict, std::string message) {
+    refusal_ = verdict;
+    return {std::move(message)};
+  }
 
  private:
   /// May rewrite the request for a leader of release 0.1.0+1517.
@@ -56,6 +64,7 @@ class SeriesClient {
   const std::vector<std::string> contacts_;
   const std::chrono::milliseconds timeout_;
   bool was_refused_ = false;
+  std::optional<series::Verdict> refusal_;
 };
 
 }  // namespace ticketd::cli

@@ -12,6 +12,8 @@ export interface Details {
   status: number;
   name?: string;
   detail?: string;
+  /** The heading that explains the refusal, such as "docs/errors.md#period-closed". */
+  manual?: string;
   earliest_date?: string;
   /** The position of the refused take in its batch, from "0". */
   index?: string;

@@ -15,7 +15,8 @@ class Unavailable extends TicketdError {
 
 class Refusal extends TicketdError {
   constructor(details) {
-    super(`${details.status} ${details.detail ?? ""}`);
+    const see = details.manual ? ` (see ${details.manual})` : "";
+    super(`${details.status} ${details.detail ?? ""}${see}`);
     this.code = details.name;
     this.status = details.status;
     this.retry = (details.retry ?? TEMPORARY_STATUSES.includes(details.status)) === true;

@@ -30,7 +30,8 @@ class Refusal(Error):
         self.retry = details.get("retry", self.status in _TEMPORARY_STATUSES) is True
 
     def __str__(self) -> str:
-        return f"{self.status} {self.details.get('detail', '')}"
+        see = f" (see {self.details['manual']})" if "manual" in self.details else ""
+        return f"{self.status} {self.details.get('detail', '')}{see}"
 
 
 def refusal_of(details: dict[str, Any]) -> Refusal:
