@@ -1,6 +1,7 @@
 // Checks docs/http-api.md, docs/locks.md and the pages of series against the program.
 #include <doctest/doctest.h>
 
+#include <map>
 #include <nlohmann/json.hpp>
 #include <set>
 #include <string>
@@ -129,11 +130,34 @@ TEST_CASE("docs/series.md lists every limit with its value") {
 /// Returns the part of the page before its first section.
 std::string overview(const std::string& text) { return text.substr(0, text.find("\n## ")); }
 
+/// Returns the entries of series-api.md by their routes. An entry begins with its indented route.
+std::map<std::string, std::string> entries_of_series() {
+  const std::string text = page("series-api.md"), indent = "\n\n    ";
+  std::map<std::string, std::string> entries;
+  for (std::size_t at = text.find(indent); at != std::string::npos; at = text.find(indent, at)) {
+    at += indent.size();
+    const std::string entry = text.substr(at, text.find("\n#", at) - at);
+    entries[entry.substr(0, entry.find('\n'))] = entry;
+  }
+  return entries;
+}
+
+TEST_CASE("docs/series-api.md names the permission of each route") {
+  const auto entries = entries_of_series();
+  for (const Route& route : all_routes()) {
+    if (!route.path.starts_with("/series")) continue;
+    const std::string name = std::string(method_name(route.method)) + " " + std::string(route.path);
+    CAPTURE(name);
+    const std::string cell = markdown::rows(entries.at(name)).at(0).at(1);
+    CHECK((access::permission_named(cell.substr(1, cell.size() - 2)) == route.needs));
+  }
+}
+
 TEST_CASE("docs/http-api.md and docs/series-api.md list exactly the program's routes") {
   const std::vector<std::string> names = markdown::names(overview(page()));
   std::set<std::string> named(names.begin(), names.end());
   // The page about series says once that HEAD works wherever GET does.
-  for (const auto& name : markdown::names(markdown::section(page("series-api.md"), "## HTTP"))) {
+  for (const auto& [name, entry] : entries_of_series()) {
     named.insert(name);
     if (name.starts_with("GET ")) named.insert("HEAD " + name.substr(4));
   }

@@ -15,7 +15,7 @@ import subprocess
 import time
 import unittest
 
-from support import isolation, markdown, redis_client
+from support import isolation, markdown, redis_client, reference
 from support.harness import ProcessTest, main, seeded_random, wait_until
 from support.http_client import Connection, curl
 from support.node import ticketd
@@ -58,12 +58,11 @@ def wait_no_problem(find_problem):
 
 class RequestTable(unittest.TestCase):
     def test_the_table_has_every_route_and_every_command_for_data(self):
-        asked = [request.text.partition("?")[0] for request in HTTP_REQUESTS]
-        for row in [*markdown.rows("docs/http-api.md"),
-                    *markdown.rows("docs/series-api.md", "## HTTP")]:
-            for route in re.findall(r"`((?:GET|PUT|POST|DELETE) /\S*)`", row[0]):
-                pattern = re.sub(r"\\{\w+\\}", "[^/]+", re.escape(route))
-                self.assertTrue(any(re.fullmatch(pattern, each) for each in asked), route)
+        routes = [route for row in markdown.rows("docs/http-api.md")
+                  for route in re.findall(r"`((?:GET|PUT|POST|DELETE) /\S*)`", row[0])]
+        for route in [*routes, *reference.requests()]:
+            self.assertTrue(any(reference.has_route(request.text, route)
+                                for request in HTTP_REQUESTS), route)
         requests = [*REQUESTS, *(change.request for change in one_time_changes())]
         sent = {words[0] for request in requests if isinstance(request, Redis)
                 for words in request.commands()}

@@ -10,7 +10,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from support import isolation, markdown
+from support import isolation, reference
 from support.harness import ProcessTest, main
 from support.libraries import environment, output_of
 from support.node import ROOT
@@ -41,6 +41,7 @@ class Python(ProcessTest):
             for line in sys.stdin:
                 for result in pool.map(take, line.split()):
                     print(result)"""
+    careless = "import sys, ticketd; ticketd.Client(sys.argv[1]).series('s').take('a')"
     # Runs a command as the child of a test, and then waits for the end of its input.
     tester = """if True:
         import subprocess, sys, ticketd.testing
@@ -65,7 +66,7 @@ class Python(ProcessTest):
     def test_each_refusal_of_the_server_has_its_class(self):
         source = (ROOT / "services/verdict.cpp").read_text("utf-8")
         rows = re.findall(r'"([a-z-]+)",\s+([45]\d\d),\s+"\w*",\s+k(Retry|Final)', source)
-        self.assertEqual(len(markdown.rows("docs/errors.md", "### The names")), len(rows))
+        self.assertEqual(len(reference.refusals()), len(rows))
         server = ScriptedServer(self, [])
         worker = self.start(self.worker, f"http://{server.address}", RETRY_SECONDS=0)
         for name, status, kind in rows:
@@ -73,6 +74,14 @@ class Python(ProcessTest):
             server.script = [response(status, json.dumps({"name": name, "retry": retry}))]
             expected = "Refusal" if name in OUT_OF_REACH else name.title().replace("-", "")
             self.assertEqual([f"{expected} {name} {retry:d} -"], self.ask(worker, "a"))
+
+    def test_an_uncaught_refusal_leads_to_the_manual(self):
+        problem = {"name": "void", "detail": "it is void", "manual": "docs/errors.md#void"}
+        server = ScriptedServer(self, [response(410, json.dumps(problem))])
+        done = subprocess.run([*self.command, self.careless, f"http://{server.address}"],
+                              cwd=self.directory, env=environment(), capture_output=True, text=True,
+                              check=False)
+        self.assertIn("410 it is void (see docs/errors.md#void)", done.stderr)
 
     def test_concurrent_takes_survive_a_killed_leader(self):
         cluster = self.new_cluster(3)
@@ -138,6 +147,9 @@ class NodeJs(Python):
             for (const result of references.splice(0, 8).map(take)) console.log(await result);
           }
         }"""
+    careless = """
+        import { Client } from "ticketd";
+        await new Client({ nodes: process.argv[1] }).series("s").take("a");"""
     tester = """
         import { spawnSync } from "node:child_process";
         import { throwaway } from "ticketd/testing";

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """Provokes each refusal that the program has a name for, and compares its header, its problem
-details, its Redis reply and its metric with the table in docs/errors.md.
+details, its Redis reply and its metric with its entry in docs/errors.md.
 
 For a new name, add a Case to CASES, and to PREPARATION what it needs."""
 
@@ -9,20 +9,16 @@ import itertools
 import json
 import os
 import re
-from collections import Counter, namedtuple
+from collections import Counter
 
 import releases
 from openapi_test import schema_faults
-from support import markdown, redis_client
+from support import redis_client, reference
 from support.harness import TICKETD, ProcessTest, main, wait_until
 from support.http_client import Connection, curl, request_bytes
 from support.users import Users
 
-Row = namedtuple("Row", "status prefix retry values")
-MANUAL = {name.strip("`"): Row(int(status), prefix.strip("`"), retry != "no",
-                               markdown.names(values))
-          for name, status, prefix, retry, values, _ in
-          markdown.rows("docs/errors.md", "### The names")}
+MANUAL = reference.refusals()
 # These Redis replies have no name in brackets.
 WITHOUT_NAME = ("CLUSTERDOWN No Raft leader", "ERR wrong number of arguments", "ERR syntax error",
                 "ERR max number of clients reached", "ERR unknown command '[paused]'",
@@ -142,6 +138,7 @@ CASES = {
         Case("outcome-unknown", "POST /seq/a?count=2 Idempotency-Key: l", retry=True),
         Case("outcome-unknown", "POST /lock/a?owner=ann", retry=True),
         unknown("PUT /series/a/refs/x", "SERIES.TAKE a x", True),
+        unknown('POST /series/a/takes {"takes":[{"reference":"x"}]}', "SERIES.MTAKE a REF x", True),
         unknown("PUT /series/a/refs/x/void?reason=why", "SERIES.VOID a x why", True),
         unknown("PUT /series/a/numbers/1/void?reason=why", "SERIES.VOIDNUMBER a 1 why", True),
         unknown("PUT /series/a/close", "SERIES.CLOSE a", True),
@@ -159,7 +156,7 @@ CASES = {
 
 def encoded(request, *headers):
     method, target, rest = [*request.split(" ", 2), ""][:3]
-    if ":" in rest:
+    if ": " in rest:
         return request_bytes(method, target, [*headers, rest])
     return request_bytes(method, target, headers, rest.encode())
 
@@ -243,8 +240,9 @@ class RefusalTest(ProcessTest):
         self.assertCountEqual(schema["required"] + row.values, problem)
         wanted = {"type": f"urn:ticketd:error:{case.name}", "name": case.name, "status": row.status,
                   "done": "unknown" if row.status == 504 else "nothing", "retry": row.retry,
-                  **case.values}
+                  "manual": f"docs/errors.md#{case.name}", **case.values}
         self.assertEqual(wanted, {field: problem[field] for field in wanted})
+        self.assertIn(row.words, problem["detail"])
 
     def check_redis(self, case, reply):
         if reply in WITHOUT_NAME:
@@ -313,7 +311,7 @@ class Refusals(RefusalTest):
                                      program=program)
                         for node in (old, new) for program in (old.program, TICKETD)]
             for command in commands:
-                self.assert_exit(1, command, "earliest possible one is 2025-03-31")
+                self.assert_exit(1, command, "earliest possible one is 2025-03-31$")
             return [(response.status, response.text) for response in responses]
         released = answers()
         self.cluster.lead(new)

@@ -1,0 +1,79 @@
+#!/usr/bin/python3
+"""Compares the entries of docs/series-api.md and docs/errors.md with the OpenAPI document and with
+the cases of refusals_test.py. Other tests compare those two with real nodes."""
+
+import json
+import unittest
+
+from openapi_test import resolved
+from refusals_test import CASES, MANUAL, RefusalTest
+from support import reference
+from support.harness import main
+from support.node import ROOT
+
+REQUESTS = reference.requests()
+PAGE = (ROOT / "docs/errors.md").read_text("utf-8")
+OF_SERIES = {name for name in MANUAL
+             if PAGE.index(f"### {name}\n") < PAGE.index("## Refusals of any request")}
+
+
+def cases_of(route):
+    return [case for cases in CASES.values() for case in cases
+            if reference.has_route(case.http, route)]
+
+
+class Entries(unittest.TestCase):
+    def test_each_request_has_exactly_its_parameters(self):
+        openapi = json.loads((ROOT / "http/openapi.json").read_bytes())
+        for route, entry in REQUESTS.items():
+            method, path = route.split()
+            operation = openapi["paths"][path][method.lower()]
+            parameters = [resolved(openapi, each) for each in operation["parameters"]]
+            names = [each["name"] for each in parameters if each["in"] == "query"]
+            if body := operation.get("requestBody"):
+                schema = resolved(openapi, body["content"]["application/json"]["schema"])
+                names += schema["properties"]
+            self.assertCountEqual(names, entry.parameters, route)
+
+    def test_each_change_says_whether_it_is_safe_to_repeat_and_names_its_redis_command(self):
+        for route, entry in REQUESTS.items():
+            if not route.startswith("GET"):
+                facts = {(case.values["retry"], (case.redis or "none").split()[0])
+                         for case in cases_of(route) if case.name == "outcome-unknown"}
+                self.assertEqual({(entry.is_repeatable, entry.redis)}, facts, route)
+
+    def test_each_request_links_the_refusals_that_it_is_known_to_get(self):
+        for route, entry in REQUESTS.items():
+            known = {case.name for case in cases_of(route)} & OF_SERIES - {"conflict"}
+            self.assertLessEqual(known, set(entry.refusals), route)
+
+    def test_each_refusal_first_says_whether_a_number_was_taken(self):
+        for name, entry in MANUAL.items():
+            opening = "**A number may" if entry.status == 504 else "**No number was taken"
+            self.assertTrue(entry.text.startswith(opening), name)
+
+    def test_each_refusal_of_series_has_a_transcript(self):
+        self.assertEqual({"conflict"},
+                         {name for name in OF_SERIES if "\n\n```console" not in MANUAL[name].text})
+
+
+class CommandLine(RefusalTest):
+    def test_a_refused_command_leads_to_the_heading(self):
+        node = self.prepared(self.add().start())
+        file = self.cluster.directory / "references"
+        file.write_text("reference\nx\n")
+        for name, *words in (("no-series", "list", "x"), ("no-reference", "get", "a", "x"),
+                             ("no-number", "get", "a", "--number", "x"), ("void", "get", "a", "v"),
+                             ("number-as-reference", "void", "a", "A2025-1", "--reason", "why"),
+                             ("series-in-use", "delete", "a"),
+                             ("paused", "take", "paused", "--file", file)):
+            self.assertIn(name, MANUAL)
+            self.assert_exit(1, node.ticketd("series", *words),
+                             f"ticketd: .*\nSee docs/errors.md#{name}\n$")
+        # A script still finds the date at the end.
+        self.assert_exit(1, node.ticketd("series", "take", "a", "x", "--date", "2025-01-01"),
+                         "^ticketd: .* 2025-03-31\n$")
+
+
+if __name__ == "__main__":
+    main()
