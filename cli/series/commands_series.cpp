@@ -222,15 +222,6 @@ int run_action(const SeriesCommand& command, SeriesClient& client) {
   return delete_series(command, client);
 }
 
-/// Scripts may read a date from the end of some messages, so only a terminal gets more after those.
-void point_to_manual(series::Verdict refusal) {
-  using enum series::Verdict;
-  const bool may_end_with_date =
-      refusal == kDateOutOfOrder || refusal == kDateClosed || refusal == kConflict;
-  if (may_end_with_date && ::isatty(STDERR_FILENO) == 0) return;
-  print_note("See docs/errors.md#" + std::string(services::name_of(refusal)));
-}
-
 }  // namespace
 
 int run_series(const SeriesCommand& command, RpcClient& rpc) {
@@ -243,7 +234,9 @@ int run_series(const SeriesCommand& command, RpcClient& rpc) {
   SeriesClient client(rpc, *std::move(contacts), command.target.timeout);
   const int code = run_action(command, client);
   const std::optional<series::Verdict> refusal = client.refusal();
-  if (code != server::kExitOk && refusal) point_to_manual(*refusal);
+  // Scripts rely on the message being the last line, so only a terminal gets this one.
+  if (code != server::kExitOk && refusal && ::isatty(STDERR_FILENO) == 1)
+    print_note("See docs/errors.md#" + std::string(services::name_of(*refusal)));
   return code;
 }
 

@@ -3,13 +3,16 @@
 the cases of refusals_test.py. Other tests compare those two with real nodes."""
 
 import json
+import os
+import shlex
 import unittest
 
 from openapi_test import resolved
 from refusals_test import CASES, MANUAL, RefusalTest
 from support import reference
 from support.harness import main
-from support.node import ROOT
+from support.node import ROOT, TICKETD
+from support.transcripts import Shell, Step
 
 REQUESTS = reference.requests()
 PAGE = (ROOT / "docs/errors.md").read_text("utf-8")
@@ -58,21 +61,23 @@ class Entries(unittest.TestCase):
 
 
 class CommandLine(RefusalTest):
-    def test_a_refused_command_leads_to_the_heading(self):
+    def test_a_refused_command_names_the_heading_only_on_a_terminal(self):
         node = self.prepared(self.add().start())
         file = self.cluster.directory / "references"
         file.write_text("reference\nx\n")
+        terminal = Shell(self.cluster.directory)
+        self.addCleanup(terminal.close)
         for name, *words in (("no-series", "list", "x"), ("no-reference", "get", "a", "x"),
                              ("no-number", "get", "a", "--number", "x"), ("void", "get", "a", "v"),
                              ("number-as-reference", "void", "a", "A2025-1", "--reason", "why"),
                              ("series-in-use", "delete", "a"),
                              ("paused", "take", "paused", "--file", file)):
             self.assertIn(name, MANUAL)
-            self.assert_exit(1, node.ticketd("series", *words),
-                             f"ticketd: .*\nSee docs/errors.md#{name}\n$")
-        # A script still finds the date at the end.
-        self.assert_exit(1, node.ticketd("series", "take", "a", "x", "--date", "2025-01-01"),
-                         "^ticketd: .* 2025-03-31\n$")
+            in_script = self.assert_exit(1, node.ticketd("series", *words), "ticketd: .*\n$")
+            command = shlex.join(map(str, [os.path.abspath(TICKETD), "series", *words,
+                                           "--peer", node.peer]))
+            self.assertEqual([*in_script.err.splitlines(), f"See docs/errors.md#{name}"],
+                             terminal.type(Step(command)))
 
 
 if __name__ == "__main__":
