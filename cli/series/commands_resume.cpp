@@ -384,11 +384,11 @@ std::string how_to_resume(const replica::RecoveryPlan& plan, const SuggestedComm
            commands.with_options("ticketd series resume NAME FILE") + "` for each.\nThen run `" +
            all + "`, so that new series can issue numbers.\n";
   }
-  return "All series are paused. First repeat any lost definitions (new series too), imports and "
+  return "All series are paused. First repeat any lost creations, new formats, imports and "
          "closings.\n"
-         "Then export the list of each series from your application to a new FILE, and resume "
-         "each:\n" +
-         lines + "  " + all +
+         "Then export the documents of each series from your applications to a new FILE, and "
+         "run:\n" +
+         lines + "When every series has had its FILE, end the pause:\n  " + all +
          "\nThen make a new backup. docs/guides/restore.md explains each step.";
 }
 

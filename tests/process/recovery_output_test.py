@@ -53,11 +53,11 @@ class RecoveryOutput(SeriesTest):
         self.assertIn("1 series with 2 numbers, 0 sequences", self.back_up_and_stop())
         recovered = self.assert_exit(0, self.recover("--yes"), "highest term and index")
         restored = self.assert_exit(0, self.restore("--yes"), "sequences by 1000000000000")
-        for answer, lines_max in ((recovered, 16), (restored, 14)):
+        for answer, lines_max in ((recovered, 17), (restored, 15)):
             text = answer.err + answer.out
             self.assertLessEqual(len(text.splitlines()), lines_max, text)
             self.assertRegex(text, "(?s)1 series with 2 numbers.*lock first used.*Start the node.*"
-                                   "paused.*definitions.*imports and closings.*"
+                                   "paused.*creations.*imports and closings.*"
                                    f"resume {self.name} FILE.*resume --all.*docs/guides/restore.md")
             self.assertNotRegex(text, f"Warning|found|ZooKeeper|{SEQUENCES}|{LOCKS}")
 
