@@ -1,12 +1,29 @@
 // Upgrades: when a cluster with nodes of two releases activates the newer log format.
 #include <doctest/doctest.h>
+#include <spdlog/details/null_mutex.h>
+#include <spdlog/sinks/base_sink.h>
+#include <spdlog/spdlog.h>
 
+#include <memory>
+
+#include "base/log/log_event.h"
 #include "tests/replica/cluster.h"
 
 namespace ticketd::replica::testing {
 namespace {
 
 using services::Reason;
+
+/// Counts the log lines that have the event `log_format`.
+struct LoggedActivations : spdlog::sinks::base_sink<spdlog::details::null_mutex> {
+  void sink_it_(const spdlog::details::log_msg& /*line*/) override {
+    const LogEvent* event = LogEvent::current();
+    if (event != nullptr && event->name() == "log_format") ++count;
+  }
+  void flush_() override {}
+
+  int count = 0;
+};
 
 /// Three voters. Node 3 runs an earlier release.
 struct MixedReleases : Three {
@@ -71,8 +88,13 @@ TEST_CASE("a newer log format is activated once all members have supported it fo
   cluster.restart_with(3, raft::kNewestLogFormat);
   cluster.world.run_for(50 * kSecond);
   CHECK(cluster.log_format(1) == raft::kOldestLogFormat);
+  const auto usual_logger = spdlog::default_logger();
+  const auto activations = std::make_shared<LoggedActivations>();
+  spdlog::set_default_logger(std::make_shared<spdlog::logger>("test", activations));
   cluster.world.run_for(20 * kSecond);
+  spdlog::set_default_logger(usual_logger);
   CHECK(cluster.log_format(1) == raft::kNewestLogFormat);
+  CHECK(activations->count == 1);
 }
 
 TEST_CASE("a node that is downgraded after an upgrade stops with an explanation") {
