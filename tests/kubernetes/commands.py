@@ -42,9 +42,10 @@ def wait_until(condition, what):
 
 
 def documented(words):
-    """Returns the one command of docs/kubernetes.md that contains these words."""
-    page = re.sub(r"\\\n +", "", (ROOT / "docs/kubernetes.md").read_text("utf-8"))
-    command, = [line.strip() for line in page.splitlines()
+    """Returns the one command for Kubernetes in the manual that contains these words."""
+    pages = "".join((ROOT / page).read_text("utf-8")
+                    for page in ("docs/kubernetes.md", "docs/guides/restore.md"))
+    command, = [line.strip() for line in re.sub(r"\\\n +", "", pages).splitlines()
                 if line.startswith("    ") and words in line]
     return command.replace(" -it ", " ")
 
@@ -103,11 +104,11 @@ def resume(application):
 def repair(application, *commands):
     """Runs the commands while the nodes are stopped, and then resumes the series."""
     with application.lock:
-        run(f"{UPGRADE} --set maintenance=true")
+        run(documented("maintenance=true"))
         assert "only running nodes" in run(f"{UPGRADE} --set replicas=5", fails=True)
         for command in commands:
             run(command)
-        run(f"{UPGRADE} --set maintenance=false")
+        run(documented("maintenance=false"))
         resume(application)
     await_voters(3)
 

@@ -60,6 +60,7 @@ class FirstCluster(unittest.TestCase):
             self.assertRegex(self.open_page(url.replace("/status", path), user),
                              r"(?s)<html.*invoices")
         self.follow_checklist(text)
+        self.follow_runbook()
 
     def follow_checklist(self, text: str) -> None:
         """Issues an invoice that the backup lacks. Then runs the nightly check, and rehearses a
@@ -74,6 +75,24 @@ class FirstCluster(unittest.TestCase):
             {check}{rehearsal}""")
         for line in ("differences: 0", "last number: INV-2026-00001"):
             self.assertIn(line, printed.splitlines(), printed)
+
+    def follow_runbook(self) -> None:
+        """Restores the backup that lacks the first invoice on the same machines."""
+        empty, restore, start = blocks((ROOT / "docs/guides/restore.md").read_text("utf-8"))
+        for name in WITH_TLS:
+            self.network.type_at(name, empty)
+        self.network.type_at(WITH_TLS[0], f"""mkdir -p /var/backups
+            cp /var/lib/ticketd-backup/hour-* /var/backups/tickets
+            {restore.strip()} --yes""")
+        for name in WITH_TLS:
+            self.network.type_at(name, start)
+        printed = self.network.type_at(WITH_TLS[0], """
+            printf 'reference,number\\na,INV-2026-00001\\n' > invoices.csv
+            ticketd series resume invoices invoices.csv
+            ticketd series resume --all --yes
+            until ticketd status --check | grep 'healthy: 3 of 3'; do sleep 0.2; done
+            ticketd series take invoices b --date 2026-03-31""")
+        self.assertEqual("INV-2026-00002", printed.splitlines()[-1], printed)
 
     def open_page(self, url: str, user: str) -> str:
         """Logs in like a browser, and checks certificates as strictly as Python 3.13 does."""

@@ -25,7 +25,12 @@ cd /
 case "$*" in
 "enable --now ticketd")
     unit=$units/ticketd.service
-    exec runuser -u "$(setting User)" -- $(setting ExecStart) --daemonize ;;
+    exec runuser -u "$(setting User)" -- $(setting ExecStart) --daemonize --pid-file /tmp/pid ;;
+"disable --now ticketd")
+    process=$(cat /tmp/pid)
+    kill "$process"
+    while [ -e "/proc/$process/cwd" ]; do sleep 0.1; done
+    exit ;;
 "enable --now ticketd-backup.timer")
     exec test -f $units/ticketd-backup.timer ;;
 "start ticketd-backup")

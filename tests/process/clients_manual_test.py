@@ -19,7 +19,8 @@ from support.postgres import PROGRAMS, Postgres
 PAGE = (ROOT / "docs/clients.md").read_text("utf-8")
 PIP, NPM, INSTALL_CLAIMS, CREATE_TS, CREATE_PY = "".join(
     re.findall(r"```sh\n(?!#)(.*?)```", PAGE, re.DOTALL)).splitlines()
-FILES = dict(re.findall(r"```\w+\n(?:#|//|--) (\S+)\n(.*?)```", PAGE, re.DOTALL))
+FILES = dict(re.findall(r"```\w+\n(?:#|//|--) (\S+)\n(.*?)```",
+                        PAGE + (ROOT / "docs/guides/testing.md").read_text("utf-8"), re.DOTALL))
 # The recipes replace the invoice of an earlier run, roll back drafts 3 and 4, and post draft 3.
 RESET = "TRUNCATE invoices; INSERT INTO invoices (id) VALUES (3), (4)"
 MORE_FILES = {
@@ -154,7 +155,7 @@ class Manual(ProcessTest):
         self.shell("../node_modules/.bin/tsc --strict --module nodenext --target es2022 "
                    "--lib es2022 --skipLibCheck *.ts *.cts types/*.ts")
         self.check_programs("node {}.js", ".ts", CREATE_TS)
-        self.shell("node receipts.test.js")
+        self.shell("node receipts.test.mjs")
         self.assertEqual("true Client takeMany throwaway\n", self.shell("node required.cjs"))
         for name in ("claims.mjs", "table.mjs"):
             shutil.copy(Path(__file__).parent / "node_library" / name, self.shop)

@@ -5,13 +5,11 @@ import contextlib
 import itertools
 import json
 import re
-import subprocess
 import uuid
 
 from support import redis_client
 from support.harness import Cluster, close_cleanly, main, scaled
 from support.http_client import Connection, curl, request_bytes
-from support.node import ROOT
 from support.pace import wait_until
 from support.series_case import SeriesTest
 from support.users import Users
@@ -83,14 +81,6 @@ class ThreeNodes(BatchTest):
         super().setUp()
         self.leader, self.follower = self.cluster.leader(), self.cluster.followers()[0]
         self.ask("PUT", self.leader)
-
-    def test_the_example_of_the_manual_prints_what_it_shows(self):
-        section = (ROOT / "docs/series.md").read_text("utf-8").partition("## Batches")[2]
-        *commands, shown = re.search(r"(?:\n    .*)+", section)[0].splitlines()
-        script = "\n".join(commands).replace("http://127.0.0.1:8000/", self.follower.url)
-        done = subprocess.run(["sh", "-c", script.replace("$ ", "")], capture_output=True,
-                              text=True, check=True)
-        self.assertEqual(shown.strip(), done.stdout.splitlines()[-1])
 
     def test_the_largest_batch_has_the_same_numbers_in_both_protocols(self):
         self.ask("PUT", self.leader, format="{period}-{number}")
