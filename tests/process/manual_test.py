@@ -31,7 +31,7 @@ OTHER_TESTS = [
     ("docs/django.md", r".*", "shell-session|pycon"),
     # django_test.py
     ("docs/examples.md", r"### (Running|Using) it\n.*?\n(?=###? )", "shell-session"),
-    # invoices_test.py
+    # invoices_commands_test.py
     ("docs/examples.md", r"## An invoicing program\n.*?\n## ", "shell-session"),
     # proxies_test.py
     ("docs/proxies.md", r"To test any proxy.*?\n```\n", "shell-session"),
