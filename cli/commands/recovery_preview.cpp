@@ -52,7 +52,7 @@ std::string series_preview(const replica::RecoveryPlan& plan) {
 
 bool concerns_sequences(const replica::RecoveryPlan& plan) {
   return plan.uses_sequences() || !plan.floors.empty() || !plan.unused_floors.empty() ||
-         !(plan.uses_series() || plan.uses_locks || plan.uses_tree);
+         !plan.uses_series();
 }
 
 std::string services_preview(const replica::RecoveryPlan& plan) {
@@ -67,8 +67,10 @@ std::string services_preview(const replica::RecoveryPlan& plan) {
     text += "ZooKeeper sessions end. Sequential names continue from this data, and may repeat.\n";
   }
   if (!concerns_sequences(plan)) {
-    text += "Any sequence or lock first used after this data skips ahead (sequences by " +
-            std::to_string(plan.forward) + ").\n";
+    text += "Series skip no numbers. Plain sequences, of which this data has none, will start at " +
+            std::to_string(plan.beginning) +
+            ".\nIf you have used sequences or locks since, first read "
+            "docs/recovery.md#restore-a-backup.\n";
   } else if (!plan.uses_locks) {
     text += "Any lock first used after this data continues with higher fencing numbers.\n";
   }

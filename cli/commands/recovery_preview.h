@@ -1,4 +1,4 @@
-// What `recover` and `restore` will do. Each service is described only if the data uses it.
+// What `recover` and `restore` will do. A user of series gets no details of unused services.
 #pragma once
 
 #include <string>
@@ -9,11 +9,10 @@
 
 namespace ticketd::cli {
 
-/// Returns true if the data or --floor has sequences. Also returns true for data that uses no
-/// service, because any of them may have been lost.
+/// Returns false if the data has series, and neither the data nor --floor has sequences.
 bool concerns_sequences(const replica::RecoveryPlan& plan);
 
-/// Returns what happens to locks, the ZooKeeper tree and series, and one line about unused
+/// Returns what happens to locks, the ZooKeeper tree and series, and a short note about unused
 /// services.
 std::string services_preview(const replica::RecoveryPlan& plan);
 

@@ -94,7 +94,8 @@ void doubt_resume(const Survey& survey, const Plan& plan, bool has_states, Doubt
     all.push_back(
         {"begins-period",
          survey.on_line(added) + " would begin the period " + period +
-             ", which cannot be undone. Leave out drafts, and the numbers of other series.",
+             ", which cannot be undone. Leave out drafts, and the numbers of other series. If the "
+             "recovery has lost this period, keep its lines, and confirm.",
          added.line});
   }
   for (const auto& [period, last] : plan.continuations) {

@@ -83,13 +83,14 @@ class FirstCluster(unittest.TestCase):
             self.network.type_at(name, empty)
         self.network.type_at(WITH_TLS[0], f"""mkdir -p /var/backups
             cp /var/lib/ticketd-backup/hour-* /var/backups/tickets
-            {restore.strip()} --yes""")
+            {restore.strip()} --yes --config /etc/ticketd/ticketd.conf""")
         for name in WITH_TLS:
             self.network.type_at(name, start)
         printed = self.network.type_at(WITH_TLS[0], """
             printf 'reference,number\\na,INV-2026-00001\\n' > invoices.csv
-            ticketd series resume invoices invoices.csv
-            ticketd series resume --all --yes
+            export TICKETD_CONFIG=/etc/ticketd/ticketd.conf
+            ticketd series resume invoices invoices.csv --yes  # the backup lacks the period
+            ticketd series resume --all --yes  # the series `trial` has no list
             until ticketd status --check | grep 'healthy: 3 of 3'; do sleep 0.2; done
             ticketd series take invoices b --date 2026-03-31""")
         self.assertEqual("INV-2026-00002", printed.splitlines()[-1], printed)

@@ -150,7 +150,7 @@ class Backups(ProcessTest):
         shutil.rmtree(node.directory)
 
         node, restored = self.restore(cluster, backup, "--forward", "auto")
-        self.assert_exit(0, restored, "sequence or lock first used after .* by 1000000000000")
+        self.assert_exit(0, restored, "(?s)start at 1000000000000.*used sequences or locks since")
         # The jump itself does not count as use, so a second rehearsal works too.
         self.assert_exit(0, node.rejoin().ticketd("backup", backup, "--request-timeout", "15s"))
         self.assertGreater(ticket(node), lost)

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""`ticketd restore` and `ticketd recover` describe only the services that the data uses.
+"""`ticketd restore` and `ticketd recover` spare a user of series the details of unused services.
 
 backup_test.py and zookeeper_test.py check the line about ZooKeeper."""
 
@@ -42,21 +42,21 @@ class RecoveryOutput(SeriesTest):
                                 "columns used: number, reference, date\n").err
         self.assertNotIn("the date", said)
         self.assert_exit(0, self.series(self.node, "take", "a"))
-        self.check_few_lines()
+        self.check_few_lines(sequences_start=10**12)
         self.node.rejoin()
         only_new = self.write(self.node, "reference,number,date\na,2,31.03.2020\n")
         self.assert_exit(1, self.series(self.node, "resume", only_new, "--request-timeout", "30s"),
                          "(?s)'31.03.2020' is 2020-03-31.*Imported documents .* lacks 1 of them")
-        self.check_few_lines()
+        self.check_few_lines(sequences_start=2 * 10**12)
 
-    def check_few_lines(self):
+    def check_few_lines(self, sequences_start):
         self.assertIn("1 series with 2 numbers, 0 sequences", self.back_up_and_stop())
         recovered = self.assert_exit(0, self.recover("--yes"), "highest term and index")
-        restored = self.assert_exit(0, self.restore("--yes"), "sequences by 1000000000000")
-        for answer, lines_max in ((recovered, 17), (restored, 15)):
+        restored = self.assert_exit(0, self.restore("--yes"), rf"start at {sequences_start}\.")
+        for answer, lines_max in ((recovered, 18), (restored, 16)):
             text = answer.err + answer.out
             self.assertLessEqual(len(text.splitlines()), lines_max, text)
-            self.assertRegex(text, "(?s)1 series with 2 numbers.*lock first used.*Start the node.*"
+            self.assertRegex(text, "(?s)1 series with 2 numbers.*locks since.*Start the node.*"
                                    "paused.*creations.*imports and closings.*"
                                    f"resume {self.name} FILE.*resume --all.*docs/guides/restore.md")
             self.assertNotRegex(text, f"Warning|found|ZooKeeper|{SEQUENCES}|{LOCKS}")
@@ -75,7 +75,7 @@ class RecoveryOutput(SeriesTest):
         self.assert_exit(0, ticketd("lock", "job", "--peer", self.node.peer, "--", "true"))
         self.back_up_and_stop()
         for answer in (self.recover(), self.restore("--forward", "auto")):
-            self.assertNotIn(SEQUENCES, self.assert_exit(1, answer, LOCKS).err)
+            self.assertIn(SEQUENCES, self.assert_exit(1, answer, LOCKS).err)
         self.assert_exit(2, self.restore("--yes"), "restore needs --forward N")
 
 
