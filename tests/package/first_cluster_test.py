@@ -88,7 +88,7 @@ class FirstCluster(unittest.TestCase):
             self.network.type_at(name, start)
         printed = self.network.type_at(WITH_TLS[0], """
             printf 'reference,number\\na,INV-2026-00001\\n' > invoices.csv
-            export TICKETD_CONFIG=/etc/ticketd/ticketd.conf
+            export TICKETD_CONFIG=/etc/ticketd/ticketd.conf TICKETD_REQUEST_TIMEOUT=30s
             ticketd series resume invoices invoices.csv --yes  # the backup lacks the period
             ticketd series resume --all --yes  # the series `trial` has no list
             until ticketd status --check | grep 'healthy: 3 of 3'; do sleep 0.2; done
