@@ -4,7 +4,6 @@
 import contextlib
 import itertools
 import json
-import re
 import uuid
 
 from support import redis_client
