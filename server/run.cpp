@@ -44,7 +44,6 @@
 #include "server/status/monitor.h"
 #include "server/status/stall_watch.h"
 #include "store/files/durable.h"
-#include "store/files/restart.h"
 #include "store/lmdb_disk.h"
 #include "store/worker.h"
 
@@ -315,10 +314,7 @@ void NodeProcess::note_members() {
 
 int NodeProcess::run() {
   make_member();
-  signals_.on_stop([this] {
-    store::allow_restart(false);
-    asio::post(context_, [this] { leave(); });
-  });
+  signals_.on_stop([this] { asio::post(context_, [this] { leave(); }); });
   signals_.on_new_options([this](const NodeOptions& options) {
     permissions_.change(options.security, reloads_);
     asio::post(context_, [this, limits = key_limits_of(options), slow = options.slow_request] {

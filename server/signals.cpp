@@ -1,6 +1,9 @@
 #include "server/signals.h"
 
+#include <poll.h>
 #include <signal.h>
+#include <sys/signalfd.h>
+#include <unistd.h>
 
 #include <cstdlib>
 #include <utility>
@@ -8,6 +11,7 @@
 #include "base/check.h"
 #include "base/log/log_event.h"
 #include "base/log/logger.h"
+#include "store/files/restart.h"
 
 namespace ticketd::server {
 namespace {
@@ -20,6 +24,25 @@ sigset_t set_of(std::initializer_list<int> numbers) {
 }
 
 sigset_t answered_signals() { return set_of({SIGTERM, SIGINT, SIGHUP, SIGUSR1, SIGUSR2}); }
+
+int open_signal_descriptor() {
+  const sigset_t set = answered_signals();
+  return ::signalfd(-1, &set, SFD_CLOEXEC);
+}
+
+/// Waits for signals, and returns them. They stay pending.
+sigset_t await_pending(int descriptor) {
+  constexpr int kIntervalWithoutDescriptorMs = 100;
+  const sigset_t answered = answered_signals();
+  while (true) {
+    sigset_t pending;
+    ::sigpending(&pending);
+    ::sigandset(&pending, &pending, &answered);
+    if (::sigisemptyset(&pending) == 0) return pending;
+    pollfd signals{descriptor, POLLIN, 0};
+    ::poll(&signals, 1, descriptor < 0 ? kIntervalWithoutDescriptorMs : -1);
+  }
+}
 
 [[noreturn]] void end_at_once(int number) {
   ::signal(number, SIG_DFL);
@@ -40,7 +63,9 @@ void hold_signals() {
 }
 
 Signals::Signals(Handlers handlers)
-    : handlers_(std::move(handlers)), thread_([this] { listen(); }) {
+    : handlers_(std::move(handlers)),
+      descriptor_(open_signal_descriptor()),
+      thread_([this] { listen(); }) {
   // Wait for the thread to start. A fork() during its startup could leave a sanitizer's allocator
   // locked in the child.
   running_.wait();
@@ -53,6 +78,7 @@ Signals::~Signals() {
   }
   ::pthread_kill(thread_.native_handle(), SIGUSR1);
   thread_.join();
+  ::close(descriptor_);
 }
 
 void Signals::on_stop(std::function<void()> stop) {
@@ -73,10 +99,14 @@ void Signals::on_hang_up(std::function<void()> reload) {
 
 void Signals::listen() {
   running_.count_down();
-  const sigset_t set = answered_signals();
   while (true) {
+    const sigset_t pending = await_pending(descriptor_);
+    const bool must_stop =
+        sigismember(&pending, SIGTERM) == 1 || sigismember(&pending, SIGINT) == 1;
+    // A restart would forget a signal that was received here, but it inherits a pending one.
+    if (must_stop && !store::rule_out_restart()) return;
     int number = 0;
-    ENSURE_EQ(::sigwait(&set, &number), 0);
+    ENSURE_EQ(::sigwait(&pending, &number), 0);
     const std::lock_guard lock(mutex_);
     if (closing_) return;
     if (number == SIGTERM || number == SIGINT) {

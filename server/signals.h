@@ -55,6 +55,8 @@ class Signals {
   void hang_up();
 
   const Handlers handlers_;
+  /// Readable while a signal is pending. Negative if the process had no descriptor left.
+  const int descriptor_;
   std::mutex mutex_;
   std::function<void()> stop_;
   std::function<void(const NodeOptions&)> install_;

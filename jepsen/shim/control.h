@@ -23,6 +23,8 @@ inline constexpr Operations kGrow = 4;
 inline constexpr Operations kSync = 8;
 /// The call creates, renames or removes a file.
 inline constexpr Operations kName = 16;
+/// The call replaces the program. It can block, but not fail.
+inline constexpr Operations kExecute = 32;
 
 /// Faults of the simulated disk. Only one kind of failure can be active at a time. To change the
 /// failure, the harness clears `failing`, writes the other fields, and then sets `failing`.

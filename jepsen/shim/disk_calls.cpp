@@ -116,6 +116,11 @@ int rename(const char* from, const char* to) noexcept { return shim::rename_file
 
 int unlink(const char* path) noexcept { return shim::remove_file(path); }
 
+int execve(const char* path, char* const* arguments, char* const* environment) noexcept {
+  shim::fault(shim::kExecute);
+  return static_cast<int>(::syscall(SYS_execve, path, arguments, environment));
+}
+
 int statvfs(const char* path, struct statvfs* out) noexcept { return shim::stat_space(path, out); }
 
 int fallocate(int descriptor, int mode, off_t offset, off_t size) {

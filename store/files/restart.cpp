@@ -32,6 +32,15 @@ Prepared prepared;
 /// The process that may restart, or 0. A child process must not.
 std::atomic<pid_t> restarts = 0;
 
+enum class NextStep { kUndecided, kRestart, kStop };
+std::atomic<NextStep> next_step = NextStep::kUndecided;
+
+/// Returns false if the other step was chosen first.
+bool choose(NextStep wanted) {
+  NextStep chosen = NextStep::kUndecided;
+  return next_step.compare_exchange_strong(chosen, wanted) || chosen == wanted;
+}
+
 }  // namespace
 
 void prepare_restart() {
@@ -57,8 +66,10 @@ void prepare_restart() {
 
 void allow_restart(bool allowed) { restarts = allowed ? ::getpid() : 0; }
 
+bool rule_out_restart() { return choose(NextStep::kStop); }
+
 void restart() noexcept {
-  if (restarts != ::getpid()) return;
+  if (restarts != ::getpid() || !choose(NextStep::kRestart)) return;
   // Sockets and locks must not outlive this program.
   constexpr unsigned kAll = std::numeric_limits<unsigned>::max();
   if (::close_range(STDERR_FILENO + 1, kAll, CLOSE_RANGE_CLOEXEC) != 0) return;

@@ -7,6 +7,9 @@ namespace ticketd::store {
 void prepare_restart();
 /// Restarts are forbidden at first. Thread-safe.
 void allow_restart(bool allowed);
+/// Forbids restarts for good, because the process must stop. Returns false if a restart has already
+/// begun. Thread-safe.
+bool rule_out_restart();
 
 /// Runs the same program with the same arguments in place of this one. The process id stays, so no
 /// service manager is needed. To clients and members this looks like a crash. Requires

@@ -9,12 +9,13 @@ tests check when a repair may begin."""
 import contextlib
 import itertools
 import re
+import signal
 
 from support import rot, troubles
 from support.harness import ProcessTest, main, seeded_random, wait_until
 from support.http_client import Connection, NoAnswer, NotConnected, curl
 from support.pace import assert_holds
-from support.shim import NAMES
+from support.shim import EXECUTIONS, NAMES
 
 # All clocks move this far before each repair. So the limit of a day never applies, and the status,
 # which covers a week, shows the last three times.
@@ -115,6 +116,21 @@ class RepairSteps(ProcessTest):
         self.assertNotEqual(0, self.node.rejoin(wait=False).wait_exit(30))
         self.node.wait_line(pattern)
         self.assertTrue(self.damaged == (self.node.directory / "data.mdb").read_bytes())
+
+    def test_a_signal_stops_a_node_that_is_restarting_for_a_repair(self):
+        for number in (signal.SIGTERM, signal.SIGINT):
+            self.node.stop()
+            self.node.rejoin("--verify-interval", "1s")
+            self.disk.hung = EXECUTIONS
+            rot.damage_running(self.node)
+            wait_until(lambda: self.disk.hanging, "the restart", 30)
+            self.node.terminate(number)
+            assert_holds(lambda: not self.node.logged(": stopping"),
+                         "the signal waits for the new program", 0.3)
+            self.disk.hung = 0
+            self.assertEqual(0, self.node.wait_exit())
+            self.repair()
+            self.cluster.wait_voters(1, 2, 3)
 
     def test_a_fourth_repair_is_refused_for_a_day_and_refusals_do_not_count(self):
         for hours in (1_000, 0, 0, 0):  # the first time is wrong, so it must not count

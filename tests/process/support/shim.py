@@ -14,7 +14,7 @@ from support.node import TICKETD
 
 LIBRARY = Path(os.environ.get("TICKETD_TEST_SHIM", TICKETD.parent / "libticketd-shim.so"))
 # Kinds of calls, as in jepsen/shim/control.h.
-WRITES, GROWTH, SYNCS, NAMES = 2, 4, 8, 16
+WRITES, GROWTH, SYNCS, NAMES, EXECUTIONS = 2, 4, 8, 16, 32
 
 
 class Control(ctypes.Structure):  # pylint: disable=too-few-public-methods
