@@ -17,7 +17,7 @@ from application import Application
 from commands import (INSTALL, ROOT, TIMEOUT_S, UPGRADE, await_empty_nodes, await_voters, create,
                       create_namespace, documented, get, heading, output_of, repair, restoring, run,
                       secret, wait_until)
-from images import RELEASE
+from images import FIRST_RELEASE, RELEASE
 from life import life
 
 
@@ -72,12 +72,12 @@ def audit(application, namespace):
     assert "differences: 0" in run(f"{auditor} {check}")
 
 
-def upgrade(namespace):
+def upgrade(namespace, release=RELEASE, no_permissions=""):
     create_namespace(namespace)
-    subprocess.run(f"git -C '{ROOT}' archive --prefix {RELEASE}/ {RELEASE}:contrib/helm/ticketd "
+    subprocess.run(f"git -C '{ROOT}' archive --prefix {release}/ {release}:contrib/helm/ticketd "
                    "| tar -x", shell=True, check=True)
-    run(f"helm install tickets ./{RELEASE} --wait "
-        f"--set 'image.tag={RELEASE},users.auditor=read:inv*,users.monitoring=null'")
+    run(f"helm install tickets ./{release} --wait "
+        f"--set 'image.tag={release},users.auditor=read:inv*,users.monitoring={no_permissions}'")
     run("kubectl exec tickets-0 -- ticketd version")
     access = secret("access")
     with Application(namespace) as application:
@@ -110,11 +110,16 @@ def upgrade(namespace):
         address = get("pod/tickets-0")["status"]["podIP"]
         assert "400" in run(f"curl -fsS --noproxy '*' http://{address}:8000/series", fails=True)
         audit(application, namespace)
+    run("kubectl delete --namespace default --now pod/auditor")
 
     heading("A user is removed")
     assert "users.auditor=" in run(f"{UPGRADE} --set users.auditor=null", fails=True)
     run(f"{UPGRADE} --set users.auditor=")
     assert re.findall(r"(?m)^\w+", secret("access")) == ["app"]
+
+
+def oldest(namespace):
+    upgrade(namespace, FIRST_RELEASE, no_permissions="null")
 
 
 def tenant(namespace):
@@ -177,7 +182,7 @@ def rendered(namespace):
 
 
 def main():
-    cases = {case.__name__: case for case in (pipeline, upgrade, tenant, rendered, life)}
+    cases = {case.__name__: case for case in (pipeline, upgrade, oldest, tenant, rendered, life)}
     if not set(sys.argv[1:]) <= set(cases):
         sys.exit(f"the cases are: {', '.join(cases)}")
     directory = Path.home() / "operator"

@@ -18,8 +18,10 @@ import tempfile
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-# The commit of the last release, from which the test upgrades.
-RELEASE = "e35b860"
+# The commits of the first release with a chart and of the last one, from which the test upgrades.
+FIRST_RELEASE = "e35b860"
+RELEASE = re.search(r'NAMES = \([^)]*"(\w+)"',
+                    (ROOT / "tests/process/releases.py").read_text("utf-8"))[1]
 TOOLS = ("cat", "date", "ls", "rm", "sh", "sleep", "tar")
 
 
@@ -42,8 +44,8 @@ def layer_with(program):
     return archive({path: Path(source).read_bytes() for path, source in sources.items()})
 
 
-def released_layer():
-    packed = ROOT / "tests/process/released" / RELEASE / "ticketd.xz"
+def released_layer(release):
+    packed = ROOT / "tests/process/released" / release / "ticketd.xz"
     with tempfile.TemporaryDirectory() as directory:
         program = Path(directory) / "ticketd"
         program.write_bytes(lzma.decompress(packed.read_bytes()))
@@ -52,7 +54,9 @@ def released_layer():
 
 
 def main():
-    files, manifest = {"new.tar": layer_with(sys.argv[1]), "old.tar": released_layer()}, []
+    files = {"new.tar": layer_with(sys.argv[1]), "old.tar": released_layer(RELEASE),
+             "first.tar": released_layer(FIRST_RELEASE)}
+    manifest = []
     dockerfile = (ROOT / "package/Dockerfile").read_text("utf-8")
     settings = {"Env": ["PATH=/usr/bin", *re.findall(r"(?m)^ENV (.*)", dockerfile)],
                 "User": re.search(r"(?m)^USER (.*)", dockerfile)[1],
@@ -61,6 +65,7 @@ def main():
     images = {f"ticketd:{version[1]}": ("new.tar", settings),
               "ticketd:next": ("new.tar", settings),
               f"ticketd:{RELEASE}": ("old.tar", settings),
+              f"ticketd:{FIRST_RELEASE}": ("first.tar", settings),
               "localhost/pause:1": ("new.tar", {**settings, "Entrypoint": ["sleep", "infinity"]})}
     for number, (name, (layer, config)) in enumerate(images.items()):
         digest = hashlib.sha256(files[layer]).hexdigest()

@@ -3,6 +3,7 @@
 To add a release, run: tests/process/releases.py PROGRAM NAME
 """
 
+import hashlib
 import json
 import lzma
 import platform
@@ -18,8 +19,8 @@ from support.http_client import Connection
 from support.node import ticketd
 
 FOLDER = Path(__file__).parent / "released"
-# Names of the earlier releases, oldest first.
-NAMES = ("47ce03f", "173d1f1", "6514a30", "a9af12c", "e35b860")
+# Names of the earlier releases, oldest first. Each is the release's commit.
+NAMES = ("47ce03f", "173d1f1", "6514a30", "a9af12c", "e35b860", "8f864e9")
 
 FORWARD = 1000
 SEQUENCES = ("orders", "rows", "moved", "nearly", 'a/b é"', *(f"many-{n:03}" for n in range(200)))
@@ -55,6 +56,36 @@ def _take_under_key(connection, number):
     return connection.post("/seq/keyed?count=3", [f"Idempotency-Key: key-{number}"]).text
 
 
+def _take_batches(connection):
+    """Takes a batch with ascending references, and one with scattered ones."""
+    ascending = [f"{number:032x}" for number in range(300)]
+    scattered = [hashlib.sha256(each.encode()).hexdigest()[:32] for each in ascending]
+    return [connection.request("POST", "/series/runs/takes", body=json.dumps({
+                "highest": "R-2025-40",
+                "takes": [{"reference": each, "date": date} for each in references]}).encode())
+            for date, references in (("2026-01-31", ascending), ("2026-02-28", scattered))]
+
+
+def _write_runs(connection):
+    """Writes two series with a continued year. One gets batches, and is closed up to a day."""
+    for name in ("runs", "continued"):
+        for path in ("?format=R-%7Byear%7D-%7Bnumber%7D", "/periods/2025?last=40"):
+            assert connection.request("PUT", f"/series/{name}{path}").status == 200, path
+    assert all(response.status == 200 for response in _take_batches(connection))
+    assert connection.request("PUT", "/series/runs/close?until=2026-01-31").status == 200
+
+
+def _read_runs(connection):
+    """Also repeats the batches, and tries a day before the continued year and a closed day."""
+    responses = [
+        *_take_batches(connection),
+        *(connection.request("PUT", f"/series/{name}/refs/late?date={date}")
+          for name, date in (("continued", "2024-06-01"), ("runs", "2026-01-31"))),
+        *(connection.request("GET", "/series/runs" + path)
+          for path in ("", "/numbers?period=2025", "/numbers?period=2026"))]
+    return [response.headers.get("ticketd-error", response.text) for response in responses]
+
+
 def write(node):
     """Writes every kind of data that a state can contain."""
     with Connection(node.http_endpoint) as connection:
@@ -73,14 +104,16 @@ def write(node):
                      "/periods/25/close?last=4711", "/format?format=R-%7Bperiod%7D-%7Bnumber%7D",
                      "/refs/c?period=26&date=2026-01-05&fingerprint=9f2c"):
             assert connection.request("PUT", "/series/invoices" + path).status == 200, path
+        _write_runs(connection)
     documents = node.directory.with_suffix(".csv")
     documents.write_text("reference,number\nd,I-24-5\ne,I-24-7\n", encoding="ascii")
     assert node.ticketd("series", "import", "invoices", documents, program=node.program).code == 0
     documents.unlink()
 
 
-def read(node, has_series=True):
-    """Returns the node's contents. As a side effect, takes a number from the unnamed sequence."""
+def read(node, parts=("series", "runs")):
+    """Returns the node's contents. As a side effect, takes a number from the unnamed sequence.
+    The data of early releases lacks some of the `parts`."""
     paths = ("", "/numbers?period=25", "/numbers?period=26", "/refs/draft", "/refs/I-26-2")
     with Connection(node.http_endpoint) as connection:
         return {"next": int(connection.post().text),
@@ -88,7 +121,8 @@ def read(node, has_series=True):
                               for sequence in SEQUENCES},
                 "keys": [_take_under_key(connection, number) for number in range(5)],
                 **({"series": [connection.request("GET", "/series/invoices" + path).text
-                               for path in paths]} if has_series else {})}
+                               for path in paths]} if "series" in parts else {}),
+                **({"runs": _read_runs(connection)} if "runs" in parts else {})}
 
 
 # --- Recording ------------------------------------------------------------------------------------

@@ -2,78 +2,23 @@
 """Compatibility with earlier releases: their data opens, and clusters are upgraded node by node
 under load."""
 
-import contextlib
 import hashlib
 import itertools
-import threading
-from collections import Counter
-from concurrent.futures import ThreadPoolExecutor
+import re
 
 import releases
 from support import redis_client, rot
 from support.harness import TICKETD, TIMING, ProcessTest, main, scaled, wait_until
-from support.http_client import Connection, NoAnswer, NotConnected, curl, ticket
-from support.node import Node, ticketd
+from support.http_client import curl, ticket
+from support.node import ROOT, Node, ticketd
 from support.peer_client import Pump
 from support.load import Load
 from support.redis_client import redis_cli
+from support.series_takes import Takes, post_batch, put
 
 REDIS_BATCH = "SERIES.MTAKE dated REF g DATE 2025-01-03".split()
-
-
-def put(node, path):
-    """Sends a PUT for a series. Returns the status and the text of the response."""
-    response = curl("-X", "PUT", f"{node.url}series/{path}")
-    return f"{response.status} {response.text}"
-
-
-def post_batch(node, series):
-    """Takes numbers for order-1 and order-4. Returns the status and the text of the response."""
-    response = curl("-d", '{"takes":[{"reference":"order-1"},{"reference":"order-4"}]}',
-                    f"{node.url}series/{series}/takes")
-    return f"{response.status} {response.text}"
-
-
-class Takes:
-    """Takes numbers of the period 26 of "invoices" at each node in turn, and repeats a take until
-    it succeeds. The reference of the nth take is n, so it must get the number n."""
-
-    def __init__(self, nodes):
-        self.nodes, self.count, self.errors = itertools.cycle(nodes), 0, Counter()
-
-    @contextlib.contextmanager
-    def running(self):
-        ended = threading.Event()
-        with ThreadPoolExecutor(1) as pool:
-            taking = pool.submit(self._take_until, ended)
-            try:
-                yield self
-            finally:
-                ended.set()
-                taking.result()
-
-    def _take_until(self, ended):
-        while not ended.is_set():
-            response = wait_until(self._try_take, "a number")
-            assert response.text == f"I-26-{self.count + 1}", response
-            self.count += 1
-
-    def _try_take(self):
-        try:
-            with Connection(next(self.nodes).http_endpoint) as connection:
-                response = connection.request(
-                    "PUT", f"/series/invoices/refs/{self.count + 1}?period=26")
-        except (NotConnected, NoAnswer) as error:
-            self.errors[type(error).__name__] += 1
-            return None
-        if response.status not in (503, 504):
-            return response
-        self.errors[response.status] += 1
-        return None
-
-    def wait_done(self, count):
-        goal = self.count + count
-        wait_until(lambda: self.count >= goal, f"{goal} takes", 60)
+NEWEST_FORMAT = int(re.search(r"kNewestLogFormat = (\d+)",
+                              (ROOT / "raft/log_format.h").read_text("utf-8"))[1])
 
 
 class Data(ProcessTest):
@@ -88,8 +33,7 @@ class Data(ProcessTest):
                         expected["next"] += 1
                         node.program = each
                         node.rejoin()
-                        self.assertEqual(expected, releases.read(node, "series" in expected),
-                                         directory)
+                        self.assertEqual(expected, releases.read(node, expected), directory)
                         self.assertEqual(0, node.stop())
 
     def test_series_start_paused_after_a_backup_from_before_series_is_restored(self):
@@ -159,9 +103,8 @@ class Cluster(ProcessTest):
         learner.join(cluster[1], "--learner")
 
     def test_nodes_can_be_upgraded_in_any_order_and_downgraded_during_the_rollout(self):
-        orders = list(itertools.permutations((1, 2, 3)))
-        runs = list(zip(orders, itertools.cycle(releases.NAMES)))
-        for order, release in runs[:scaled(len(runs), at_least=len(releases.NAMES))]:
+        orders = itertools.cycle(itertools.permutations((1, 2, 3)))
+        for order, release in zip(orders, releases.NAMES):
             with self.subTest(order=order, release=release):
                 cluster, old = self.old_cluster(release=release)
                 with Load(cluster.nodes.values()) as load:
@@ -184,8 +127,10 @@ class Cluster(ProcessTest):
                     self.assertLess(longest_s, 1.0)
 
     def assert_old_series(self, node, release):
-        self.assertRegex(post_batch(node, "invoices"), "^503 .*`ticketd upgrade`")
-        if release in ("a9af12c", "e35b860"):
+        so_far = releases.NAMES[:releases.NAMES.index(release) + 1]
+        if "8f864e9" not in so_far:
+            self.assertRegex(post_batch(node, "invoices"), "^503 .*`ticketd upgrade`")
+        if "a9af12c" in so_far:
             wait_until(lambda: put(node, "early?start=5").startswith("200"), "a declaration")
             self.assertEqual("200 5", put(node, "early/refs/a"))
             return
@@ -197,7 +142,8 @@ class Cluster(ProcessTest):
         """Activates the newest log format, and takes a number of a series at each node."""
         wait_until(lambda: cluster[1].ticketd("upgrade").code == 0, "the upgrade")
         for node in cluster.nodes.values():
-            wait_until(lambda node=node: node.status()["log_format"] == 8, "log format 8")
+            wait_until(lambda node=node: node.status()["log_format"] == NEWEST_FORMAT,
+                       f"log format {NEWEST_FORMAT}")
             self.assertRegex(put(node, "invoices"), "^200 ")
             self.assertEqual(f"200 {node.id}", put(node, f"invoices/refs/order-{node.id}"))
             self.assertEqual("200 1", put(node, "invoices/refs/order-1"))
@@ -214,18 +160,18 @@ class Cluster(ProcessTest):
         wait_until(lambda: cluster[1].ticketd("transfer", 1).code == 0, "node 1 leads", 20)
         # Wait for this refusal, because the new leader must first learn which log formats the
         # members support.
-        self.wait_refused(cluster[1], "which only reads log formats up to 6, not 8")
-        self.wait_formats(cluster[1], 6, [8, 8, 6])
+        self.wait_refused(cluster[1], f"which only reads log formats up to 6, not {NEWEST_FORMAT}")
+        self.wait_formats(cluster[1], 6, [NEWEST_FORMAT, NEWEST_FORMAT, 6])
         self.assertEqual(0, cluster[3].stop())
         self.wait_refused(cluster[1], "node 3 does not respond")
         cluster[3].program = TICKETD
         cluster[3].rejoin()
-        self.wait_formats(cluster[1], 6, [8, 8, 8])
+        self.wait_formats(cluster[1], 6, [NEWEST_FORMAT] * 3)
         self.assertIn("is now active", self.assert_exit(0, cluster[2].ticketd("upgrade")).out)
         self.assertIn("already", self.assert_exit(0, cluster[2].ticketd("upgrade")).out)
         cluster.wait_equal()
         for node, end in ((cluster[2], Node.stop), (cluster[3], Node.kill)):
-            self.wait_formats(node, 8, [8, 8, 8])
+            self.wait_formats(node, NEWEST_FORMAT, [NEWEST_FORMAT] * 3)
             end(node)
             self.assert_refuses_data(old, node)
             node.rejoin()
@@ -347,7 +293,7 @@ class Cluster(ProcessTest):
             takes.wait_done(20)
         print(f"{takes.count} takes, repeated after {dict(takes.errors)}; {digest}", flush=True)
 
-        self.wait_formats(node, 8, [8, 8, 8])
+        self.wait_formats(node, NEWEST_FORMAT, [NEWEST_FORMAT] * 3)
         for path, pattern in (("dated/refs/f?date=2023-12-31", "^409 .*older than period 2024"),
                               ("dated/refs/f?date=2022-12-31", "^200 D2022-2"),
                               (take + "2", "^409 .*is behind"), (take + "1", "^200 D2025-2"),
@@ -362,6 +308,26 @@ class Cluster(ProcessTest):
         for each in nodes:
             register = curl(each.url + "series/dated/numbers?period=2024").body
             self.assertEqual(digest, hashlib.sha256(register).hexdigest())
+
+    def test_a_cluster_of_the_last_release_gives_the_same_answers_throughout_its_upgrade(self):
+        cluster, _ = self.old_cluster("--election-timeout", 1000, release=releases.NAMES[-1])
+        releases.write(cluster.leader())
+        expected = releases.read(cluster.leader())
+
+        def assert_same_answers(leader):
+            expected["next"] += 1
+            self.assertEqual(expected, releases.read(cluster.lead(leader)))
+
+        for node in cluster.nodes.values():
+            node.kill()
+            node.program = TICKETD
+            assert_same_answers(node.rejoin())
+            assert_same_answers(cluster[3])  # which has the old release until the last turn
+        wait_until(lambda: cluster[1].ticketd("upgrade").code == 0, "the upgrade")
+        self.wait_formats(cluster[1], NEWEST_FORMAT, [NEWEST_FORMAT] * 3)
+        assert_same_answers(cluster[1])
+        self.assertEqual("200 R-2026-601", put(cluster[2], "runs/refs/next?date=2026-02-01"))
+        cluster.wait_equal()
 
     def test_records_of_an_earlier_release_are_protected_after_an_upgrade_under_load(self):
         cluster, old = self.old_cluster(release="a9af12c")
