@@ -8,6 +8,7 @@ import shutil
 import subprocess
 import tempfile
 import unittest
+from pathlib import Path
 
 from support import markdown
 from support.certificates import Certificate
@@ -106,15 +107,50 @@ class Chart(ProcessTest):
         service = self.render("--set", "existingSecret=own")["Service/tickets"]
         self.assertIn({"name": "peer", "port": 9000}, service["spec"]["ports"])
 
-    def test_mistyped_values_are_refused(self):
-        for name, setting in (("newcluster", "newcluster=false"), ("newCluster", "newCluster=no"),
-                              ("shedule", "backup.shedule=@daily")):
-            self.assert_refused(name, "--set", setting)
+    def ignored(self, *options):
+        """Returns the values that the notes call unknown."""
+        with serving([NAMESPACE]) as api:
+            done = helm("install", "tickets", CHART, *api, *options)
+        self.assertEqual(0, done.returncode, done.stderr)
+        return "".join(re.findall("and ignores them:(.*)", done.stdout)).split()
+
+    def test_a_likely_misspelling_is_refused_with_the_name_that_was_meant(self):
+        for given, meant in (
+                ("newcluster", "newCluster"), ("NEW_CLUSTERS", "newCluster"), ("edis", "redis"),
+                ("replicsa", "replicas"), ("maintainance", "maintenance"),
+                ("backup.shedule", "backup.schedule"), ("image.tab", "image.tag"),
+                ("storage.ssize", "storage.size"), ("resources.limit", "resources.limits")):
+            self.assert_refused(f"no value {given}. Did you mean {meant}?",
+                                "--set", f"A=harmless,{given}=false")
+
+    def test_the_values_of_other_charts_change_nothing_and_are_named_in_the_notes(self):
+        other = Path(self.enterContext(tempfile.TemporaryDirectory()), "other")
+        helm("create", other)
+        names = ["commonLabels", "pvcAnnotations", "pdbAnnotations", "replicaSet", "cluster", "tls",
+                 "image.registry", "storage.accessModes", "backup.enabled", "resources.preset"]
+        usual = "--set=existingSecret=own,image.repository=ticketd"
+        options = [usual, f"--values={other}/values.yaml", *(f"--set={name}=a" for name in names)]
+        self.assertEqual(self.render(usual), self.render(*options))
+        self.assertLess({*names, "nameOverride", "replicaCount", "image.pullPolicy"},
+                        set(self.ignored(*options)))
+
+    def test_the_notes_omit_known_values_anchors_and_removed_values(self):
+        self.assertEqual([], self.ignored(
+            "--set", EVERYTHING, "--set=resources.claims[0].name=a,global.a=b,enabled=true",
+            "--set=x-image=a,_image=a,backup._size=a,newcluster=null"))
+
+    def test_a_switch_that_would_do_the_opposite_is_refused(self):
+        for setting in ("newCluster=no", "newCluster=false", "redis.enabled=false"):
+            self.assert_refused(re.match(r"\w+", setting)[0], "--set-string", setting)
 
     def test_other_spellings_that_the_released_chart_understood_are_accepted(self):
-        usual = "existingSecret=own,redis=true,zookeeper=true"
-        others = "x-anchor=a,redis=1,zookeeper=yes,tolerations=,nodeSelector=,image.pullSecrets="
-        self.assertEqual(self.render("--set", usual), self.render("--set", f"{usual},{others}"))
+        usual = "--set=existingSecret=own"
+        expected = self.render(usual, "--set=redis=true,zookeeper=true")
+        for others in (
+                "--set=x-anchor=a,redis=1,zookeeper=yes,tolerations=,nodeSelector=,users=",
+                "--set-string=redis=True,zookeeper=on,newCluster=1,image.pullSecrets=",
+                "--set-json=redis.enabled=true,zookeeper=2181,options=[],users=[],image.tag=false"):
+            self.assertEqual(expected, self.render(usual, others))
 
     def test_all_pods_get_their_annotations_and_leave_the_user_to_openshift(self):
         objects = self.render("--set", f"{EVERYTHING},maintenance=true")

@@ -47,7 +47,7 @@ volumes:
 {{- define "ticketd.container" -}}
 name: ticketd
 image: {{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
-resources: {{ toJson .Values.resources }}
+resources: {{ pick (.Values.resources | default dict) "requests" "limits" "claims" | toJson }}
 securityContext:
   allowPrivilegeEscalation: false
   readOnlyRootFilesystem: true
