@@ -8,7 +8,6 @@ import shutil
 import subprocess
 import tempfile
 import unittest
-from pathlib import Path
 
 from support import markdown
 from support.certificates import Certificate
@@ -124,7 +123,7 @@ class Chart(ProcessTest):
                                 "--set", f"A=harmless,{given}=false")
 
     def test_the_values_of_other_charts_change_nothing_and_are_named_in_the_notes(self):
-        other = Path(self.enterContext(tempfile.TemporaryDirectory()), "other")
+        other = self.new_cluster().directory / "other"
         helm("create", other)
         names = ["commonLabels", "pvcAnnotations", "pdbAnnotations", "replicaSet", "cluster", "tls",
                  "image.registry", "storage.accessModes", "backup.enabled", "resources.preset"]
