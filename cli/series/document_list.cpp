@@ -143,6 +143,7 @@ class DocumentReader {
     }
     if (!cells) return cells.error();
     if (std::ranges::all_of(*cells, &Cell::is_blank)) return skip_counted(notes_.empty);
+    has_lines_below_header_ = !header_.empty();
     if (is_sum(*cells, row)) return skip("sum", line);
     if (is_title(line, *cells, row)) return skip("title", line);
     if (!row) return wrong_columns(line, cells->size());
@@ -253,15 +254,21 @@ class DocumentReader {
     return is_import_ ? judge_import(list_.series.begin()->second) : Status();
   }
 
+  /// A loop over series must get past one that has no documents. But if lines that may be its own
+  /// were all skipped, the columns are probably misread.
+  Status judge_empty_import() {
+    const std::string empty = "the list has no document to import";
+    const std::set<std::string>& others = list_.other_series;
+    if (!notes_.doubts.empty()) return Error{empty + ":\n  " + notes_.doubts.text()};
+    if (!std::ranges::all_of(others, rules_.series_exists))
+      return Error{empty + ": its column series has only " + series::some_names(others)};
+    if (has_lines_below_header_ && others.empty()) return Error{empty};
+    list_.warnings.push_back("Warning: " + empty);
+    return {};
+  }
+
   Status judge_import(const SeriesList& list) {
-    if (list.documents.empty() && list.unnumbered_voids.empty()) {
-      if (!notes_.doubts.empty())
-        return Error{"the list has no document to import:\n  " + notes_.doubts.text()};
-      return Error{"the list has no document to import" +
-                   (list_.other_series.empty() ? ""
-                                               : ": its column series has only " +
-                                                     series::some_names(list_.other_series))};
-    }
+    if (list.documents.empty() && list.unnumbered_voids.empty()) return judge_empty_import();
     if (advice_ && !columns_.is_register()) list_.doubt = advice_->overlooked_voids(columns_);
     if (notes_.unnamed > 0 && options_.titles.empty() && !columns_.uses_all()) {
       list_.doubt = "The column reference has empty cells, so it may hold notes instead of ids.";
@@ -310,6 +317,7 @@ class DocumentReader {
   DocumentList list_;
   ListColumns columns_{","};
   std::string header_;
+  bool has_lines_below_header_ = false;
   ListLayout layout_;
   std::optional<ListAdvice> advice_;
   ListNotes notes_;

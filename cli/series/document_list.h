@@ -80,6 +80,8 @@ struct ListRules {
   ListOptions options{};
   /// Ends the error for a number that no format prints.
   std::string format_advice{};
+  /// Tells the name of another series from a mistyped one.
+  std::function<bool(const std::string&)> series_exists = [](const std::string&) { return false; };
 
   void add(const std::vector<series::Summary>& summaries);
 };

@@ -298,7 +298,7 @@ TEST_CASE("an import reports all bad lines, and refuses what it could misread") 
                  {"client,total\nAsh,100.00\n", "number=TITLE"},
                  {"Invoice,Amount,Note\n1,10,\n2,12,\n", "number=Invoice"},
                  {"R3,1\n", "swap"},
-                 {"reference,number\n", "no document"},
+                 {"reference,number\na,\n", "no document"},
                  {"reference,number,Series\na,R1,R.#\n", "no document"},
                  {"number,date\nR1,13/1/2025\nR2,1/13/2025\nX3,\n", "above it\n  line 4: 'X3'"}},
                 rules);
