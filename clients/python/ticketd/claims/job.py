@@ -38,8 +38,10 @@ class Job:
         self._client = client
 
     def settle(self, series: Iterable[str] = (), wait_seconds: float = WAIT_SECONDS,
-               in_a_row: int = IN_A_ROW) -> Report:
+               in_a_row: int | None = IN_A_ROW) -> Report:
         """Settles these series, and all in which the database has committed a claim."""
+        if in_a_row is None:  # no count reaches NULL, so the job would void all lost numbers
+            in_a_row = IN_A_ROW
         known = self._sql("""SELECT series FROM ticketd.claims WHERE series IS NOT NULL
                              UNION SELECT series FROM ticketd.progress""")
         names = sorted({*series, *(row[0] for row in known)})
@@ -57,12 +59,15 @@ class Job:
 
     def keep(self, series: str, numbers: Iterable[str]) -> Report:
         """Records that documents have these doubtful numbers."""
-        self._sql("SELECT ticketd.decide(%s, %s, 'used')", series, list(numbers))
-        return self._carry_out(Report())
+        return self._decide(series, numbers, "used")
 
     def void(self, series: str, numbers: Iterable[str]) -> Report:
         """Voids these doubtful numbers."""
-        self._sql("SELECT ticketd.decide(%s, %s, 'void')", series, list(numbers))
+        return self._decide(series, numbers, "void")
+
+    def _decide(self, series: str, numbers: Iterable[str], decision: str) -> Report:
+        listed = [numbers] if isinstance(numbers, str) else list(numbers)  # "12" is not 1 and 2
+        self._sql("SELECT ticketd.decide(%s, %s, %s)", series, listed, decision)
         return self._carry_out(Report())
 
     def _read(self, names: list[str]) -> list[str]:
