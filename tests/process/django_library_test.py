@@ -95,7 +95,8 @@ class Project(ProcessTest):
 
         self.append("settings.py", MORE_SETTINGS)
         self.append("shop/models.py", (PROGRAMS / "more_models.py").read_text("utf-8"))
-        self.append("shop/test_cases.py", (PROGRAMS / "cases.py").read_text("utf-8"))
+        for name in ("cases.py", "states.py"):
+            self.append(f"shop/test_{name}", (PROGRAMS / name).read_text("utf-8"))
         self.assertRegex(self.shell("python3 manage.py test").stderr, r"Ran \d\d tests")
         self.shell("python3 manage.py migrate --run-syncdb")
         for series in ("invoices", "receipts"):

@@ -3,7 +3,7 @@
 
 from django.db import models
 
-from ticketd.django.models import NumberedAfterCommit, Series
+from ticketd.django.models import NumberedAfterCommit, NumberedInTransaction, Series
 
 
 class Note(NumberedAfterCommit):
@@ -27,6 +27,12 @@ class NoteProxy(Note):
 class Refund(NumberedAfterCommit):
     series = Series("invoices", format="INV-{year}-{number:5}")
     invoice = models.ForeignKey("Invoice", models.CASCADE, null=True)
+
+
+class Voucher(NumberedInTransaction):
+    """Has the format of Receipt."""
+
+    series = Series("vouchers", format="R-{year}-{number:4}")
 
 
 class Router:
