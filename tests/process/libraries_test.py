@@ -8,7 +8,9 @@ import shutil
 import signal
 import subprocess
 import sys
+import threading
 from pathlib import Path
+from urllib.parse import urlsplit
 
 from support import isolation, reference
 from support.harness import ProcessTest, main
@@ -24,6 +26,17 @@ OUT_OF_REACH = set("""cross-site wrong-method unfit-format series-in-use period-
     lock-queue-full""".split())
 
 
+def issued(text, second=0, is_replayed=False):
+    """Returns the step of a script that answers a take with a number such as 7-x."""
+    def answer(request):
+        number, period = text.split("-")
+        return response(200, json.dumps({
+            "reference": Path(urlsplit(request.target).path).name, "state": "issued", "text": text,
+            "number": number, "period": period, "time": f"2020-01-01T00:00:0{second}Z"
+        })).replace("\r\n", "\r\n" + is_replayed * "Idempotency-Replayed: true\r\n", 1)
+    return answer
+
+
 class Python(ProcessTest):
     directory = ROOT / "clients/python"
     command = (sys.executable, "-Buc")
@@ -34,6 +47,8 @@ class Python(ProcessTest):
         def take(reference):
             try:
                 return series.take(reference).text
+            except ticketd.Unavailable:
+                return "Unavailable"
             except ticketd.Refusal as error:
                 highest = error.details.get("highest", "-")
                 return f"{type(error).__name__} {error.name} {int(error.retry)} {highest}"
@@ -82,6 +97,54 @@ class Python(ProcessTest):
                               cwd=self.directory, env=environment(), capture_output=True, text=True,
                               check=False)
         self.assertIn("410 it is void (see docs/errors.md#void)", done.stderr)
+
+    def test_each_take_sends_the_newest_number_whatever_the_last_reply_was(self):
+        server = ScriptedServer(self, [])
+        worker = self.start(self.worker, f"http://{server.address}")
+        missing = [response(404, '{"name":"no-series"}'), response(200, '{"name":"s"}')]
+
+        def assert_sends(newest):
+            server.script = [response(409)]
+            self.ask(worker, "a")
+            self.assertEqual(f"highest={newest}", urlsplit(server.requests[-1].target).query)
+        for newest, *server.script in (
+                ("9-x", *missing, issued("9-x", 5)), ("9-x", issued("8-x", 6, True)),
+                ("10-x", issued("10-x", 4, True)), ("10-x", issued("11-y", 3, True)),
+                ("1-y", issued("1-y", 5, True)), ("1-y", response(410)),
+                ("1-a", response(503), *missing, issued("1-a", 1))):
+            self.ask(worker, "a")
+            assert_sends(newest)
+
+        both_sent, first_done = threading.Barrier(2), threading.Event()
+
+        def answer_the_later_take_first(request):
+            both_sent.wait(60)
+            is_later = "/later" in request.target
+            if not is_later:
+                first_done.wait(60)
+            return issued("3-a" if is_later else "2-a")(request)
+        server.script = [answer_the_later_take_first]
+        self.ask(worker, ["later", "earlier"])
+        first_done.set()
+        self.assertEqual("2-a\n", worker.stdout.readline())
+        assert_sends("3-a")
+
+    def test_each_failover_finds_the_node_that_works_and_stays_with_it(self):
+        servers = [ScriptedServer(self, []) for _ in range(3)]
+        worker = self.start(self.worker, ",".join(f"http://{each.address}" for each in servers))
+        too_long = response(409, " " * ((16 << 20) + 1))
+        for failure, counts in ((response(503), [1, 1, 2]), ("", [1, 2, 1]), (too_long, [0, 1, 2])):
+            for server, count in zip(servers, counts):
+                server.script, server.requests = [issued("1-x") if count == 2 else failure], []
+            self.assertEqual(["1-x", "1-x"], self.ask(worker, "a") + self.ask(worker, "a"))
+            self.assertEqual(counts, [len(server.requests) for server in servers])
+
+    def test_a_call_never_reports_the_refusal_of_an_earlier_one(self):
+        server = ScriptedServer(self, [])
+        worker = self.start(self.worker, f"http://{server.address}", RETRY_SECONDS=0)
+        for expected, *server.script in 2 * [("Paused", response(503, '{"name":"paused"}')),
+                                             ("Unavailable", "")]:
+            self.assertEqual(expected, self.ask(worker, "a")[0].split()[0])
 
     def test_concurrent_takes_survive_a_killed_leader(self):
         cluster = self.new_cluster(3)
@@ -141,7 +204,7 @@ class NodeJs(Python):
         const client = new Client({ nodes: process.argv[1], timeoutSeconds: 30 });
         const series = client.series("s", { start: 1 });
         const take = (reference) => series.take(reference).then(({ text }) => text,
-          (it) => `${it.name} ${it.code} ${+it.retry} ${it.details.highest ?? "-"}`);
+          (it) => `${it.name} ${it.code} ${+it.retry} ${it.details?.highest ?? "-"}`);
         for await (const line of createInterface(process.stdin)) {
           for (const references = line.split(" "); references.length; ) {
             for (const result of references.splice(0, 8).map(take)) console.log(await result);

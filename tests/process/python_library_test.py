@@ -91,6 +91,29 @@ class OnANode(ProcessTest):
         self.take("j")
         self.assertEqual("x-10", self.highest())
 
+    def test_each_field_of_a_batch_counts_and_two_series_with_one_format_share_nothing(self):
+        take = Take("a", "2020-01-02", "f", "x")
+        for series in (self.series, self.client.series("twin", format="{period}-{number}")):
+            self.assertEqual(["y-1", "x-1"], series.take_many([Take("b", period="y"), take]))
+            for change in ({"date": "2020-01-03"}, {"fingerprint": "g"}, {"period": "y"}):
+                self.assertRaises(errors.OtherDocument, series.take_many, [take._replace(**change)])
+            self.assertRaises(errors.RegisterBehind, series.take, "c", period="x", highest="x-2")
+            self.assertEqual("x-2", series.take("c", period="x").text)
+
+    def test_the_function_for_highest_is_asked_again_after_each_failure(self):
+        stored = mock.Mock(side_effect=[OSError(), "x-7", None])
+        self.series = self.client.series("a", format="{period}-{number}", highest=stored)
+        self.assertRaises(OSError, self.take, "a")
+        self.assertRaises(errors.RegisterBehind, self.take, "a")
+        self.assertEqual("x-1", self.take("a"))
+
+    def test_a_batch_is_all_or_nothing_at_its_limits_of_count_and_bytes(self):
+        def take(count, prefix):
+            return self.series.take_many(Take(f"{prefix}{n}", period="x") for n in range(count))
+        self.assertRaisesRegex(errors.InvalidRequest, "10,000 takes", take, 10_001, "a")
+        self.assertRaisesRegex(errors.InvalidRequest, "1 MiB", take, 4_500, "r" * 250)
+        self.assertEqual("x-10000", take(10_000, "b")[-1])
+
     def test_a_connection_is_reused_but_not_by_a_fork(self):
         with mock.patch("socket.create_connection", wraps=socket.create_connection) as connect:
             self.take("a")
@@ -141,6 +164,12 @@ class WithBrokenServers(ProcessTest):
                 url = f"http://127.0.0.1:{listener.getsockname()[1]}"
                 with self.assertRaisesRegex(errors.Unavailable, "timed out"):
                     Client(url, retry_seconds=0, timeout=0.2).series("a").take("b")
+
+    def test_a_batch_is_repeated_until_each_take_has_a_number(self):
+        server = ScriptedServer(self, [response(200, json.dumps({"numbers": numbers}))
+                                       for numbers in ([], ["7", "8"], "7", ["1"])])
+        self.assertEqual(["1"],
+                         Client(f"http://{server.address}").series("a").take_many([Take("b")]))
 
     def test_no_message_has_a_secret(self):
         echo = ScriptedServer(self, [lambda it: response(429, it.headers["Authorization"])])

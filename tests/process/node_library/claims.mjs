@@ -43,6 +43,25 @@ test("a draft whose number was voided gets a new one", async (t) => {
   assert.deepEqual(await takeMany(db, series, []), []);
 });
 
+test("a batch gets past any number of voids", async (t) => {
+  const [db, series] = await begin(t, "{period}-{number}");
+  const drafts = [..."xyz"].map((period, draft) => ({ draft, period, date: `202${draft}-01-02` }));
+  for (const number of [1, 2, 3]) {
+    const taken = await takeMany(db, series, drafts);
+    assert.deepEqual(taken.map((it) => it.text), [`x-${number}`, "y-1", `z-${number}`]);
+    await db.query("ROLLBACK; BEGIN");
+    for (const index of [0, 2]) {
+      assert.equal((await series.void(taken[index].reference, "why")).date, drafts[index].date);
+    }
+  }
+});
+
+test("takes on two connections may overlap", async (t) => {
+  const both = [await begin(t), await begin(t)];
+  const taken = await Promise.all(both.map(([db, series]) => take(db, series)));
+  assert.deepEqual(taken.map((it) => it.text).sort(), ["1", "2"]);
+});
+
 test("the claim of a failed take does not commit", async (t) => {
   const [db, series] = await begin(t, "{year}-{number}");
   const { reference } = await take(db, series, { date });
@@ -50,7 +69,10 @@ test("the claim of a failed take does not commit", async (t) => {
   await assert.rejects(take(db, series, { date: "no date" }), pg.DatabaseError);
   await assert.rejects(take(db, series, { date: new Date() }), TypeError);
   await assert.rejects(take(db, series, { date, signal: AbortSignal.abort() }), /abort/);
-  assert.deepEqual(await commit(db, series), [reference]);
+  const later = await take(db, series, { date });
+  await assert.rejects(takeMany(db, series, [{ date }], { highest: "2020-7" }),
+    errors.RegisterBehind);
+  assert.deepEqual((await commit(db, series)).sort(), [reference, later.reference].sort());
 });
 
 test("a take sends highest, and says what is missing", async (t) => {

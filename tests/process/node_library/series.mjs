@@ -79,10 +79,39 @@ test("refused batches and wrong arguments take nothing", async (t) => {
   assert.equal((await series.take("c", x)).text, "x-1");
 });
 
-test("a function for highest may return null, but not undefined", async (t) => {
-  const take = (it) => client.series(t.name, { start: 1, highest: async () => it }).take("a");
-  await assert.rejects(take(undefined), /highest gave undefined/);
-  assert.equal((await take(null)).text, "1");
+test("the function for highest is asked again after a failure, and may give null", async (t) => {
+  const stored = [undefined, "7", null];
+  const series = client.series(t.name, { start: 1, highest: async () => stored.shift() });
+  await assert.rejects(series.take("a"), /highest gave undefined/);
+  await assert.rejects(series.take("a"), errors.RegisterBehind);
+  assert.equal((await series.take("a")).text, "1");
+});
+
+test("each field of a batch counts, and two series with one format share nothing", async () => {
+  const take = { reference: "a", date: "2020-01-02", fingerprint: "f", ...x };
+  for (const series of ["one", "twin"].map((name) => client.series(name, { format }))) {
+    assert.deepEqual(await series.takeMany([{ reference: "b", period: "y" }, take]),
+                     ["y-1", "x-1"]);
+    for (const change of [{ date: "2020-01-03" }, { fingerprint: "g" }, { period: "y" }]) {
+      await assert.rejects(series.takeMany([{ ...take, ...change }]), errors.OtherDocument);
+    }
+    await assert.rejects(series.takeMany(takesOf("c"), { highest: "x-2" }), errors.RegisterBehind);
+    assert.equal((await series.take("c", x)).text, "x-2");
+  }
+});
+
+test("a batch is all or nothing at its limits of count and bytes", async (t) => {
+  const series = client.series(t.name, { format });
+  const take = (prefix, count) => series.takeMany(takesOf(numbered(prefix, count)));
+  await assert.rejects(take("a", 10_001), /10,000 takes/);
+  await assert.rejects(take("r".repeat(250), 4_500), /1 MiB/);
+  assert.equal((await take("b", 10_000)).at(-1), "x-10000");
+});
+
+test("a batch is repeated until each take has a number", async (t) => {
+  const replies = [[], ["7", "8"], "7", ["1"]].map((numbers) => JSON.stringify({ numbers }));
+  const nodes = await serve(t, (_, response) => response.end(replies.shift()));
+  assert.deepEqual(await new Client({ nodes }).series("a").takeMany(takesOf("b")), ["1"]);
 });
 
 test("highest follows batches and ignores old numbers", async (t) => {

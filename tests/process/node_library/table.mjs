@@ -1,5 +1,6 @@
 // Numbers after the commit. clients_manual_test.py runs this where the library and pg are installed.
 import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
 import { test } from "node:test";
 import pg from "pg";
 import { Client, Table, errors } from "ticketd";
@@ -24,13 +25,44 @@ async function prepare(t) {
   };
 }
 
-test("finish can be repeated, and leaves a draft alone", async (t) => {
-  const { table, set, stored } = await prepare(t);
-  await set(2, "state = 'canceled'");
-  assert.deepEqual(await Promise.all([1, 1, 2, 4, 5].map((id) => table.finish(id))),
-    ["1", "1", null, null, null]);
-  assert.equal(await table.finish(1), "1");
-  assert.equal(await stored(), "issued 1, void null, pending null, draft null");
+test("finish and the job lead from each state to the right one, and can be repeated", async (t) => {
+  const { table, series, pool, warnings } = await prepare(t);
+  const date = "2020-01-02";
+  let id = 4;
+  await series.create();
+  for (const isJob of [false, true]) {
+    // The state of a row, what has happened to its number, and the state in which it must end.
+    for (const [state, past, end] of [
+      ["draft", "", "draft"], ["pending", "", "issued"], ["pending", "taken", "issued"],
+      ["issued", "taken stored", "issued"], ["canceled", "", "void"], ["canceled", "taken", "void"],
+      ["canceled", "taken stored", "void"], ["canceled", "taken stored voided", "void"],
+      ["void", "voided", "void"], ["void", "taken stored voided", "void"]]) {
+      const reference = randomUUID();
+      const taken = past.includes("taken") && await series.take(reference, { date });
+      if (past.includes("voided")) await series.void(reference, "canceled");
+      await pool.query(
+        'INSERT INTO "Bills" (id, reference, date, state, number) VALUES ($1, $2, $3, $4, $5)',
+        [++id, reference, date, state, past.includes("stored") ? taken.text : null]);
+      for (const time of ["first", "second"]) {
+        const results = await Promise.all([id, id].map((it) =>
+          (isJob ? table.finishAll() : table.finish(it))));
+        const line = await series.lookup(reference);
+        const { rows: [row] } = await pool.query('SELECT * FROM "Bills" WHERE id = $1', [id]);
+        assert.deepEqual([row.state, line?.state ?? "draft", row.number],
+          [end, end, line?.text || null], `${state}, ${past}, ${time} time`);
+        if (row.number) assert.equal(line.date, date);
+        if (!isJob) assert.deepEqual(results, Array(2).fill(end === "issued" ? row.number : null));
+      }
+    }
+  }
+  assert.equal(warnings.calls.length, 0);
+});
+
+test("finish changes no other row, even without an id", async (t) => {
+  const { table, stored } = await prepare(t);
+  assert.deepEqual(await Promise.all([2, 5, null, undefined].map((id) => table.finish(id))),
+    ["1", null, null, null]);
+  assert.equal(await stored(), "pending null, issued 1, pending null, draft null");
 });
 
 test("a cancellation during the take wins", async (t) => {
@@ -53,13 +85,16 @@ test("the job goes by date, and reports a refused row at its end", async (t) => 
 });
 
 test("in an outage, the job fails at its first row, and finish only warns", async (t) => {
-  const { table, series, warnings } = await prepare(t);
+  const { table, series, warnings, stored } = await prepare(t);
   for (const error of [new errors.Unavailable("down"), new errors.NoLeader({ status: 503 })]) {
     series.take = () => Promise.reject(error);
     await assert.rejects(table.finishAll(), { errors: [error] });
     assert.equal(await table.finish(1), null);
   }
   assert.equal(warnings.calls.length, 2);
+  delete series.take;
+  await table.finishAll();
+  assert.equal(await stored(), "issued 1, issued 2, issued 3, draft null");
 });
 
 test("finish gives up on an exhausted pool, and a connection is no pool", async (t) => {
@@ -73,4 +108,6 @@ test("finish gives up on an exhausted pool, and a connection is no pool", async 
   } finally {
     db.release();
   }
+  t.mock.method(AbortSignal, "timeout", () => new AbortController().signal);
+  assert.equal(await table.finish(2), "1");
 });
