@@ -109,12 +109,12 @@ class Compatibility(unittest.TestCase):
                         FIXTURE="if 'one_test' in __file__: raise unittest.SkipTest('no helm')")
 
     def test_an_edit_must_apply_and_its_new_value_must_occur(self):
-        self.list_difference("edit", file="tests/process/one_test.py", old="fine", new="finer")
+        self.list_difference("edit", file="tests/process/one_test.py", **{"replace.fine": "finer"})
         self.assert_run(1, "library is fine")
         for part in PARTS:
             self.write(part, "finer")
         self.assert_run(0, "0 failed")
-        self.list_difference("edit", file="tests/process/one_test.py", old="absent", new="finer")
+        self.list_difference("edit", file="tests/process/one_test.py", **{"replace.absent": "new"})
         self.assert_run(1, "lacks the text of an edit: absent")
 
     def test_a_run_that_tests_nothing_crashes_or_hangs_fails(self):
