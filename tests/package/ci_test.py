@@ -28,7 +28,7 @@ STAND_INS = {
     **dict.fromkeys(("bench/compare", "bench/cost", "bin/cmake", "bin/npm", "bin/sleep", "bin/tail",
                      "scripts/applications", "scripts/demo", "scripts/jepsen", "scripts/lint",
                      "scripts/planted-bugs", "scripts/setup", "scripts/tryton",
-                     "tests/sim/seeds_test.py"), ""),
+                     "scripts/compatibility", "tests/sim/seeds_test.py"), ""),
     "bin/ctest": "echo 100% tests passed", "bin/git": 'echo "$COMMIT"',
     "scripts/when-idle": 'exec "$@"'}
 
@@ -103,6 +103,14 @@ class Shares(unittest.TestCase):
         self.assertEqual(Counter(others + [damage, disasters] * len(SHARES)),
                          self.count_in_four_commits(fault_runs_of))
 
+    def test_commits_take_turns_through_all_shares_of_the_last_releases_tests(self):
+        def arguments(calls):
+            return re.search(r"(?m)^compatibility (.*)", calls)[1]
+        self.assertEqual("", arguments(self.calls("--all")))
+        count = int(arguments(self.calls("--share", "1")).split()[-1])
+        self.assertCountEqual([f"--share {each + 1} {count}" for each in range(count)],
+                              [arguments(self.calls(commit=each + 7)) for each in range(count)])
+
     def test_the_printed_command_repeats_the_share_at_another_commit(self):
         done, calls = run_ci(commit=0xfffffffe)
         arguments = re.search(r"\.ci/run (--share \d)", done.stdout)[1].split()
@@ -110,6 +118,7 @@ class Shares(unittest.TestCase):
 
     def test_a_run_fails_if_any_step_fails(self):
         for step in ("git", "demo", "applications", "jepsen", "lint", "seeds_test.py",
+                     "compatibility",
                      *(f"ctest --preset {preset}" for preset in LABEL_OF_PRESET)):
             self.assertEqual(1, run_ci(failing=step)[0].returncode, step)
 
