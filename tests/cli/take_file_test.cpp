@@ -95,7 +95,7 @@ TEST_CASE("a file of takes is refused wherever a line could be misread") {
   }
 }
 
-/// Gives the scripted replies to the batches of a file with 10,001 lines.
+/// Gives the scripted replies to the batches of a file.
 class BatchLeader : public ScriptedCluster {
  public:
   explicit BatchLeader(std::vector<net::Reply> replies)
@@ -105,16 +105,16 @@ class BatchLeader : public ScriptedCluster {
     return net::ServiceReply{std::get<std::string>(
         services::encode_answer(series::Answer(outcome), series::kOutcomeCodec))};
   }
-  static net::Reply numbers(std::uint64_t first, std::uint64_t count, bool is_new) {
-    series::Outcome outcome{.runs = {{"", first, count, {}, 0, is_new}}};
+  static net::Reply numbers(std::vector<series::NumberRun> runs) {
+    series::Outcome outcome{.runs = std::move(runs)};
     outcome.series.emplace_back().name = "s";
     return reply_with(outcome);
   }
 
-  Answer take() {
+  Answer take(int lines = 10'001) {
     const TemporaryDirectory directory;
     std::ofstream file(directory / "list");
-    for (int line = 1; line <= 10'001; ++line) file << line << '\n';
+    for (int line = 1; line <= lines; ++line) file << line << '\n';
     file.close();
     const auto command = parsed<SeriesCommand>("series take s --peer h:1 --highest 7 --file " +
                                                (directory / "list"));
@@ -136,10 +136,14 @@ class BatchLeader : public ScriptedCluster {
 
 TEST_CASE("a batch passes its newest number on, once the series has checked the user's") {
   for (const bool is_new : {true, false}) {
-    BatchLeader leader(
-        {BatchLeader::numbers(8, 10'000, is_new), BatchLeader::numbers(10'008, 1, true)});
-    CHECK(leader.take().out.ends_with("\n10000,10007\n10001,10008\n"));
-    CHECK(leader.highest == std::vector<std::string>{"7", is_new ? "10007" : "7"});
+    BatchLeader leader({BatchLeader::numbers({{"", 8, 10'000, {}, 0, is_new}}),
+                        BatchLeader::numbers({{"", 10'008, 1, {}, 0, true},
+                                              {"", 1, 1, {}, 0, false},
+                                              {"", 10'009, 9'997, {}, 0, true},
+                                              {"", 2, 1, {}, 0, false}}),
+                        BatchLeader::numbers({{"", 20'006, 1, {}, 0, true}})});
+    CHECK(leader.take(20'001).out.ends_with("\n19999,20005\n20000,2\n20001,20006\n"));
+    CHECK(leader.highest == std::vector<std::string>{"7", is_new ? "10007" : "7", "20005"});
   }
 }
 
