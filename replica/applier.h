@@ -87,6 +87,9 @@ class Applier {
   void stop() { stage_ = Stage::kStopped; }
 
   void check_invariants() const;
+  bool holds_nothing() const {
+    return entries_.empty() && bytes_ == 0 && keys_.empty() && ranges_.empty();
+  }
 
  private:
   void run();

@@ -37,6 +37,7 @@ class Backups {
   /// While the snapshot is still being written, the reply has total_bytes == 0, and the caller must
   /// retry.
   void answer(const net::BackupCall& call, net::Responder respond);
+  bool holds_nothing() const { return reads_ == 0; }
 
  private:
   struct InUse {

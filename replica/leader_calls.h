@@ -58,6 +58,7 @@ class LeaderCalls {
   std::optional<raft::Time> next_deadline() const;
   void close();
   void check_invariants() const;
+  bool holds_nothing() const { return searches_.empty() && retries_.empty() && sent_.empty(); }
 
  private:
   struct Search {

@@ -19,6 +19,10 @@ class LocalMember {
   const Replica& replica() const { return replica_; }
   /// Returns the ticket service, for front ends.
   ticket::Api& tickets() { return tickets_; }
+  /// For tests: returns true if every queue is empty, and every count toward a limit is 0.
+  bool holds_nothing() const {
+    return replica_.holds_nothing() && tickets_.holds_nothing() && backups_.holds_nothing();
+  }
 
  private:
   Replica replica_;

@@ -66,6 +66,7 @@ class Reads {
     ENSURE_LE(callers_.size(), kMax);
     ENSURE(std::ranges::is_sorted(callers_, {}, &Caller::read));
   }
+  bool holds_nothing() const { return callers_.empty(); }
 
  private:
   /// Far above the limits of the services, so that a flood of reads of one service cannot keep

@@ -398,4 +398,10 @@ void Replica::check_invariants() const {
   reads_.check_invariants();
 }
 
+bool Replica::holds_nothing() const {
+  return std::ranges::all_of(services_.all, &services::Service::holds_nothing) &&
+         applier_.holds_nothing() && reads_.holds_nothing() && waits_.holds_nothing() &&
+         leader_calls_.holds_nothing() && machine_.holds_nothing() && !next_save_;
+}
+
 }  // namespace ticketd::replica

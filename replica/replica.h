@@ -149,6 +149,7 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   /// Aborts if an invariant is broken, for instance the limit of a queue. Slow, so only tests call
   /// it.
   void check_invariants() const;
+  bool holds_nothing() const;
 
  private:
   // The steps of one turn of the event loop

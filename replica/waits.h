@@ -46,6 +46,7 @@ class Waits {
   std::optional<raft::Time> next_deadline() const;
   void close();
   void check_invariants() const;
+  bool holds_nothing() const { return waits_.empty(); }
 
  private:
   struct Wait {

@@ -35,7 +35,9 @@ class BulkGate {
   void finished(std::size_t weight) { admitted_weight_ -= weight; }
 
   std::size_t waiting() const { return waiting_.size(); }
-  bool holds_nothing() const { return waiting_.empty() && admitted_weight_ == 0; }
+  bool holds_nothing() const {
+    return waiting_.empty() && waiting_weight_ == 0 && admitted_weight_ == 0;
+  }
   std::optional<raft::Time> next_deadline() const;
   void expire(raft::Time now);
   void refuse_all(const Refusal& refusal);

@@ -56,6 +56,7 @@ class InFlight {
   bool empty() const { return proposals_.empty(); }
   /// Number of unanswered requests.
   std::size_t waiting() const { return waiting_; }
+  bool holds_nothing() const { return proposals_.empty() && waiting_ == 0 && held_ == 0; }
 
   /// Call this after the entry at `log_position` has been applied. Answers the requests that were
   /// proposed at that index. If the applied entry is the one that was proposed, each waiter

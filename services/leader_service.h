@@ -113,9 +113,9 @@ class LeaderService : public Proposer<Request, Outcome> {
     Proposer<Request, Outcome>::close();
   }
   bool holds_nothing() const override {
-    return Service::holds_nothing() && pending_bytes_ == 0 && pending_reads_ == 0 &&
-           pending_long_reads_ == 0 && loading_.empty() && loading_records_ == 0 &&
-           bulk_.holds_nothing();
+    return Proposer<Request, Outcome>::holds_nothing() && pending_bytes_ == 0 &&
+           pending_reads_ == 0 && pending_long_reads_ == 0 && loading_.empty() &&
+           loading_records_ == 0 && bulk_.holds_nothing();
   }
 
  protected:

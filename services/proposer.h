@@ -81,6 +81,9 @@ class Proposer : public Service {
   RequestCounts request_counts() const final {
     return {applied_, queue_.size() + in_flight_.waiting()};
   }
+  bool holds_nothing() const override {
+    return queue_.holds_nothing() && in_flight_.holds_nothing() && !caching_;
+  }
   void check_invariants() const override {
     ENSURE_LE(queue_.size(), Queue::kMaxWaiting);
     ENSURE_LE(in_flight_.waiting(), in_flight_.kMaxHeld - in_flight_.room());

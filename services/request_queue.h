@@ -43,6 +43,7 @@ class RequestQueue {
   std::size_t size() const { return requests_; }
   std::size_t room() const { return kMaxWaiting - requests_; }
   bool empty() const { return requests_ == 0; }
+  bool holds_nothing() const { return requests_ == 0 && together_.empty(); }
 
   /// Queues a request. The caller must have checked with room() that it fits.
   void add(Request&& request, Waiter&& waiter) {

@@ -36,6 +36,7 @@ class DiskWatch {
   bool hangs() const { return hangs_; }
   /// Returns true if a committed entry has waited an election timeout for its records to be read.
   bool holds_up_entries(raft::Time now) const;
+  bool holds_nothing() const { return reads_.empty() && !saving_since_ && !pinging_since_; }
 
  private:
   std::optional<raft::Time> reading_since() const;

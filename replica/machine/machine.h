@@ -31,6 +31,7 @@ class Machine {
   DiskWatch& disk() { return disk_; }
   Clocks& clocks() { return clocks_; }
   const Clocks& clocks() const { return clocks_; }
+  bool holds_nothing() const { return disk_.holds_nothing(); }
 
  private:
   const char* trouble(raft::Time now) const;

@@ -38,6 +38,7 @@ class DuplicateFilter {
   /// that this member leads in the call's term.
   bool begin(const net::ForwardCall& call, const net::Responder& respond);
   void finish(const net::CallId& id, const net::Reply& reply);
+  bool holds_nothing() const { return waiting_.empty(); }
 
  private:
   struct Remembered {

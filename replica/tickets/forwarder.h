@@ -29,6 +29,7 @@ class Forwarder {
   void add(std::vector<ticket::Request> requests, raft::Micros timeout, ticket::GroupDone done);
   /// Sends what has been added since the last call.
   void send();
+  bool holds_nothing() const { return batch_.callers.empty() && batch_.size == 0; }
 
  private:
   /// A caller that is waiting for the answer to its request. Several callers share one element of

@@ -28,6 +28,7 @@ class SlotPool {
     free_.push_back(slot);
     if (free_.size() > kKept && free_.size() == values_.size()) *this = SlotPool();
   }
+  bool holds_nothing() const { return free_.size() == values_.size(); }
 
  private:
   static constexpr std::size_t kKept = 4'096;

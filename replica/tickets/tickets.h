@@ -30,6 +30,11 @@ class Tickets final : public ticket::Api {
   void answer(const net::Call& call, net::Responder respond);
   /// See ReplicaCallbacks::send_batched.
   void send_batched() { forwarder_.send(); }
+  bool holds_nothing() const {
+    return finding_leader_ == 0 && forwarder_.holds_nothing() &&
+           duplicate_filter_->holds_nothing() && std::get<0>(pending_).holds_nothing() &&
+           std::get<1>(pending_).holds_nothing();
+  }
 
   // --- ticket::Api -------------------------------------------------------------------------------
   /// Also returns false while this member is shutting down, because the next leader can answer.

@@ -62,7 +62,7 @@ class Queries {
   void close();
 
   void check_invariants() const;
-  bool holds_nothing() const { return all_.empty() && awaited_ == 0; }
+  bool holds_nothing() const { return all_.empty() && bytes_ == 0 && awaited_ == 0 && !caching_; }
 
  private:
   struct Pending;

@@ -75,6 +75,9 @@ ticketd_script_test(sim_usage
   COMMAND ${TICKETD_PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/seeds_test.py $<TARGET_FILE:ticketd-sim>
           usage
   DEPENDS ticketd-sim LABELS sim harness)
+ticketd_script_test(sim_no_queue_escapes
+  COMMAND ${TICKETD_PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/holds_nothing_test.py
+  LABELS sim)
 ticketd_script_test(sim_planted_bugs_fit
   COMMAND ${TICKETD_PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/planted_bugs.py check
   LABELS sim)

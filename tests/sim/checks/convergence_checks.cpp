@@ -43,6 +43,7 @@ void ConvergenceChecks::run() {
   Probes(simulation_).run();
   for (const auto& workload : simulation_.workloads) workload->check_after_faults();
   await_stable_leader();
+  await_empty_members(simulation_);
   check_isolated_successor();
   Drills(simulation_, [this] { await_convergence(); }).run();
 }
@@ -273,6 +274,19 @@ bool ConvergenceChecks::can_learn_of_removal(const Process& process) const {
     return other->up() && !simulation_.minority.includes(*other) && simulation_.is_member(*other) &&
            knows_address_of(process, *other);
   });
+}
+
+/// Members have periodic work of their own, so they need not all be empty at the same time.
+void await_empty_members(Simulation& simulation) {
+  for (std::uint32_t index = 0; index < simulation.processes().size(); ++index) {
+    const Process& process = simulation.process(index);
+    const auto is_empty = [&] {
+      return !process.runs() || process.holds_nothing() || simulation.minority.includes(process) ||
+             !simulation.is_member(process) || !simulation.is_reachable(process);
+    };
+    require(simulation.run_until(is_empty, kAnswerTimeout, 1), "process ", index,
+            " still holds a request, a weight or a reservation, although its clients have stopped");
+  }
 }
 
 }  // namespace ticketd::sim

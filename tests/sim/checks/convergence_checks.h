@@ -50,4 +50,9 @@ class ConvergenceChecks {
   Micros healed_at_;
 };
 
+/// Waits until every queue, weight and reservation of each healthy member is back at zero. A count
+/// that has drifted would reach its limit one day, and refuse requests for no reason. Requires that
+/// the clients have stopped.
+void await_empty_members(Simulation& simulation);
+
 }  // namespace ticketd::sim

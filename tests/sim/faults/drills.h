@@ -103,7 +103,6 @@ class Drills {
 
   // Defined in drills_conditions.cpp.
   void check_availability();
-  void await_empty_services();
   Condition space_is_low();
   Condition member_is_cut_off();
   Condition member_is_stalled();

@@ -5,6 +5,7 @@
 
 #include "replica/replica.h"
 #include "tests/sim/checks/availability_checks.h"
+#include "tests/sim/checks/convergence_checks.h"
 #include "tests/sim/faults/drills.h"
 #include "tests/sim/simulation.h"
 #include "tests/sim/ticket/ticket_request_kinds.h"
@@ -31,7 +32,7 @@ void Drills::check_availability() {
     std::ranges::move(simulation_.workloads[i]->request_kinds(), std::back_inserter(kinds));
   }
   AvailabilityChecks availability(simulation_, random_, std::move(kinds));
-  await_empty_services();
+  await_empty_members(simulation_);
   // The reports of low space from the time of the faults may still be in effect.
   require_service("all nodes are healthy", {simulation_.leader()});
   availability.prepare();
@@ -58,14 +59,8 @@ void Drills::check_availability() {
   require(condition.disrupts || condition.may_change_leader ||
               (leader != nullptr && leader->replica().node().current_term() == term),
           "drill: the leader was deposed while ", condition.name);
-  await_empty_services();
+  await_empty_members(simulation_);
   require_true_totals();
-}
-
-/// A count that has drifted would reach its limit one day, and refuse requests for no reason.
-void Drills::await_empty_services() {
-  await("no member counts a client or a request any more", {0, kDefaultTimeout},
-        [this] { return std::ranges::all_of(running(), &Process::holds_nothing); });
 }
 
 /// Space matters only if no majority of the voters has any.

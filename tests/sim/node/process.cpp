@@ -340,9 +340,7 @@ void Process::in_one_turn(std::function<void()> action) {
   });
 }
 
-bool Process::holds_nothing() const {
-  return std::ranges::all_of(all_services(), &services::Service::holds_nothing);
-}
+bool Process::holds_nothing() const { return member_->holds_nothing(); }
 
 void Process::run_deferred() {
   if (simulation_.knobs.turn_delay_max > 0 && !simulation_.healed()) {

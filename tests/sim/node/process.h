@@ -106,7 +106,7 @@ class Process : public replica::Loop {
     fail("process ", index_, " lacks a service that a workload needs");
   }
 
-  /// Returns true if no service counts a client or a request. Requires a running process.
+  /// See replica::LocalMember::holds_nothing(). Requires a running process.
   bool holds_nothing() const;
 
   // --- Start and stop ----------------------------------------------------------------------------
