@@ -33,6 +33,7 @@ ticketd_library(models
           series/one_series_definitions.cpp
           series/one_series_insertions.cpp series/one_series_model.cpp series/series_model.cpp
           ticket/ticket_model.cpp tree/tree_audit.cpp tree/tree_model.cpp tree/watch_model.cpp
+          difference.cpp
   LINKS series tree)
 
 ticketd_executable(ticketd-sim SOURCES main.cpp LINKS sim)

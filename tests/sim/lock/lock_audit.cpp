@@ -6,6 +6,7 @@
 #include "services/lock/draft.h"
 #include "services/lock/encoding.h"
 #include "services/lock/state_machine.h"
+#include "tests/sim/difference.h"
 #include "tests/sim/violation.h"
 
 namespace ticketd::sim {
@@ -83,8 +84,9 @@ void LockAudit::answered(const lock::Request& request, std::uint64_t committed,
           "the answer to a lock request of kind ", request.index(), " reflects entry ",
           outcome.index, ", expected an entry from ", committed, " to ", reference_.last());
   for (const lock::View& view : outcome.locks) {
-    require(model_.had(view, outcome.index), "a client sees ", text_of(view), " as of entry ",
-            outcome.index, ", expected ", text_of(model_.view(view.name, outcome.index)));
+    if (model_.had(view, outcome.index)) continue;
+    fail("a client sees ", text_of(view), " as of entry ", outcome.index, ": ",
+         difference(view, model_.view(view.name, outcome.index)));
   }
   if (lock::is_change(request)) return check_change(request, committed, outcome);
   check_read(request, outcome);
@@ -102,10 +104,12 @@ void LockAudit::check_change(const lock::Request& request, std::uint64_t committ
     return logged.index == outcome.index && logged.time_us == outcome.time_us &&
            logged.verdict == outcome.verdict && logged.locks == outcome.locks;
   };
-  require(std::ranges::any_of(changes_.at(lock::encode(request)).outcomes, explains),
-          "a lock request of kind ", request.index(), " is answered with verdict ",
-          static_cast<int>(outcome.verdict), " as of entry ", outcome.index,
-          ", which does not match the log");
+  const std::vector<lock::Outcome>& in_log = changes_.at(lock::encode(request)).outcomes;
+  if (std::ranges::any_of(in_log, explains)) return;
+  const bool is_logged = !in_log.empty() && in_log.back().index > committed;
+  fail("a lock request of kind ", request.index(), " is answered as of entry ", outcome.index,
+       ", unlike in the log: ",
+       is_logged ? difference(outcome, in_log.back()) : "it has no such request");
 }
 
 void LockAudit::check_read(const lock::Request& request, const lock::Outcome& outcome) const {
@@ -116,9 +120,9 @@ void LockAudit::check_read(const lock::Request& request, const lock::Outcome& ou
     });
     const bool more = expected.size() > list->limit;
     if (more) expected.resize(list->limit);
-    require(outcome.locks == expected && outcome.more == more,
-            "a lock listing does not match the log at entry ", outcome.index, " (",
-            outcome.locks.size(), " locks listed, ", expected.size(), " expected)");
+    if (outcome.locks == expected && outcome.more == more) return;
+    fail("a lock listing does not match the log at entry ", outcome.index, ": ",
+         difference(outcome, {outcome.verdict, expected, more}));
   } else if (const auto* commit = std::get_if<lock::Commit>(&request)) {
     for (const lock::Step& step : commit->steps) {
       const lock::View view = model_.view(step.name, outcome.index);

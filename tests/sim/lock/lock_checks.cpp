@@ -11,6 +11,7 @@
 #include "base/random.h"
 #include "replica/replica.h"
 #include "services/lock/locks.h"
+#include "tests/sim/difference.h"
 #include "tests/sim/lock/lock_calls.h"
 #include "tests/sim/lock/lock_model.h"
 #include "tests/sim/simulation.h"
@@ -141,7 +142,7 @@ void check_lock_table(Process& process, const LockModel& model) {
     const lock::View expected = model.view(view.name, applied);
     if (view == expected) continue;
     fail("process ", process.index(), " has ", text_of(view), " in its table after entry ", applied,
-         ", expected ", text_of(expected));
+         ": ", difference(view, expected));
   }
   require(table.waiting() == waiting, "process ", process.index(), " counts ", table.waiting(),
           " waiters, but its locks have ", waiting);

@@ -5,6 +5,7 @@
 #include <limits>
 #include <variant>
 
+#include "tests/sim/difference.h"
 #include "tests/sim/violation.h"
 
 namespace ticketd::sim {
@@ -62,8 +63,10 @@ void LockModel::compare(const lock::View& actual, std::uint64_t number_before) {
   if (is_new) lock.number = actual.number;
   const lock::View expected{actual.name,   lock.number,     lock.holder.name, lock.holder.text,
                             lock.since_ms, lock.expires_us, lock.queue.size()};
-  require(actual == expected, "after entry ", index_, " at ", now_us_, " us, the lock is ",
-          text_of(actual), ", expected ", text_of(expected));
+  if (actual != expected) {
+    fail("after entry ", index_, " at ", now_us_, " us, the lock is ", text_of(actual), ": ",
+         difference(actual, expected));
+  }
   require(!is_new || actual.number > number_before, "entry ", index_, " gives ", actual.name,
           " the number ", actual.number, ", which is not above the earlier number ", number_before);
   last_number_ = std::max(last_number_, actual.number);

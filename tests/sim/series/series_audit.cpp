@@ -5,6 +5,7 @@
 #include <sstream>
 #include <variant>
 
+#include "tests/sim/difference.h"
 #include "tests/sim/violation.h"
 
 namespace ticketd::sim {
@@ -46,8 +47,8 @@ void SeriesAudit::committed(raft::Index index, const series::Batch& batch,
     check_promises(request, outcomes[i]);
     if (!outcomes[i].runs.empty()) check_batch(takes_of(request), comparable(outcomes[i]));
     if (comparable(outcomes[i]) != expected[i]) {
-      fail("entry ", index, " gives ", text_of(request), " ", text_of(outcomes[i]), ", expected ",
-           text_of(expected[i]));
+      fail("entry ", index, " gives ", text_of(request), " ", text_of(outcomes[i]), ": ",
+           difference(comparable(outcomes[i]), expected[i]));
     }
     for (auto& [id, open] : open_) {
       if (open.bytes == bytes) open.possible.push_back(expected[i]);
@@ -116,8 +117,10 @@ void SeriesAudit::answered(std::uint64_t id, const series::Answer& answer,
   };
   if (std::ranges::find(open.possible, as_known(comparable(*outcome)), as_known) ==
       open.possible.end()) {
-    fail(text_of(open.request), " is answered with ", text_of(*outcome), ", but the log has ",
-         open.possible.empty() ? "no such request" : text_of(open.possible.back()));
+    fail(text_of(open.request), " is answered with ", text_of(*outcome), ", unlike in the log: ",
+         open.possible.empty()
+             ? "it has no such request"
+             : difference(as_known(comparable(*outcome)), as_known(open.possible.back())));
   }
   if (outcome->is_refused()) return;
   for (const series::Take& take : takes_of(open.request))

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "tests/sim/difference.h"
 #include "tests/sim/violation.h"
 
 namespace ticketd::sim {
@@ -137,9 +138,9 @@ void Audit::check_listing(const ticket::Listing& listing, const ticket::QueryRes
   }
   const bool more = expected.size() > listing.limit;
   if (more) expected.resize(listing.limit);
-  require(result.found == expected && result.more == more, "a listing at index ",
-          result.applied_index, " does not match the log in length or contents (",
-          result.found.size(), " sequences listed, ", expected.size(), " expected)");
+  if (result.found == expected && result.more == more) return;
+  fail("a listing at index ", result.applied_index,
+       " does not match the log: ", difference(result, {expected, more}));
 }
 
 // An effect in the log that no client received must come from an earlier request whose outcome is

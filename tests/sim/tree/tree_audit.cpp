@@ -2,6 +2,7 @@
 
 #include <variant>
 
+#include "tests/sim/difference.h"
 #include "tests/sim/violation.h"
 
 namespace ticketd::sim {
@@ -94,8 +95,9 @@ void TreeAudit::answered(const WriteId& id, const tree::Outcome& reported) const
   const auto found = outcomes_.find(id);
   require(found != outcomes_.end(), "session ", id.session, " got an answer to write ", id.ordinal,
           " of epoch ", id.epoch, ", but that write was never executed");
-  require(found->second == reported, "session ", id.session, " got a wrong answer to write ",
-          id.ordinal, " of epoch ", id.epoch);
+  if (found->second == reported) return;
+  fail("session ", id.session, " got a wrong answer to write ", id.ordinal, " of epoch ", id.epoch,
+       ": ", difference(reported, found->second));
 }
 
 }  // namespace ticketd::sim

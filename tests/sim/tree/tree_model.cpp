@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <variant>
 
+#include "tests/sim/difference.h"
 #include "tests/sim/violation.h"
 
 namespace ticketd::sim {
@@ -62,16 +63,15 @@ void TreeModel::apply(const tree::Operation& operation, const tree::Outcome& out
     if (const auto* asked = std::get_if<tree::Sweep>(&operation)) sweep(*asked);
     if (closing != nullptr) close(closing->session);
   }
-  const auto require_right = [&](bool holds, const char* what) {
-    require(holds, "a tree operation of kind ", operation.index(), " at zxid ", zxid_,
-            " has the wrong ", what);
-  };
-  require_right(outcome.results == results, "results");
-  require_right(outcome.zxid == zxid_, "zxid");
   // A session's ephemeral znodes may be deleted in any order.
-  require_right(closing != nullptr ? std::ranges::is_permutation(outcome.events, predicted_)
-                                   : outcome.events == predicted_,
-                "events");
+  const bool has_right_events = closing != nullptr
+                                    ? std::ranges::is_permutation(outcome.events, predicted_)
+                                    : outcome.events == predicted_;
+  if (outcome.results != results || outcome.zxid != zxid_ || !has_right_events) {
+    fail("a tree operation of kind ", operation.index(), " at zxid ", zxid_, " is wrong: ",
+         difference(outcome,
+                    {outcome.fate, zxid_, outcome.session, outcome.epoch, results, predicted_}));
+  }
   for (const tree::Event& event : outcome.events) events_.emplace_back(zxid_, event);
 }
 

@@ -79,6 +79,10 @@ TEST_CASE_FIXTURE(LockHistory, "the answer to a lock request must match its log 
   CHECK_NOTHROW(audit.answered(take, 1, outcome));
   SUBCASE("an answer with a wrong lock number is a violation") { ++outcome.locks.at(0).number; }
   SUBCASE("an answer with a wrong verdict is a violation") { outcome.verdict = Verdict::kRefused; }
+  SUBCASE("the message names the field that differs") {
+    outcome.time_us = 77;
+    CHECK_THROWS_WITH(audit.answered(take, 1, outcome), doctest::Contains(": time_us is 77, "));
+  }
   CHECK_THROWS_AS(audit.answered(take, 1, outcome), Violation);
 }
 

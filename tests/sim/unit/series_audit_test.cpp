@@ -72,6 +72,20 @@ TEST_CASE_FIXTURE(SeriesHistory, "a take must give a new reference the next numb
   SUBCASE("a second number") { CHECK_THROWS_AS(forge(take_for("a"), issued("a", 2)), Violation); }
 }
 
+TEST_CASE_FIXTURE(SeriesHistory, "the message about a wrong outcome names the field that differs") {
+  const series::CloseUntil close{"invoices", series::Date::of(1969, 12, 31)};
+  const auto changed = [](series::Outcome outcome) {
+    outcome.series.at(0).closed_until = {};
+    return outcome;
+  };
+  const doctest::Contains field(": series[0].closed_until is unset, expected 1969-12-31");
+  SUBCASE("in the log") { CHECK_THROWS_WITH(forge(close, changed(apply(close))), field); }
+  SUBCASE("in an answer") {
+    const std::uint64_t id = audit.sent(close);
+    CHECK_THROWS_WITH(audit.answered(id, changed(commit(close))), field);
+  }
+}
+
 TEST_CASE_FIXTURE(SeriesHistory, "a batch must give all its new references consecutive numbers") {
   const series::TakeMany batch = batch_of({take_for("b"), take_for("a"), take_for("c")});
   series::Outcome outcome = apply(batch);
