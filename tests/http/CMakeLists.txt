@@ -15,6 +15,7 @@ ticketd_test(http
     series_test.cpp
     server_access_test.cpp
     server_answers_test.cpp
+    server_batches_test.cpp
     server_close_test.cpp
     server_limits_test.cpp
     server_parts_test.cpp

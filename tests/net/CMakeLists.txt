@@ -8,6 +8,7 @@ ticketd_test(net
     delivery_test.cpp
     frame_decoder_test.cpp
     handshake_test.cpp
+    large_calls_test.cpp
     network.cpp
     protocol_doc_test.cpp
     recorded_messages_test.cpp

@@ -56,6 +56,7 @@ void FakeLoop::defer_turn() {
 
 void FakeLoop::set_alarm(raft::Time when) {
   const std::uint64_t alarm = ++alarm_;
+  when = when + alarm_delay;
   const raft::Micros delay = when > world_.now() ? when - world_.now() : 0;
   world_.after(delay, [this, alive = alive_, alarm] {
     if (*alive && alarm == alarm_) handler_();

@@ -51,6 +51,9 @@ class FakeLoop : public Loop {
   void set_alarm(raft::Time when) override;
   void on_alarm(std::function<void()> handler) override { handler_ = std::move(handler); }
 
+  /// Alarms fire this late, as on a machine that is starved of processor time.
+  raft::Micros alarm_delay = 0;
+
  private:
   World& world_;
   std::function<void()> turn_handler_;

@@ -1,6 +1,10 @@
 // One member's machine has a wrong clock, too little space, a bad disk, or no processor time.
 #include <doctest/doctest.h>
 
+#include <algorithm>
+#include <vector>
+
+#include "base/random.h"
 #include "net/wire/protocol_version.h"
 #include "replica/machine/starvation.h"
 #include "replica/members/old_members.h"
@@ -22,7 +26,8 @@ struct ThreeWithClocks : Three {
   /// Returns the error of the time that the member would write into an entry.
   std::int64_t used_error_s(std::uint64_t id) {
     const std::uint64_t right_ms = kRightClockMs + world.now().value / 1'000;
-    return static_cast<std::int64_t>(at(id).replica->clocks().now_ms() - right_ms) / 1'000;
+    const auto error_ms = static_cast<std::int64_t>(at(id).replica->clocks().now_ms() - right_ms);
+    return (error_ms + (error_ms < 0 ? -500 : 500)) / 1'000;
   }
   std::uint64_t reported_error_s(std::uint64_t id) {
     return at(id).replica->report().own_status().clock_error_s;
@@ -41,6 +46,64 @@ TEST_CASE_FIXTURE(ThreeWithClocks, "one wrong clock is outvoted at once, and is 
         CHECK(std::cmp_equal(reported_error_s(id), id == wrong ? std::abs(error_s) : 0));
       }
     }
+  }
+}
+
+TEST_CASE_FIXTURE(ThreeWithClocks,
+                  "the time follows the median of the clocks, however often they jump") {
+  Random random(1);
+  std::vector<std::int64_t> errors_s(3);
+  std::int64_t confirmed_s = 0;
+  for (int jump = 1; jump < 90; ++jump) {
+    CAPTURE(jump);
+    if (jump % 30 == 0) {
+      errors_s.assign(errors_s.size() + 1, confirmed_s);
+      REQUIRE(join(errors_s.size()));
+    } else {
+      errors_s[random.below(errors_s.size())] =
+          60 * static_cast<std::int64_t>(random.below(3)) - 60;
+    }
+    for (const auto& [id, node] : nodes) set_error_s(id, errors_s[id - 1]);
+    world.run_for(3 * kSecond / 2);
+    const auto has_majority = [&](std::int64_t error_s) {
+      return 2 * std::ranges::count(errors_s, error_s) > std::ssize(errors_s);
+    };
+    std::vector<std::int64_t> sorted = errors_s;
+    std::ranges::sort(sorted);
+    const std::int64_t median_s =
+        std::clamp(confirmed_s, sorted[(sorted.size() - 1) / 2], sorted[sorted.size() / 2]);
+    if (has_majority(median_s)) confirmed_s = median_s;
+    for (const auto& [id, node] : nodes) {
+      REQUIRE(used_error_s(id) == median_s);
+      REQUIRE((reported_error_s(id) == 0) == has_majority(errors_s[id - 1]));
+    }
+  }
+}
+
+TEST_CASE_FIXTURE(ThreeWithClocks, "short disagreements do not add up to a wrong clock") {
+  for (int step = 0; step < 8; ++step) {
+    set_error_s(1, step % 2 == 0 ? 60 : 0);
+    CHECK_FALSE(world.run_until([this] { return reported_error_s(1) != 0; }, 2 * kSecond / 3));
+  }
+}
+
+TEST_CASE_FIXTURE(ThreeWithClocks, "the last readings of the other clocks keep running") {
+  SUBCASE("their reports are lost") { network.hides_reports = true; }
+  SUBCASE("their reports have no time") { at(2).clock_origin_ms = at(3).clock_origin_ms = 0; }
+  set_error_s(1, 60);
+  world.run_for(20 * kSecond);
+  CHECK(used_error_s(1) == 0);
+}
+
+TEST_CASE_FIXTURE(ThreeWithClocks, "after each restart, a leader waits a moment for other clocks") {
+  for (const bool are_hidden : {true, false, true}) {
+    network.hides_reports = are_hidden;
+    for (std::uint64_t id = 1; id <= 3; ++id) crash(id);
+    for (std::uint64_t id = 1; id <= 3; ++id) restart(id);
+    const std::uint64_t leader = await_leader();
+    const raft::Time elected = world.now();
+    CHECK(std::holds_alternative<ticket::Done>(take(leader)));
+    CHECK((world.now() - elected > kSecond / 2) == are_hidden);
   }
 }
 
@@ -118,6 +181,26 @@ TEST_CASE_FIXTURE(Three, "a leader hands over for lack of space only if that hel
   CHECK(std::holds_alternative<ticket::Done>(take(await_leader())) == helps);
 }
 
+TEST_CASE_FIXTURE(Three, "only the voters that are present and have room make up for a full one") {
+  REQUIRE((upgrade() && join(4, false, true)));
+  at(3).disk->space_report() = {500, 550, 500};
+  at(3).disk->space_report().low = true;
+  const auto has_space = [this] {
+    world.run_for(kSecond);
+    return at(1).replica->lack_of_space().empty();
+  };
+  for (int round = 0; round < 2; ++round) {
+    CHECK(has_space());
+    at(2).disk->space_report().map_bytes = 550;
+    CHECK_FALSE(has_space());
+    at(2).disk->space_report().map_bytes = 560;
+    CHECK(has_space());
+    crash(2);
+    CHECK_FALSE(has_space());
+    restart(2);
+  }
+}
+
 TEST_CASE_FIXTURE(Three, "a leader in trouble stays while it hears from a cluster with its data") {
   Node& leader = at(await_leader());
   const raft::Term term = leader.replica->node().current_term();
@@ -171,6 +254,8 @@ TEST_CASE("a node is starved if most timers are late although it hardly runs") {
   CHECK(is_starved(5, 50'000, 30'000));
   CHECK_FALSE(is_starved(4, 9'000'000, 0));
   CHECK_FALSE(is_starved(8, 20'000, 0));
+  CHECK_FALSE(is_starved(8, 50'000, 100'000));
+  CHECK(is_starved(8, 50'000, 60'000));
 }
 
 }  // namespace

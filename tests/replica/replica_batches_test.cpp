@@ -71,22 +71,6 @@ struct Batches : Cluster {
   Lines answers;
 };
 
-TEST_CASE("fewer batches are admitted for a while after a small request") {
-  using services::BulkGate;
-  BulkGate gate;
-  std::size_t admitted = 0;
-  for (int i = 0; i < 20; ++i) {
-    gate.add(BulkGate::kSharedWeightMax, raft::Time(kSecond),
-             [&admitted](const std::optional<services::Refusal>& /*none*/) { ++admitted; });
-  }
-  gate.note_small_request();
-  gate.admit(raft::Time(0));
-  gate.admit(raft::Time(BulkGate::kSharedFor - 1));
-  CHECK(admitted == 1);
-  gate.admit(raft::Time(BulkGate::kSharedFor));
-  CHECK(admitted == BulkGate::kAdmittedWeightMax / BulkGate::kSharedWeightMax);
-}
-
 TEST_CASE_FIXTURE(Batches, "a single take passes the batches that wait") {
   for (const char* letters : {"ab", "cd", "ef"}) send_batch(1, letters);
   world.run_for(100);
@@ -121,17 +105,6 @@ TEST_CASE_FIXTURE(Batches, "a batch is refused at once if the waiting ones weigh
     CHECK(await(0) == Lines{"ab: " + too_many});
     CHECK(await(63) == Lines(63, "ab: 1 2"));
   }
-}
-
-TEST_CASE("the gate limits the number of light batches, and admits them together") {
-  services::BulkGate gate;
-  std::size_t admitted = 0, refused = 0;
-  for (std::size_t i = 0; i <= services::BulkGate::kWaitingMax; ++i) {
-    gate.add(1, raft::Time(1), [&](const auto& refusal) { ++(refusal ? refused : admitted); });
-  }
-  gate.admit(raft::Time(0));
-  CHECK(refused == 1);
-  CHECK(admitted == services::BulkGate::kWaitingMax);
 }
 
 TEST_CASE_FIXTURE(Batches, "waiting batches go to the next leader") {

@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "replica/members/joining.h"
 #include "store/disk.h"
 
 namespace ticketd::replica {
@@ -41,6 +42,24 @@ TEST_CASE("the standing of a node follows from its directory") {
     opened.exclusion = directory.exclusion;
     CHECK(standing_of(opened) == directory.expected);
   }
+}
+
+TEST_CASE("a node finds itself in the newest configuration that has its own incarnation") {
+  const auto listing = [](std::uint64_t incarnation, const char* address) {
+    raft::Member member;
+    member.id = {raft::NodeId(1), raft::Incarnation(incarnation)};
+    member.addresses.peer = address;
+    return raft::ConfigurationAt{{}, raft::Configuration({member})};
+  };
+  store::Opened opened;
+  opened.identity.emplace().node = raft::NodeId(1);
+  opened.identity->incarnation = raft::Incarnation(7);
+  opened.restored.configurations = {listing(6, "predecessor")};
+  CHECK_FALSE(stored_member(opened));
+  opened.applied.configuration = listing(7, "applied");
+  CHECK(stored_member(opened).value().addresses.peer == "applied");
+  opened.restored.configurations = {listing(7, "old"), listing(7, "new"), listing(8, "successor")};
+  CHECK(stored_member(opened).value().addresses.peer == "new");
 }
 
 TEST_CASE("a starting node acts on its standing and its command") {

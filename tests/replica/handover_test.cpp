@@ -1,0 +1,148 @@
+// To whom a leader in trouble hands over, and when it does so again.
+#include <doctest/doctest.h>
+
+#include <cstdint>
+
+#include "tests/replica/cluster.h"
+
+namespace ticketd::replica::testing {
+namespace {
+
+enum class Flaw : std::uint8_t {
+  kLowSpace,
+  kFullDisk,
+  kStarved,
+  kSlowReads,
+  kBehind,
+  kHungDisk,
+  kDead,
+  kLearner
+};
+
+/// Node 1 leads five members, and considers them in the order of their ids.
+struct Handovers : Cluster {
+  explicit Handovers(bool is_second_a_learner = false) {
+    bootstrap(1);
+    REQUIRE((upgrade() && join(2, false, is_second_a_learner) && join(3) && join(4) && join(5)));
+    world.run_for(kSecond);
+  }
+  void afflict(std::uint64_t id, Flaw flaw) {
+    FakeDisk& disk = *at(id).disk;
+    if (flaw == Flaw::kLowSpace || flaw == Flaw::kFullDisk) {
+      (flaw == Flaw::kLowSpace ? disk.space_report().low : disk.space_report().full) = true;
+    }
+    if (flaw == Flaw::kStarved) at(id).loop->alarm_delay = 120'000;
+    if (flaw == Flaw::kSlowReads) {
+      disk.clear_cache();
+      disk.prefetch_time = kSecond;
+    }
+    if (flaw == Flaw::kBehind || flaw == Flaw::kHungDisk) disk.hang();
+    if (flaw == Flaw::kDead) crash(id);
+  }
+  std::uint64_t leader_after(raft::Micros time) {
+    world.run_for(time);
+    return await_leader();
+  }
+  std::uint64_t term() { return at(1).replica->node().current_term().value; }
+};
+
+TEST_CASE("a leader in any trouble passes over a first candidate with any flaw") {
+  using enum Flaw;
+  for (const Flaw trouble : {kLowSpace, kFullDisk, kStarved, kSlowReads}) {
+    for (const Flaw flaw :
+         {kLowSpace, kFullDisk, kStarved, kSlowReads, kBehind, kHungDisk, kDead, kLearner}) {
+      if (flaw == kSlowReads && trouble != kSlowReads) continue;  // nothing is read
+      INFO("trouble ", trouble, ", flaw ", flaw);
+      Handovers cluster(flaw == kLearner);
+      const std::uint64_t term = cluster.term();
+      cluster.afflict(2, flaw);
+      if (flaw == kBehind) cluster.take(1);
+      const raft::Micros until_reported =
+          flaw == kHungDisk || flaw == kStarved ? 8 * kSecond : kSecond;
+      REQUIRE(cluster.leader_after(until_reported) == 1);
+      cluster.afflict(1, trouble);
+      if (trouble == kSlowReads) cluster.take(1);
+      CHECK(cluster.leader_after(trouble == kStarved ? 5 * kSecond : kSecond / 5) == 3);
+      CHECK(cluster.term() == term + 1);
+    }
+  }
+}
+
+TEST_CASE_FIXTURE(Handovers, "a leader hands over again, but only after a pause") {
+  std::uint64_t successor = 2;
+  afflict(1, Flaw::kLowSpace);
+  SUBCASE("the first handover has succeeded") {
+    REQUIRE(leader_after(kSecond) == 2);
+    ask(2, net::TransferCall{raft::NodeId(1)});
+  }
+  SUBCASE("the first handover has failed") {
+    afflict(2, Flaw::kDead);
+    REQUIRE(leader_after(kSecond) == 1);
+    successor = 3;
+  }
+  CHECK(leader_after(13 * kSecond) == 1);
+  CHECK(leader_after(2 * kSecond) == successor);
+}
+
+TEST_CASE_FIXTURE(Handovers, "a starved leader stays until another voter has recovered") {
+  const std::uint64_t first_term = term();
+  for (std::uint64_t id = 2; id <= 5; ++id) afflict(id, Flaw::kStarved);
+  world.run_for(5 * kSecond);
+  afflict(1, Flaw::kStarved);
+  CHECK(leader_after(5 * kSecond) == 1);
+  at(5).loop->alarm_delay = 0;
+  CHECK(leader_after(5 * kSecond) == 5);
+  CHECK(term() == first_term + 1);
+}
+
+TEST_CASE_FIXTURE(Handovers, "reads that wait for a checkpoint count as slow only after its end") {
+  afflict(1, Flaw::kSlowReads);
+  at(1).disk->behind = true;
+  at(1).tickets->ask(ticket::Request{.value = 1}, ticket::IfFollower::kRefuse,
+                     [](const ticket::Answer& /*answer*/) {});
+  world.run_for(2 * kSecond + kSecond / 5);
+  at(1).disk->behind = false;
+  CHECK(leader_after(2 * kSecond / 5) == 1);
+  CHECK(leader_after(kSecond / 4) == 2);
+}
+
+TEST_CASE_FIXTURE(Handovers,
+                  "a leader makes way each time its disk hangs, and can lead afterward") {
+  for (int round = 0; round < 2; ++round) {
+    const raft::Micros usual = std::exchange(at(1).disk->flush, 9 * kSecond);
+    CHECK(leader_after(4 * kSecond) == 1);
+    at(1).disk->flush = usual;
+    CHECK(leader_after(4 * kSecond) != 1);
+    ask(leader_after(4 * kSecond), net::TransferCall{raft::NodeId(1)});
+    REQUIRE(leader_after(kSecond) == 1);
+  }
+}
+
+TEST_CASE_FIXTURE(Handovers,
+                  "a member soon gives up on each former leader, but not on the new one") {
+  for (std::uint64_t leader = 1; leader <= 2; ++leader) {
+    std::string answers;
+    const auto forward = [&] {
+      at(5).tickets->ask(ticket::Request{.value = 1}, ticket::IfFollower::kForward,
+                         [&answers](const ticket::Answer& answer) {
+                           answers += std::holds_alternative<services::Unknown>(answer) ? "unknown "
+                                                                                        : "known ";
+                         });
+      world.run_for(10'000);
+    };
+    for (const raft::Micros delay : {kSecond / 10, kSecond}) {
+      network.reply_delay = delay;
+      forward();
+    }
+    ask(leader, net::TransferCall{raft::NodeId(leader + 1)});
+    world.run_for(10'000);
+    forward();
+    world.run_for(at(5).replica->options().raft.election_timeout_min);
+    CHECK(answers == "known unknown ");
+    world.run_for(kSecond);
+    REQUIRE(answers == "known unknown known ");
+  }
+}
+
+}  // namespace
+}  // namespace ticketd::replica::testing
