@@ -32,6 +32,8 @@ inline constexpr LogFormat kNamedRefusalsSince = 8;
 /// Series commands of version 3.
 inline constexpr LogFormat kMovingInSince = 8;
 inline constexpr LogFormat kTakeManySince = 8;
-inline constexpr LogFormat kNewestLogFormat = 8;
+/// Series commands of version 4.
+inline constexpr LogFormat kOpenPeriodsSince = 9;
+inline constexpr LogFormat kNewestLogFormat = 9;
 
 }  // namespace ticketd::raft

@@ -30,10 +30,12 @@ void Services::describe(net::StatusReply& status) const {
     status.services.push_back(
         {service->machine().number(), std::move(bytes), service->added_status()});
   }
-  if (const auto behind = series.names_behind(); !behind.empty()) {
-    status.services.push_back(
-        {series::BehindWatch::kStatusNumber, series::BehindWatch::encode_names(behind)});
-  }
+  const auto add_names = [&status](std::uint8_t number, const std::vector<std::string>& names) {
+    if (!names.empty())
+      status.services.push_back({number, series::BehindWatch::encode_names(names)});
+  };
+  add_names(series::BehindWatch::kStatusNumber, series.names_behind());
+  add_names(series::ShutWatch::kStatusNumber, series.names_shut());
 }
 
 void Services::describe(net::MemberStatus& status) const {

@@ -96,7 +96,7 @@ int status(const StatusCommand& command, RpcClient& rpc) {
   view.leader = leader_status(rpc, view.node);
   const std::vector<status::MemberRow> members = status::merged_members(view);
   std::string disks;
-  for (const std::string& note : status::machine_notes(members, now_s())) {
+  for (const std::string& note : status::machine_notes(members, view.node.now_s())) {
     disks += "warning: " + note + "\n";
   }
   if (!command.check) {

@@ -15,6 +15,8 @@ namespace {
 
 /// With a narrower counter, digits that fit the format are as likely to be a counter.
 constexpr std::size_t kTellingWidth = 3;
+/// More open periods are named by the first and the last one.
+constexpr std::size_t kOpenPeriodsNamedMax = 12;
 
 /// Returns the place that LAST means. `typed` is its meaning as a counter.
 Result<series::Place> last_place(const std::string& last, const series::Place& typed,
@@ -66,6 +68,32 @@ Result<series::Outcome> send_continuation(Continuation request, const std::strin
 
 }  // namespace
 
+void note_open_periods(const series::Outcome& shown) {
+  const series::Summary& summary = shown.series.front();
+  const series::Numbering numbering(summary.definition);
+  std::string first, continued;
+  for (const auto& [name, value] : shown.details) {
+    if (name == series::kFirstOpenDetail) first = value;
+    if (name == series::kNewestContinuedDetail) continued = value;
+  }
+  if (!numbering.is_period(first) || !numbering.is_period(continued)) return;
+  std::vector<std::string> open;
+  for (std::string label = first; label < continued;
+       label = series::period_after(label, summary.definition.restart)) {
+    if (period_in(shown, label).label != label && !numbering.ends_by(label, summary.closed_until))
+      open.push_back(label);
+  }
+  if (open.empty()) return;
+  std::string names;
+  for (const std::string& label : open) names += (names.empty() ? "" : ", ") + label;
+  if (open.size() > kOpenPeriodsNamedMax)
+    names = "all without a number from " + open.front() + " to " + open.back();
+  print_note(
+      "These older periods stay open: " + names +
+      ". If the other system has used one, continue it too: " +
+      series::command_for("continue", summary.name, " N", series::period_option(open.front())));
+}
+
 int continue_series(const SeriesCommand& command, SeriesClient& client) {
   const auto* correction = std::get_if<series::Correct>(&*command.request);
   const Result<series::Outcome> outcome =
@@ -73,6 +101,10 @@ int continue_series(const SeriesCommand& command, SeriesClient& client) {
           ? send_continuation(*correction, command.last, client)
           : send_continuation(std::get<series::Continue>(*command.request), command.last, client);
   if (!outcome) return fail(outcome.error());
+  if (!outcome->details.empty()) {
+    const Result<series::Outcome> shown = client.show(command.name);
+    note_open_periods(shown ? *shown : *outcome);
+  }
   const series::Summary& summary = outcome->series.front();
   return print(command.json ? json_for(summary).text() + "\n" : line_for(summary));
 }

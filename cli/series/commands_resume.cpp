@@ -66,6 +66,7 @@ class Insertion {
                     .use = is_import_ ? ListUse::kImport : ListUse::kResume,
                     .options = command_.list};
     rules.add(summaries_);
+    rules.series_exists = [this](const std::string& name) { return client_.summaries(name).ok(); };
     if (!paused_.empty())
       rules.format_advice = advice_for_lost_format(is_for_all_ ? "NAME" : command_.name);
     Result<DocumentList> list = read_documents(command_.file, rules);
@@ -296,7 +297,10 @@ class Insertion {
       const Status voided = send_voids(survey, plan, client_);
       if (!voided) return stopped("the pause has ended, but voids are missing", voided.error());
     }
-    if (is_import_) return std::string();
+    if (is_import_) {
+      note_periods_left_open();
+      return std::string();
+    }
     for (const series::Summary& each : summaries_) {
       if (!each.is_paused_by_operator) continue;
       if (auto ended = end_operators_pause(each.name); !ended) return ended;
@@ -304,6 +308,13 @@ class Insertion {
     }
     return is_for_all_ ? "no series is paused\n"
                        : escaped(command_.name) + " issues numbers again\n";
+  }
+
+  void note_periods_left_open() {
+    if (summaries_.front().definition.restart == series::Restart::kNever) return;
+    const Result<series::Outcome> shown = client_.show(command_.name);
+    if (shown) return note_open_periods(*shown);
+    print_note("Warning: older periods may have stayed open: " + shown.error().message);
   }
 
   Result<std::string> end_operators_pause(const std::string& name) {

@@ -26,6 +26,9 @@ int close_series(const SeriesCommand& command, SeriesClient& client);
 // Defined in commands_continue.cpp.
 int continue_series(const SeriesCommand& command, SeriesClient& client);
 int delete_series(const SeriesCommand& command, SeriesClient& client);
+/// Names the periods that are older than a continued one, but that a take would begin at the start.
+/// `shown` is the outcome of a Show or of a continuation.
+void note_open_periods(const series::Outcome& shown);
 
 // Defined in commands_take.cpp.
 int take_from_file(const SeriesCommand& command, SeriesClient& client);

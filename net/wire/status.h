@@ -10,6 +10,7 @@
 
 #include "base/durability.h"
 #include "base/metrics/traffic.h"
+#include "base/text/times.h"
 #include "net/tls/mode.h"
 #include "raft/configuration.h"
 #include "raft/role.h"
@@ -198,7 +199,11 @@ struct StatusReply {
   /// True if a majority of the voters runs and has space, so that the others may be short of it.
   /// Earlier releases stop for any voter, and do not report this.
   bool majority_has_space = false;
+  /// The cluster's time, in seconds since 1970. 0 if the node's release does not report it.
+  std::uint64_t time_s = 0;
 
+  /// Returns the time with which to compare the times in this reply.
+  std::uint64_t now_s() const { return time_s != 0 ? time_s : ticketd::now_s(); }
   /// Returns an empty string if the service reports nothing, or if the node's release lacks it.
   std::string status_of(std::uint8_t service) const {
     const auto found = std::ranges::find(services, service, &ServiceStatus::service);

@@ -173,6 +173,7 @@ void fields(A& wire, M& m) {
   }
   if (wire.since(5)) wire.list("services", m.services, kServicesMax);
   if (wire.since(7)) wire("majority_has_space", m.majority_has_space);
+  if (wire.since(8)) wire("time_s", m.time_s);
 }
 
 template <class A, Like<OverviewReply> M>

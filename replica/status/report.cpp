@@ -89,6 +89,7 @@ net::StatusReply Report::status() const {
   reply.free_bytes = space.free_bytes;
   reply.space_low = space.low || space.full;
   reply.majority_has_space = majority_has_space(context_, peers_);
+  reply.time_s = machine_.clocks().now_ms() / 1'000;
   reply.journal_flushes = counters.journal_flushes;
   reply.checkpoints = counters.checkpoints;
   reply.checkpoint_bytes = counters.checkpoint_bytes;

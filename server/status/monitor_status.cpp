@@ -95,7 +95,7 @@ void Monitor::status(std::function<void(http::Response)> done) {
 void Monitor::status_page(const http::Exchange& exchange, ticket::Listing sequences,
                           std::function<void(http::Response)> done) {
   const auto show = [done = std::move(done)](status::Page page) {
-    page.now_s = now_s();
+    page.now_s = page.view.node.now_s();
     done({.body = status::html_of(page),
           .type = http::ContentType::kHtml,
           .policy = status::page_policy()});

@@ -10,6 +10,7 @@
 #include "server/status/units.h"
 #include "services/series/behind_watch.h"
 #include "services/series/encoding.h"
+#include "services/series/shut_watch.h"
 #include "services/series/text/words.h"
 
 namespace ticketd::status {
@@ -32,6 +33,16 @@ series::Totals series_totals(const net::StatusReply& node) {
 
 std::vector<std::string> series_behind(const net::StatusReply& node) {
   return series::BehindWatch::decode_names(node.status_of(series::BehindWatch::kStatusNumber));
+}
+
+std::vector<std::string> series_shut(const net::StatusReply& node) {
+  return series::BehindWatch::decode_names(node.status_of(series::ShutWatch::kStatusNumber));
+}
+
+Json json_of_names(const std::vector<std::string>& names) {
+  auto json = Json::array();
+  for (const std::string& name : names) json.push_back(name);
+  return json;
 }
 
 /// Returns how many bytes of Totals::bytes still fit into a member's database. That estimate is the
@@ -80,25 +91,26 @@ std::optional<Forecast> forecast(const net::StatusReply& node, std::uint64_t now
 
 Json series_json(const net::StatusReply& node) {
   const series::Totals totals = series_totals(node);
-  const std::optional<Forecast> first = forecast(node, now_s());
-  auto behind = Json::array();
-  for (const std::string& name : series_behind(node)) behind.push_back(name);
-  return {{"declared", totals.series},
-          {"paused", totals.paused_series},
-          {"issued", totals.counts.issued},
-          {"void", totals.counts.voids},
-          {"lost", totals.counts.lost},
-          {"full_at", first ? Json(utc(first->full_s)) : Json()},
-          {"nearly_full", totals.nearly_full_series},
-          {"behind", std::move(behind)}};
+  const std::optional<Forecast> first = forecast(node, node.now_s());
+  Json json{{"declared", totals.series},
+            {"paused", totals.paused_series},
+            {"issued", totals.counts.issued},
+            {"void", totals.counts.voids},
+            {"lost", totals.counts.lost},
+            {"full_at", first ? Json(utc(first->full_s)) : Json()},
+            {"nearly_full", totals.nearly_full_series},
+            {"behind", json_of_names(series_behind(node))}};
+  if (const auto shut = series_shut(node); !shut.empty()) json.add("shut", json_of_names(shut));
+  return json;
 }
 
 std::string series_summary(const net::StatusReply& node) {
   const series::Totals totals = series_totals(node);
   if (totals.series == 0) return "";
   std::string text = number(totals.series) + " declared, " + text_of(totals.counts);
-  for (const std::string& note : {behind_note(node), pause_note(node), open_pause_note(node),
-                                  range_note(node), growth_note(node, now_s())}) {
+  for (const std::string& note :
+       {behind_note(node), shut_note(node), pause_note(node), open_pause_note(node),
+        range_note(node), growth_note(node, node.now_s())}) {
     if (!note.empty()) text += "; " + note;
   }
   return text;
@@ -130,6 +142,16 @@ std::string behind_note(const net::StatusReply& node) {
   return "in the last hour, an application had a number that series " +
          series::some_names({names.begin(), names.end()}) +
          " had not reached: see \"The register is behind\" in docs/register.md";
+}
+
+std::string shut_note(const net::StatusReply& node) {
+  const std::vector<std::string> names = series_shut(node);
+  if (names.empty()) return "";
+  return "series " + series::some_names({names.begin(), names.end()}) +
+         " may refuse takes in the current or a coming period, because a later one was continued "
+         "or imported: " +
+         (node.log_format == raft::kMovingInSince ? "run `ticketd upgrade`, and " : "") +
+         "see \"Shut periods\" in docs/register.md";
 }
 
 std::string range_note(const net::StatusReply& node) {

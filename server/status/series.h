@@ -8,7 +8,7 @@
 
 namespace ticketd::status {
 
-/// Shows the totals of all series. It names a series only if that is behind its application.
+/// Shows the totals of all series. It names a series only in a warning.
 ServicePart series_part();
 
 /// Returns false if there is no series.
@@ -19,6 +19,8 @@ std::string pause_note(const net::StatusReply& node);
 std::string open_pause_note(const net::StatusReply& node);
 /// Returns a sentence that names the series that are behind their application, or an empty string.
 std::string behind_note(const net::StatusReply& node);
+/// Returns a sentence that names the series with a shut period ahead, or an empty string.
+std::string shut_note(const net::StatusReply& node);
 /// Returns a sentence about series that will soon reach their max, or an empty string.
 std::string range_note(const net::StatusReply& node);
 /// Returns a sentence with the date if the series will soon have filled a member's database.

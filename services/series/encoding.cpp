@@ -14,7 +14,7 @@ namespace ticketd::series {
 namespace {
 
 /// The newest Batch::version. The version is stored in the second byte of a log entry.
-constexpr std::uint8_t kVersion = 3;
+constexpr std::uint8_t kVersion = 4;
 /// Ample for a message with several escaped texts.
 constexpr std::size_t kMessageBytesMax = 8 << 10;
 constexpr std::size_t kDetailsMax = 16;

@@ -33,7 +33,8 @@ struct Batch {
   /// number, and records the time of a recovery and the periods that are nearly full.
   /// Version 3 keeps periods before a migration shut, refuses voids during a recovery's pause,
   /// lets imports and continuations come in any order, and can drop an unused format.
-  std::uint8_t version = 3;
+  /// Version 4 shuts only the periods that another system may have used.
+  std::uint8_t version = 4;
   /// The periods of the requests that are not in Unicode's form NFC, sorted. The leader decides
   /// that, because members may know different versions of Unicode.
   std::vector<std::string> uncomposed_periods{};
@@ -41,6 +42,7 @@ struct Batch {
 
 /// Returns the newest Batch::version that the log format allows.
 inline std::uint8_t version_in(raft::LogFormat format) {
+  if (format >= raft::kOpenPeriodsSince) return 4;
   return format < raft::kSeriesDatesSince ? 1 : format < raft::kMovingInSince ? 2 : 3;
 }
 /// Rewrites the request into the one that a release with this log format would have sent. Returns

@@ -49,6 +49,12 @@ Summary OpenSeries::summary(const Totals& totals) const {
           .closed_until = stored.past.closed_until};
 }
 
+std::vector<Detail> OpenSeries::details() const {
+  const Past& past = stored.past;
+  if (past.first_open() == past.newest_continued) return {};
+  return {{kFirstOpenDetail, past.first_open()}, {kNewestContinuedDetail, past.newest_continued}};
+}
+
 Period OpenSeries::period(std::string label, const StoredPeriod& record) const {
   std::string last_text = numbering.text(label, record.last, record.last_imprint);
   return {std::move(label), record.last,     std::move(last_text),

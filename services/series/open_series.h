@@ -32,6 +32,8 @@ struct OpenSeries {
   OpenSeries(std::string_view its_name, StoredSeries record);
 
   Summary summary(const Totals& totals) const;
+  /// See kFirstOpenDetail.
+  std::vector<Detail> details() const;
   Period period(std::string label, const StoredPeriod& record) const;
   Document document(std::string_view period, std::uint64_t number, Line line) const;
   std::optional<Document> find(const services::StateStore& state, std::string_view reference) const;

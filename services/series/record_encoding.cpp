@@ -39,11 +39,17 @@ void fields(auto& io, Is<Imprint> auto& imprint) {
 
 void fields(auto& io, Is<PackedFingerprint> auto& fingerprint) { io.bytes(fingerprint.bytes); }
 
+void fields(auto& io, Is<EmptyPeriod> auto& period) {
+  io.name(period.label);
+  io.added(period.shuts_before);
+}
+
 void fields(auto& io, Is<Past> auto& past) {
   io.nested(past.closed_until);
   io.text(past.newest_continued);
   io.list(past.continued_empty, kContinuedEmptyMax);
   io.flag(past.is_format_unused);
+  io.added(past.shut_before, past.oldest_own);
 }
 
 void fields(auto& io, Is<StoredSeries> auto& series) {
@@ -63,7 +69,8 @@ void fields(auto& io, Is<StoredPeriod> auto& period) {
   io.nested(period.counts);
   optional_number(io, period.before);
   if (period.before) io.nested(period.continued);
-  io.added(period.before_format, period.last_imprint, period.contents, period.closed);
+  io.added(period.before_format, period.last_imprint, period.contents, period.closed,
+           period.shuts_before);
 }
 
 void fields(auto& io, Is<Link> auto& link) {

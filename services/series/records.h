@@ -10,12 +10,14 @@
 // period are in the order of their numbers. References that are UUIDs take 17 bytes instead of 36.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "services/limits.h"
@@ -68,6 +70,14 @@ struct Totals {
   Sample oldest{};
 };
 
+struct EmptyPeriod {
+  std::string label;
+  /// See StoredPeriod::shuts_before.
+  std::string shuts_before{};
+
+  bool operator==(const EmptyPeriod&) const = default;
+};
+
 /// The facts that protect a series' earlier numbers. Needs log format 8.
 struct Past {
   Date closed_until{};
@@ -75,10 +85,26 @@ struct Past {
   /// kNoneContinued. While it is empty, only the periods themselves tell.
   std::string newest_continued{};
   /// The periods in which another system issued no number, sorted. They need not have a record.
-  std::vector<std::string> continued_empty{};
+  std::vector<EmptyPeriod> continued_empty{};
   /// True if no number has got the current format since its Reformat.
   bool is_format_unused = false;
+  /// The highest `shuts_before` of all periods, or kNoneContinued. Empty until the series changes
+  /// with log format 9.
+  std::string shut_before{};
+  /// The oldest period in which ticketd has issued a number, if any. Needs log format 9.
+  std::string oldest_own{};
 
+  /// Returns true if an entry of this Batch::version needs no list of the periods.
+  bool is_complete_for(std::uint8_t version) const {
+    return !(version > 3 ? shut_before : newest_continued).empty();
+  }
+  /// A take begins an older period only if that is_continued_empty().
+  const std::string& first_open() const {
+    return shut_before.empty() ? newest_continued : std::min(shut_before, newest_continued);
+  }
+  bool is_continued_empty(const std::string& label) const {
+    return std::ranges::binary_search(continued_empty, label, {}, &EmptyPeriod::label);
+  }
   bool operator==(const Past&) const = default;
 };
 
@@ -162,8 +188,12 @@ struct StoredPeriod {
   Imprint last_imprint{};
   Contents contents{};
   std::optional<Stamp> closed{};
+  /// The continuations and imports of this period have shut all periods before this label. Needs
+  /// log format 9.
+  std::string shuts_before{};
 
   std::uint64_t first_line() const { return first_line_of(last, counts, contents); }
+  bool has_lines() const { return !counts.is_empty() || contents.gaps > 0; }
   bool has_own_numbers() const { return counts.documents() + counts.lost > contents.imported; }
   bool has_foreign_numbers() const { return before || contents.imported + contents.gaps > 0; }
   /// Returns the line that stands for the numbers up to `before`. It has no record of its own.
@@ -171,6 +201,9 @@ struct StoredPeriod {
     return {.state = State::kBefore, .recorded = continued, .imprint = {.format = before_format}};
   }
 };
+
+/// Sorted by label.
+using LabeledPeriods = std::vector<std::pair<std::string, StoredPeriod>>;
 
 /// The key of a record that belongs to a series. Each take needs several, so it does not allocate.
 class Key {

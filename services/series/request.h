@@ -289,6 +289,11 @@ struct Detail {
   bool operator==(const Detail&) const = default;
 };
 
+/// Details of a Continue, a Correct or a Show, if a period before the newest continued one is not
+/// shut: the oldest such period, and that continued one.
+inline constexpr const char* kFirstOpenDetail = "first_open";
+inline constexpr const char* kNewestContinuedDetail = "newest_continued";
+
 /// Consecutive numbers that were printed with the same date and format.
 struct NumberRun {
   std::string period;

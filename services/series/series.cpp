@@ -36,7 +36,11 @@ bool has_numbers(const Outcome& outcome, std::uint64_t count) {
 }  // namespace
 
 Series::Series(Options options)
-    : LeaderService({encode, decode_request}, kOutcomeCodec), options_(std::move(options)) {}
+    : LeaderService({encode, decode_request}, kOutcomeCodec),
+      options_(std::move(options)),
+      shut_([this](std::shared_ptr<Scan> scan,
+                   Done done) { run(std::move(scan), 0, std::move(done)); },
+            options_.wall_clock_ms) {}
 
 void Series::start(services::Host& its_host) {
   LeaderService::start(its_host);
@@ -49,8 +53,10 @@ void Series::replaced(raft::Index index) {
 }
 
 void Series::load_totals() {
-  host().cache(std::vector{std::string(kTotalsKey)},
-               [this] { totals_ = totals_of(host().state()); });
+  host().cache(std::vector{std::string(kTotalsKey)}, [this] {
+    totals_ = totals_of(host().state());
+    shut_.search_again(totals_);
+  });
 }
 
 void Series::run(std::shared_ptr<Scan> scan, raft::Micros time_max, Done done) {
@@ -159,6 +165,7 @@ void Series::on_applied(services::LogPosition place, const services::Command& co
   totals_ = effects.totals;
   numbers_applied_ += effects.taken;
   watch_refusals(batch);
+  shut_.follow(batch.batch(), effects);
   answer_entry(place, effects.decisions, [&](std::span<const Decision> own) {
     return batch.outcome(static_cast<std::size_t>(own.data() - effects.decisions.data()));
   });

@@ -14,6 +14,7 @@
 #include "services/series/behind_watch.h"
 #include "services/series/reads/scan.h"
 #include "services/series/request.h"
+#include "services/series/shut_watch.h"
 #include "services/series/state_machine.h"
 
 // Compiled once, in series.cpp, and not in every file that uses the service.
@@ -45,6 +46,8 @@ class Series final : public services::LeaderService<Request, Outcome> {
   std::uint64_t numbers_applied() const { return numbers_applied_; }
   /// Returns the series that were behind their application in the last hour.
   std::vector<std::string> names_behind() const;
+  /// Returns the series in which the current period or a coming one is shut.
+  std::vector<std::string> names_shut() const { return shut_.names(host().log_format()); }
 
   /// Runs the scan on this member's state, which may be old, and asks it to end after `time_max`.
   /// All scans take turns, so other work never waits for more than one step. `done` gets an empty
@@ -54,6 +57,7 @@ class Series final : public services::LeaderService<Request, Outcome> {
   const services::StateMachine& machine() const override { return machine_; }
   void start(services::Host& host) override;
   void replaced(raft::Index index) override;
+  void settled() override { shut_.proceed(); }
   void write_metrics(metrics::Page& page) const override;
   /// Returns the encoded Totals, or nothing if there is neither a series nor a pause.
   std::string status() const override;
@@ -89,6 +93,7 @@ class Series final : public services::LeaderService<Request, Outcome> {
   Totals totals_;
   std::uint64_t numbers_applied_ = 0;
   BehindWatch behind_;
+  ShutWatch shut_;
   /// The first one is taking a step.
   std::deque<RunningScan> scans_;
 };

@@ -1,10 +1,7 @@
 #include "base/check.h"
 
 #include <doctest/doctest.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
-#include <csignal>
 #include <cstdint>
 #include <functional>
 #include <iomanip>  // ENSURE_EQ must compile for strings although std::quoted is visible
@@ -13,47 +10,10 @@
 
 #include "base/random.h"
 #include "base/result.h"
+#include "tests/death.h"
 
 namespace ticketd {
 namespace {
-
-struct Death {
-  bool aborted = false;
-  std::string output;
-};
-
-/// Runs `action` in a child process. Returns whether it aborted, and its standard error output.
-Death run_in_child(const std::function<void()>& action) {
-  int ends[2];
-  REQUIRE(pipe(ends) == 0);
-  const pid_t child = fork();
-  REQUIRE(child >= 0);
-  if (child == 0) {
-    std::signal(SIGABRT, SIG_DFL);  // otherwise doctest reports the crash
-    dup2(ends[1], STDERR_FILENO);
-    close(ends[0]);
-    close(ends[1]);
-    action();
-    _exit(0);
-  }
-  close(ends[1]);
-  Death death;
-  char buffer[4096];
-  for (ssize_t count = 0; (count = read(ends[0], buffer, sizeof buffer)) > 0;) {
-    death.output.append(buffer, static_cast<std::size_t>(count));
-  }
-  close(ends[0]);
-  int status = 0;
-  REQUIRE(waitpid(child, &status, 0) == child);
-  death.aborted = WIFSIGNALED(status) && WTERMSIG(status) == SIGABRT;
-  return death;
-}
-
-void check_aborts_with(const std::function<void()>& action, const std::string& expected) {
-  const Death death = run_in_child(action);
-  CHECK(death.aborted);
-  CHECK_MESSAGE(death.output.find(expected) != std::string::npos, death.output);
-}
 
 struct Term {
   std::uint64_t value;

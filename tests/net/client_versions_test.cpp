@@ -68,7 +68,7 @@ TEST_CASE("a probe tries an older protocol version if the node closes the connec
   const Result<Probed>& probed = answers.value().at(0).node;
   REQUIRE_MESSAGE(probed.ok(), probed.error().message);
   CHECK(*probed == std::get<Probed>(sample("Probed")));
-  CHECK(versions == std::vector<int>{7, 6, 5, 4, 3});
+  CHECK(versions == std::vector<int>{8, 7, 6, 5, 4, 3});
 }
 
 /// Plays a node of this release behind a proxy that closes the first `broken` connections. Returns

@@ -83,6 +83,7 @@ StatusReply status_reply() {
   m.locks[0].expires_in_ms = 8'210;
   m.locks[0].never_expires = true;
   m.majority_has_space = true;
+  m.time_s = 1'798'000'000;
   m.services = {{200, "\x2a", "\x2b"}};
   return m;
 }

@@ -178,6 +178,7 @@ void draw_times(const Plan& plan, Knobs& knobs) {
   if (plan.faults.has(Fault::kUpgrades)) {
     knobs.first_log_format = upgrades.chance(1, 3) ? raft::kSeriesSince : raft::kOldestLogFormat;
     if (upgrades.chance(1, 4)) knobs.first_log_format = raft::kSeriesDatesSince;
+    if (upgrades.chance(1, 4)) knobs.first_log_format = raft::kMovingInSince;
   }
 }
 

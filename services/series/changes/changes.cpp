@@ -104,9 +104,15 @@ class Execution {
 
   Outcome define(OpenSeries& series, const Definition& definition) {
     StoredSeries& stored = series.stored;
+    if (stored.highest) {
+      ENSURE_EQ(definition.start, stored.definition.start);
+      ENSURE_EQ(definition.restart, stored.definition.restart);
+      ENSURE_GE(definition.max, *stored.highest);
+    }
     // Only a series without numbers gets another restart, so its first take need not list periods.
     if (batch_.version > 2 && definition.restart != stored.definition.restart) {
       stored.past = {.newest_continued = std::string(kNoneContinued)};
+      if (batch_.version > 3) stored.past.shut_before = kNoneContinued;
     }
     stored.definition = definition;
     series.numbering = Numbering(definition, stored.earlier);
@@ -134,7 +140,7 @@ class Execution {
     if (!series.stored.issues_numbers(totals_)) --totals_.paused_series;
     if (series.stored.is_paused_by_operator) --totals_.series_paused_by_operator;
     forget_nearly_full(series, "");
-    edits_.series_named(request.series).reset();
+    edits_.remove_series(request.series);
     return {};
   }
 
@@ -253,7 +259,9 @@ class Execution {
     if (series.numbering.restarts()) {
       for (const auto& [label, period] : edits_.periods_of(series)) {
         if (period.closed || !series.numbering.ends_by(label, close.date)) continue;
-        edits_.close(series, label, period, close.user);
+        StoredPeriod sealed = period;
+        sealed.closed = edits_.stamp(close.user);
+        edits_.replace_period(series, label, period, sealed);
         forget_nearly_full(series, label);
       }
     }

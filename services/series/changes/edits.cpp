@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "services/series/reads/reads.h"
 
 namespace ticketd::series {
@@ -15,6 +16,15 @@ constexpr std::uint64_t kSampleAgeS = 86'400;
 constexpr std::uint64_t kRecordOverheadBytes = 11;
 constexpr std::uint64_t kLinkPagePercent = 69;
 constexpr std::size_t kExpectedAhead = 4;
+
+/// A document may be voided, or get what it lacks.
+void ensure_same_document(const Line& known, const Line& changed) {
+  ENSURE_EQ(changed.packed_reference, known.packed_reference);
+  if (known.state == State::kVoid) ENSURE_EQ(changed.state, State::kVoid);
+  if (known.date().is_set()) ENSURE_EQ(changed.date().text(), known.date().text());
+  if (!known.fingerprint.bytes.empty())
+    ENSURE_EQ(changed.fingerprint.bytes, known.fingerprint.bytes);
+}
 
 }  // namespace
 
@@ -61,11 +71,11 @@ bool Edits::is_closed(const OpenSeries& series, std::string_view label) {
                  : series.numbering.ends_by(label, series.stored.past.closed_until));
 }
 
-std::vector<std::pair<std::string, StoredPeriod>> Edits::periods_of(const OpenSeries& series) {
+LabeledPeriods Edits::periods_of(const OpenSeries& series) {
   const services::Range range = all_periods(series.stored.id);
   write_periods(range.prefix);
   const std::vector<services::Record> records = state_.list(range);
-  std::vector<std::pair<std::string, StoredPeriod>> all;
+  LabeledPeriods all;
   all.reserve(records.size());
   for (const auto& [key, value] : records) {
     all.emplace_back(key.substr(range.prefix.size()), decode_record<StoredPeriod>(value).value());
@@ -74,18 +84,34 @@ std::vector<std::pair<std::string, StoredPeriod>> Edits::periods_of(const OpenSe
 }
 
 /// Does not look the record up, because a list leaves it uncached.
-void Edits::close(const OpenSeries& series, std::string_view label, StoredPeriod record,
-                  const std::string& user) {
-  const std::string key = period_key(series.stored.id, label), before = encode(record);
-  record.closed = stamp(user);
-  state_.change(key, before, encode(record));
-  if (periods_.contains(key)) periods_.at(key) = std::move(record);
+void Edits::replace_period(const OpenSeries& series, std::string_view label,
+                           const StoredPeriod& listed, const StoredPeriod& changed) {
+  ENSURE(!listed.closed || changed.closed == listed.closed);
+  const std::string key = period_key(series.stored.id, label);
+  state_.change(key, encode(listed), encode(changed));
+  if (periods_.contains(key)) periods_.at(key) = changed;
+}
+
+void Edits::remove_series(const std::string& name) {
+  std::optional<OpenSeries>& series = series_named(name);
+  ENSURE(series->stored.counts.is_empty() && !series->stored.has_closed);
+  series.reset();
+}
+
+void Edits::remove_period(const OpenSeries& series, std::string_view label) {
+  std::optional<StoredPeriod>& period = period_of(series, label);
+  ENSURE(!is_closed(series, label));
+  ENSURE(!period || !period->has_lines());
+  period.reset();
 }
 
 StoredPeriod& Edits::set_last(OpenSeries& series, const Place& place, Imprint imprint,
                               bool is_current) {
   const auto& [label, last] = place;
   std::optional<StoredPeriod>& period = period_of(series, label);
+  ENSURE(!is_closed(series, label));
+  ENSURE_LE(last, series.stored.definition.max);
+  if (period && period->has_lines()) ENSURE_GT(last, period->last);
   if (!period && series.numbering.restarts()) {
     end_warnings(series, [&place](const Place& full) { return full.period < place.period; });
   }
@@ -124,6 +150,10 @@ void Edits::put_line(OpenSeries& series, const Place& place, const Line& line,
                      const std::optional<Line>& known) {
   StoredSeries& stored = series.stored;
   StoredPeriod& period = period_of(series, place.period).value();
+  ENSURE(!is_closed(series, place.period));
+  ENSURE_LE(place.number, period.last);
+  ENSURE_EQ(line.packed_reference.empty(), line.state > State::kVoid);
+  if (known && !known->packed_reference.empty()) ensure_same_document(*known, line);
   const Key key = line_key(stored.id, place.period, place.number);
   known ? write(key, encode(line)) : insert(key, encode(line));
   if (!line.packed_reference.empty() && (!known || known->packed_reference.empty())) {
@@ -142,13 +172,18 @@ void Edits::put_line(OpenSeries& series, const Place& place, const Line& line,
 void Edits::append_lines(OpenSeries& series, const Place& first, std::span<const PackedTake> takes,
                          const std::string& user) {
   const std::uint64_t id = series.stored.id;
-  Line line{.recorded = stamp(user),
-            .imprint = {takes.front().date, series.numbering.current_format()}};
+  const Date date = takes.front().date;
+  ENSURE_EQ(first.number, next_number(series, first.period));
+  ENSURE(series.stored.issues_numbers(totals_));
+  ENSURE(!date.is_up_to(series.stored.past.closed_until));
+  Line line{.recorded = stamp(user), .imprint = {date, series.numbering.current_format()}};
   StoredPeriod& period =
       set_last(series, {first.period, first.number + takes.size() - 1}, line.imprint, true);
+  if (series.stored.definition.has_ordered_dates) ENSURE(date >= period.contents.latest_date);
   Link link{first.number, first.period};
   for (std::size_t i = 0; i < takes.size(); ++i) {
     const PackedTake& take = takes[i];
+    ENSURE(take.date == date && (take.period.empty() || take.period == first.period));
     if (i + kExpectedAhead < takes.size()) state_.expect(link_key(id, takes[i + kExpectedAhead]));
     line.packed_reference = take.reference;
     if (line.fingerprint.bytes != take.fingerprint) line.fingerprint.bytes = take.fingerprint;
@@ -158,6 +193,8 @@ void Edits::append_lines(OpenSeries& series, const Place& first, std::span<const
     count(series, period, line, true);
     ++*link.number;
   }
+  ENSURE_EQ(*link.number, period.last + 1);
+  ensure_no_hole(series, period);
   taken_ += takes.size();
 }
 
@@ -185,7 +222,10 @@ void Edits::insert(std::string_view key, std::string_view value, std::uint64_t p
 }
 
 void Edits::count(OpenSeries& series, StoredPeriod& period, const Line& line, bool is_added) {
-  const auto change = [is_added](std::uint64_t& count) { is_added ? ++count : --count; };
+  const auto change = [is_added](std::uint64_t& count) {
+    ENSURE(is_added || count > 0);
+    is_added ? ++count : --count;
+  };
   if (is_added) {
     period.contents.latest_date = std::max(period.contents.latest_date, line.date());
     if (!line.fingerprint.bytes.empty()) period.contents.has_fingerprints = true;
@@ -211,6 +251,14 @@ void Edits::take_sample() {
   if (now.time_s >= totals_.newer.time_s + kSampleAgeS) {
     if (batch_.version > 1) totals_.oldest = totals_.older;
     totals_.older = std::exchange(totals_.newer, now);
+  }
+}
+
+void ensure_no_hole(const OpenSeries& series, const StoredPeriod& period) {
+  if (period.before) {
+    ENSURE_EQ(period.first_line(), *period.before + 1);
+  } else {
+    ENSURE_LE(period.first_line(), series.stored.definition.start);
   }
 }
 

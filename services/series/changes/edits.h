@@ -20,6 +20,8 @@ namespace ticketd::series {
 /// Keeps the lines, the links and all counts consistent. Links and lines are written at once. Many
 /// requests share the totals, a series and a period, so these are decoded once, and written by
 /// finish(). Lives while one batch is applied.
+///
+/// Asserts the register's invariants, so callers must refuse any request that would break one.
 class Edits {
  public:
   /// The keys point into the batch. A value is unset if the series does not exist.
@@ -40,10 +42,10 @@ class Edits {
   std::uint64_t next_number(const OpenSeries& series, std::string_view label);
   bool is_closed(const OpenSeries& series, std::string_view label);
   /// Returns the labels and records of all periods, or of one more than kPeriodsReadMax.
-  std::vector<std::pair<std::string, StoredPeriod>> periods_of(const OpenSeries& series);
-  /// Stands in for an empty Past::newest_continued, which a refused request must not set.
-  std::string& newest_continued(const OpenSeries& series) {
-    return newest_continued_[series.stored.id];
+  LabeledPeriods periods_of(const OpenSeries& series);
+  /// Stands in for an incomplete Past, which a refused request must not change.
+  std::optional<Past>& completed_past(const OpenSeries& series) {
+    return completed_pasts_[series.stored.id];
   }
 
   /// `is_current` is false for numbers that were issued earlier, perhaps in a past period.
@@ -52,9 +54,11 @@ class Edits {
   void watch_range(OpenSeries& series, const Place& last);
   /// Ends the warning about the nearly full periods that `is_ended` selects.
   void end_warnings(OpenSeries& series, const std::function<bool(const Place&)>& is_ended);
-  /// Makes the period final. `record` is the one from periods_of().
-  void close(const OpenSeries& series, std::string_view label, StoredPeriod record,
-             const std::string& user);
+  /// Replaces a record from periods_of() with one that has the same numbers.
+  void replace_period(const OpenSeries& series, std::string_view label, const StoredPeriod& listed,
+                      const StoredPeriod& changed);
+  void remove_series(const std::string& name);
+  void remove_period(const OpenSeries& series, std::string_view label);
   /// Writes a line in an existing period, and the link for a new reference. `known` is the line
   /// that it replaces.
   void put_line(OpenSeries& series, const Place& place, const Line& line,
@@ -85,7 +89,7 @@ class Edits {
   services::FieldWriter record_;
   SeriesByName series_;
   std::map<std::string, std::optional<StoredPeriod>> periods_;
-  std::map<std::uint64_t, std::string> newest_continued_;
+  std::map<std::uint64_t, std::optional<Past>> completed_pasts_;
   /// The last result of period_of(), which a take calls several times.
   struct {
     std::uint64_t id = 0;
@@ -93,5 +97,8 @@ class Edits {
     std::optional<StoredPeriod>* period = nullptr;
   } recent_;
 };
+
+/// Asserts that the period counts a line for each number. Call this after the last put_line().
+void ensure_no_hole(const OpenSeries& series, const StoredPeriod& period);
 
 }  // namespace ticketd::series

@@ -7,6 +7,7 @@
 
 #include "services/series/changes/migration.h"
 #include "services/series/changes/refusals.h"
+#include "services/series/changes/shut_periods.h"
 #include "services/series/text/words.h"
 
 namespace ticketd::series {
@@ -36,6 +37,8 @@ class Insertion {
     const bool goes_down = source_ != Source::kList && first < first_line() &&
                            (has_third_version() || first >= start());
     if (auto refusal = refuse(lines, goes_down)) return *std::move(refusal);
+    complete_past(edits_, series_);
+    bool has_foreign_line = false;
     for (const auto& [number, line] : lines) {
       const std::optional<Line> known = line_at(number);
       const std::optional<Line> changed = merged(number, known, line);
@@ -43,8 +46,15 @@ class Insertion {
       const Place place{label_, number};
       if (!period_ || number > period_->last) edits_.set_last(series_, place, line.imprint, false);
       edits_.put_line(series_, place, *changed, known);
+      if (changed->is_imported || changed->state == State::kGap) {
+        has_foreign_line = true;
+      } else {
+        note_own_number(series_, label_);
+      }
     }
     if (goes_down) period_->before = first > start() ? std::optional(first - 1) : std::nullopt;
+    ensure_no_hole(series_, period_.value());
+    if (has_foreign_line) shut_older_periods(edits_, series_, label_);
     update_newest_continued(edits_, series_, label_);
     return {};
   }
@@ -55,6 +65,8 @@ class Insertion {
     if (!period_ || period_->before != before.number) {
       return conflict(name_of(series_, label_) + " does not continue after " + text_of(before));
     }
+    // An incomplete Past depends on the time of the continuation.
+    edits_.completed_past(series_).reset();
     series_.note_use_of(before.line.imprint);
     period_->continued = before.line.recorded;
     period_->before_format = before.line.imprint.format;

@@ -5,27 +5,11 @@
 #include <vector>
 
 #include "services/series/changes/refusals.h"
+#include "services/series/changes/shut_periods.h"
 #include "services/series/text/words.h"
 
 namespace ticketd::series {
 namespace {
-
-bool shuts_older_periods(const Edits& edits, const OpenSeries& series) {
-  return edits.batch().version > 2 && series.numbering.restarts();
-}
-
-bool is_continued_empty(const OpenSeries& series, const std::string& label) {
-  return std::ranges::binary_search(series.stored.past.continued_empty, label);
-}
-
-std::string find_newest_continued(Edits& edits, const OpenSeries& series) {
-  const std::vector<std::string>& empty = series.stored.past.continued_empty;
-  std::string newest(empty.empty() ? kNoneContinued : std::string_view(empty.back()));
-  for (const auto& [label, period] : edits.periods_of(series)) {
-    if (period.has_foreign_numbers()) newest = std::max(newest, label);
-  }
-  return newest;
-}
 
 /// Applies a Continue or a Correct.
 class Continuation {
@@ -44,18 +28,21 @@ class Continuation {
     const bool is_repeated = is_known();
     if (!is_repeated) {
       if (auto refusal = refuse()) return *std::move(refusal);
-      has_lines() ? add_gaps() : names_no_number() ? set_empty() : set_before();
+      complete_past(edits_, series_);
+      instead_of_&& names_no_number() ? take_back() : record();
       update_newest_continued(edits_, series_, label_);
     }
     Summary summary = series_.summary(edits_.totals());
     summary.last_period = label_;
     summary.last_text = period_ ? series_.period(label_, *period_).last_text : "";
-    return {.verdict = is_repeated ? Verdict::kRepeated : Verdict::kDone, .series = {summary}};
+    return {.verdict = is_repeated ? Verdict::kRepeated : Verdict::kDone,
+            .details = series_.details(),
+            .series = {summary}};
   }
 
  private:
   const Definition& definition() const { return series_.stored.definition; }
-  bool has_lines() const { return period_ && period_->first_line() <= period_->last; }
+  bool has_lines() const { return period_ && period_->has_lines(); }
   bool names_no_number() const {
     const std::uint64_t start = definition().start;
     return request_.last + 1 == start || (has_third_version_ && request_.last == 0 && start > 0);
@@ -69,8 +56,8 @@ class Continuation {
     if (follows_import()) return request_.last <= period_->last;
     if (period_ && period_->before) return period_->before == request_.last;
     if (!names_no_number()) return false;
-    return period_ || !shuts_older_periods(edits_, series_) ||
-           is_continued_empty(series_, label_) != instead_of_.has_value();
+    return period_ || !shuts_periods(edits_, series_) ||
+           series_.stored.past.is_continued_empty(label_) != instead_of_.has_value();
   }
 
   std::optional<Outcome> refuse() const {
@@ -115,7 +102,7 @@ class Continuation {
       return Error{continues + ", and never goes back before its start"};
     if (instead_of_) {
       if (period_ ? period_->last == instead_of_
-                  : is_continued_empty(series_, label_) && instead_of_ == 0U)
+                  : series_.stored.past.is_continued_empty(label_) && instead_of_ == 0U)
         return {};
       return Error{continues + ", not after " + std::to_string(*instead_of_)};
     }
@@ -141,6 +128,12 @@ class Continuation {
     return {verdict, name_of(series_, label_) + predicate, last_of(period_)};
   }
 
+  void record() {
+    has_lines() ? add_gaps() : names_no_number() ? set_empty() : set_before();
+    if (period_) ensure_no_hole(series_, *period_);
+    shut_older_periods(edits_, series_, label_);
+  }
+
   void add_gaps() {
     const Line gap{.state = State::kGap,
                    .recorded = edits_.stamp(request_.user),
@@ -152,17 +145,21 @@ class Continuation {
     }
   }
 
-  /// A Correct removes the period, which may have been mistyped. A Continue opens it for takes.
+  /// Opens the period for takes.
   void set_empty() {
+    std::vector<EmptyPeriod>& empty = series_.stored.past.continued_empty;
+    if (empty.size() == kContinuedEmptyMax) empty.erase(empty.begin());
+    empty.insert(std::ranges::lower_bound(empty, label_, {}, &EmptyPeriod::label),
+                 EmptyPeriod{label_});
+  }
+
+  /// Removes the period, which may have been mistyped.
+  void take_back() {
     StoredSeries& stored = series_.stored;
-    std::vector<std::string>& empty = stored.past.continued_empty;
-    if (!instead_of_) {
-      if (empty.size() == kContinuedEmptyMax) empty.erase(empty.begin());
-      empty.insert(std::ranges::lower_bound(empty, label_), label_);
-      return;
-    }
-    std::erase(empty, label_);
-    period_.reset();
+    std::erase_if(stored.past.continued_empty,
+                  [this](const EmptyPeriod& each) { return each.label == label_; });
+    edits_.remove_period(series_, label_);
+    reopen_periods(edits_, series_);
     if (!series_.numbering.has_periods()) stored.highest.reset();
     if (stored.last_period == label_) stored.last_period.clear();
     edits_.end_warnings(series_, [this](const Place& full) { return full.period == label_; });
@@ -230,37 +227,6 @@ std::optional<Outcome> refuse_new_label(Edits& edits, const OpenSeries& series,
   const Status is_due = check_not_future(series.stored.definition, label, batch.wall_clock_s);
   if (is_due) return std::nullopt;
   return Outcome{Verdict::kDateInFuture, is_due.error().message};
-}
-
-std::optional<Outcome> refuse_if_before_migration(Edits& edits, const OpenSeries& series,
-                                                  const std::string& label) {
-  if (!shuts_older_periods(edits, series) || edits.period_of(series, label) ||
-      is_continued_empty(series, label))
-    return std::nullopt;
-  std::string newest = series.stored.past.newest_continued;
-  if (newest.empty()) {
-    std::string& found = edits.newest_continued(series);
-    if (found.empty()) found = find_newest_continued(edits, series);
-    newest = found;
-  }
-  if (label >= newest) return std::nullopt;
-  return Outcome{Verdict::kPeriodBeforeMigration,
-                 name_of(series, label) + " is older than period " + newest +
-                     ", which comes from another system, so that system may have used it too. "
-                     "Continue it first, with 0 if it had no numbers: " +
-                     command_for("continue", series.name, " N", period_option(label)),
-                 {{"period", label}}};
-}
-
-void update_newest_continued(Edits& edits, OpenSeries& series, const std::string& label) {
-  if (!shuts_older_periods(edits, series)) return;
-  std::string& newest = series.stored.past.newest_continued;
-  const std::optional<StoredPeriod>& period = edits.period_of(series, label);
-  const bool is_continued =
-      (period && period->has_foreign_numbers()) || is_continued_empty(series, label);
-  if (newest.empty() || (label == newest && !is_continued))
-    newest = find_newest_continued(edits, series);
-  if (is_continued) newest = std::max(newest, label);
 }
 
 }  // namespace ticketd::series

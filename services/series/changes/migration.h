@@ -20,10 +20,5 @@ std::optional<Outcome> refuse_if_behind(Edits& edits, const OpenSeries& series,
 /// back any label.
 std::optional<Outcome> refuse_new_label(Edits& edits, const OpenSeries& series,
                                         const std::string& label);
-/// Returns a refusal if the period is new, and another system may have used it.
-std::optional<Outcome> refuse_if_before_migration(Edits& edits, const OpenSeries& series,
-                                                  const std::string& label);
-/// Call this after a period has got or lost numbers.
-void update_newest_continued(Edits& edits, OpenSeries& series, const std::string& label);
 
 }  // namespace ticketd::series

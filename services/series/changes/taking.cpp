@@ -12,6 +12,7 @@
 #include "base/hash.h"
 #include "services/series/changes/migration.h"
 #include "services/series/changes/refusals.h"
+#include "services/series/changes/shut_periods.h"
 
 namespace ticketd::series {
 namespace {
@@ -42,7 +43,7 @@ std::optional<Outcome> refuse_new_take(Edits& edits, const OpenSeries& series,
   }
   if (edits.period_of(series, label)) return std::nullopt;
   if (auto refusal = refuse_new_label(edits, series, label)) return refusal;
-  return refuse_if_before_migration(edits, series, label);
+  return refuse_if_shut(edits, series, label);
 }
 
 std::optional<Outcome> refuse_after(const PeriodEnd& end, const OpenSeries& series,
@@ -57,10 +58,9 @@ std::optional<Outcome> refuse_after(const PeriodEnd& end, const OpenSeries& seri
 
 void issue(Edits& edits, OpenSeries& series, const Place& first, std::span<const PackedTake> takes,
            const std::string& user) {
+  complete_past(edits, series);
   edits.append_lines(series, first, takes, user);
-  if (series.stored.past.newest_continued.empty()) {
-    update_newest_continued(edits, series, first.period);
-  }
+  note_own_number(series, first.period);
 }
 
 /// Finds the numbers of a batch without changing a record.

@@ -105,6 +105,14 @@ bool has_valid_formats(const Definition& definition, std::span<const Definition>
   return date.text().substr(0, kLengths.at(static_cast<std::size_t>(restart)));
 }
 
+Date first_day_of(std::string_view period) {
+  return date_of(period).completed_by(Date::of(0, 1, 1));
+}
+
+std::string period_after(std::string_view period, Restart restart) {
+  return period_of(date_of(period).completed_by(Date::of(0, 12, 31)).next_day(), restart);
+}
+
 Restart default_restart(const Format& format) {
   const bool has_only_year = format.has_year() && !format.has_month_or_day();
   return has_only_year && !format.has_period() ? Restart::kYearly : Restart::kNever;

@@ -85,6 +85,10 @@ std::vector<std::string> texts_of(const Outcome& outcome);
 bool has_valid_formats(const Definition& definition, std::span<const Definition> earlier);
 /// Returns the period of a date, such as 2026-03. It is empty for Restart::kNever.
 std::string period_of(Date date, Restart restart);
+/// Returns the first day of a period that comes from dates.
+Date first_day_of(std::string_view period);
+/// Returns the label that follows one from period_of(). Requires a restart.
+std::string period_after(std::string_view period, Restart restart);
 /// Returns the restart of a declaration that does not name one.
 Restart default_restart(const Format& format);
 /// Fails if numbers of two periods would print alike. Log entries depend on this function.

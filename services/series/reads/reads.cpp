@@ -108,7 +108,7 @@ class MissingRecords {
       stored_ = cached<StoredSeries>(series_key(name));
       id_ = stored_ ? std::optional(stored_->id) : std::nullopt;
       restart_ = stored_ ? stored_->definition.restart : Restart::kNever;
-      if (version_ > 2 && restart_ != Restart::kNever && stored_->past.newest_continued.empty())
+      if (version_ > 2 && restart_ != Restart::kNever && !stored_->past.is_complete_for(version_))
         listed_.insert(*id_);
       numbering_ = nullptr;
       period_.reset();
@@ -242,7 +242,7 @@ Outcome answer_with(const services::StateStore& state, const OpenSeries& series,
 }
 
 Outcome answer_with(const services::StateStore& state, const OpenSeries& series, const Show& show) {
-  Outcome outcome;
+  Outcome outcome{.details = series.details()};
   const services::Range range = page_of(show, series.stored.id);
   for (const auto& [key, value] : state.list(range)) {
     outcome.periods.push_back(

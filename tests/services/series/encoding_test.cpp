@@ -74,7 +74,8 @@ Batch entry_with_batches() {
   return {7,
           1'798'000'000,
           {Declare{"s", {"{period}-{number}"}}, known,
-           sim::batch_of({lower, upper, known, {"s", "b", "27"}, lower})}};
+           sim::batch_of({lower, upper, known, {"s", "b", "27"}, lower})},
+          3};
 }
 
 TEST_CASE("an entry of log format 6 and the records that it writes keep their bytes") {
@@ -125,6 +126,16 @@ TEST_CASE("an entry of log format 8, its records and its replies keep their byte
     CHECK(series.machine.accepts(record.first, record.second));
   CHECK_FALSE(
       series.machine.accepts("Ds", encode(StoredSeries{.past = {.is_format_unused = true}})));
+}
+
+TEST_CASE("the records of log format 9 keep their bytes") {
+  Batch batch = every_change_of_version_3();
+  batch.version = 4;
+  Applied<> series;
+  series.apply_entry(encode(batch));
+  CHECK(series.state.position().digest == 14'240'997'034'571'603'448U);
+  for (const auto& record : series.records.records)
+    CHECK(series.machine.accepts(record.first, record.second));
 }
 
 TEST_CASE("an entry with a batch, its records and its reply keep their bytes") {
@@ -278,7 +289,7 @@ TEST_CASE("a damaged entry is refused, or applied without a crash") {
 
 TEST_CASE("entries with a read or a newer version, and invalid calls, are refused") {
   CHECK_FALSE(decode_batch(encode(Batch{1, 1, {List{}}})).ok());
-  std::string newer = encode(every_change_of_version_3());
+  std::string newer = encode(Batch{1, 1, {Delete{"s"}}});
   ++newer[1];
   CHECK(decode_batch(newer).error().message.find("upgrade") != std::string::npos);
   for (const Request& request : std::vector<Request>{

@@ -5,66 +5,12 @@
 #include <utility>
 #include <vector>
 
-#include "tests/services/series/applied.h"
+#include "tests/services/series/books.h"
 
 namespace ticketd::series {
 namespace {
 
 using enum Verdict;
-
-Date on(const std::string& day) { return Date::parse(day).value(); }
-
-/// Counts the work of an entry, which does not depend on the machine's speed.
-struct CountedRecords : services::MapRecords {
-  std::optional<std::string> find(std::string_view key) override {
-    ++finds;
-    return MapRecords::find(key);
-  }
-  std::vector<services::Record> list(const services::Range& range) override {
-    ++lists;
-    return MapRecords::list(range);
-  }
-
-  std::size_t finds = 0, lists = 0;
-};
-
-/// The series "s" at the beginning of 2026-12-30.
-struct Books : Applied<CountedRecords> {
-  explicit Books(const Definition& definition, std::uint8_t first_version = Batch{}.version)
-      : numbering(definition) {
-    version = first_version;
-    wall_clock_s = 1'798'588'800;
-    accept(Declare{.series = "s", .definition = definition, .names_restart = numbering.restarts()});
-  }
-  void accept(const Request& request) {
-    const Outcome outcome = ask(request);
-    REQUIRE_MESSAGE(outcome.verdict == kDone, outcome.message);
-  }
-  /// Takes a number for a new reference. Returns its text, or the name of the refusal.
-  std::string issue(const std::string& day, const std::string& highest = "") {
-    const Outcome outcome =
-        ask(Take{"s", "r" + std::to_string(++takes), "", "", on(day), "", highest});
-    return outcome.is_refused() ? std::string(name_of(outcome.verdict))
-                                : outcome.documents.at(0).text;
-  }
-  /// The references are "old" with the number.
-  Insert old_documents(std::uint64_t first, std::uint64_t last, const std::string& period = "",
-                       Date date = {}) const {
-    Insert insert{"s", period, Source::kImport, {}};
-    for (std::uint64_t number = first; number <= last; ++number) {
-      insert.documents.push_back({.reference = "old" + std::to_string(number),
-                                  .number = number,
-                                  .text = numbering.text(period, number, {}),
-                                  .date = date});
-    }
-    return insert;
-  }
-
-  const Numbering numbering;
-  int takes = 0;
-};
-
-const Definition kByMonth{"{yy}{month}-{number}", 1, kNumberMax, Restart::kMonthly};
 
 TEST_CASE("a take is refused until the series has reached the application's newest number") {
   Books books(kByMonth);
@@ -80,45 +26,6 @@ TEST_CASE("a take is refused until the series has reached the application's newe
   Books started({"{number}", 100});
   CHECK(started.issue("2026-03-01", "100") == "register-behind");
   CHECK(started.issue("2026-03-01", "99") == "100");
-}
-
-TEST_CASE("a late invoice begins no month before the migration, until that month is continued") {
-  for (const std::uint8_t version : {std::uint8_t{2}, std::uint8_t{3}}) {
-    for (const bool imports : {false, true}) {
-      Books books(kByMonth, version);
-      books.accept(imports ? Request(books.old_documents(1, 2, "2026-03"))
-                           : Continue{"s", "2026-03", 2});
-      books.version = 3;
-      CHECK(books.issue("2026-02-28") == "period-before-migration");
-      CHECK(books.issue("2026-05-01") == "2605-1");
-      CHECK(books.issue("2026-04-01") == "2604-1");
-      books.accept(Continue{"s", "2026-02", 0});
-      CHECK(books.issue("2026-02-28") == "2602-1");
-      CHECK(books.issue("2026-01-31") == "period-before-migration");
-    }
-  }
-}
-
-TEST_CASE("removing a mistyped period opens the months that only it has shut") {
-  for (const std::uint64_t last : {0U, 7U}) {
-    Books books(kByMonth);
-    books.accept(Continue{"s", "2026-03", 0});
-    books.accept(Continue{"s", "2027-03", last});
-    CHECK(books.issue("2026-04-01") == "period-before-migration");
-    books.accept(Correct{"s", "2027-03", 0, last});
-    CHECK(books.issue("2026-04-01") == "2604-1");
-    CHECK(books.issue("2026-02-01") == "period-before-migration");
-  }
-}
-
-TEST_CASE("if too many periods are continued with 0, the oldest one is shut again") {
-  Books books({"{year}-{number}"});
-  for (std::size_t i = 0; i <= kContinuedEmptyMax; ++i)
-    books.accept(Continue{"s", std::to_string(1950 + i), 0});
-  CHECK(books.issue("1950-01-01") == "period-before-migration");
-  CHECK(books.issue("1951-01-01") == "1951-1");
-  books.accept(Continue{"s", "1950", 0});
-  CHECK(books.issue("1950-01-01") == "1950-1");
 }
 
 TEST_CASE("a continuation takes neither a printed number for a counter, nor a far future period") {
@@ -240,29 +147,6 @@ TEST_CASE("a label that is not in NFC begins no period, but an existing one goes
   CHECK(books.verdict(Take{"s", "d", "Zu\u0308rich"}) == kInvalidPeriod);
   CHECK(books.verdict(Continue{"s", "Zu\u0308rich", 1}) == kInvalidPeriod);
   CHECK(books.verdict(books.old_documents(1, 1, "Zu\u0308rich")) == kInvalidPeriod);
-}
-
-TEST_CASE("the first takes after an upgrade do little work each, even in one large entry") {
-  constexpr std::size_t kTakes = 100;
-  Books books(kByMonth, 2);
-  books.accept(Continue{"s", "2026-03", 2});
-  std::vector<Request> in_many_series;
-  for (std::size_t i = 0; i < kTakes; ++i) {
-    books.accept(Declare{std::to_string(i), {"{year}-{number}"}});
-    in_many_series.emplace_back(Take{std::to_string(i), "a", "", "", on("2026-03-01")});
-  }
-  books.version = 3;
-  books.apply_all(std::vector<Request>(kTakes, Take{"s", "refused", "", "", on("2026-02-01")}));
-  CHECK(books.records.lists == 1);
-  books.records.finds = 0;
-  books.apply_all(in_many_series);
-  CHECK(books.records.finds < 10 * kTakes);
-}
-
-TEST_CASE("the first take of a new series lists no periods") {
-  Books books(kByMonth);
-  CHECK(books.issue("2026-03-01") == "2603-1");
-  CHECK(books.records.lists == 0);
 }
 
 }  // namespace

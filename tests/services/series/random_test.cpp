@@ -51,10 +51,11 @@ Date any_date(Random& random) {
       .value();
 }
 
-/// Half of the runs begin with the entries of older releases, and are upgraded once or twice.
+/// Most runs begin with the entries of older releases, and are upgraded up to three times.
 std::uint8_t version_at(std::uint64_t seed, int percent) {
   if (seed % 4 == 0 && percent < 35) return 1;
-  return seed % 2 == 0 && seed % 8 != 0 && percent < 60 ? 2 : 3;
+  if (seed % 2 == 0 && seed % 8 != 0 && percent < 60) return 2;
+  return seed % 5 < 2 && percent < 75 ? 3 : 4;
 }
 
 /// Draws requests. The model only helps to draw some that can succeed.
@@ -331,6 +332,7 @@ Outcome ask_batch(Applied<>& series, const Request& batch) {
   Applied<> singles;
   singles.records.records = series.records.records;
   singles.wall_clock_s = series.wall_clock_s;
+  singles.version = series.version;
   Outcome outcome = series.ask(batch);
   REQUIRE(decode_outcome(encode(outcome)) == outcome);
   REQUIRE(has_promised_parts(batch, outcome));

@@ -4,6 +4,7 @@ from .bug import Bug, Edit
 from .options import LOW_SPACE, SERIES_CLIENTS, SHORT
 
 CHANGES = "services/series/changes/changes.cpp"
+SHUT_PERIODS = "services/series/changes/shut_periods.cpp"
 MIGRATION = "services/series/changes/migration.cpp"
 OPEN_SERIES = "services/series/open_series.cpp"
 TAKING = "services/series/changes/taking.cpp"
@@ -98,7 +99,7 @@ BUGS = (
         Edit(CHANGES, "batch_.version > 2 && series.stored.is_paused(totals_)", "false"),),
         SERIES_CLIENTS),
     Bug("earlier-migration-forgotten", "a period continued before an upgrade shuts no older one", (
-        Edit(MIGRATION, "if (period.has_foreign_numbers())", "if (period.contents.gaps > 0)"),),
+        Edit(SHUT_PERIODS, "if (period.has_foreign_numbers())", "if (period.contents.gaps > 0)"),),
         test="test_series"),
     Bug("imported-format-dropped", "a format is dropped although an imported line has it", (
         Edit("services/series/changes/edits.cpp", "  series.note_use_of(line.imprint);\n", ""),),

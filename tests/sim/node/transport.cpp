@@ -281,8 +281,8 @@ bool SimulatedTransport::speaks(raft::MemberId peer, std::uint8_t version) const
   if (link == links_.end() || link->state != Link::State::kReady) return false;
   const Process& listener =
       simulation_.process(simulation_.network.session(link->session).listener);
-  return version < net::kProtocolVersion || (process_.newest_format() == raft::kNewestLogFormat &&
-                                             listener.newest_format() == raft::kNewestLogFormat);
+  const raft::LogFormat common = std::min(process_.newest_format(), listener.newest_format());
+  return version < net::kOldestVersionOfClocks || version <= net::protocol_version_of(common);
 }
 
 void SimulatedTransport::call(raft::MemberId to, net::Call call, raft::Micros timeout,

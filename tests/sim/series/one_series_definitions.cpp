@@ -88,7 +88,10 @@ series::Outcome OneSeriesModel::change(const series::Declare& request, const ser
 
 series::Outcome OneSeriesModel::define(const series::Definition& wanted,
                                        const series::Batch& entry) {
-  if (wanted.restart != definition.restart) empty_periods_.clear();
+  if (wanted.restart != definition.restart) {
+    empty_periods_.clear();
+    migrations_.reset();
+  }
   definition = wanted;
   if (entry.version >= 2 && is_nearly_full(last_period_)) watched_periods_.insert(last_period_);
   std::erase_if(watched_periods_, [this](const auto& each) { return !is_nearly_full(each); });

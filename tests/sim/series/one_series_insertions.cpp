@@ -44,12 +44,61 @@ std::uint64_t next_after(const series::Continue& request, const series::Batch& e
 
 // --- Another system's numbers --------------------------------------------------------------------
 
-bool OneSeriesModel::is_before_migration(const std::string& label) const {
+bool OneSeriesModel::is_before_migration(const std::string& label,
+                                         const series::Batch& entry) const {
   if (!restarts() || periods.contains(label) || empty_periods_.contains(label)) return false;
+  const auto shuts = [&](const Migration& each) {
+    return label < each.label && date_of_label(label) <= each.day &&
+           each.own_periods.lower_bound(label) == each.own_periods.begin();
+  };
+  if (entry.version >= 4 && std::ranges::none_of(migrations(entry), shuts)) return false;
   return empty_periods_.upper_bound(label) != empty_periods_.end() ||
          std::any_of(periods.upper_bound(label), periods.end(), [](const auto& later) {
            return later.second.before || std::ranges::any_of(later.second.lines, is_foreign);
          });
+}
+
+/// For older entries, follows "Periods that older releases have shut" in docs/upgrading.md.
+std::vector<OneSeriesModel::Migration> OneSeriesModel::migrations(
+    const series::Batch& entry) const {
+  if (migrations_) return *migrations_;
+  const series::Date today = series::Date::at(entry.wall_clock_s);
+  std::vector<Migration> all;
+  all.reserve(empty_periods_.size() + periods.size());
+  std::set<std::string> begun_by_takes;
+  for (const auto& [label, period] : periods) {
+    if (std::ranges::any_of(period.lines, is_foreign)) {
+      all.push_back({label, today, {}});
+    } else if (period.before) {
+      all.push_back({label, std::min(today, series::Date::at(period.before->recorded.time_s)), {}});
+    } else if (!empty_periods_.contains(label)) {
+      begun_by_takes.insert(label);
+    }
+  }
+  for (Migration& each : all) {
+    if (date_of_label(each.label) > each.day) each.own_periods = begun_by_takes;
+  }
+  for (const std::string& label : empty_periods_) all.push_back({label, today, begun_by_takes});
+  return all;
+}
+
+/// Call this before a period changes.
+void OneSeriesModel::recall_migrations(const series::Batch& entry) {
+  if (entry.version < 4 || !restarts() || migrations_) return;
+  migrations_ = migrations(entry);
+  for (const auto& [label, period] : periods) {
+    if (!std::ranges::all_of(period.lines, is_foreign)) own_periods_.insert(label);
+  }
+}
+
+void OneSeriesModel::note_migration(const std::string& label, const series::Batch& entry) {
+  if (migrations_)
+    migrations_->push_back({label, series::Date::at(entry.wall_clock_s), own_periods_});
+}
+
+void OneSeriesModel::note_line(const Document& line, const series::Batch& entry) {
+  if (is_foreign(line)) return note_migration(line.period, entry);
+  if (migrations_) own_periods_.insert(line.period);
 }
 
 /// Returns true if the request has the text of a number instead of its counter. With a narrow
@@ -99,6 +148,8 @@ series::Outcome OneSeriesModel::change(const series::Continue& request, const se
 
   const series::Stamp stamp{entry.wall_clock_s, request.user};
   const std::uint64_t first = next_after(request, entry, definition.start);
+  recall_migrations(entry);
+  note_migration(label, entry);
   if (label.empty()) highest_.reset();
   if (periods.contains(label) && !periods.at(label).lines.empty()) {
     for (std::uint64_t number = next(label); number < first; ++number) {
@@ -113,6 +164,8 @@ series::Outcome OneSeriesModel::change(const series::Continue& request, const se
   } else if (instead_of) {
     periods.erase(label);
     empty_periods_.erase(label);
+    if (migrations_)
+      std::erase_if(*migrations_, [&](const auto& each) { return each.label == label; });
     if (last_period_ == label) last_period_.clear();
   } else {
     empty_periods_.insert(label);
@@ -199,6 +252,7 @@ series::Outcome OneSeriesModel::add_lines(const std::vector<Document>& lines, se
   const std::string& label = lines.front().period;
   const std::uint64_t first = lines.front().number.value();
   OneSeriesModel changed = *this;
+  changed.recall_migrations(entry);
   const bool may_go_down =
       source != series::Source::kList && (entry.version >= 3 || first >= definition.start);
   if (may_go_down && !periods.contains(label) && first < definition.start) {
@@ -263,6 +317,7 @@ series::Verdict OneSeriesModel::add_line(const Document& line, series::Source so
   if (is_document && known != (was_document ? &old : nullptr)) return kConflict;
   if (is_restored && was_document && contradicts(line, old)) return kConflict;
   if (replaces && wanted != old) note_printed(line.text);
+  if (wanted != old) note_line(wanted, entry);
   old = wanted;
   return kDone;
 }

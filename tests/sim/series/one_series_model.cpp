@@ -195,7 +195,7 @@ series::Outcome OneSeriesModel::change(const series::Take& take, const series::B
   if (!issues_numbers()) return {kPaused};
   if (!take.highest.empty() && !has_reached(take.highest)) return {kRegisterBehind};
   if (const auto verdict = judge_label(label, entry); verdict != kDone) return {verdict};
-  if (entry.version >= 3 && is_before_migration(label)) return {kPeriodBeforeMigration};
+  if (entry.version >= 3 && is_before_migration(label, entry)) return {kPeriodBeforeMigration};
   if (is_ordered && periods.contains(label) && take.date < shown(label).contents.latest_date) {
     return {kDateOutOfOrder};
   }
@@ -208,6 +208,7 @@ series::Outcome OneSeriesModel::change(const series::Take& take, const series::B
                       .recorded = {entry.wall_clock_s, take.user},
                       .date = take.date,
                       .fingerprint = take.fingerprint};
+  recall_migrations(entry);
   append(line, entry, true);
   return {.documents = {line}};
 }
@@ -237,6 +238,7 @@ void OneSeriesModel::append(const Document& line, const series::Batch& entry, bo
   note_restart(line.period);
   periods.try_emplace(line.period, Period{*line.number}).first->second.lines.push_back(line);
   note_last(line.period, entry, is_take);
+  note_line(line, entry);
   note_printed(line.text);
 }
 

@@ -105,11 +105,23 @@ class OneSeriesModel {
   std::vector<series::Document> early_voids;
 
  private:
+  /// A continuation, or an imported line.
+  struct Migration {
+    std::string label;
+    series::Date day;
+    /// The periods in which ticketd had issued numbers by then.
+    std::set<std::string> own_periods;
+  };
+
   series::Summary summary_with_last_of(const std::string& period) const;
   const series::Document* document_of(const std::string& reference) const;
   bool is_in_future(series::Date date, const series::Batch& entry) const;
   bool has_reached(const std::string& text) const;
-  bool is_before_migration(const std::string& label) const;
+  bool is_before_migration(const std::string& label, const series::Batch& entry) const;
+  std::vector<Migration> migrations(const series::Batch& entry) const;
+  void recall_migrations(const series::Batch& entry);
+  void note_migration(const std::string& label, const series::Batch& entry);
+  void note_line(const series::Document& line, const series::Batch& entry);
   series::Verdict judge_label(const std::string& label, const series::Batch& entry) const;
   series::Verdict judge(const series::Continue& request, const series::Batch& entry,
                         std::optional<std::uint64_t> instead_of) const;
@@ -144,6 +156,9 @@ class OneSeriesModel {
   std::set<std::string> watched_periods_;
   /// The periods that were continued with 0. Requires at most series::kContinuedEmptyMax.
   std::set<std::string> empty_periods_;
+  /// Both are kept from the first change of a period with version 4 on.
+  std::optional<std::vector<Migration>> migrations_;
+  std::set<std::string> own_periods_;
   bool is_format_unused_ = false;
   std::optional<series::Stamp> closed_;
   bool is_paused_by_operator_ = false;
