@@ -37,7 +37,8 @@ class Execution {
         now_us_(state.position().time_us),
         index_(state.position().index.value + 1),
         stored_number_(state.find(kNumberKey)),
-        last_number_(stored_number_ ? decode_number(*stored_number_).value() : clock_number()) {}
+        number_before_(stored_number_ ? decode_number(*stored_number_).value() : clock_number()),
+        last_number_(number_before_) {}
 
   Effects run() {
     effects_.outcomes.reserve(batch_.requests.size());
@@ -57,6 +58,7 @@ class Execution {
   struct Loaded {
     std::optional<std::string> stored;
     Lock lock;
+    std::optional<Holder> holder_before;
   };
 
   /// Returns the wall clock in microseconds. Fencing numbers start at this value. A cluster issues
@@ -68,10 +70,11 @@ class Execution {
   /// Returns the lock after removing its expired waiters.
   Lock& load(const std::string& name) {
     const auto [at, is_new] = loaded_.try_emplace(name);
-    auto& [stored, lock] = at->second;
+    auto& [stored, lock, holder_before] = at->second;
     if (!is_new) return lock;
     stored = state_.find(key_of(name));
     if (stored) lock = decode_lock(*stored).value();
+    holder_before = lock.holder;
     std::erase_if(lock.queue, [this](const Waiter& waiter) { return waiter.until_us <= now_us_; });
     return lock;
   }
@@ -103,6 +106,7 @@ class Execution {
   }
 
   void extend(Holder& holder, std::uint64_t ttl_ms) const {
+    ENSURE(!holder.is_revoked);
     if (holder.expires_us != 0) holder.expires_us = std::max(holder.expires_us, after(ttl_ms));
     holder.only_take = 0;
   }
@@ -238,8 +242,22 @@ class Execution {
   static Verdict apply(const Show& /*show*/) { UNREACHABLE("a read in the log"); }
   static Verdict apply(const List& /*list*/) { UNREACHABLE("a read in the log"); }
 
+  /// A holder has either kept its number, or got one in this batch.
+  void ensure_fenced(const Holder& holder, const std::optional<Holder>& before) const {
+    ENSURE_LE(holder.number, last_number_);
+    if (before && holder.number == before->number) {
+      ENSURE(holder.owner == before->owner);
+      ENSURE(holder.is_revoked || !before->is_revoked);
+    } else {
+      ENSURE_GT(holder.number, number_before_);
+    }
+  }
+
   void write() {
+    ENSURE_GE(last_number_, number_before_ + effects_.granted);
     for (const auto& [name, loaded] : loaded_) {
+      ENSURE(loaded.lock.holder || loaded.lock.queue.empty());
+      if (loaded.lock.holder) ensure_fenced(*loaded.lock.holder, loaded.holder_before);
       Summary summary = summary_of(std::string(name), loaded.lock);
       auto record = summary.has_record ? std::optional(encode(loaded.lock)) : std::nullopt;
       if (record == loaded.stored) continue;
@@ -257,6 +275,7 @@ class Execution {
   const std::uint64_t now_us_;
   const std::uint64_t index_;
   const std::optional<std::string> stored_number_;
+  const std::uint64_t number_before_;
   std::uint64_t last_number_;
   /// The keys point into batch_.
   std::map<std::string_view, Loaded> loaded_;

@@ -70,7 +70,7 @@ class Execution {
                                            std::optional<std::uint64_t> last) const;
   std::optional<std::uint64_t> highest_possible(std::string_view sequence);
   std::optional<std::uint64_t>& last_of(std::string_view sequence);
-  void set_last(std::string_view sequence, std::uint64_t last);
+  void set_last(const Operation& operation, std::uint64_t last);
   void write_sequence();
 
   services::StateStore& state_;
@@ -92,6 +92,8 @@ std::vector<Outcome> Execution::run(const Batch& batch) {
     }
   }
   write_sequence();
+  ENSURE_GE(counters_.beginning, beginning);
+  ENSURE_LE(counters_.oldest_key, counters_.next_key);
   state_.set_counters(to_array(counters_),
                       beginning_hash(counters_.beginning) - beginning_hash(beginning));
   return outcomes;
@@ -201,11 +203,17 @@ std::optional<std::uint64_t> Execution::next_number(const Operation& operation,
       outcomes.push_back({.result = Outcome::Result::kOverflow});
       continue;
     }
+    if (reached) {
+      ENSURE_GT(*first, *reached);
+    } else if (!operation.sequence.empty()) {
+      ENSURE_GE(*first, counters_.beginning);
+    }
     reached = *first + (count - 1);
+    ENSURE_GE(*reached, *first);
     outcomes.push_back({.first = *first, .count = count});
   }
   if (reached != before) {
-    set_last(operation.sequence, *reached);
+    set_last(operation, *reached);
   }
 }
 
@@ -225,7 +233,7 @@ Outcome Execution::advance(const Operation& operation) {
   // The unnamed sequence starts at 1, so advancing it to 0 does not need to create a record.
   const bool is_there = before == target || (!before && operation.sequence.empty() && target == 0);
   if (!is_there) {
-    set_last(operation.sequence, target);
+    set_last(operation, target);
   }
   return {.first = target};
 }
@@ -242,7 +250,7 @@ Outcome Execution::exceed(const Operation& operation) {
   if (const auto highest = highest_possible(operation.sequence); highest >= target) {
     return {.result = Outcome::Result::kBehind, .first = *highest};
   }
-  set_last(operation.sequence, target);
+  set_last(operation, target);
   return {.first = target};
 }
 
@@ -252,7 +260,7 @@ Outcome Execution::initialize(const Operation& operation) {
   }
   const std::uint64_t target = operation.values.front();
   const std::uint64_t last = std::max(target, highest_possible(operation.sequence).value_or(0));
-  set_last(operation.sequence, last);
+  set_last(operation, last);
   return {.first = last, .count = last == target ? 1U : 0U};
 }
 
@@ -284,8 +292,13 @@ Outcome Execution::raise_beginning(std::uint64_t to) {
   return open_->last;
 }
 
-void Execution::set_last(std::string_view sequence, std::uint64_t last) {
-  if (!std::exchange(last_of(sequence), last)) {
+void Execution::set_last(const Operation& operation, std::uint64_t last) {
+  if (const auto before = std::exchange(last_of(operation.sequence), last)) {
+    ENSURE_GT(last, *before);
+  } else {
+    if (!operation.sequence.empty() && operation.kind != Kind::kCreate) {
+      ENSURE_GE(saturating_sum(last, 1), counters_.beginning);
+    }
     ++counters_.sequences;
   }
 }
