@@ -168,6 +168,11 @@ void remember_command(const Given& given, ListOptions& list) {
 ListOptions list_options(Values& values) {
   const Given& given = values.given;
   ListOptions list{.void_words = given.all("void"), .draft_words = given.all("draft")};
+  // With an unset variable, `--void $word --dry-run` would be a real import.
+  for (const Option option : {Option("void"), Option("draft")}) {
+    if (std::ranges::count(given.all(option), spelled("dry_run")) > 0)
+      values.wrong(spelled(option) + " needs a word of the list before --dry-run");
+  }
   if (given.has("date_order"))
     list.date_order = static_cast<DateOrder>(values.choice("date_order"));
   for (const std::string& column : given.all("column")) {

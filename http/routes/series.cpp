@@ -183,6 +183,11 @@ void close(const Exchange& exchange, series::Series& service) {
   if (kHasPeriod) {
     request.period = call.segment(exchange.key(1), "the period");
     call.require(series::check_period(request.period));
+  } else if (!request.last && call.has_json_field()) {
+    // The null probably comes from an unset variable, and a closing cannot be undone.
+    call.fail(
+        "until or last is null: give it a value. To close all periods and all future ones, leave "
+        "out both");
   }
   call.ask(service, request, closed);
 }

@@ -73,6 +73,7 @@ void StrictParameters::add_json(std::string_view body, Names known) {
     return value.has_value();
   };
   if (!read_json_fields(body, on_name, on_value)) fail("the body is not valid JSON");
+  has_json_field_ = !names.empty();
 }
 
 void StrictParameters::check_known(const std::string& name, Names known) {

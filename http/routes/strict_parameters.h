@@ -28,6 +28,8 @@ class StrictParameters {
   std::optional<std::string> text(std::string_view name);
   std::optional<std::uint64_t> number(std::string_view name, std::uint64_t least,
                                       std::uint64_t most);
+  /// Returns true if a JSON body has any field, even if it is null and so counts as missing.
+  bool has_json_field() const { return has_json_field_; }
   /// Decodes a segment of the path. `what` names it in an error.
   std::string segment(std::string_view encoded, std::string_view what);
 
@@ -48,6 +50,7 @@ class StrictParameters {
   void check_known(const std::string& name, Names known);
 
   std::vector<Decoded> decoded_;
+  bool has_json_field_ = false;
   /// The parameters of a request to the locks, as they were sent.
   std::string form_;
   const ContentType refusal_type_ = ContentType::kUtf8;
