@@ -4,10 +4,12 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
 
+#include "base/text/times.h"
 #include "base/version.h"
 #include "net/access/guard.h"
 #include "net/serve/budget.h"
@@ -65,6 +67,8 @@ struct Options {
   std::shared_ptr<access::Guard> guard = std::make_shared<access::Guard>();
   /// The memory for batches that are larger than other requests may be.
   std::shared_ptr<serve::Budget> budget = std::make_shared<serve::Budget>();
+  /// Returns the Unix time for the Date header.
+  std::function<std::uint64_t()> wall_clock_ms = now_ms;
   /// Value of the Server header: NAME/VERSION in visible ASCII.
   std::string server = "ticketd/" + std::string(version());
 };

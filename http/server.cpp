@@ -35,7 +35,10 @@ std::unique_ptr<serve::Protocol> Server::make_protocol(serve::Connection& connec
 }
 
 const ResponseWriter& Server::writer() {
-  writer_.set_time(std::time(nullptr));
+  // The cluster's time costs more than the machine's, so read it only once a second.
+  if (const std::time_t second = std::time(nullptr); std::exchange(dated_at_, second) != second) {
+    writer_.set_time(static_cast<std::time_t>(options_.wall_clock_ms() / 1'000));
+  }
   return writer_;
 }
 

@@ -44,6 +44,7 @@ class Server final : public serve::Server, public Connection::Owner {
   const Options options_;
   std::vector<Route> routes_;
   ResponseWriter writer_;
+  std::time_t dated_at_ = 0;
 };
 
 }  // namespace ticketd::http

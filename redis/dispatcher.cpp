@@ -102,6 +102,8 @@ void Dispatcher::carry_out(const Command& command, Arguments arguments, std::str
     ParsedCall call = parse_call(command, arguments);
     if (!call) return refuse(command, call.error().message);
     connection_.add(*std::move(call));
+  } else if (command.id == CommandId::kTime && server_.awaits_clocks()) {
+    connection_.add(time_call());
   } else {
     return reply_at_once(command, arguments);
   }
@@ -196,7 +198,7 @@ void Dispatcher::write_reply(const Command& command, Arguments arguments, ReplyW
     case CommandId::kReadWrite:
       return writer.ok();
     case CommandId::kTime:
-      return reply_time(writer);
+      return reply_time(server_.options().wall_clock_ms(), writer);
     default:
       return reply_raft(command.id, server_.operations().view(), writer);
   }
@@ -275,7 +277,8 @@ void Dispatcher::begin_transaction() {
     limits.commands /= 16;
     limits.bytes /= 16;
   }
-  transaction_ = std::make_shared<Transaction>(limits, watches_ != nullptr);
+  transaction_ =
+      std::make_shared<Transaction>(limits, server_.options().wall_clock_ms, watches_ != nullptr);
   reply_ok();
 }
 

@@ -41,8 +41,10 @@ struct Options {
   std::shared_ptr<access::Guard> guard = std::make_shared<access::Guard>();
   /// The memory for batches that are larger than other requests may be.
   std::shared_ptr<serve::Budget> budget = std::make_shared<serve::Budget>();
-  /// Returns the Unix time from which EXPIREAT counts, or 0 if it is not known yet.
+  /// Returns the Unix time that TIME reports, and from which EXPIREAT counts.
   std::function<std::uint64_t()> wall_clock_ms = now_ms;
+  /// Returns false while the other members may still correct that time.
+  std::function<bool()> is_clock_settled = [] { return true; };
   std::string version{ticketd::version()};
 };
 

@@ -29,6 +29,7 @@ Server::Server(asio::io_context& loop, std::shared_ptr<Impl> impl, Options optio
 void Server::start(ticket::Api& service, Operations& operations, Transact transact,
                    SeriesApi series) {
   ENSURE(service_ == nullptr);
+  started_ = std::chrono::steady_clock::now();
   service_ = &service;
   operations_ = &operations;
   transact_ = std::move(transact);
@@ -66,6 +67,11 @@ std::string Server::describe_all() {
     all += line;
   }
   return all;
+}
+
+bool Server::awaits_clocks() const {
+  constexpr std::chrono::seconds kWaitMax{2};
+  return !options_.is_clock_settled() && std::chrono::steady_clock::now() < started_ + kWaitMax;
 }
 
 Surroundings Server::surroundings() {

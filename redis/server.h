@@ -53,6 +53,10 @@ class Server final : public serve::Server {
   void transact(std::function<bool(lock::Draft&)> attempt, lock::Done done);
   const SeriesApi& series() const { return series_; }
   Scripts& scripts() { return scripts_; }
+  asio::io_context& loop() { return loop_; }
+  /// Returns true after the start, until the clock is settled. Gives up soon, because a node
+  /// without a majority must still answer TIME.
+  bool awaits_clocks() const;
   Surroundings surroundings();
   /// Returns the number of a new connection, starting at 1.
   std::uint64_t count_connection() { return ++counters_.connections; }
@@ -69,6 +73,7 @@ class Server final : public serve::Server {
   asio::io_context& loop_;
   const Options options_;
   const std::chrono::steady_clock::time_point opened_ = std::chrono::steady_clock::now();
+  std::chrono::steady_clock::time_point started_;
   ticket::Api* service_ = nullptr;
   Operations* operations_ = nullptr;
   Transact transact_;

@@ -63,17 +63,17 @@ Status Transaction::add(const Command& command, Arguments arguments) {
 Transaction::Part::Reply* Transaction::reply_of(CommandId id) {
   switch (id) {
     case CommandId::kPing:
-      return [](const Part& part, ReplyWriter& writer) {
+      return [](const Part& part, const Clock&, ReplyWriter& writer) {
         part.text ? writer.bulk(*part.text) : writer.simple("PONG");
       };
     case CommandId::kEcho:
-      return [](const Part& part, ReplyWriter& writer) { writer.bulk(*part.text); };
+      return [](const Part& part, const Clock&, ReplyWriter& writer) { writer.bulk(*part.text); };
     case CommandId::kTime:
-      return [](const Part&, ReplyWriter& writer) { reply_time(writer); };
+      return [](const Part&, const Clock& now, ReplyWriter& writer) { reply_time(now(), writer); };
     case CommandId::kUnwatch:
-      return [](const Part&, ReplyWriter& writer) { writer.ok(); };
+      return [](const Part&, const Clock&, ReplyWriter& writer) { writer.ok(); };
     case CommandId::kCounterExpiry:
-      return [](const Part&, ReplyWriter& writer) { writer.integer(0); };
+      return [](const Part&, const Clock&, ReplyWriter& writer) { writer.integer(0); };
     default:
       return nullptr;
   }
@@ -139,7 +139,7 @@ void Transaction::reply(std::span<const ticket::Answer> answers,
   for (const Part& part : parts_) {
     ENSURE_LE(part.requests, answers.size());
     if (part.reply != nullptr) {
-      part.reply(part, writer);
+      part.reply(part, wall_clock_ms_, writer);
     } else if (part.requests == 0) {
       writer.value(lock_results.front());
       lock_results = lock_results.subspan(1);

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <span>
 #include <string>
@@ -26,10 +27,11 @@ class Transaction {
  public:
   /// A command's name and its arguments.
   using Words = std::vector<std::string>;
+  using Clock = std::function<std::uint64_t()>;
 
   /// `watches` must be true if the connection watches locks.
-  explicit Transaction(const TransactionLimits& limits, bool watches = false)
-      : limits_(limits), uses_locks_(watches) {}
+  Transaction(const TransactionLimits& limits, Clock wall_clock_ms, bool watches)
+      : limits_(limits), wall_clock_ms_(std::move(wall_clock_ms)), uses_locks_(watches) {}
 
   /// Adds a command. The caller must have checked the number of arguments. On error, the
   /// transaction has failed, and the error message is the reply to send.
@@ -59,7 +61,7 @@ class Transaction {
   /// One command, or several consecutive identical commands.
   struct Part {
     /// Writes the reply to a command that does not need the service. Null for other commands.
-    using Reply = void(const Part& part, ReplyWriter& writer);
+    using Reply = void(const Part& part, const Clock& wall_clock_ms, ReplyWriter& writer);
     Reply* reply = nullptr;
     /// Format of the reply, for commands that the service answers.
     Shape shape = Shape::kSimple;
@@ -78,6 +80,7 @@ class Transaction {
   Status add_lock_command(const Command& command, Arguments arguments);
 
   const TransactionLimits limits_;
+  const Clock wall_clock_ms_;
   bool failed_ = false;
   std::vector<Part> parts_;
   /// Number of commands in all parts.

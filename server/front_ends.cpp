@@ -94,6 +94,7 @@ Status FrontEnds::listen_for_http(asio::io_context& loop, std::size_t connection
   http_options.redirect_sequences = options_.redirect_sequences;
   http_options.allow_delete = options_.allow_delete;
   http_options.web_pages = options_.web_pages;
+  http_options.wall_clock_ms = [this] { return cluster_time_ms(); };
   http_options.guard = guard_;
   http_options.slow_requests = &slow_requests_;
   http_options.limits.connections = connections;
@@ -111,7 +112,8 @@ Status FrontEnds::listen_for_redis(asio::io_context& loop, std::size_t connectio
   redis_options.remote_admin = options_.redis_admin;
   redis_options.forward = options_.redis_forward;
   redis_options.counters = redis::CounterKeys(options_.redis_counters, options_.allow_delete);
-  redis_options.wall_clock_ms = [this] { return clocks_->is_settled() ? clocks_->now_ms() : 0; };
+  redis_options.wall_clock_ms = [this] { return cluster_time_ms(); };
+  redis_options.is_clock_settled = [this] { return clocks_->is_settled(); };
   redis_options.guard = guard_;
   redis_options.slow_requests = &slow_requests_;
   redis_options.limits.connections = connections;
@@ -149,6 +151,10 @@ Status FrontEnds::add(const std::string& protocol, const std::string& over_tls,
   return server.listen_on({socket, options_.socket_owner, options_.socket_mode});
 }
 
+std::uint64_t FrontEnds::cluster_time_ms() const {
+  return clocks_ != nullptr ? clocks_->now_ms() : now_ms();
+}
+
 void FrontEnds::turn_away() {
   if (std::exchange(turned_away_, true)) return;
   for (serve::Server* server : servers_) server->turn_away();
@@ -162,7 +168,8 @@ void FrontEnds::start(replica::LocalMember& member, replica::Services& services)
   std::ranges::move(http::lock_routes(services.locks), std::back_inserter(routes));
   std::ranges::move(http::series_routes(services.series), std::back_inserter(routes));
   const register_pages::Source source{services.series,
-                                      std::bind_front(&replica::Replica::catch_up, &replica)};
+                                      std::bind_front(&replica::Replica::catch_up, &replica),
+                                      [this] { return cluster_time_ms(); }};
   std::ranges::move(register_pages::routes(source), std::back_inserter(routes));
   monitor_.set(std::bind_front(register_pages::write_status_section, source));
   http_->start(std::move(routes));

@@ -59,6 +59,8 @@ class FrontEnds {
   std::optional<std::uint16_t> zookeeper_port() const;
 
  private:
+  /// The one clock of all replies. Before start(), only the machine's clock is known.
+  std::uint64_t cluster_time_ms() const;
   Status listen_for_http(asio::io_context& loop, std::size_t connections);
   Status listen_for_redis(asio::io_context& loop, std::size_t connections);
   Status listen_for_zookeeper(asio::io_context& loop, std::size_t connections);

@@ -288,7 +288,9 @@ void NodeProcess::make_member() {
     if (join_progress_) join_progress_->learning();
   };
   callbacks.configured = [this] { note_members(); };
-  callbacks.verified = [this] { disk_.repairs().note_verified(*disk_); };
+  callbacks.verified = [this] {
+    disk_.repairs().note_verified(*disk_, member_->replica().clocks().now_ms() / 1'000);
+  };
   callbacks.ended = [this](replica::End why, const std::string& message) { end(why, message); };
   callbacks.describe = [this](net::MemberStatus& status) {
     status.access = permissions_.guard()->rules().fingerprint;

@@ -42,6 +42,8 @@ ParseCall series_create, series_reformat, series_take, series_take_many, series_
 
 // --- cluster_calls.cpp ---------------------------------------------------------------------------
 std::unique_ptr<Call> cluster_view_call(ClusterView view);
+/// Answers TIME once Server::awaits_clocks() is over.
+std::unique_ptr<Call> time_call();
 ParseCall add_voter;      // RAFT.ADDVOTER ID ADDRESS [PREVINDEX]
 ParseCall remove_server;  // RAFT.REMOVESERVER ID [ADDRESS [PREVINDEX]]
 ParseCall make_snapshot;  // RAFT.SNAPSHOT

@@ -1,4 +1,6 @@
-// Calls that concern the cluster or this node: CLUSTER and RAFT.*.
+// Calls that concern the cluster or this node: CLUSTER, TIME and RAFT.*.
+#include <asio/steady_timer.hpp>
+#include <chrono>
 #include <functional>
 #include <utility>
 #include <variant>
@@ -32,6 +34,24 @@ class ClusterViewCall final : public LeaderCall {
 
  private:
   const ClusterView view_;
+};
+
+class TimeCall final : public Call {
+ public:
+  TimeCall() : Call(Order::kAlone, nullptr, kOutcomeBytes) {}
+
+  void start(Connection& connection) override {
+    if (connection.serving() && connection.server().awaits_clocks()) {
+      const auto timer = std::make_shared<asio::steady_timer>(connection.server().loop(), kPoll);
+      return timer->async_wait([this, &connection, timer](asio::error_code) { start(connection); });
+    }
+    connection.answer(*this, kNotCounted, [&](ReplyWriter& reply) {
+      reply_time(connection.server().options().wall_clock_ms(), reply);
+    });
+  }
+
+ private:
+  static constexpr std::chrono::milliseconds kPoll{10};
 };
 
 /// Runs one of the Operations. A change runs only at the leader, and other nodes redirect it.
@@ -78,6 +98,8 @@ ParsedCall change_call(Arguments arguments,
 }
 
 }  // namespace
+
+std::unique_ptr<Call> time_call() { return std::make_unique<TimeCall>(); }
 
 std::unique_ptr<Call> cluster_view_call(ClusterView view) {
   return std::make_unique<ClusterViewCall>(view);

@@ -39,7 +39,9 @@ class LockCall : public Call {
       : Call(Order::kAlone, counted_as, bytes), user_(std::move(user)) {}
 
   void start(Connection& connection) final {
-    wall_clock_ms_ = static_cast<std::int64_t>(connection.server().options().wall_clock_ms());
+    const Options& options = connection.server().options();
+    wall_clock_ms_ =
+        options.is_clock_settled() ? static_cast<std::int64_t>(options.wall_clock_ms()) : 0;
     transact(connection);
   }
 

@@ -45,7 +45,7 @@ void reply_hello(Arguments arguments, const Surroundings& around, access::Princi
 void reply_client(Arguments arguments, const Clients& clients, Session& session,
                   ReplyWriter& reply);
 void reply_select(Arguments arguments, ReplyWriter& reply);
-void reply_time(ReplyWriter& reply);
+void reply_time(std::uint64_t wall_clock_ms, ReplyWriter& reply);
 
 // --- replies_server.cpp: the server and its commands ---------------------------------------------
 void reply_info(Arguments arguments, const Surroundings& around, ReplyWriter& reply);

@@ -224,9 +224,12 @@ void reply_select(Arguments arguments, ReplyWriter& reply) {
       "URL that ends in /0");
 }
 
-void reply_time(ReplyWriter& reply) {
-  const auto now = std::chrono::duration_cast<std::chrono::microseconds>(
+void reply_time(std::uint64_t wall_clock_ms, ReplyWriter& reply) {
+  std::chrono::microseconds now = std::chrono::milliseconds(wall_clock_ms);
+  // Unless the machine's clock is outvoted, it has the same time with microseconds.
+  const auto own = std::chrono::duration_cast<std::chrono::microseconds>(
       std::chrono::system_clock::now().time_since_epoch());
+  if (std::chrono::abs(own - now) < std::chrono::seconds(1)) now = own;
   reply.array(2);
   reply.bulk(std::to_string(now.count() / 1'000'000));
   reply.bulk(std::to_string(now.count() % 1'000'000));

@@ -179,8 +179,8 @@ void Repairs::note_members(store::LmdbDisk& disk, const raft::Configuration& con
   write_later(disk);
 }
 
-void Repairs::note_verified(store::LmdbDisk& disk) {
-  file_.verified_s = now_s();
+void Repairs::note_verified(store::LmdbDisk& disk, std::uint64_t time_s) {
+  file_.verified_s = time_s;
   write_later(disk);
 }
 

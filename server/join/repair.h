@@ -45,7 +45,7 @@ class Repairs {
 
   /// Call this when the node runs, and whenever its members change.
   void note_members(store::LmdbDisk& disk, const raft::Configuration& configuration);
-  void note_verified(store::LmdbDisk& disk);
+  void note_verified(store::LmdbDisk& disk, std::uint64_t time_s);
   /// Call this when the node has caught up. Deletes the damaged files.
   void finish(store::LmdbDisk& disk) const;
 

@@ -42,7 +42,7 @@ Html Visit::link(const Html& label, std::string_view page, Parameters parameters
   return Html() << "<a href=\"" << url(page, parameters) << "\">" << label << "</a>";
 }
 
-std::string html_of(const Page& page, const Visit& visit, std::uint64_t now_s) {
+std::string html_of(const Page& page, const Visit& visit) {
   Html out;
   out << "<!doctype html><html lang=\"en\"><head><meta charset=\"utf-8\">"
          "<meta name=\"viewport\" content=\"width=device-width\">";
@@ -60,7 +60,7 @@ std::string html_of(const Page& page, const Visit& visit, std::uint64_t now_s) {
         words("This page may be incomplete: a recovery or a restore may have lost the "
               "newest series, numbers and voids. An operator has yet to resume them."));
   }
-  out << page.body << "</main><footer>From the register of ticketd, as of " << stamp({now_s})
+  out << page.body << "</main><footer>From the register of ticketd, as of " << stamp({visit.time_s})
       << ". All times are UTC.</footer></body></html>\n";
   return out.take();
 }

@@ -31,6 +31,7 @@ struct Visit {
   bool may_observe = false;
   /// True if the client has not logged in, and may therefore not read all series.
   bool needs_login = false;
+  std::uint64_t time_s = 0;
   /// False if the leader has not confirmed that this node's data is up to date.
   bool is_current = false;
   /// See series::Scan::awaits_resume().
@@ -51,7 +52,7 @@ struct Page {
 };
 
 /// Returns the whole document. It has no script, and loads nothing.
-std::string html_of(const Page& page, const Visit& visit, std::uint64_t now_s);
+std::string html_of(const Page& page, const Visit& visit);
 /// The Content-Security-Policy of html_of().
 std::string_view policy();
 

@@ -61,7 +61,7 @@ void run_all(series::Series& service, const Scans& scans, series::Done done) {
 
 /// Gives the response this page as its body.
 http::Response as_page(http::Response response, const Page& page, const Visit& visit) {
-  response.body = html_of(page, visit, now_s());
+  response.body = html_of(page, visit);
   response.type = http::ContentType::kHtml;
   response.policy = policy();
   return response;
@@ -182,7 +182,8 @@ class PageRequest : public http::StrictParameters {
     return {exchange_.request().path() == "/register" ? "" : "../",
             exchange_.may(Permission::kObserve),
             client.has_access_file() && client.user() == nullptr &&
-                !client.may(Permission::kRead, {.name = "", .is_prefix = true})};
+                !client.may(Permission::kRead, {.name = "", .is_prefix = true}),
+            source_.wall_clock_ms() / 1'000};
   }
 
   const Source& source_;

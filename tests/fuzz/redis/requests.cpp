@@ -105,7 +105,7 @@ struct NoClients final : Clients {
 
 /// Adds the command to a transaction twice, to test how identical commands are combined.
 void check_in_transaction(const Command& command, Arguments arguments) {
-  Transaction transaction({.commands = 2, .bytes = 2 * kLimits.request_bytes});
+  Transaction transaction({.commands = 2, .bytes = 2 * kLimits.request_bytes}, now_ms, false);
   for (int i = 0; i < 2; ++i) {
     const Status added = transaction.add(command, arguments);
     ENSURE(added.ok() || added.error().message.starts_with("ERR "));
