@@ -124,6 +124,14 @@ void RegisterComparison::advance() {
   if (unpacked_ < list_.size()) next_ = list_[unpacked_++];
 }
 
+bool RegisterComparison::has_named_twin() const {
+  if (!next_ || next_->place != current_->place) return false;
+  for (std::size_t i = unpacked_ - 1; i < list_.size() && list_[i].place == current_->place; ++i) {
+    if (!list_[i].reference.empty()) return true;
+  }
+  return false;
+}
+
 bool RegisterComparison::compare_next(const series::Document* document) {
   using enum Difference::Kind;
   using series::State;
@@ -153,9 +161,7 @@ bool RegisterComparison::compare_next(const series::Document* document) {
     return false;
   }
   if (!listed.is_document()) return false;
-  if (is_repeated || (listed.reference.empty() && next_ && next_->place == listed.place &&
-                      !next_->reference.empty()))
-    return true;
+  if (is_repeated || (listed.reference.empty() && has_named_twin())) return true;
   // If either side has no reference of its own, the number identifies the document.
   const bool has_references = !listed.reference.empty() &&
                               !(document->is_imported && document->reference == document->text);

@@ -82,6 +82,8 @@ class RegisterComparison {
   /// Compares the next line of the list with the next line of the register, which may be null.
   /// Returns true if the list's line is a document with that number.
   bool compare_next(const series::Document* document);
+  /// Returns true if a later line has the current number, and a reference.
+  bool has_named_twin() const;
   void advance();
 
   const PackedList& list_;

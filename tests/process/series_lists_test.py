@@ -260,5 +260,15 @@ class StatesAndLimits(Lists):
                 self.assertEqual(f"{reference}{number},{number}", line)
 
 
+class WithoutReferences(Lists):
+    def test_a_line_with_a_reference_stands_for_any_number_of_lines_without_one(self):
+        self.take(self.node, "a")
+        self.assert_exit(0, self.series(self.node, "void", "a", "--reason", "canceled"))
+        for count in range(4):
+            text = "reference,number\n" + ",R1\n" * count + "a,R1\n"
+            answer = self.assert_exit(1, self.give("check", text, "--ignore-last", 0))
+            self.assertEqual(1, (answer.out + answer.err).count("void but used: R1"), answer)
+
+
 if __name__ == "__main__":
     main()
