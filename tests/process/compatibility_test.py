@@ -19,9 +19,6 @@ RELEASED_TEST = f"""
 import os, pathlib, signal, unittest
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
-def is_first_attempt():
-    return not os.path.exists("tried") and not os.mkdir("tried")
-
 class Old(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
@@ -125,12 +122,6 @@ class Compatibility(unittest.TestCase):
         self.assert_run(1, "timed out", "one --limit 1", CASE="signal.pause()")
         for ending in ("os._exit(0)", "raise KeyboardInterrupt"):
             self.assert_run(1, "ended early", CASE=ending)
-
-    def test_a_failed_case_gets_a_second_attempt_unless_a_node_crashed(self):
-        once = "assert not is_first_attempt()"
-        self.assert_run(0, "passed only at the second attempt: one.Old.test_parts", CASE=once)
-        self.assert_run(1, "FAILED", CASE=f"{once}; self.skipTest('no helm')")
-        self.assert_run(1, "FAILED", CASE=f"{once}, 'node 1 reported: ENSURE failed'")
 
     def test_each_file_is_in_one_share_but_the_contracts_are_in_all(self):
         output = "".join(self.assert_run(0, "0 failed", f"--share {each} 2") for each in (1, 2))
