@@ -22,30 +22,30 @@ from ticketd.django import conf
 from ticketd.django.models import Series
 from ticketd.django.testing import throwaway
 
-# The steps that lead to each state: ! loses the request, and ? its reply. Then the state of the
-# row, whether it has the number, and the state in the register.
+# The steps that lead to each state, the state of the row, whether the row has the number, and the
+# state in the register.
 STATES = {"draft": ("", "draft", False, None),
-          "pending": ("issue!", "pending", False, None),
-          "taken": ("issue?", "pending", False, "issued"),
+          "pending": ("issue-unsent", "pending", False, None),
+          "taken": ("issue-unanswered", "pending", False, "issued"),
           "issued": ("issue", "issued", True, "issued"),
-          "withdrawn": ("issue! cancel!", "canceled", False, None),
-          "overtaken": ("issue? cancel!", "canceled", False, "issued"),
-          "canceled": ("issue cancel!", "canceled", True, "issued"),
-          "voided": ("issue cancel?", "canceled", True, "void"),
+          "withdrawn": ("issue-unsent cancel-unsent", "canceled", False, None),
+          "overtaken": ("issue-unanswered cancel-unsent", "canceled", False, "issued"),
+          "canceled": ("issue cancel-unsent", "canceled", True, "issued"),
+          "voided": ("issue cancel-unanswered", "canceled", True, "void"),
           "void": ("issue cancel", "void", True, "void"),
           "dropped": ("cancel", "void", False, "void")}
 TRANSITIONS = """
-               issue      issue!     cancel   cancel!    job      save       delete
-    draft      issued     pending    dropped  withdrawn  draft    draft      gone
-    pending    issued     pending    dropped  withdrawn  issued   pending    pending
-    taken      issued     taken      void     overtaken  issued   taken      taken
-    issued     issued     issued     void     canceled   issued   issued     issued
-    withdrawn  withdrawn  withdrawn  dropped  withdrawn  dropped  withdrawn  withdrawn
-    overtaken  overtaken  overtaken  void     overtaken  void     overtaken  overtaken
-    canceled   canceled   canceled   void     canceled   void     canceled   canceled
-    voided     voided     voided     void     voided     void     voided     voided
-    void       void       void       void     void       void     void       void
-    dropped    dropped    dropped    dropped  dropped    dropped  dropped    dropped"""
+               issue      issue-unsent  cancel   cancel-unsent  job      save       delete
+    draft      issued     pending       dropped  withdrawn      draft    draft      gone
+    pending    issued     pending       dropped  withdrawn      issued   pending    pending
+    taken      issued     taken         void     overtaken      issued   taken      taken
+    issued     issued     issued        void     canceled       issued   issued     issued
+    withdrawn  withdrawn  withdrawn     dropped  withdrawn      dropped  withdrawn  withdrawn
+    overtaken  overtaken  overtaken     void     overtaken      void     overtaken  overtaken
+    canceled   canceled   canceled      void     canceled       void     canceled   canceled
+    voided     voided     voided        void     voided         void     voided     voided
+    void       void       void          void     void           void     void       void
+    dropped    dropped    dropped       dropped  dropped        dropped  dropped    dropped"""
 ONLY_AFTER_COMMIT = {"pending", "taken", "withdrawn", "overtaken"}
 DAY = datetime.timedelta(1)
 
@@ -55,14 +55,14 @@ def perform(step, document):
     ask = cluster.ask
 
     def troubled(request):
-        reply = None if step.endswith("!") else ask(request)
+        reply = None if step.endswith("-unsent") else ask(request)
         if not step.isalpha():
             raise ticketd.Unavailable("lost")
         return reply
     with mock.patch.object(cluster, "ask", troubled), contextlib.suppress(ProtectedError):
         if step == "job":
             return command("job", document.series.name)
-        return getattr(document, step.strip("!?"))()
+        return getattr(document, step.partition("-")[0])()
 
 
 def rows_of(model):
@@ -102,7 +102,7 @@ class States(TransactionTestCase):
             perform(operation, document)
             self.assertFalse(rows.exists())
             return
-        is_edited = state == "draft" and operation in ("issue", "issue!", "save")
+        is_edited = state == "draft" and operation in ("issue", "issue-unsent", "save")
         for is_first in (True, False):
             result = perform(operation, document)
             self.assert_state(expected, row := rows.get())
@@ -120,6 +120,24 @@ class States(TransactionTestCase):
                 if model is Note or not ONLY_AFTER_COMMIT & {state, expected}:
                     with self.subTest(f"{operation} of a {model.__name__} that is {state}"):
                         self.assert_leads_to(expected, model, state, operation)
+
+    def test_a_late_reply_undoes_nothing_that_happened_meanwhile(self):
+        cluster = conf.client().cluster
+        ask = cluster.ask
+        for meanwhile, expected in (("issue", "issued"), ("job", "issued"), ("save", "issued"),
+                                    ("cancel", "void"), ("cancel-unsent", "overtaken")):
+            document = document_in("draft", Note)
+            rows = rows_of(Note).filter(pk=document.pk)
+
+            def reply_late(request, step=meanwhile, rows=rows):
+                reply = ask(request)
+                with mock.patch.object(cluster, "ask", ask):
+                    perform(step, rows.get())
+                return reply
+            with mock.patch.object(cluster, "ask", reply_late):
+                document.issue()
+            with self.subTest(meanwhile):
+                self.assert_state(expected, rows.get())
 
     def test_copies_and_rollbacks_leave_each_state_alone_and_the_export_knows_it(self):
         (invoice := draft(Invoice)).issue()
@@ -154,7 +172,7 @@ class States(TransactionTestCase):
         for document in 2 * drafts:
             with rolled_back():
                 document.issue()
-            self.assertRaises(ticketd.Unavailable, perform, "issue?", document)
+            self.assertRaises(ticketd.Unavailable, perform, "issue-unanswered", document)
         for document in drafts[::-1]:
             document.issue()
         self.assertEqual([("issued", 1), ("issued", 2)], stored(Receipt))
