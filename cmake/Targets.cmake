@@ -1,16 +1,17 @@
 # Functions to define the targets of a folder. Headers are included from the root: "raft/node.h".
 #
-#   ticketd_library(<folder> [COLD] SOURCES <file>... [LINKS <target>...])
+#   ticketd_library(<folder> [COLD|TEST] SOURCES <file>... [LINKS <target>...])
 #   ticketd_executable(<name> SOURCES <file>... [LINKS <target>...])
 #   ticketd_test(<folder> SOURCES <file>... [LINKS <target>...] [LABELS <label>...] [TIMEOUT <s>])
 #   ticketd_script_test(<name> COMMAND <argument>... [DEPENDS <target>...] [LABELS <label>...]
 #                       [TIMEOUT <s>])
 #
 # A COLD library is not on the path of a node's requests. It is optimized less, to compile faster.
+# A TEST library is no part of ticketd, and is optimized as little as the tests.
 #
 # A test has its folder's name as a label. Give it more labels if they apply:
 #
-#   long      `scripts/test` runs it only with --all
+#   long      `scripts/test` builds and runs it only with --all. All others get the label "usual"
 #   harness   it needs the simulator or ticketd-jepsen, which take long to compile
 #   threads   it also runs with the thread sanitizer
 #   once      it is a script that --all runs only with the address sanitizer
@@ -67,7 +68,7 @@ target_include_directories(ticketd_options INTERFACE ${PROJECT_SOURCE_DIR})
 target_link_libraries(ticketd_options INTERFACE Threads::Threads)
 
 # The target <label>_tests builds the tests with that label, and the programs that they start.
-set(ticketd_selections quick threads memory optimized)
+set(ticketd_selections quick usual threads memory optimized)
 foreach(label IN LISTS ticketd_selections)
   add_custom_target(${label}_tests)
 endforeach()
@@ -139,10 +140,12 @@ if(NOT Asio::Asio IN_LIST precompiled_libraries)  # it cannot depend on itself
 endif()
 
 function(ticketd_library name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "COLD" "" "SOURCES;LINKS")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "COLD;TEST" "" "SOURCES;LINKS")
   add_library(${name} STATIC ${arg_SOURCES})
   if(arg_COLD)
     ticketd_compile_as(cold ${name})
+  elseif(arg_TEST)
+    ticketd_compile_as(test ${name})
   else()
     ticketd_compile_as(hot ${name})
   endif()
@@ -192,6 +195,9 @@ function(ticketd_test_properties name labels timeout_s targets)
   list(FILTER slow INCLUDE REGEX "^(process|jepsen|sim|store|tools)$")
   if(NOT slow)
     list(APPEND labels quick)
+  endif()
+  if(NOT "long" IN_LIST labels)
+    list(APPEND labels usual)
   endif()
   if("long" IN_LIST labels OR "harness" IN_LIST labels)
     list(APPEND labels optimized)

@@ -1,5 +1,5 @@
 # The fault-injection harness. All but main() is a library, so that tests can link it.
-ticketd_library(jepsen
+ticketd_library(jepsen TEST
   SOURCES availability.cpp blocking_client.cpp clients.cpp command.cpp plugin.cpp run.cpp stream.cpp
           cluster/cluster.cpp cluster/host_namespace.cpp cluster/link.cpp cluster/network.cpp
           cluster/node_shim.cpp cluster/node_status.cpp cluster/power_cut.cpp cluster/process.cpp

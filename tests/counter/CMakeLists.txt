@@ -1,4 +1,4 @@
-ticketd_library(counter SOURCES counter.cpp LINKS services metrics raft base)
+ticketd_library(counter TEST SOURCES counter.cpp LINKS services metrics raft base)
 
 ticketd_test(counter
   SOURCES counter_test.cpp routes.cpp status_part.cpp

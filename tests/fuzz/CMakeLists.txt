@@ -6,6 +6,7 @@
 option(TICKETD_FUZZ "Build the fuzz targets for libFuzzer: needs clang" OFF)
 
 add_library(replay_main OBJECT EXCLUDE_FROM_ALL replay.cpp)
+target_compile_options(replay_main PRIVATE ${ticketd_test_options})
 target_link_libraries(replay_main PRIVATE ticketd_options)
 
 function(ticketd_fuzz_target name)
@@ -17,6 +18,7 @@ function(ticketd_fuzz_target name)
     return()
   endif()
   add_executable(replay_${name} ${arg_SOURCES})
+  ticketd_compile_as(test replay_${name})
   target_link_libraries(replay_${name} PRIVATE ticketd_options replay_main ${arg_LINKS})
   add_test(NAME fuzz_${name} COMMAND replay_${name} ${CMAKE_CURRENT_SOURCE_DIR}/${name}/corpus)
   ticketd_test_properties(fuzz_${name} "fuzz;${name}" "" replay_${name})

@@ -6,7 +6,7 @@ ticketd_test(jepsen
           series_batch_check_test.cpp series_check_test.cpp series_protocols_test.cpp
           step_history_test.cpp tree_check_test.cpp tree_session_test.cpp workload_test.cpp
   LINKS jepsen base jute rapidcheck::rapidcheck
-  LABELS harness)
+  LABELS long)
 
 ticketd_script_test(jepsen_command
   COMMAND ${TICKETD_PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/command_test.py
@@ -15,27 +15,29 @@ ticketd_script_test(jepsen_command
 ticketd_script_test(jepsen_rootless
   COMMAND ${TICKETD_PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/rootless_test.py
           $<TARGET_FILE:test_jepsen>
-  DEPENDS test_jepsen LABELS jepsen harness)
+  DEPENDS test_jepsen LABELS jepsen long)
 
 ticketd_test(jepsen_cluster
   SOURCES cluster_test.cpp
   LINKS jepsen base
-  LABELS jepsen process harness)
+  LABELS jepsen process long)
 target_compile_definitions(test_jepsen_cluster PRIVATE TICKETD_PROGRAM="$<TARGET_FILE:ticketd>")
 add_dependencies(test_jepsen_cluster ticketd)
 
-function(jepsen_run_test name)  # runs the given classes or tests of run_test.py
+function(jepsen_run_test name label)  # runs the given classes or tests of run_test.py
   ticketd_script_test(${name}
     COMMAND ${TICKETD_PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/run_test.py
             $<TARGET_FILE:ticketd-jepsen> ${ARGN}
-    DEPENDS ticketd-jepsen ticketd LABELS jepsen process long TIMEOUT 400)
+    DEPENDS ticketd-jepsen ticketd LABELS jepsen process ${label} TIMEOUT 400)
 endfunction()
 if(TICKETD_SANITIZE)  # two runs are enough to show nodes under faults
-  jepsen_run_test(jepsen_run Run.test_a_run_on_virtual_hosts_with_tls_passes InTurn)
+  jepsen_run_test(jepsen_run long Run.test_a_run_on_virtual_hosts_with_tls_passes InTurn)
   set_tests_properties(jepsen_run PROPERTIES RUN_SERIAL TRUE)
 else()  # these runs have few clients, so another test can run at the same time
-  jepsen_run_test(jepsen_run Run)
-  jepsen_run_test(jepsen_run_in_turn InTurn)
+  jepsen_run_test(jepsen_run long Run)
+  jepsen_run_test(jepsen_run_in_turn long InTurn)
+  jepsen_run_test(jepsen_run_short harness Short)
+  ticketd_test_needs_a_core(jepsen_run_short)
 endif()
 
 add_executable(shim_program shim_program.cpp)
@@ -43,7 +45,7 @@ target_link_libraries(shim_program PRIVATE ticketd_options LMDB::LMDB)
 ticketd_test(jepsen_shim
   SOURCES shim_test.cpp
   LINKS jepsen base
-  LABELS jepsen process harness)
+  LABELS jepsen process long)
 target_compile_definitions(test_jepsen_shim PRIVATE
   TICKETD_SHIM="$<TARGET_FILE:ticketd-shim>" TICKETD_SHIM_PROGRAM="$<TARGET_FILE:shim_program>")
 add_dependencies(test_jepsen_shim ticketd-shim shim_program)

@@ -76,6 +76,16 @@ class RunTest(unittest.TestCase):
             self.assertTrue((directory / f"node{node}").is_dir())
 
 
+class Short(RunTest):
+    """The run of plain scripts/test, which needs no privileges."""
+
+    def test_a_run_on_the_loopback_interface_passes(self):
+        code, out, err = self.run_program("--time", 1, "--in-turn", "--nemesis",
+                                          "left-behind,power-cut", "--rate", 200, "--network",
+                                          "loopback", "--seed", 2)
+        self.check_run(code, out, err, ["left-behind", "power-cut"])
+
+
 class Run(RunTest):
     def test_a_run_on_virtual_hosts_with_tls_passes(self):
         code, out, err = self.run_program("--time", 1, "--in-turn", "--nemesis", "partition-leader",
@@ -83,12 +93,6 @@ class Run(RunTest):
         if "--network loopback runs without" in err:
             self.skipTest(err)
         self.check_run(code, out, err, ["partition-leader"])
-
-    def test_a_run_on_the_loopback_interface_passes(self):
-        code, out, err = self.run_program("--time", 1, "--in-turn", "--nemesis",
-                                          "left-behind,power-cut", "--rate", 200, "--network",
-                                          "loopback", "--seed", 2)
-        self.check_run(code, out, err, ["left-behind", "power-cut"])
 
     def test_a_run_with_only_tree_clients_passes(self):
         code, out, err = self.run_program("--time", 1, "--nemesis", "none", "--network", "loopback",

@@ -1,4 +1,4 @@
-ticketd_library(replica_fixture SOURCES cluster.cpp fakes.cpp LINKS replica spdlog::spdlog)
+ticketd_library(replica_fixture TEST SOURCES cluster.cpp fakes.cpp LINKS replica spdlog::spdlog)
 
 ticketd_test(replica_recovery
   SOURCES recovery_history_test.cpp recovery_test.cpp restoration_test.cpp

@@ -50,7 +50,7 @@ ticketd_test(sim
           unit/partition_test.cpp unit/run_test.cpp unit/scenario_test.cpp
           unit/series_audit_test.cpp unit/tree_model_test.cpp
   LINKS sim replica net store ticket lock series raft base
-  LABELS harness)
+  LABELS long)
 
 # Seeds derived from the commit, as many as fit into the time limit. One process only, because other
 # tests run at the same time. .ci/run tries more seeds.

@@ -1,4 +1,4 @@
-ticketd_library(store_fixture SOURCES fixture.cpp memory_file.cpp LINKS store ticket)
+ticketd_library(store_fixture TEST SOURCES fixture.cpp memory_file.cpp LINKS store ticket)
 
 ticketd_test(store
   SOURCES deferring_test.cpp directory_test.cpp disk_test.cpp install_test.cpp
