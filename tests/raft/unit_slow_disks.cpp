@@ -1,4 +1,4 @@
-// The allowances for slow disks: whom they apply to, their limits, and their ends.
+// The allowances for slow disks: their members, their limits, and their ends.
 #include "tests/raft/fixture.h"
 
 namespace ticketd::raft::testing {

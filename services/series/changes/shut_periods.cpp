@@ -33,7 +33,7 @@ std::string find_shut_before(const Past& past, const LabeledPeriods& periods) {
   return highest;
 }
 
-/// Older records have no time for an import or for a continuation with 0, so `today` stands in.
+/// Older records have no time for an import or for a continuation with 0, so this uses `today`.
 /// They do not say whether a take came first, either. With log format 8, a take that began an older
 /// period must have. With log format 7, it may be a late invoice, so it limits only future periods.
 void derive_shut_periods(Past& past, LabeledPeriods& periods, Restart restart, Date today) {
