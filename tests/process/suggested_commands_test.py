@@ -49,7 +49,7 @@ NOT_FOLLOWED = {
     "upgrade_test.py runs it": {"membership": "upgrade", "execution": "upgrade"},
     "the tests of series run it": {
         "commands_series": "series void", "commands_continue": "series continue",
-        "doubts": "series import",
+        "doubts": "series import", "series": "upgrade",
         "refusals": "series create, series list"},
     "the data is damaged or lost": {
         "founding": "drop", "lmdb_disk": "drop", "peers": "drop, join", "schema": "drop",
@@ -364,7 +364,8 @@ class SuggestedCommands(ProcessTest):
                           FORMAT="N{number}")
         self.assert_exit(0, self.node.ticketd(*resume))
 
-    @follows(migration="series continue", refusals="series reformat")
+    @follows(shut_periods="series continue", migration="series continue",
+             refusals="series reformat")
     def test_a_period_before_the_migration_and_another_format(self):
         self.node.start()
         for words in ("create s --format {year}-{number}", "continue s 9 --period 2025"):
@@ -372,6 +373,8 @@ class SuggestedCommands(ProcessTest):
         take = ("series", "take", "s", "a", "--date", "2024-12-31")
         self.assert_works(self.refusal(self.node, *take), "series continue", node=self.node, N=0)
         self.assertEqual("2024-1\n", self.node.ticketd(*take).out)
+        lower = self.refusal(self.node, "series", "continue", "s", 8, "--period", 2025)
+        self.assertIn("2025-8", self.assert_works(lower, "series continue", node=self.node).out)
         create = ("series", "create", "s", "--format", "No. {year}-{number}")
         self.assert_works(self.refusal(self.node, *create), "series reformat", node=self.node)
         self.assert_exit(0, self.node.ticketd(*create))

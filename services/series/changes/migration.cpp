@@ -29,7 +29,8 @@ class Continuation {
     if (!is_repeated) {
       if (auto refusal = refuse()) return *std::move(refusal);
       complete_past(edits_, series_);
-      instead_of_&& names_no_number() ? take_back() : record();
+      const bool takes_back = instead_of_ && names_no_number();
+      takes_back ? take_back() : record();
       update_newest_continued(edits_, series_, label_);
     }
     Summary summary = series_.summary(edits_.totals());
