@@ -255,6 +255,7 @@ void Edits::take_sample() {
 }
 
 void ensure_no_hole(const OpenSeries& series, const StoredPeriod& period) {
+  ENSURE_GE(period.last + 1, series.stored.definition.start);
   if (period.before) {
     ENSURE_EQ(period.first_line(), *period.before + 1);
   } else {

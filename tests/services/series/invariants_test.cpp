@@ -52,6 +52,8 @@ TEST_CASE("an edit that would damage the register aborts") {
   };
   check_aborts_with(set_last(1), "period->last");
   check_aborts_with(set_last(2), "first_line");
+  series.stored.definition.start = 4;
+  check_aborts_with(set_last(2), "(3 and 4)");
   check_aborts_with([&] { edits.remove_period(series, "2026"); }, "has_lines");
   check_aborts_with([&] { edits.remove_series(name); }, "is_empty");
 }
