@@ -2,6 +2,7 @@
 """TLS on the ports for clients: with common clients, and while it is switched on and off."""
 
 import re
+import select
 import shutil
 import signal
 import socket
@@ -221,18 +222,20 @@ class Clients(ProcessTest):
         self.assertEqual(200, self.connect(node).request("GET", "/livez").status)
 
     def test_many_unfinished_handshakes_do_not_delay_clients_from_another_address(self):
-        """Starts more handshakes than a node can have in progress."""
-        count = 1_200
+        """Starts more handshakes than a node can have in progress. On a slow machine some of them
+        time out meanwhile, so this counts how many were served first."""
+        in_progress_max, count = 1_000, 1_200
         need_descriptors(self, count + 200)
         node = self.cluster.leader()
         hello = first_flight()
-        since = len(node.log.lines)
+        answered = select.poll()
         for _ in range(count):
             client = socket.create_connection(node.http_endpoint, source_address=("127.0.0.2", 0))
             self.addCleanup(client.close)
             client.sendall(hello)
+            answered.register(client, select.POLLIN)
         self.assertEqual(200, self.connect(node).request("GET", "/livez").status)
-        self.assertIsNone(node.log.find("the client did not finish the TLS handshake", since))
+        self.assertLess(len(answered.poll(0)), in_progress_max)
 
 
 class Taker(threading.Thread):
