@@ -34,4 +34,27 @@ function stringOf(name, value) {
   throw new TypeError(`${name} must be a string or an exact integer, but is ${inspect(value)}`);
 }
 
-module.exports = { only, required, strings };
+/** Returns a bigint. Refuses a number above 2^53, which may have been rounded. */
+function integer(name, value, least, most) {
+  const text = stringOf(name, value);
+  if (/^\d+$/.test(text) && least <= BigInt(text) && BigInt(text) <= most) return BigInt(text);
+  throw new RangeError(
+    `${name} must be an integer from ${least} to ${most}, but is ${inspect(value)}`);
+}
+
+function milliseconds(name, seconds, least, most) {
+  const isValid = typeof seconds === "number" && least <= seconds && seconds <= most;
+  if (isValid) return Math.ceil(seconds * 1000);
+  throw new RangeError(`${name} must be from ${least} to ${most}, but is ${inspect(seconds)}`);
+}
+
+/** Returns the value of the option `highest`. A function without `return` must not mean none. */
+async function highestOf(option) {
+  const highest = await (typeof option === "function" ? option() : option);
+  if (option !== undefined && highest === undefined) {
+    throw new TypeError("highest gave undefined. Return your newest number, or null for none");
+  }
+  return highest;
+}
+
+module.exports = { highestOf, integer, milliseconds, only, required, strings };

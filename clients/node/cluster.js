@@ -11,6 +11,7 @@ const errors = require("./errors.js");
 
 const PAUSE_MS = 100;
 const RETRIED_STATUSES = [502, 503, 504];
+const REDIRECTS = [301, 307, 308];
 const MAX_REPLY_LENGTH = 16 << 20;
 
 /** Keeps idle connections to one URL. It uses no proxy and follows no redirect, so the token goes
@@ -33,11 +34,12 @@ class Node {
     this.#agent = new this.#transport.Agent({ keepAlive: true, ca });
   }
 
-  async ask(request, timeoutSeconds) {
-    const { status, headers, text } = await this.#exchange(request, timeoutSeconds);
+  async ask(request, timeoutMs) {
+    const sent = performance.now();
+    const { status, headers, text } = await this.#exchange(request, timeoutMs);
     const json = objectOf(text);
     if (status === 200 && request.isExpected(json)) {
-      return { json, isReplayed: headers["idempotency-replayed"] === "true" };
+      return { json, sent, isReplayed: headers["idempotency-replayed"] === "true" };
     }
     // A proxy's page may quote the request.
     const detail = (this.#token ? text.replaceAll(this.#token, "...") : text).slice(0, 500).trim();
@@ -49,7 +51,7 @@ class Node {
     for (const socket of Object.values(this.#agent.freeSockets).flat()) socket.destroy();
   }
 
-  async #exchange(request, timeoutSeconds) {
+  async #exchange(request, timeoutMs) {
     const sent = this.#transport.request(this.url, {
       method: request.method,
       path: this.url.pathname.replace(/\/+$/, "") + request.target,
@@ -62,7 +64,7 @@ class Node {
     let timer, abort;
     try {
       return await new Promise((resolve, reject) => {
-        timer = setTimeout(() => reject(new Error("timed out")), timeoutSeconds * 1000);
+        timer = setTimeout(() => reject(new Error("timed out")), timeoutMs);
         abort = () => reject(new Error("aborted"));
         request.signal?.addEventListener("abort", abort);
         sent.on("response", (response) => read(response).then(resolve, reject));
@@ -75,7 +77,7 @@ class Node {
       clearTimeout(timer);
       request.signal?.removeEventListener("abort", abort);
     }
-    return this.#exchange(request, timeoutSeconds); // the node had closed an idle connection
+    return this.#exchange(request, timeoutMs); // the node had closed an idle connection
   }
 }
 
@@ -97,35 +99,52 @@ class Cluster {
   }
 
   /** `request` has `method` and `target`, and may have `body` and `signal`. Its `isExpected(json)`
-   * tells the reply from a proxy's own page, and from the reply to another request. */
-  async ask(request) {
-    const deadline = performance.now() + this.#retrySeconds * 1000;
+   * tells the reply from a proxy's own page, and from the reply to another request. `waitMs` is how
+   * long the node may wait on purpose, and `mayBeRedirected` that only the leader may answer.
+   * The two limits can only shorten those of the client. */
+  async ask(request, { timeoutMs, retryMs = Infinity } = {}) {
+    const deadline = performance.now() + Math.min(retryMs, this.#retrySeconds * 1000);
     let named; // says more than the silence of another node
     let index = this.#preferred;
     for (;;) {
       request.signal?.throwIfAborted();
-      const node = this.#nodes[index];
       try {
-        const reply = await node.ask(request, this.#timeoutSeconds);
-        this.#preferred = index;
-        return reply;
-      } catch (cause) {
-        if (cause instanceof errors.Refusal) {
-          if (!RETRIED_STATUSES.includes(cause.status)) throw cause;
-          if (cause.code) named = cause;
+        return await this.askNode(index, request, timeoutMs);
+      } catch (error) {
+        if (error instanceof errors.Refusal) throw error;
+        if (error.cause instanceof errors.Refusal) {
+          if (error.cause.code) named = error.cause;
         } else {
-          node.close(); // a firewall may have dropped the idle connections too
+          this.#nodes[index].close(); // a firewall may have dropped the idle connections too
         }
         // Also after an abort, or callers with short timeouts would never leave a silent node.
         this.#preferred = index = (index + 1) % this.#nodes.length;
         request.signal?.throwIfAborted();
-        if (performance.now() >= deadline) {
-          const message = `${node.url.origin}: ${cause.message || cause.code}`;
-          throw named ?? new errors.Unavailable(message, { cause });
-        }
+        if (performance.now() >= deadline) throw named ?? error;
       }
       await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
     }
+  }
+
+  /** Makes one attempt. Throws Unavailable if another node may do better. */
+  async askNode(index, request, timeoutMs = Infinity) {
+    const node = this.#nodes[index];
+    try {
+      const limitMs = Math.min(timeoutMs, this.#timeoutSeconds * 1000) + (request.waitMs ?? 0);
+      const reply = await node.ask(request, limitMs);
+      this.#preferred = index;
+      return reply;
+    } catch (cause) {
+      const isRetried = RETRIED_STATUSES.includes(cause.status) ||
+        (request.mayBeRedirected && REDIRECTS.includes(cause.status));
+      if (cause instanceof errors.Refusal && !isRetried) throw cause;
+      throw new errors.Unavailable(`${node.url.origin}: ${cause.message || cause.code}`, { cause });
+    }
+  }
+
+  /** Yields the indexes of the nodes in turn, without end. */
+  *rotation() {
+    for (let index = this.#preferred; ; index++) yield index % this.#nodes.length;
   }
 
   close() {
@@ -159,4 +178,4 @@ function refusalOf(details) {
 /** Promises of the clusters that ticketd/testing runs. All clients use the last one. */
 const replacements = [];
 
-module.exports = { Cluster, RETRIED_STATUSES, replacements };
+module.exports = { Cluster, PAUSE_MS, RETRIED_STATUSES, refusalOf, replacements };

@@ -7,6 +7,9 @@ export class TicketdError extends Error {
 /** No node has answered in time. */
 export class Unavailable extends TicketdError {}
 
+/** The reason of the signal `lost` of a lock. */
+export class LockLost extends TicketdError {}
+
 /** Problem details, as the server sends them. */
 export interface Details {
   status: number;
@@ -91,3 +94,15 @@ export class OtherDefinition extends Refusal { readonly code: "other-definition"
 export class NumberAsReference extends Refusal { readonly code: "number-as-reference" }
 /** Any 409, while a node of version 1.0.0 leads. */
 export class Conflict extends Refusal { readonly code: "conflict" }
+/** The sequence has not reached your largest id, and would repeat ids. */
+export class SequenceBehind extends Refusal { readonly code: "sequence-behind" }
+/** The sequence has passed your `max`, or has no ids left. */
+export class SequenceUsedUp extends Refusal { readonly code: "sequence-used-up" }
+/** Another owner holds the lock. See details.lock. */
+export class LockHeld extends Refusal { readonly code: "lock-held" }
+/** Nobody holds the lock. */
+export class LockFree extends Refusal { readonly code: "lock-free" }
+/** The lock is no longer yours. */
+export class NotLockHolder extends Refusal { readonly code: "not-lock-holder" }
+/** The holder of a lock needs its number to release it. */
+export class FencingNumberMissing extends Refusal { readonly code: "fencing-number-missing" }

@@ -27,6 +27,7 @@ class Refusal extends TicketdError {
 module.exports = {
   TicketdError,
   Unavailable,
+  LockLost: class extends TicketdError {},
   Refusal,
   InvalidRequest: class extends Refusal {},
   NoToken: class extends Refusal {},
@@ -58,4 +59,10 @@ module.exports = {
   OtherDefinition: class extends Refusal {},
   NumberAsReference: class extends Refusal {},
   Conflict: class extends Refusal {},
+  SequenceBehind: class extends Refusal {},
+  SequenceUsedUp: class extends Refusal {},
+  LockHeld: class extends Refusal {},
+  LockFree: class extends Refusal {},
+  NotLockHolder: class extends Refusal {},
+  FencingNumberMissing: class extends Refusal {},
 };

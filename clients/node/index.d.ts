@@ -34,6 +34,39 @@ export interface CallOptions {
   signal?: AbortSignal;
 }
 
+export interface SequenceOptions {
+  /** The largest id that you have stored. A function is called once, before the first request. */
+  highest?: Counter | null | (() => Counter | null | PromiseLike<Counter | null>);
+  /** Fetches this many ids ahead. Ids are then ordered only within this object. */
+  cache?: number;
+  /** A larger id throws SequenceUsedUp. */
+  max?: Counter;
+}
+
+/** Consecutive ids. */
+export interface Range extends Iterable<bigint> {
+  readonly first: bigint;
+  readonly last: bigint;
+}
+
+export interface LockOptions {
+  /** The lock expires this long after its last renewal. Default: 30. */
+  ttlSeconds?: number;
+  /** How long to wait for the lock. Default: without limit. */
+  waitSeconds?: number;
+  /** Others can read this, such as your address. */
+  text?: string;
+  /** Ends the wait. It has no effect once you hold the lock. */
+  signal?: AbortSignal;
+}
+
+export interface Holder {
+  number: bigint;
+  owner: string;
+  text: string;
+  since: string;
+}
+
 export interface TakeOptions extends CallOptions {
   /** Replaces the remembered number for this call. */
   highest?: Highest;
@@ -74,8 +107,40 @@ export class Client {
   /** Returns a series, without a request. With a definition, such as `format`, a take creates the
    * series if it is missing. */
   series(name: string, options?: SeriesOptions): Series;
+  /** Returns a sequence, without a request. */
+  sequence(name: string, options?: SequenceOptions): Sequence;
+  /** Waits for a lock, also through outages. Throws LockHeld when `waitSeconds` are over. */
+  lock(name: string, options?: LockOptions): Promise<Lock>;
+  /** Returns the holder of a lock, or null if it is free. */
+  holder(name: string, options?: CallOptions): Promise<Holder | null>;
+  /** Yields the holder of a lock now, and after each change. Waits through outages. */
+  watch(name: string, options?: CallOptions): AsyncIterableIterator<Holder | null>;
   /** Closes the idle connections. They do not keep the process alive, so this is optional. */
   close(): void;
+}
+
+/** A sequence. Keep it: concurrent callers share a request, and each request names the largest id
+ * so far, which a cluster must have reached. */
+export class Sequence {
+  private constructor();
+  readonly name: string;
+  /** Returns a new id, which is never 0. */
+  next(options?: CallOptions): Promise<bigint>;
+  /** Returns up to 1,000,000 consecutive new ids. */
+  take(count: number, options?: CallOptions): Promise<Range>;
+}
+
+/** A lock that you have taken. It is renewed, and keeps the process alive, until `lost` aborts. */
+export class Lock {
+  private constructor();
+  readonly name: string;
+  /** The fencing number, which is larger than that of each earlier holder. */
+  readonly number: bigint;
+  /** Aborts once you must stop, because the lock may expire soon or has been released. */
+  readonly lost: AbortSignal;
+  /** Aborts `lost`, and then frees the lock. A failure is only logged, because the lock expires by
+   * itself. */
+  release(): Promise<void>;
 }
 
 /** A series. Keep it: it remembers the newest number that it got, and sends that with each take, so

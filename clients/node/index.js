@@ -1,15 +1,18 @@
 // Clients, series and documents. index.d.ts explains each call.
 "use strict";
 
-const { only, required, strings } = require("./arguments.js");
+const { highestOf, only, required, strings } = require("./arguments.js");
 const { Cluster, replacements } = require("./cluster.js");
 const errors = require("./errors.js");
+const { Lock, acquire, holderOf, holdersOf } = require("./lock.js");
+const { Sequence } = require("./sequence.js");
 const { Table } = require("./table.js");
 
 const PAGE_SIZE = 1000;
 
 class Client {
   #cluster;
+  #currentCluster = () => replacements.at(-1) ?? this.#cluster;
 
   constructor(options = {}) {
     only(options, "nodes", "token", "caFile", "retrySeconds", "timeoutSeconds");
@@ -26,7 +29,23 @@ class Client {
   }
 
   series(name, options = {}) {
-    return new Series(async () => replacements.at(-1) ?? this.#cluster, name, options);
+    return new Series(this.#currentCluster, name, options);
+  }
+
+  sequence(name, options = {}) {
+    return new Sequence(this.#currentCluster, name, options);
+  }
+
+  async lock(name, options = {}) {
+    return acquire(await this.#currentCluster(), name, options);
+  }
+
+  async holder(name, options = {}) {
+    return holderOf(await this.#currentCluster(), name, options);
+  }
+
+  async *watch(name, options = {}) {
+    yield* holdersOf(await this.#currentCluster(), name, options);
   }
 
   close() {
@@ -128,11 +147,7 @@ class Series {
   async #highest({ cluster, given }) {
     if (given.highest !== undefined) return { text: given.highest };
     if (this.#newest.has(cluster)) return this.#newest.get(cluster);
-    const first = this.#firstHighest;
-    const highest = await (typeof first === "function" ? first() : first);
-    if (first !== undefined && highest === undefined) {
-      throw new TypeError("highest gave undefined. Return your newest number, or null for none");
-    }
+    const highest = await highestOf(this.#firstHighest);
     return { text: strings({ highest }).highest ?? "" };
   }
 
@@ -213,4 +228,4 @@ function documentOf({ void_time: voidTime, void_user: voidUser, ...others }) {
   return { text: "", number: "0", period: "", reference: "", ...Object.fromEntries(given) };
 }
 
-module.exports = { Client, Series, Table, errors };
+module.exports = { Client, Lock, Sequence, Series, Table, errors };

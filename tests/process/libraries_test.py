@@ -225,8 +225,9 @@ class NodeJs(Python):
         require("node", "nodejs")
 
     def test_the_cases_in_javascript_pass(self):
-        output_of("node", Path(__file__).parent / "node_library/series.mjs",
-                  NODES=self.new_cluster(1)[1].url)
+        node = self.new_cluster(1)[1]
+        for name in ("series", "sequences", "locks"):
+            output_of("node", Path(__file__).parent / f"node_library/{name}.mjs", NODES=node.url)
 
     def test_each_error_has_a_type(self):
         classes = output_of("node", "-p", "Object.keys(require('ticketd').errors).join(' ')",

@@ -1,11 +1,20 @@
-"""Client for ticketd, which gives every document one number.
+"""Client for ticketd, which issues numbers that never repeat.
 
-    invoices = ticketd.Client().series("invoices", format="INV-{year}-{number:5}")
+    client = ticketd.Client()
+    order_id = client.sequence("orders").next()
+
+    invoices = client.series("invoices", format="INV-{year}-{number:5}")
     number = invoices.take(reference, date=datetime.date.today()).text
+
+    with client.lock("report") as lock:
+        write_report(fence=lock.number)
 """
 
 from ticketd import errors
 from ticketd.client import Client, Document, Series, Take
 from ticketd.errors import Error, Refusal, Unavailable
+from ticketd.locks import Holder, Lock
+from ticketd.sequences import Sequence
 
-__all__ = ["Client", "Document", "Error", "Refusal", "Series", "Take", "Unavailable", "errors"]
+__all__ = ["Client", "Document", "Error", "Holder", "Lock", "Refusal", "Sequence", "Series", "Take",
+           "Unavailable", "errors"]

@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Any, ClassVar, NamedTuple
 from urllib.parse import quote, urlencode
 
-from ticketd import errors
+from ticketd import errors, locks, sequences
 from ticketd.cluster import Cluster, Node, Reply, Request
 
 PAGE_SIZE = 1000
@@ -79,6 +79,29 @@ class Client:
     @property
     def cluster(self) -> Cluster:
         return Client.replacement or self._cluster
+
+    def sequence(self, name: str, *, highest: sequences.Highest = None, cache: int = 0,
+                 max: int = sequences.MAX_ID  # pylint: disable=redefined-builtin
+                 ) -> sequences.Sequence:
+        """Returns a sequence, without a request. `highest` is the largest id that you have stored,
+        or a function that finds it. With `cache`, that many ids are fetched ahead, and ids are
+        ordered only within this object. An id above `max` raises SequenceUsedUp."""
+        return sequences.Sequence(lambda: self.cluster, name, highest=highest, cache=cache,
+                                  maximum=max)
+
+    def lock(self, name: str, *, ttl: float = 30, wait: float | None = None,
+             text: str = "") -> locks.Lock:
+        """Returns a lock for one `with`, which waits up to `wait` seconds for it, or without limit.
+        The lock expires `ttl` seconds after its last renewal. Others can read `text`."""
+        return locks.Lock(self.cluster, name, ttl=ttl, wait=wait, text=text)
+
+    def holder(self, name: str) -> locks.Holder | None:
+        """Returns the holder of a lock, or None if it is free."""
+        return locks.holder_of(self.cluster, name)
+
+    def watch(self, name: str) -> Iterator[locks.Holder | None]:
+        """Yields the holder of a lock now, and after each change. Waits through outages."""
+        return locks.holders_of(self.cluster, name)
 
     def series(self, name: str, *, highest: str | Callable[[], str | None] | None = None,
                **definition: str | int) -> "Series":

@@ -3,21 +3,24 @@
 import collections
 import contextlib
 import io
+import itertools
 import json
-import os
+import math
 import re
 import socket
 import ssl
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnection
 from typing import Any, NamedTuple
-from urllib.parse import urlsplit
+from urllib.parse import quote, urlsplit
 
 from ticketd.errors import Error, Refusal, Unavailable, refusal_of
+from ticketd.forks import Process, this_process
 
 PAUSE_SECONDS = 0.1
 RETRIED_STATUSES = (502, 503, 504)
+REDIRECTS = (301, 307, 308)
 MAX_REPLY_BYTES = 16 << 20
 
 
@@ -27,11 +30,17 @@ class Request(NamedTuple):
     # Tells the reply from a proxy's own page, and from the reply to another request.
     is_expected: Callable[[dict[str, Any]], bool]
     body: bytes | None = None
+    # Seconds that the node may wait on purpose, on top of the timeout.
+    wait: float = 0
+    # With --redirect, only the leader answers such a request.
+    may_be_redirected: bool = False
 
 
 class Reply(NamedTuple):
     json: dict[str, Any]
     is_replayed: bool
+    # time.monotonic() before the successful attempt.
+    sent: float
 
 
 class _TimedReader(io.RawIOBase):
@@ -82,13 +91,13 @@ class Node:
         self._headers = {"Accept": "application/json, application/problem+json"}
         if token:
             self._headers["Authorization"] = f"Bearer {token}"
-        # By process id, because the child of a fork must not share its parent's sockets.
-        self._idle: dict[int, list[HTTPConnection]] = collections.defaultdict(list)
+        # By process, because the child of a fork must not share its parent's sockets.
+        self._idle: dict[Process, list[HTTPConnection]] = collections.defaultdict(list)
 
     def ask(self, request: Request, timeout: float) -> Reply:
         # There may be no idle connection, or the node may have closed it.
         with contextlib.suppress(IndexError, ConnectionError, ssl.SSLError):
-            idle = self._idle[os.getpid()].pop()
+            idle = self._idle[this_process()].pop()
             idle.sock.settimeout(timeout)
             return self._exchange(idle, request)
         connection = (HTTPSConnection(self.url.netloc, timeout=timeout, context=self._tls)
@@ -99,9 +108,10 @@ class Node:
     def close(self) -> None:
         with contextlib.suppress(IndexError):  # other threads take connections meanwhile
             while True:
-                self._idle[os.getpid()].pop().close()
+                self._idle[this_process()].pop().close()
 
     def _exchange(self, connection: HTTPConnection, request: Request) -> Reply:
+        sent = time.monotonic()
         try:
             connection.request(request.method, self.url.path + request.target, request.body,
                                self._headers)
@@ -117,11 +127,11 @@ class Node:
             self.close()  # a firewall may have dropped the idle connections too
             raise
         if connection.sock:
-            self._idle[os.getpid()].append(connection)
+            self._idle[this_process()].append(connection)
         if response.status != 200:
             details = body if body.get("name") else {}
             raise refusal_of({"detail": self._excerpt(text), **details, "status": response.status})
-        return Reply(body, response.getheader("Idempotency-Replayed") == "true")
+        return Reply(body, response.getheader("Idempotency-Replayed") == "true", sent)
 
     def _excerpt(self, text: str) -> str:
         """A proxy's page may quote the request."""
@@ -141,31 +151,53 @@ class Cluster:
         self._timeout = timeout
         self._preferred = 0
 
-    def ask(self, request: Request) -> Reply:
-        deadline = time.monotonic() + self._retry_seconds
+    def ask(self, request: Request, timeout: float = math.inf,
+            retry_seconds: float = math.inf) -> Reply:
+        """The two limits can only shorten those of the client."""
+        deadline = time.monotonic() + min(retry_seconds, self._retry_seconds)
         named: Error | None = None  # says more than the silence of another node
         index = self._preferred
         while True:
-            node = self._nodes[index]
             try:
-                reply = node.ask(request, self._timeout)
-                self._preferred = index
-                return reply
-            except (Refusal, OSError, HTTPException) as error:
-                if isinstance(error, Refusal):
-                    if error.status not in RETRIED_STATUSES:
-                        raise
-                    named = error if error.name else named
+                return self.ask_node(index, request, timeout)
+            except Unavailable as error:
+                cause = error.__cause__
+                if isinstance(cause, Refusal) and cause.name:  # pylint: disable=no-member
+                    named = cause
                 self._preferred = index = (index + 1) % len(self._nodes)
                 if time.monotonic() >= deadline:
                     if named:
                         raise named from None
-                    raise Unavailable(f"{node.url.geturl()}: {error}") from error
+                    raise
             time.sleep(PAUSE_SECONDS)
+
+    def ask_node(self, index: int, request: Request, timeout: float = math.inf) -> Reply:
+        """Makes one attempt. Raises Unavailable if another node may do better."""
+        node = self._nodes[index]
+        try:
+            reply = node.ask(request, min(timeout, self._timeout) + request.wait)
+        except (Refusal, OSError, HTTPException) as error:
+            if isinstance(error, Refusal) and error.status not in RETRIED_STATUSES and not (
+                    request.may_be_redirected and error.status in REDIRECTS):
+                raise
+            raise Unavailable(f"{node.url.geturl()}: {error}") from error
+        self._preferred = index
+        return reply
+
+    def rotation(self) -> Iterator[int]:
+        """Yields the indexes of the nodes in turn, without end."""
+        return (index % len(self._nodes) for index in itertools.count(self._preferred))
 
     def close(self) -> None:
         for node in self._nodes:
             node.close()
+
+
+def segment_of(name: object) -> str:
+    """Returns the name of a sequence or a lock as a part of a path."""
+    if not isinstance(name, str) or not name:
+        raise ValueError(f"a name must be a text that is not empty, but is {name!r}")
+    return quote(name, safe="")
 
 
 def _object_of(text: str) -> dict[str, Any]:

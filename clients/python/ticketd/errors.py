@@ -156,6 +156,30 @@ class NumberAsReference(Refusal):
     """A void has a number in place of a reference."""
 
 
+class SequenceBehind(Refusal):
+    """The sequence has not reached your largest id, and would repeat ids."""
+
+
+class SequenceUsedUp(Refusal):
+    """The sequence has passed your `max`, or has no ids left."""
+
+
+class LockHeld(Refusal):
+    """Another owner holds the lock. See details["lock"]."""
+
+
+class LockFree(Refusal):
+    """Nobody holds the lock."""
+
+
+class NotLockHolder(Refusal):
+    """The lock is no longer yours."""
+
+
+class FencingNumberMissing(Refusal):
+    """The holder of a lock needs its number to release it."""
+
+
 class Conflict(Refusal):
     """Any 409, while a node of version 1.0.0 leads."""
 

@@ -1,12 +1,12 @@
 // What only the library for Node.js does. libraries_test.py runs this with an empty node in NODES.
 import assert from "node:assert/strict";
-import { getEventListeners, once } from "node:events";
-import http from "node:http";
+import { getEventListeners } from "node:events";
 import net from "node:net";
 import { test } from "node:test";
 import { inspect } from "node:util";
 import { Client, errors } from "../../../clients/node/index.js";
 import { throwaway } from "../../../clients/node/testing.js";
+import { serve } from "./servers.mjs";
 
 const client = new Client({ timeoutSeconds: 60 });
 const format = "{period}-{number}";
@@ -18,14 +18,6 @@ async function textsOf(register) {
   const texts = [];
   for await (const { text } of register) texts.push(text);
   return texts;
-}
-
-async function serve(t, handler) {
-  const server = http.createServer(handler).listen(0, "127.0.0.1");
-  t.after(() => server.close());
-  t.after(() => server.closeAllConnections());
-  await once(server, "listening");
-  return `http://127.0.0.1:${server.address().port}`;
 }
 
 test("lookups find issued and void documents", async (t) => {

@@ -1,9 +1,12 @@
 """The client libraries, and the packages from npm that their tests need."""
 
 import importlib
+import json
 import os
+import signal
 import subprocess
 import sys
+import traceback
 import unittest
 
 from support.node import ROOT, TICKETD
@@ -36,3 +39,21 @@ def output_of(*command, cwd=None, **variables):
                           stdin=subprocess.DEVNULL, capture_output=True, timeout=200)
     assert done.returncode == 0, f"{command}:\n{done.stdout}{done.stderr}"
     return done.stdout
+
+
+def in_fork(function):
+    """Returns what the function returns in a child process."""
+    reader, writer = os.pipe()
+    if (child := os.fork()) == 0:
+        try:
+            signal.signal(signal.SIGALRM, signal.SIG_DFL)
+            signal.alarm(60)
+            os.write(writer, json.dumps(function()).encode())
+        except Exception:  # pylint: disable=broad-except
+            traceback.print_exc()
+        finally:
+            os._exit(0)  # pylint: disable=protected-access
+    os.close(writer)
+    os.waitpid(child, 0)
+    with open(reader, "rb") as result:
+        return json.load(result)

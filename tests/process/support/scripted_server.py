@@ -16,7 +16,7 @@ def response(status, body="", location=None):
 
 
 class ScriptedServer(http.server.ThreadingHTTPServer):
-    """Answers each POST or PUT with the next text of `script`, and closes the connection. The last
+    """Answers each change with the next text of `script`, and closes the connection. The last
     text is repeated. A function in `script` gets the request and returns the text. GET always
     succeeds, for health checks. Serves until the end of `test`."""
 
@@ -57,4 +57,4 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         else:
             self.wfile.write(text.encode())
 
-    do_PUT = do_POST
+    do_PUT = do_DELETE = do_POST

@@ -1,0 +1,240 @@
+// Takes, renews and watches locks. index.d.ts explains each call.
+"use strict";
+
+const { randomUUID } = require("node:crypto");
+const { setMaxListeners } = require("node:events");
+const { hostname } = require("node:os");
+const { performance } = require("node:perf_hooks");
+const { clearTimeout, setTimeout } = require("node:timers");
+const { setTimeout: sleep } = require("node:timers/promises");
+const { milliseconds, only, required, strings } = require("./arguments.js");
+const { PAUSE_MS } = require("./cluster.js");
+const errors = require("./errors.js");
+
+const MAX_TTL_SECONDS = 30 * 24 * 3600;
+// The holder is told of a loss after this share of the time to live, and has the rest to stop.
+const TRUSTED_SHARE = 2 / 3;
+const RENEWALS_PER_TTL = 6;
+const MAX_RENEWAL_MS = 10_000;
+const MAX_LATE_REPLIES = 3;
+// A request keeps a waiter's place only until it ends. So requests overlap, at different nodes.
+const POLL_MS = 3000;
+const PLACE_MS = 4 * POLL_MS;
+// A waiter may have died, so it gets the lock only for this long until it renews.
+const MAX_GRANT_MS = 10_000;
+
+/** A lock that this process has taken. It is renewed until it is lost or released. */
+class Lock {
+  #owner;
+  #loss = new AbortController();
+  #deadline;
+  #timer;
+  #failure;
+  #released;
+
+  constructor(owner, { json, sent }) {
+    this.name = json.name;
+    this.number = BigInt(json.number);
+    this.#owner = owner;
+    this.#trust(sent);
+    this.#keepRenewing(sent);
+  }
+
+  /** Reads the clock, because no timer runs while the event loop is busy. */
+  get lost() {
+    if (performance.now() >= this.#deadline) this.#lose();
+    return this.#loss.signal;
+  }
+
+  release() {
+    this.#end(new errors.LockLost(`the lock '${this.name}' was released`));
+    return this.#released ??= this.#owner.giveBack(this.number);
+  }
+
+  #trust(sent) {
+    this.#deadline = sent + this.#owner.ttlMs * TRUSTED_SHARE;
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => this.#lose(), Math.max(0, this.#deadline - performance.now()));
+  }
+
+  async #keepRenewing(taken) {
+    const interval = Math.min(this.#owner.ttlMs / RENEWALS_PER_TTL, MAX_RENEWAL_MS);
+    for (let due = taken + interval; await this.#lastsUntil(due);) {
+      try {
+        const { sent } = await this.#owner.renew(this.number, interval);
+        this.#failure = undefined;
+        if (!this.lost.aborted) this.#trust(sent);
+        due = sent + interval;
+      } catch (error) {
+        this.#failure = error;
+        if (error instanceof errors.NotLockHolder) this.#lose();
+        due = performance.now() + (error.retry ? PAUSE_MS : interval);
+      }
+    }
+  }
+
+  #lastsUntil(time) {
+    return sleep(Math.max(0, time - performance.now()), null, { signal: this.lost })
+      .then(() => !this.lost.aborted, () => false);
+  }
+
+  #lose() {
+    if (this.#loss.signal.aborted) return;
+    const cause = this.#failure;
+    const message = `lost the lock '${this.name}': ${cause?.message ?? "no renewal in time"}`;
+    this.#end(new errors.LockLost(message, { cause }));
+    console.warn(`ticketd: ${message}`);
+  }
+
+  #end(reason) {
+    clearTimeout(this.#timer);
+    this.#loss.abort(reason);
+  }
+}
+
+/** Sends the requests of one Lock. */
+class Owner {
+  #cluster;
+  #name;
+  #text;
+  #id = `${hostname()}:${process.pid}:${randomUUID()}`;
+
+  constructor(cluster, name, ttlMs, text) {
+    this.ttlMs = ttlMs;
+    this.#cluster = cluster;
+    this.#name = name;
+    this.#text = text;
+  }
+
+  /** A wait has used an unknown part of the time to live. So only the reply to a take that did not
+   * wait counts. Such a take renews the lock if the owner has got it meanwhile. */
+  async take(deadline, signal) {
+    const request = this.#request("POST", { ttl_ms: this.ttlMs, text: this.#text }, signal);
+    for (let lateReplies = 0; lateReplies < MAX_LATE_REPLIES;) {
+      try {
+        const reply = await this.#cluster.ask(request);
+        if (performance.now() - reply.sent < this.ttlMs * TRUSTED_SHARE / 2) return reply;
+        lateReplies++;
+      } catch (error) {
+        if (signal.aborted || !error.retry || performance.now() >= deadline) throw error;
+        if (!(error instanceof errors.LockHeld)) {
+          console.warn(`ticketd: still waiting for the lock '${this.#name}': ${error.message}`);
+        }
+        await this.#waitInQueue(deadline, signal);
+      }
+    }
+    throw new errors.Unavailable(
+      `replies are too slow for the lock '${this.#name}'. Raise its ttlSeconds`);
+  }
+
+  renew(number, timeoutMs) {
+    return this.#cluster.ask(this.#request("PUT", { number, ttl_ms: this.ttlMs }),
+                             { timeoutMs, retryMs: 0 });
+  }
+
+  /** Without a number, leaves the queue, and releases the lock if the owner has got it. */
+  async giveBack(number) {
+    try {
+      await this.#cluster.ask(this.#request("DELETE", { number }),
+                              { retryMs: number ? this.ttlMs : POLL_MS });
+    } catch (error) {
+      if (error instanceof errors.FencingNumberMissing) {
+        await this.giveBack(error.details.lock.number);
+      } else if (number && !(error instanceof errors.NotLockHolder)) {
+        console.warn(
+          `ticketd: the lock '${this.#name}' was not released, and will expire: ${error.message}`);
+      }
+    }
+  }
+
+  /** Resolves when it is worth trying to take the lock again. */
+  async #waitInQueue(deadline, signal) {
+    const request = this.#request("POST", {
+      ttl_ms: Math.min(this.ttlMs, MAX_GRANT_MS), wait_ms: PLACE_MS, text: this.#text,
+    }, signal);
+    let hasGotIt, refusal, wake, timer;
+    const granted = () => {
+      hasGotIt = true;
+      wake();
+    };
+    const failed = (error) => {
+      if (!error.retry) refusal = error;
+      if (!(error instanceof errors.LockHeld)) setTimeout(wake, PAUSE_MS).unref();
+    };
+    for (const node of this.#cluster.rotation()) {
+      if (refusal) throw refusal;
+      const left = deadline - performance.now();
+      if (hasGotIt || signal.aborted || left <= 0) return;
+      this.#cluster.askNode(node, request).then(granted, failed);
+      await new Promise((resolve) => {
+        wake = resolve;
+        timer = setTimeout(wake, Math.min(left + 2, POLL_MS)); // a timer may be 2 ms early
+      });
+      clearTimeout(timer);
+    }
+  }
+
+  #request(method, parameters, signal) {
+    const isExpected = (it) => (method === "DELETE" ? "held" in it : it.owner === this.#id);
+    return requestOf(method, this.#name, { owner: this.#id, ...parameters }, isExpected, signal);
+  }
+}
+
+async function acquire(cluster, name, options) {
+  const { ttlSeconds, waitSeconds, text, signal } =
+    only(options, "ttlSeconds", "waitSeconds", "text", "signal");
+  const ttlMs = milliseconds("ttlSeconds", ttlSeconds ?? 30, 1, MAX_TTL_SECONDS);
+  const waitMs = milliseconds("waitSeconds", waitSeconds ?? Infinity, 0, Infinity);
+  const owner = new Owner(cluster, required("name", name), ttlMs, strings({ text }).text);
+  signal?.throwIfAborted();
+  const requests = new AbortController();
+  setMaxListeners(Infinity, requests.signal);
+  const abort = () => requests.abort(signal?.reason);
+  signal?.addEventListener("abort", abort);
+  try {
+    const reply = await owner.take(performance.now() + waitMs, requests.signal).finally(abort);
+    return new Lock(owner, reply);
+  } catch (error) {
+    await owner.giveBack();
+    throw error;
+  } finally {
+    signal?.removeEventListener("abort", abort);
+  }
+}
+
+/** With a fencing number, or 0 for a free lock, waits a few seconds for a change. */
+async function holderOf(cluster, name, options, otherThan) {
+  const wait = otherThan === undefined ? {} : { number: otherThan, wait_ms: POLL_MS };
+  const request = requestOf("GET", required("name", name), wait, (it) => it.name === name,
+                            only(options, "signal").signal);
+  try {
+    const { number, owner, text, since } = (await cluster.ask(request)).json;
+    return { number: BigInt(number), owner, text, since };
+  } catch (error) {
+    if (error instanceof errors.LockFree) return null;
+    throw error;
+  }
+}
+
+async function* holdersOf(cluster, name, options) {
+  for (let known, holder; ;) {
+    try {
+      holder = await holderOf(cluster, name, options, known);
+    } catch (error) {
+      if (options.signal?.aborted || !error.retry) throw error;
+      console.warn(`ticketd: cannot see who holds the lock '${name}': ${error.message}`);
+      await sleep(PAUSE_MS);
+      continue;
+    }
+    const number = holder?.number ?? 0n;
+    if (number !== known) yield holder;
+    known = number;
+  }
+}
+
+function requestOf(method, name, parameters, isExpected, signal) {
+  const target = `/lock/${encodeURIComponent(name)}?${new URLSearchParams(strings(parameters))}`;
+  return { method, target, isExpected, signal, waitMs: parameters.wait_ms };
+}
+
+module.exports = { Lock, acquire, holderOf, holdersOf };

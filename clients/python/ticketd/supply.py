@@ -1,0 +1,137 @@
+"""Supplies the threads and tasks of one process with ids, with one request at a time."""
+
+import asyncio
+import contextlib
+import copy
+import dataclasses
+import logging
+import threading
+import time
+from collections.abc import Callable
+
+from ticketd.errors import Error
+
+MAX_COUNT = 1_000_000
+PREFETCH_PAUSE_SECONDS = 1
+
+_log = logging.getLogger("ticketd")
+
+
+@dataclasses.dataclass
+class _Group:
+    """Callers that share a request. The first one to get `turn` sends it. If that caller is
+    interrupted, the next one sends it again."""
+
+    count: int = 0
+    outcome: int | Error | None = None
+    turn: threading.Lock = dataclasses.field(default_factory=threading.Lock)
+    # One thread waits on behalf of all tasks of an event loop.
+    jobs: dict[asyncio.AbstractEventLoop, asyncio.Future[None]] = dataclasses.field(
+        default_factory=dict)
+
+    def first_id(self) -> int:
+        if isinstance(self.outcome, Error):  # each caller needs its own traceback
+            raise copy.copy(self.outcome) from self.outcome.__cause__
+        assert self.outcome is not None
+        return self.outcome
+
+
+class _Cache:
+    """Holds ascending ranges, and runs `prefetch` on a thread when few ids are left."""
+
+    def __init__(self, size: int, prefetch: Callable[[], None]) -> None:
+        self.size = size
+        self._prefetch = prefetch
+        self._prefetcher: threading.Thread | None = None
+        self._guard = threading.Lock()
+        self._next = self._end = 0
+        self._spare = range(0)
+
+    def take(self, count: int) -> int | None:
+        with self._guard:
+            if self._end - self._next < count <= len(self._spare):
+                self._next, self._end, self._spare = self._spare.start, self._spare.stop, range(0)
+            first = self._next
+            if first + count > self._end:
+                return None
+            self._next += count
+            if self.is_low() and not (self._prefetcher and self._prefetcher.is_alive()):
+                self._prefetcher = threading.Thread(target=self._prefetch, daemon=True)
+                with contextlib.suppress(RuntimeError):  # Python is exiting, or out of threads
+                    self._prefetcher.start()
+            return first
+
+    def is_low(self) -> bool:
+        return not self._spare and 2 * (self._end - self._next) <= self.size
+
+    def add(self, ids: range) -> None:
+        with self._guard:
+            self._spare = ids
+
+    def replace(self, ids: range) -> None:
+        with self._guard:
+            self._next, self._end, self._spare = ids.start, ids.stop, range(0)
+
+
+class Supply:
+    """A caller joins only a request that has not been sent yet. So without a cache, its ids are
+    larger than all that any process got before the call."""
+
+    def __init__(self, fetch: Callable[[int], range], cache_size: int) -> None:
+        self._fetch = fetch
+        self._cache = _Cache(cache_size, self._prefetch)
+        self._sending = threading.Lock()
+        self._joining = threading.Lock()
+        self._unsent = _Group()
+
+    def take(self, count: int) -> int:
+        """Returns the first of `count` consecutive ids."""
+        if first := self._cache.take(count):
+            return first
+        group, offset = self._join(count)
+        self._serve(group)
+        return group.first_id() + offset
+
+    async def take_async(self, count: int) -> int:
+        if first := self._cache.take(count):
+            return first
+        group, offset = self._join(count)
+        loop = asyncio.get_running_loop()
+        if loop not in group.jobs:
+            group.jobs[loop] = loop.run_in_executor(None, self._serve, group)
+        await asyncio.shield(group.jobs[loop])
+        return group.first_id() + offset
+
+    def _join(self, count: int) -> tuple[_Group, int]:
+        with self._joining:
+            if self._unsent.count + count > MAX_COUNT:
+                self._unsent = _Group()
+            self._unsent.count += count
+            return self._unsent, self._unsent.count - count
+
+    def _serve(self, group: _Group) -> None:
+        with group.turn:
+            if group.outcome is not None:
+                return
+            with self._sending:
+                with self._joining:
+                    if self._unsent is group:
+                        self._unsent = _Group()
+                try:
+                    group.outcome = self._cache.take(group.count) or self._refill(group.count)
+                except Error as error:
+                    group.outcome = error
+
+    def _refill(self, count: int) -> int:
+        ids = self._fetch(min(count + self._cache.size, MAX_COUNT))
+        self._cache.replace(ids[count:])  # older ids would now be out of order
+        return ids.start
+
+    def _prefetch(self) -> None:
+        try:
+            with self._sending:
+                if self._cache.is_low():
+                    self._cache.add(self._fetch(self._cache.size))
+        except Error as error:
+            _log.warning("cannot refill a cache of ids: %s", error)
+            time.sleep(PREFETCH_PAUSE_SECONDS)

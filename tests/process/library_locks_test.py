@@ -1,0 +1,194 @@
+#!/usr/bin/python3
+"""The rules that the locks of both libraries share. Each case runs both languages side by side."""
+
+import json
+import re
+import subprocess
+import sys
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from urllib.parse import parse_qsl
+
+from support.harness import ProcessTest, main, wait_until
+from support.http_client import curl
+from support.libraries import environment
+from support.node import ROOT, Log
+from support.packages import require
+from support.scripted_server import SILENCE, ScriptedServer, response
+
+DRIVERS = Path(__file__).parent / "drivers"
+COMMANDS = {"python": [sys.executable, "-uB", DRIVERS / "lock_driver.py"],
+            "node": ["node", DRIVERS / "lock_driver.mjs"]}
+PLACE_SECONDS = 12
+
+
+class User:
+    """A process that holds or watches the lock which is named after its language."""
+
+    def __init__(self, test, language, urls, action, *arguments):
+        self._process = test.enterContext(subprocess.Popen(  # pylint: disable=consider-using-with
+            [*COMMANDS[language], action, language, *map(str, arguments)],
+            env=environment(NODES=",".join(urls), RETRY_SECONDS=4,
+                            PYTHONPATH=ROOT / "clients/python"),
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT))
+        test.addCleanup(self._process.kill)
+        self.log = Log()
+        self.log.follow(self._process.stdout)
+
+    def says(self, pattern):
+        self.log.wait(lambda: self.log.find(pattern), 30)
+        found = re.search(pattern, "\n".join(self.log.lines), re.MULTILINE)
+        assert found, f"{pattern} is not in {self.log.lines}"
+        return found[0]
+
+    def number(self):
+        return int(self.says(r"^holds \d+").split()[1])
+
+    def release(self):
+        with self._process.stdin as stream:
+            stream.write(b"\n")
+        assert self._process.wait(30) == 0, self.log.lines
+
+
+def in_both_languages(step):
+    require("node", "nodejs")
+    with ThreadPoolExecutor() as pool:
+        return dict(zip(COMMANDS, pool.map(step, COMMANDS)))
+
+
+def shown(node, name):
+    reply = curl("-H", "Accept: application/json", f"{node.url}lock/{name}")
+    return json.loads(reply.body) if reply.status == 200 else {}
+
+
+def wait_for_queue(node, name, length):
+    wait_until(lambda: shown(node, name).get("waiting") == length, f"{length} waiters for {name}")
+
+
+class OnNodes(ProcessTest):
+    def test_waiters_keep_their_places_and_the_holder_its_lock_while_their_node_is_frozen(self):
+        cluster = self.new_cluster(3)
+        frozen, healthy, third = cluster.leader(), *cluster.followers()
+        urls = [frozen.url, healthy.url, third.url]
+        pool = self.enterContext(ThreadPoolExecutor())
+
+        def line_up(language):
+            holder = User(self, language, urls, "hold", 20)
+            watcher = User(self, language, urls, "watch")
+            watcher.says(f"^{holder.number()} {language}$")
+            waiter = User(self, language, urls, "hold", 600)
+            wait_for_queue(healthy, language, 1)
+            last = pool.submit(curl, "-d", "owner=last&wait_ms=60000",
+                               f"{healthy.url}lock/{language}", timeout_s=70)
+            wait_for_queue(healthy, language, 2)
+            return holder, waiter, last, watcher
+
+        def take_turns(language):
+            holder, waiter, last, watcher = users[language]
+            holder.log.wait(lambda: holder.log.find("lost"), PLACE_SECONDS + 4)
+            self.assertEqual((None, []), (holder.log.find("lost"), waiter.log.lines))
+            holder.release()
+            watcher.says(f"^{waiter.number()} {language}$")
+            self.assertGreater(shown(healthy, language)["expires_in_ms"], 500_000)
+            waiter.release()
+            self.assertGreater(int(last.result().body), waiter.number())
+            changes = [line for line in watcher.log.lines if line[0].isdigit()]
+            self.assertEqual(sorted(set(changes)), changes)
+
+        users = in_both_languages(line_up)
+        frozen.pause()
+        self.addCleanup(frozen.resume)
+        in_both_languages(take_turns)
+
+    def test_a_waiter_that_gives_up_leaves_the_queue(self):
+        def give_up(language):
+            curl("-d", "owner=other&ttl_ms=600000", f"{node.url}lock/{language}")
+            for seconds in (0, 3.5):
+                began = time.monotonic()
+                User(self, language, [node.url], "hold", 10, seconds).says("^LockHeld")
+                self.assertGreater(time.monotonic() - began, seconds)
+                self.assertEqual(0, shown(node, language)["waiting"])
+        node = self.new_cluster(1)[1]
+        in_both_languages(give_up)
+
+    def test_candidates_and_watchers_wait_through_an_outage(self):
+        def begin(language):
+            users = User(self, language, urls, "hold", 60), User(self, language, urls, "watch")
+            users[0].says("still waiting for the lock")
+            users[1].says("cannot see who holds")
+            return users
+        node = self.new_cluster(1)[1]
+        urls = [node.url]
+        node.kill()
+        waiting = in_both_languages(begin)
+        node.rejoin()
+        for candidate, watcher in waiting.values():
+            watcher.says(f"^{candidate.number()} ")
+            watcher.log.lines.clear()
+            candidate.release()
+            watcher.says("^free")
+
+
+def parameters_of(request):
+    return dict(parse_qsl(request.target.partition("?")[2]))
+
+
+def granted(request, after_seconds=0):
+    threading.Event().wait(after_seconds)
+    return response(200, json.dumps({"held": True, "number": str(2**62 + 1),
+                                     "owner": parameters_of(request)["owner"]}))
+
+
+def refused(status, name, retry=False):
+    return response(status, json.dumps({"name": name, "detail": name, "retry": retry}))
+
+
+class WithScriptedServers(ProcessTest):
+    def holder(self, language, ttl, *script):
+        server = ScriptedServer(self, script)
+        return User(self, language, [f"http://{server.address}"], "hold", ttl), server.requests
+
+    def test_a_holder_without_answers_is_told_before_its_lock_expires(self):
+        def lose(language):
+            arrivals = []
+
+            def slowly(request):
+                arrivals.append(time.monotonic())
+                return granted(request, 2)
+            holder, requests = self.holder(language, 9, slowly, SILENCE)
+            holder.says("^lost$")
+            # The 6 s that the holder trusts its lock begin with the request, not with the reply.
+            self.assertAlmostEqual(6, time.monotonic() - arrivals[0], delta=1.9)
+            self.assertEqual({(str(2**62 + 1), "9000")}, {
+                (each["number"], each["ttl_ms"]) for each in map(parameters_of, requests[1:])})
+        in_both_languages(lose)
+
+    def test_a_refused_renewal_is_a_loss_at_once_but_a_failed_one_is_repeated(self):
+        def lose(language):
+            holder, requests = self.holder(language, 12, granted, refused(503, "busy", True),
+                                           response(200, "{}"), refused(409, "not-lock-holder"))
+            holder.says("lost the lock .*not-lock-holder")
+            self.assertEqual(4, len(requests))
+        in_both_languages(lose)
+
+    def test_a_lock_that_was_granted_in_the_queue_counts_only_after_a_renewal(self):
+        def wait(language):
+            held = refused(409, "lock-held", True)
+            holder, requests = self.holder(language, 600, held, granted, held, granted)
+            self.assertEqual(2**62 + 1, holder.number())
+            self.assertEqual(["600000", "10000", "600000", "10000", "600000"],
+                             [parameters_of(each)["ttl_ms"] for each in requests])
+        in_both_languages(wait)
+
+    def test_late_replies_and_final_refusals_end_the_wait(self):
+        def fail(language):
+            self.holder(language, 1, lambda request: granted(request, 0.4))[0].says("^Unavailable")
+            self.holder(language, 10, refused(409, "lock-held", True),
+                        refused(403, "forbidden"))[0].says("^Forbidden")
+        in_both_languages(fail)
+
+
+if __name__ == "__main__":
+    main()

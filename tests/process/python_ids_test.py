@@ -1,0 +1,217 @@
+#!/usr/bin/python3
+"""Sequences in the Python library. node_library/sequences.mjs has the same cases for Node.js."""
+
+import asyncio
+import decimal
+import json
+import os
+import threading
+from concurrent.futures import ThreadPoolExecutor
+from unittest import mock
+
+from support.harness import TICKETD, ProcessTest, main, wait_until
+from support.http_client import curl
+from support.libraries import in_fork, python_library
+from support.scripted_server import ScriptedServer, response
+
+ticketd = python_library()
+Client, errors = ticketd.Client, ticketd.errors
+
+
+class OnANode(ProcessTest):
+    def setUp(self):
+        self.node = self.new_cluster(1)[1]
+        self.client = self.enterContext(Client(self.node.url, timeout=60, retry_seconds=0))
+        self.queries = []
+        self.before_reply = lambda: None
+        ask = self.client.cluster.ask
+
+        def recorded(request):
+            reply = ask(request)
+            self.queries.append(request.target.partition("?")[2])
+            self.before_reply()
+            return reply
+        self.client.cluster.ask = recorded
+
+    def after(self, last, **options):
+        """Returns a sequence whose last id is `last`."""
+        self.assertEqual(200, curl("-X", "PUT", "-d", last, self.node.url + "seq/a%2Fb").status)
+        return self.client.sequence("a/b", **options)
+
+    def while_a_reply_is_held(self, ids, counts, meanwhile=lambda tasks: None):
+        """Returns the outcomes of takes that begin while an earlier one waits for its reply."""
+        async def run():
+            may_reply = threading.Event()
+            self.before_reply = may_reply.wait
+            earlier = asyncio.create_task(ids.next_async())
+            await asyncio.to_thread(wait_until, lambda: self.queries, "the first request")
+            tasks = [asyncio.create_task(ids.take_async(count)) for count in counts]
+            await asyncio.sleep(0)
+            meanwhile(tasks)
+            may_reply.set()
+            await earlier
+            return await asyncio.gather(*tasks, return_exceptions=True)
+        return asyncio.run(run())
+
+    def test_a_new_sequence_begins_at_one(self):
+        self.assertEqual(1, self.client.sequence(name="a").next())
+        self.assertEqual(range(1, 501), self.client.sequence("b").take(count=500))
+        self.assertEqual(1, self.client.sequence("c", cache=100, highest=0).next())
+
+    def test_the_replacement_of_zero_avoids_the_ids_of_others(self):
+        other, taken = self.enterContext(Client(self.node.url, timeout=60)).sequence("a"), []
+        self.before_reply = lambda: taken.append(other.next())
+        self.assertEqual(range(6, 9), self.client.sequence("a").take(3))
+        self.assertEqual([3, 5, 9], taken)
+
+    def test_callers_share_only_a_request_that_was_not_sent_yet(self):
+        self.assertEqual([range(12, 13), range(13, 16), range(16, 18)],
+                         self.while_a_reply_is_held(self.after(10), [1, 3, 2]))
+        self.assertEqual(["count=1", "count=6&highest=11"], self.queries)
+
+    def test_a_shared_request_stays_within_the_limit_of_the_server(self):
+        counts = [999_999, 1, 1, 1_000_000]
+        self.assertEqual(counts, list(map(len, self.while_a_reply_is_held(self.after(10), counts))))
+        self.assertEqual(4, len(self.queries))
+
+    def test_a_canceled_task_leaves_a_gap_and_strands_nobody(self):
+        ids = self.after(10)
+        canceled, served = self.while_a_reply_is_held(ids, [1, 1], lambda tasks: tasks[0].cancel())
+        self.assertIsInstance(canceled, asyncio.CancelledError)
+        self.assertEqual((range(13, 14), 14), (served, ids.next()))
+
+    def test_all_callers_of_a_failed_request_get_its_error(self):
+        ids = self.after(10)
+        failures = self.while_a_reply_is_held(ids, [1, 1], lambda _: self.node.kill())
+        self.assertEqual([errors.Unavailable] * 2, list(map(type, failures)))
+        self.node.rejoin()
+        self.assertEqual(12, ids.next())
+
+    def test_threads_get_ascending_ids_once_although_senders_are_interrupted(self):
+        def interrupt():
+            if len(self.queries) % 3 == 0 and threading.current_thread().name.startswith("caller"):
+                raise KeyboardInterrupt
+
+        def take(ids):
+            taken = []
+            while len(taken) < 100:
+                try:
+                    taken += ids.take(1 + len(taken) % 4)
+                except KeyboardInterrupt:
+                    pass
+            return taken
+
+        self.before_reply = interrupt
+        for cache in (0, 1, 50):
+            with ThreadPoolExecutor(16, "caller") as pool:
+                lists = list(pool.map(take, [self.client.sequence("a", cache=cache)] * 16))
+            self.assertEqual(list(map(sorted, lists)), lists)
+            self.assertEqual(sum(map(len, lists)), len(set().union(*lists)))
+
+    def test_a_cache_fetches_ahead_and_outlasts_each_outage(self):
+        ids = self.after(10, cache=10)
+        for first in (11, 32):
+            self.queries.clear()
+            self.assertEqual([*range(first, first + 6)], [ids.next() for _ in range(6)])
+            wait_until(lambda: len(self.queries) == 2, "the next range")
+            self.node.kill()
+            self.assertRaises(errors.Unavailable, ids.take, 50)
+            threads = set(threading.enumerate())
+            with self.assertLogs("ticketd") as logged:
+                self.assertEqual([*range(first + 6, first + 21)], [ids.next() for _ in range(15)])
+                self.assertRaises(errors.Unavailable, ids.next)
+                for prefetcher in set(threading.enumerate()) - threads:
+                    prefetcher.join()
+            self.assertIn("cannot refill", logged.output[0])
+            self.node.rejoin()
+
+    def test_a_take_beyond_the_cache_drops_all_older_ids(self):
+        ids = self.after(10, cache=10)
+        self.assertEqual((11, range(12, 17)), (ids.next(), ids.take(5)))
+        wait_until(lambda: len(self.queries) == 2, "the next range")
+        self.assertEqual(range(32, 1_000_032), ids.take(1_000_000))
+        self.assertEqual(1_000_032, ids.next())
+
+    def test_a_fork_drops_the_cache_but_remembers_the_highest_id(self):
+        ids = self.after(10, cache=100)
+        ids.next()
+        self.assertEqual([112, "count=101&highest=111"],
+                         in_fork(lambda: [ids.next(), self.queries[-1]]))
+        with mock.patch("os.getpid", return_value=1):  # a fork without Python's hooks, as in uWSGI
+            self.assertEqual(213, ids.next())
+        with mock.patch("os.getpid", return_value=os.getpid()):  # a process id that is used again
+            self.assertEqual(314, in_fork(ids.next))
+        self.assertEqual(12, ids.next())
+
+    def test_a_fork_does_not_wait_for_a_request_of_its_parent(self):
+        def take():
+            self.before_reply = lambda: None
+            return ids.next()
+        ids, taken = self.after(10), []
+        self.while_a_reply_is_held(ids, [1], lambda _: taken.append(in_fork(take)))
+        self.assertEqual([12], taken)
+
+    def test_the_application_is_asked_until_it_has_named_its_highest_id(self):
+        stored = mock.Mock(side_effect=[OSError(), (11,), decimal.Decimal(11)])
+        ids = self.after(10, highest=stored)
+        self.assertRaises(OSError, ids.next)
+        self.assertRaises(ValueError, ids.next)
+        for _ in range(2):
+            self.assertRaises(errors.SequenceBehind, ids.next)
+        self.after(11)
+        self.assertEqual((range(12, 15), 15), (ids.take(3), ids.next()))
+        self.assertEqual(["count=3&highest=11", "count=1&highest=14"], self.queries)
+
+    def test_no_call_returns_an_id_above_the_maximum(self):
+        calls = (lambda it: it.next(), lambda it: asyncio.run(it.next_async()),
+                 lambda it: it.take(2)[1], lambda it: asyncio.run(it.take_async(2))[1])
+        for cache in (0, 10):
+            for index, (call, last) in enumerate(zip(calls, (1, 1, 2, 2))):
+                for maximum in range(last, 2 * last):
+                    ids = self.client.sequence(f"{cache} {index} {maximum}", cache=cache,
+                                               max=maximum)
+                    self.assertEqual(last, call(ids))
+                    self.assertRaises(errors.SequenceUsedUp, call, ids)
+        ids = self.after(2**64 - 2)
+        self.assertEqual(2**64 - 1, ids.next())
+        self.assertRaises(errors.SequenceUsedUp, ids.next)
+
+    def test_wrong_arguments_take_nothing(self):
+        for wrong in ({"name": None}, {"name": ""}, {"cache": True}, {"cache": 1_000_001},
+                      {"highest": 1.0}, {"highest": ""}, {"highest": -1}, {"max": 0}):
+            self.assertRaises(ValueError, self.client.sequence, **{"name": "a", **wrong})
+        for count in (-1, 1.5, None, 1_000_001):
+            self.assertRaises(ValueError, self.client.sequence("a").take, count)
+        self.assertEqual((range(0), []), (self.client.sequence("a").take(0), self.queries))
+
+    def test_a_throwaway_node_shares_no_ids_with_the_cluster(self):
+        ids = self.after(10, cache=100)
+        ids.next()
+        with python_library("testing").throwaway(TICKETD):
+            self.assertEqual(1, ids.next())
+        self.assertEqual(12, ids.next())
+
+
+class WithScriptedServers(ProcessTest):
+    def serve(self, *replies):
+        return ScriptedServer(self, [response(200, json.dumps(each)) for each in replies])
+
+    def test_each_reply_is_checked_and_no_request_has_a_key(self):
+        server = self.serve({}, {"first": "5", "count": 1}, {"first": "7", "count": 2},
+                            {"first": "8", "count": 1})
+        ids = Client(f"http://{server.address}").sequence("a")
+        self.assertEqual(range(7, 9), ids.take(2))
+        for _ in range(2):
+            self.assertRaisesRegex(errors.SequenceBehind, "which has 8", ids.next)
+        self.assertEqual({None}, {each.headers["Idempotency-Key"] for each in server.requests})
+
+    def test_a_follower_that_redirects_is_skipped(self):
+        leader, stranger = self.serve({"first": "7", "count": 1}), self.serve({})
+        for status in (301, 307, 308):
+            follower = ScriptedServer(self, [response(status, "", f"http://{stranger.address}/")])
+            client = Client([f"http://{each.address}" for each in (follower, leader)])
+            self.assertEqual((7, 0), (client.sequence("a").next(), stranger.connections))
+
+
+if __name__ == "__main__":
+    main()
