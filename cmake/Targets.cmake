@@ -2,12 +2,14 @@
 #
 #   ticketd_library(<folder> [COLD|TEST] SOURCES <file>... [LINKS <target>...])
 #   ticketd_executable(<name> SOURCES <file>... [LINKS <target>...])
-#   ticketd_test(<folder> SOURCES <file>... [LINKS <target>...] [LABELS <label>...] [TIMEOUT <s>])
+#   ticketd_test(<folder> [SLOW_CASES] SOURCES <file>... [LINKS <target>...] [LABELS <label>...]
+#                [TIMEOUT <s>])
 #   ticketd_script_test(<name> COMMAND <argument>... [DEPENDS <target>...] [LABELS <label>...]
 #                       [TIMEOUT <s>])
 #
 # A COLD library is not on the path of a node's requests. It is optimized less, to compile faster.
 # A TEST library is no part of ticketd, and is optimized as little as the tests.
+# With SLOW_CASES, the cases in doctest's suite "slow" are a second test, <folder>_slow.
 #
 # A test has its folder's name as a label. Give it more labels if they apply:
 #
@@ -161,12 +163,17 @@ function(ticketd_executable name)
 endfunction()
 
 function(ticketd_test folder)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "TIMEOUT" "SOURCES;LINKS;LABELS")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "SLOW_CASES" "TIMEOUT" "SOURCES;LINKS;LABELS")
   set(name test_${folder})
   add_executable(${name} ${arg_SOURCES})
   ticketd_compile_as(test ${name})
   target_link_libraries(${name} PRIVATE ticketd_options test_main doctest::doctest ${arg_LINKS})
-  add_test(NAME ${folder} COMMAND ${name})
+  if(arg_SLOW_CASES)
+    add_test(NAME ${folder}_slow COMMAND ${name} --test-suite=slow)
+    ticketd_test_properties(${folder}_slow "${folder};${arg_LABELS}" "${arg_TIMEOUT}" "${name}")
+    set(other_cases --test-suite-exclude=slow)
+  endif()
+  add_test(NAME ${folder} COMMAND ${name} ${other_cases})
   ticketd_test_properties(${folder} "${folder};${arg_LABELS}" "${arg_TIMEOUT}" "${name}")
 endfunction()
 

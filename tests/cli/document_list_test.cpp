@@ -362,7 +362,7 @@ TEST_CASE("a long reason is cut between characters") {
         "a (void: " + kept + ")");
 }
 
-TEST_CASE("a long list is read in parts, wherever they end") {
+TEST_CASE("a long list is read in parts, wherever they end" * doctest::test_suite("slow")) {
   Random random(1);
   for (const std::string line_end : {"\n", "\r\n", "\r"}) {
     std::string rows;

@@ -93,7 +93,8 @@ TEST_CASE("a hint is left out if it is far-fetched, or does not fit the command 
   CHECK(fault("start --id 1 --token t") == "unknown option '--token'");
 }
 
-TEST_CASE("no hint leads to an error about the suggested option, for any command and option") {
+TEST_CASE("no hint leads to an error about the suggested option, for any command and option" *
+          doctest::test_suite("slow")) {
   std::size_t hints = 0;
   for (const CommandRow& command : command_rows()) {
     for (const OptionRow& row : kOptions) {

@@ -46,7 +46,8 @@ struct Verifying : Sequences {
   }
 };
 
-TEST_CASE("intact nodes verify themselves at each interval, while their records change") {
+TEST_CASE("intact nodes verify themselves at each interval, while their records change" *
+          doctest::test_suite("slow")) {
   Verifying cluster(kSecond);
   const raft::Time end = cluster.world.now() + 10 * kSecond;
   for (int i = 0; cluster.world.now() < end; ++i) cluster.done(take(Verifying::name(i * 37 % 900)));
@@ -135,7 +136,8 @@ TEST_CASE("a verification is repeated once if records get their checksums while 
   CHECK(node.verifications == 2);
 }
 
-TEST_CASE("a snapshot at any moment of a verification causes no false alarm") {
+TEST_CASE("a snapshot at any moment of a verification causes no false alarm" *
+          doctest::test_suite("slow")) {
   for (raft::Micros moment = 0; moment < 8; ++moment) {
     Verifying cluster(0);
     cluster.verify_interval = 1;

@@ -125,7 +125,8 @@ TEST_CASE_FIXTURE(ScatteredDisk, "a node that has outgrown --db-size starts with
   CHECK_THROWS_WITH(replica.emplace(options), doctest::Contains("larger than --db-size"));
 }
 
-TEST_CASE_FIXTURE(ScatteredDisk, "old records get segments once the log format allows it") {
+TEST_CASE_FIXTURE(ScatteredDisk, "old records get segments once the log format allows it" *
+                                     doctest::test_suite("slow")) {
   options.map_bytes = 64 << 20;
   start(6);
   for (int i = 0; i < 3; ++i) create(60'000);  // too many for one checkpoint's segments
@@ -149,7 +150,8 @@ TEST_CASE_FIXTURE(ScatteredDisk, "old records get segments once the log format a
 }
 
 // A false alarm ends this process.
-TEST_CASE_FIXTURE(ScatteredDisk, "a busy disk that is sometimes full reports no damage") {
+TEST_CASE_FIXTURE(ScatteredDisk, "a busy disk that is sometimes full reports no damage" *
+                                     doctest::test_suite("slow")) {
   start(raft::kNewestLogFormat, 60'000);
   const TemporaryDirectory other;
   std::optional<TestReplica> receiver;

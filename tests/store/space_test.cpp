@@ -113,7 +113,8 @@ void check_bounds(std::uint64_t bytes) {
 }  // namespace
 
 TEST_CASE(
-    "300 MiB of entries can be written to a map of 64 MiB, at a constant cost per checkpoint") {
+    "300 MiB of entries can be written to a map of 64 MiB, at a constant cost per checkpoint" *
+    doctest::test_suite("slow")) {
   check_bounds(300 << 20);
 }
 
@@ -122,8 +123,8 @@ TEST_CASE("a million entries of 1 KiB can be written to a map of 64 MiB" * docte
   check_bounds(std::uint64_t{1} << 30);
 }
 
-TEST_CASE(
-    "reading the log and making snapshots during compaction does not grow the database file") {
+TEST_CASE("reading the log and making snapshots during compaction does not grow the database file" *
+          doctest::test_suite("slow")) {
   TemporaryDirectory directory;
   DiskOptions options;
   options.path = directory.path();
@@ -358,7 +359,7 @@ TEST_CASE("opening a full database makes room by compacting more of the log than
   CHECK(difference(again.disk(), log) == "");
 }
 
-TEST_CASE("a snapshot is installed however full both databases are") {
+TEST_CASE("a snapshot is installed however full both databases are" * doctest::test_suite("slow")) {
   constexpr std::uint64_t kMapBytes = 4 << 20;
   const auto fill = [](TestReplica& replica, std::uint64_t percent, const std::string& prefix) {
     while (replica.disk().space().used_bytes < kMapBytes * percent / 100) {
