@@ -203,11 +203,14 @@ class _Owner:
                 lost.postpone(self.trusted_until(reply))
                 failure, due = None, reply.sent + interval
             except errors.Error as error:
-                if isinstance(error, errors.NotLockHolder):
-                    lost.set()
                 failure = error
+                if isinstance(error, errors.NotLockHolder):
+                    break
                 due = time.monotonic() + (PAUSE_SECONDS if error.retry else interval)
-        if not self.is_done:
+        # The holder may have seen the loss first, and released the lock because of it.
+        was_released_in_time = self.is_done and time.monotonic() < self.trusted_until(reply)
+        lost.set()
+        if not was_released_in_time:
             _log.warning("lost the lock %r: %s", self._name, failure or "no renewal in time")
 
     def finish(self) -> None:
