@@ -49,7 +49,7 @@ def steps(application):
     run("helm rollback tickets 1 --no-hooks")
     wait_until(lambda: "key founders" in output_of("kubectl events"), "the first Job to be stuck")
     repair(application,
-           "kubectl exec tickets-maintenance-2 -- ticketd recover --forward 1000000 --yes")
+           "kubectl exec tickets-maintenance-2 -- ticketd recover --yes")
     yield "A backup"
     backup = back_up("backup-now")
     yield "Uninstalled and installed again"
