@@ -88,7 +88,7 @@ void write_framing(Pieces& out, Framing framing) {
   out.append(
       "Access-Control-Allow-Credentials: true\r\n"
       "Access-Control-Expose-Headers: Idempotency-Replayed, Retry-After, Ticketd-Applied-Index, "
-      "Ticketd-Error\r\n"
+      "Ticketd-Error, Ticketd-Ignored\r\n"
       "Vary: Origin\r\n");
 }
 
@@ -230,6 +230,9 @@ void ResponseWriter::set_time(std::time_t now) {
   }
   if (response.problem) {
     write_header(out, "Ticketd-Error", name_of(response.problem->verdict));
+  }
+  if (!response.ignored.empty()) {
+    write_header(out, "Ticketd-Ignored", response.ignored);
   }
   if (response.retry) {
     write_header(out, "Retry-After", "1");

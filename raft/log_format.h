@@ -34,6 +34,10 @@ inline constexpr LogFormat kMovingInSince = 8;
 inline constexpr LogFormat kTakeManySince = 8;
 /// Series commands of version 4.
 inline constexpr LogFormat kOpenPeriodsSince = 9;
+/// Ticket commands of version 4.
+inline constexpr LogFormat kHighestSince = 9;
+/// Lock commands of version 2, and records with the holder's time to live.
+inline constexpr LogFormat kStoredTtlSince = 9;
 inline constexpr LogFormat kNewestLogFormat = 9;
 
 }  // namespace ticketd::raft

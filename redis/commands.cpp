@@ -31,7 +31,7 @@ Command of_series(std::string_view name, std::size_t least, std::size_t most,
 }
 
 const auto kCommands = std::to_array<Command>({
-    {CommandId::kTicket, "TICKET", kTake, 1, 6, "write denyoom fast", take_ticket, Keys::kFirst},
+    {CommandId::kTicket, "TICKET", kTake, 1, 8, "write denyoom fast", take_ticket, Keys::kFirst},
     {CommandId::kOfCounters, "INCR", kTake, 2, 2, "write denyoom fast", increment, Keys::kFirst},
     {CommandId::kOfCounters, "INCRBY", kTake, 3, 3, "write denyoom fast", increment, Keys::kFirst},
     {CommandId::kTicketGet, "TICKET.GET", kRead, 2, 2, "readonly fast", read_last, Keys::kFirst},

@@ -36,9 +36,16 @@ Status read_ticket(Arguments arguments, ParsedCommand& asked) {
   }
   request.sequence.append(arguments[1]);
   asked.shape = Shape::kNumber;
+  bool has_highest = false;
   for (Arguments options = arguments.subspan(2); !options.empty(); options = options.subspan(2)) {
     const bool counts = equals_ignoring_case(options[0], "COUNT");
     const bool once = equals_ignoring_case(options[0], "IDEMPOTENT");
+    if (!counts && !once && equals_ignoring_case(options[0], "HIGHEST")) {
+      if (options.size() < 2 || std::exchange(has_highest, true)) return syntax_error();
+      request.highest = whole_number(options[1]);
+      if (request.highest || options[1].empty()) continue;
+      return refusal("HIGHEST must be a whole number from 0 to 18446744073709551615");
+    }
     const bool repeated = counts ? asked.shape == Shape::kRange : !request.key.empty();
     if (options.size() < 2 || (!counts && !once) || repeated) return syntax_error();
     if (once) {

@@ -64,7 +64,7 @@ struct ParsedCommand {
 /// the complete error reply, including the Redis error code.
 using ParseCommand = Result<ParsedCommand>(Arguments arguments);
 
-ParseCommand take_ticket;  // TICKET [KEY [COUNT n] [IDEMPOTENT token]]
+ParseCommand take_ticket;  // TICKET [KEY [COUNT n] [IDEMPOTENT token] [HIGHEST n]]
 ParseCommand read_last;    // TICKET.GET KEY
 ParseCommand read_each;    // TICKET.MGET KEY [KEY ...]
 

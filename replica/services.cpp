@@ -32,9 +32,9 @@ void Services::describe(net::StatusReply& status) const {
   }
   const auto add_names = [&status](std::uint8_t number, const std::vector<std::string>& names) {
     if (!names.empty())
-      status.services.push_back({number, series::BehindWatch::encode_names(names)});
+      status.services.push_back({number, services::BehindWatch::encode_names(names)});
   };
-  add_names(series::BehindWatch::kStatusNumber, series.names_behind());
+  add_names(services::BehindWatch::kSeriesStatusNumber, series.names_behind());
   add_names(series::ShutWatch::kStatusNumber, series.names_shut());
 }
 

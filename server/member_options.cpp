@@ -60,6 +60,7 @@ replica::ServiceOptions service_options_of(const NodeOptions& options,
   services.tree.random = [device = std::make_shared<std::random_device>()] {
     return std::uint64_t{(*device)()} << 32 | (*device)();
   };
+  services.tickets.wall_clock_ms = wall_clock_ms;
   services.tree.wall_clock_ms = wall_clock_ms;
   services.locks.wall_clock_ms = wall_clock_ms;
   services.series.wall_clock_ms = wall_clock_ms;

@@ -50,12 +50,14 @@ enum class Reason : std::uint8_t {
   kKeysFull = 10,
   /// The caller's permissions or the node's options do not allow the request.
   kForbidden = 11,
+  /// The take would issue a number that is not above its ticket::Request::highest.
+  kSequenceBehind = 12,
 };
 
 /// Returns true if only a state machine gives this reason, when it applies the request's entry.
 constexpr bool arises_when_applied(Reason why) {
   return why == Reason::kOverflow || why == Reason::kBehind || why == Reason::kKeyReused ||
-         why == Reason::kKeysFull;
+         why == Reason::kKeysFull || why == Reason::kSequenceBehind;
 }
 
 /// The request was not carried out: it never reached the log, or it was refused when it was

@@ -63,6 +63,7 @@ constexpr auto kVerdictRows = [] {
       {kRegisterBehind, "register-behind", 409, "CONFLICT", kFinal},
       {kPeriodBeforeMigration, "period-before-migration", 409, "CONFLICT", kFinal},
       {kDateClosed, "date-closed", 409, "CONFLICT", kFinal},
+      {kSequenceBehind, "sequence-behind", 409, "CONFLICT", kFinal},
   });
 }();
 static_assert(std::ranges::all_of(kVerdictRows, [](const VerdictRow& row) {
@@ -94,6 +95,8 @@ Verdict verdict_of(const Refusal& refusal) {
       return Verdict::kSequenceUsedUp;
     case Reason::kBehind:
       return Verdict::kSequenceAhead;
+    case Reason::kSequenceBehind:
+      return Verdict::kSequenceBehind;
     case Reason::kKeyReused:
       return Verdict::kKeyReused;
     case Reason::kKeysFull:

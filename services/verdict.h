@@ -67,6 +67,8 @@ enum class Verdict : std::uint8_t {
   kRegisterBehind,
   kPeriodBeforeMigration,
   kDateClosed,
+  // Sequences.
+  kSequenceBehind,
 };
 
 struct VerdictRow {

@@ -9,6 +9,7 @@
 #include "net/exchange.h"
 #include "server/run.h"
 #include "server/status/health.h"
+#include "server/status/sequences.h"
 #include "server/status/tls_steps.h"
 #include "server/status/view.h"
 #include "server/status/warnings.h"
@@ -95,15 +96,17 @@ int status(const StatusCommand& command, RpcClient& rpc) {
   status::StatusView view{*std::move(node), std::nullopt, command.may_found};
   view.leader = leader_status(rpc, view.node);
   const std::vector<status::MemberRow> members = status::merged_members(view);
-  std::string disks;
+  std::string warnings;
   for (const std::string& note : status::machine_notes(members, view.node.now_s())) {
-    disks += "warning: " + note + "\n";
+    warnings += "warning: " + note + "\n";
   }
+  for (const std::string& note : status::sequence_notes(view))
+    warnings += "warning: " + note + "\n";
   if (!command.check) {
-    return print(command.json ? status::status_json(view) : status::status_text(view) + disks);
+    return print(command.json ? status::status_json(view) : status::status_text(view) + warnings);
   }
   const status::Health health = status::health_of(view);
-  std::string text = health.sentence + "\n" + disks;
+  std::string text = health.sentence + "\n" + warnings;
   for (const auto& [name, note] : {std::pair("TLS: ", status::tls_steps(members)),
                                    std::pair("access: ", status::access_note(members)),
                                    std::pair("counters: ", status::counters_note(members)),

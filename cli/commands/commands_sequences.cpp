@@ -9,6 +9,7 @@
 #include "cli/console.h"
 #include "cli/rpc/local_node.h"
 #include "server/run.h"
+#include "services/ticket/answers.h"
 
 namespace ticketd::cli {
 namespace {
@@ -64,8 +65,8 @@ std::string json_page(const net::QueryReply& page, bool& first) {
 int next(const NextCommand& command, RpcClient& rpc) {
   const Result<Addresses> contacts = contacts_of(command.target);
   if (!contacts) return fail(contacts.error());
-  const net::ChangeCall call{ticket::Kind::kTake, command.sequence, command.count,
-                             command.idempotency_key, timeout_us(command.target)};
+  const net::ChangeCall call{ticket::Kind::kTake,     command.sequence,           command.count,
+                             command.idempotency_key, timeout_us(command.target), command.highest};
   const Result<net::Reply> reply = rpc.call_leader(*contacts, call);
   const Result<net::ChangeReply> taken = expect<net::ChangeReply>(reply);
   if (!taken && is_unknown(reply) && !command.idempotency_key.empty()) {
@@ -74,6 +75,10 @@ int next(const NextCommand& command, RpcClient& rpc) {
                       "tickets are not taken twice"});
   }
   if (!taken) return fail(taken.error());
+  // A cluster ignores `highest` until its upgrade is complete.
+  if (command.highest && taken->first <= *command.highest && !taken->replayed) {
+    return fail(Error{ticket::behind_text(taken->first)});
+  }
   std::string text = std::to_string(taken->first);
   if (command.count > 1) {
     text += "-" + std::to_string(taken->first + taken->count - 1);

@@ -133,10 +133,12 @@ changes. The command can be repeated safely.
      R"(Takes a ticket from the sequence KEY, or from the unnamed sequence, and prints its number.
 With --count it takes several, and prints FIRST-LAST. Named sequences start at 0, the unnamed one
 at 1. If the reply is lost, the message begins with "outcome unknown": the tickets may have been
-taken, and are never issued again. With an idempotency key the command retries by itself, and you
-can run it again: it prints the same tickets, and takes no new ones.
+taken, and are never issued again. If such a gap matters, use an idempotency key. The command then
+retries by itself, and you can run it again: it prints the same tickets, and takes no new ones.
+With --highest, the command fails instead of printing that number or a smaller one.
 
   ticketd next
+  ticketd next orders --highest 4711
   ticketd next orders --idempotency-key 7f3a-1
   ticketd next --count 100 --peer 127.0.0.1:9000,127.0.0.1:9001
 )"},

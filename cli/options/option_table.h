@@ -237,6 +237,8 @@ inline constexpr OptionRow kOptions[] = {
     {client(only(kNext)), "idempotency_key", 0, "K", nullptr, FIELD(next.idempotency_key),
      "1 to 64 visible ASCII characters; a retry with the same key prints the same tickets instead "
      "of taking new ones"},
+    {client(only(kNext, kSeries)), "highest", 0, "TEXT", nullptr, kNoField,
+     "next, series take: your newest number, which the sequence or series must have reached"},
     {client(only(kGet)), "stale", 0, nullptr, nullptr, kNoField,
      "let any member answer from its own data, which may be old"},
     {client(only(kList)), "prefix", 0, "P", nullptr, FIELD(list.prefix),
@@ -270,8 +272,6 @@ inline constexpr OptionRow kOptions[] = {
     {kOfSeries, "date", 0, "YYYY-MM-DD", nullptr, kNoField, "take: the date of the document"},
     {kOfSeries, "fingerprint", 0, "TEXT", nullptr, kNoField,
      "take, void: what tells documents apart, such as a SHA-256"},
-    {kOfSeries, "highest", 0, "TEXT", nullptr, kNoField,
-     "take: your newest number, which the series must have reached"},
     {kOfSeries, "period", 0, "LABEL", nullptr, kNoField,
      "take: the period, such as 2026, if the format has {period}. continue, close, list, check: "
      "only "

@@ -143,6 +143,7 @@ NextCommand next_command(Values& values) {
   NextCommand command = values.fields.next;
   command.target = target(values);
   command.sequence = sequence_argument(values);
+  if (!values.text("highest").empty()) command.highest = values.number("highest");
   if (values.given.has("idempotency_key") && !ticket::is_key(command.idempotency_key)) {
     values.wrong("--idempotency-key: must be 1 to " + std::to_string(ticket::kMaxKeyBytes) +
                  " visible ASCII characters");

@@ -185,6 +185,7 @@ struct NextCommand {
   std::string sequence;
   /// Empty if the request has no idempotency key.
   std::string idempotency_key;
+  std::optional<std::uint64_t> highest{};
 };
 
 struct GetCommand {

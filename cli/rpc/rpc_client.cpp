@@ -83,6 +83,7 @@ std::string error_text(const net::ErrorReply& error) {
     case Reason::kNoSpace:
     case Reason::kOverflow:
     case Reason::kBehind:
+    case Reason::kSequenceBehind:
     case Reason::kKeyReused:
     case Reason::kForbidden:
       break;

@@ -64,9 +64,10 @@ ROWS: dict[str, list[Panel]] = {
                "refused: {{reason}}": rate("ticketd_connections_refused_total", "reason")}),
         Panel("Numbers of series", "none",
               {"{{state}}": f"max by (state) ({gauge('ticketd_series_numbers')})"}),
-        Panel("Series that need attention", "none",
+        Panel("Series and sequences that need attention", "none",
               {"paused": f"max({gauge('ticketd_series_paused')})",
                "behind": f"max({gauge('ticketd_series_behind')})",
+               "sequences behind": f"max({gauge('ticketd_sequences_behind')})",
                "nearly full": f"max({gauge('ticketd_series_nearly_full')})"}),
     ],
     "Cluster": [

@@ -42,6 +42,10 @@ groups:
         expr: max by (job) (ticketd_series_behind) > 0
         labels: {severity: critical}
         annotations: {summary: "An application has a number that its series has not reached, so numbers could repeat: `ticketd status` names the series"}
+      - alert: TicketdSequenceBehind
+        expr: max by (job) (ticketd_sequences_behind) > 0
+        labels: {severity: critical}
+        annotations: {summary: "An application has a number that its sequence has not reached, so numbers could repeat: `ticketd status` names the sequence"}
       - alert: TicketdSeriesNearlyFull
         expr: max by (job) (ticketd_series_nearly_full) > 0
         for: 5m

@@ -156,6 +156,17 @@ tests:
         alertname: TicketdRegisterBehind
         exp_alerts: [{exp_labels: {job: t, severity: critical}, exp_annotations: {summary: "An application has a number that its series has not reached, so numbers could repeat: `ticketd status` names the series"}}]
       - {eval_time: 70m, alertname: TicketdRegisterBehind, exp_alerts: []}
+  # A sequence was behind its application. One node is enough, because a restart may forget that.
+  - interval: 1m
+    input_series:
+      - {series: 'ticketd_sequences_behind{job="t",instance="a"}', values: '0x4 1x59 0x10'}
+      - {series: 'ticketd_sequences_behind{job="t",instance="b"}', values: '0x4 0x70'}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: TicketdSequenceBehind, exp_alerts: []}
+      - eval_time: 5m
+        alertname: TicketdSequenceBehind
+        exp_alerts: [{exp_labels: {job: t, severity: critical}, exp_annotations: {summary: "An application has a number that its sequence has not reached, so numbers could repeat: `ticketd status` names the sequence"}}]
+      - {eval_time: 70m, alertname: TicketdSequenceBehind, exp_alerts: []}
   # A series is nearly full, until its max is raised. Both nodes report it, but only one alert fires.
   - interval: 1m
     input_series:

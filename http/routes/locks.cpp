@@ -11,7 +11,7 @@
 #include "base/text/times.h"
 #include "http/answers.h"
 #include "http/exchange.h"
-#include "http/routes/strict_parameters.h"
+#include "http/routes/lock_parameters.h"
 #include "http/target.h"
 #include "services/lock/locks.h"
 
@@ -23,7 +23,6 @@ using lock::Outcome;
 using lock::View;
 using metrics::Operation;
 
-constexpr std::uint64_t kTtlMsDefault = 30'000;
 constexpr std::uint64_t kListedDefault = 100;
 constexpr std::uint64_t kFencingNumberMax = std::numeric_limits<std::int64_t>::max();
 /// Maximum size of one lock in a response: three strings (name, owner and text), each up to six
@@ -32,41 +31,35 @@ constexpr std::size_t kViewBytes = lock::kTextBytesMax * 3 * 6 + 256;
 
 // --- Requests ------------------------------------------------------------------------------------
 
-/// The parameters that several handlers share. A handler reads them, and then calls refuse() once.
-class LockParameters : public StrictParameters {
- public:
-  explicit LockParameters(const Exchange& exchange)
-      : StrictParameters(exchange.request()), exchange_(exchange) {}
+/// One request. Its handler reads the parameters, and then calls refuse() once.
+struct LockExchange : LockParameters {
+  LockExchange(const Exchange& of, IgnoredLog& route_log)
+      : LockParameters(of.request()), exchange(of), log(route_log) {}
 
-  std::string name() {
-    std::string name = segment(exchange_.key(), "the name of the lock");
-    require(lock::check_name(name));
-    return name;
-  }
-  std::string short_text(const std::string& parameter) {
-    std::string value = text(parameter).value_or("");
-    if (value.size() > lock::kTextBytesMax) {
-      fail(parameter + " has " + std::to_string(value.size()) + " bytes: the limit is " +
-           std::to_string(lock::kTextBytesMax));
-    }
-    return value;
-  }
-  std::string owner() {
-    std::string owner = short_text("owner");
-    if (owner.empty()) fail("owner is missing: add owner=ID, with an ID that no other client uses");
-    return owner;
-  }
-  std::uint64_t ttl_ms() { return number("ttl_ms", 1, lock::kTtlMsMax).value_or(kTtlMsDefault); }
+  std::string lock_name() { return name(exchange.key()); }
   std::uint64_t wait_ms() { return number("wait_ms", 0, lock::kWaitMsMax).value_or(0); }
+  /// `request` is a Take or a Renew.
+  void read_ttl(auto& request) {
+    const auto ttl_ms = number("ttl_ms", 1, lock::kTtlMsMax);
+    request.ttl_ms = ttl_ms.value_or(lock::kTtlMsDefault);
+    request.is_ttl_exact = ttl_ms == lock::kTtlMsDefault;
+  }
 
   /// If the request is invalid, sends an error response and returns true.
-  bool refuse(const Operation* counted) const {
-    if (refusal()) exchange_.answer(*refusal(), counted);
-    return refusal().has_value();
+  bool refuse(const Operation* counted) {
+    ignored_names = ignored();
+    if (!ignored_names.empty()) log.add(ignored_names);
+    if (!refusal()) return false;
+    Response response = *refusal();
+    response.ignored = ignored_names;
+    exchange.answer(response, counted);
+    return true;
   }
 
- private:
-  const Exchange& exchange_;
+  const Exchange& exchange;
+  IgnoredLog& log;
+  /// Set by refuse().
+  std::string ignored_names;
 };
 
 // --- Responses -----------------------------------------------------------------------------------
@@ -179,16 +172,18 @@ Response later_page(const Outcome& page, bool as_json) { return listed(page, as_
 struct Responder {
   using Format = Response(const Outcome& outcome, bool as_json);
 
-  Responder(const Exchange& exchange, const Operation* counted, Format* how, std::size_t locks = 1)
-      : reply(exchange.later(counted, locks * kViewBytes)),
+  Responder(const LockExchange& given, const Operation* counted, Format* how, std::size_t locks = 1)
+      : reply(given.exchange.later(counted, locks * kViewBytes + given.ignored_names.size())),
+        ignored(given.ignored_names),
         format(how),
-        as_json(exchange.request().prefers_json()),
+        as_json(given.exchange.request().prefers_json()),
         waits(counted == &lock::kWaitOperation) {}
 
   void operator()(const lock::Answer& answer) const {
     Response response = response_to(
         answer, [this](const Outcome& outcome) { return format(outcome, as_json); },
         "Repeat it with the same owner.", true);
+    response.ignored = ignored;
     // Do not count it as a failure of the cluster if the client has stopped waiting.
     const bool has_given_up =
         waits && !std::holds_alternative<Outcome>(answer) && reply.client_has_left();
@@ -200,6 +195,7 @@ struct Responder {
   }
 
   Reply reply;
+  std::string ignored;
   Format* format;
   bool as_json;
   bool waits;
@@ -207,71 +203,71 @@ struct Responder {
 
 // --- Handlers ------------------------------------------------------------------------------------
 
-void take_lock(const Exchange& exchange, lock::Locks& locks) {
-  LockParameters given(exchange);
-  lock::Take take{given.name(), given.owner(), given.ttl_ms(), given.wait_ms(),
-                  given.short_text("text")};
+void take_lock(LockExchange& given, lock::Locks& locks) {
+  lock::Take take{given.lock_name(), given.owner()};
+  given.read_ttl(take);
+  take.wait_ms = given.wait_ms();
+  take.text = given.text("text");
   const Operation* counted = take.wait_ms == 0 ? &lock::kChangeOperation : &lock::kWaitOperation;
   if (given.refuse(counted)) return;
-  if (take.wait_ms != 0 && !exchange.begin_waiting()) {
+  if (take.wait_ms != 0 && !given.exchange.begin_waiting()) {
     take.wait_ms = 0;  // the lock may be free, or this may be its holder's renewal
-    return locks.ask(std::move(take), Responder(exchange, counted, taken_at_once));
+    return locks.ask(std::move(take), Responder(given, counted, taken_at_once));
   }
-  const Responder responder(exchange, counted, taken);
+  const Responder responder(given, counted, taken);
   locks.take(std::move(take), responder.has_left(), responder);
 }
 
-void renew_lock(const Exchange& exchange, lock::Locks& locks) {
-  LockParameters given(exchange);
-  lock::Renew renew{given.name(), given.owner(),
-                    given.number("number", 1, kFencingNumberMax).value_or(0), given.ttl_ms()};
+void renew_lock(LockExchange& given, lock::Locks& locks) {
+  lock::Renew renew{given.lock_name(), given.owner(),
+                    given.number("number", 1, kFencingNumberMax).value_or(0)};
+  given.read_ttl(renew);
   if (renew.number == 0) given.fail("number is missing: add number=N, your lock's fencing number");
   if (given.refuse(&lock::kChangeOperation)) return;
-  locks.ask(std::move(renew), Responder(exchange, &lock::kChangeOperation, renewed));
+  locks.ask(std::move(renew), Responder(given, &lock::kChangeOperation, renewed));
 }
 
 /// Releases the lock. A request without a fencing number instead cancels the owner's wait.
-void release_lock(const Exchange& exchange, lock::Locks& locks) {
-  LockParameters given(exchange);
-  const std::string name = given.name();
+void release_lock(LockExchange& given, lock::Locks& locks) {
+  const std::string name = given.lock_name();
   const std::string owner = given.owner();
   const auto number = given.number("number", 1, kFencingNumberMax);
   if (given.refuse(&lock::kChangeOperation)) return;
-  const Responder responder(exchange, &lock::kChangeOperation, number ? released : dequeued);
+  const Responder responder(given, &lock::kChangeOperation, number ? released : dequeued);
   if (!number) return locks.ask(lock::Leave{name, owner}, responder);
   locks.ask(lock::Release{name, owner, *number}, responder);
 }
 
-void show_lock(const Exchange& exchange, lock::Locks& locks) {
-  LockParameters given(exchange);
-  const std::string name = given.name();
+void show_lock(LockExchange& given, lock::Locks& locks) {
+  const std::string name = given.lock_name();
   const auto number = given.number("number", 0, kFencingNumberMax);
-  const std::uint64_t wait_ms = given.wait_ms();
+  std::uint64_t wait_ms = given.wait_ms();
   if (wait_ms != 0 && !number) {
-    given.fail(
+    wait_ms = 0;
+    given.reject(
+        "wait_ms",
         "wait_ms requires number=N, where N is the lock's last known fencing number (0 for a free "
         "lock)");
   }
   const Operation* counted = wait_ms == 0 ? &lock::kReadOperation : &lock::kWaitOperation;
   if (given.refuse(counted)) return;
-  if (wait_ms != 0 && !exchange.begin_waiting()) {
-    return exchange.later(counted, 0).send(no_room_to_wait(), metrics::Outcome::kNotDone);
+  if (wait_ms != 0 && !given.exchange.begin_waiting()) {
+    return given.exchange.later(counted, 0).send(no_room_to_wait(), metrics::Outcome::kNotDone);
   }
-  const Responder responder(exchange, counted, shown);
+  const Responder responder(given, counted, shown);
   if (wait_ms == 0) return locks.ask(lock::Show{name}, responder);
   locks.watch(name, *number, wait_ms, responder.has_left(), responder);
 }
 
-void list_locks(const Exchange& exchange, lock::Locks& locks) {
-  LockParameters given(exchange);
-  const lock::List list{given.short_text("prefix"), given.short_text("after"),
+void list_locks(LockExchange& given, lock::Locks& locks) {
+  const lock::List list{given.text("prefix"), given.text("after"),
                         given.number("limit", 1, lock::kPageMax).value_or(kListedDefault)};
   if (given.refuse(&lock::kReadOperation)) return;
-  if (const auto refusal = exchange.refuse(access::Permission::kLock, {list.prefix, true})) {
-    return exchange.answer(*refusal, &lock::kReadOperation);
+  if (const auto refusal = given.exchange.refuse(access::Permission::kLock, {list.prefix, true})) {
+    return given.exchange.answer(*refusal, &lock::kReadOperation);
   }
-  const bool has_after = has_parameter(exchange.request().query(), "after");
-  locks.ask(list, Responder(exchange, &lock::kReadOperation, has_after ? later_page : first_page,
+  const bool has_after = has_parameter(given.exchange.request().query(), "after");
+  locks.ask(list, Responder(given, &lock::kReadOperation, has_after ? later_page : first_page,
                             list.limit));
 }
 
@@ -279,12 +275,17 @@ void list_locks(const Exchange& exchange, lock::Locks& locks) {
 
 std::vector<Route> lock_routes(lock::Locks& locks) {
   const auto route = [&locks](std::string_view path, Method method, auto handler) {
+    const auto answer = [&locks, handler,
+                         log = IgnoredLog(method, path)](const Exchange& exchange) mutable {
+      LockExchange given(exchange, log);
+      handler(given, locks);
+    };
     // Holders must be able to renew and release even at the limit of connections.
     return Route{
         .path = path,
         .method = method,
-        .answer = [&locks, handler](const Exchange& exchange) { handler(exchange, locks); },
-        .takes_body = method != Method::kGet,
+        .answer = answer,
+        .takes_body = true,
         .needs = access::Permission::kLock,
         .has_names_in_parameters = path == "/lock",
         .counted = method == Method::kGet ? &lock::kReadOperation : &lock::kChangeOperation,

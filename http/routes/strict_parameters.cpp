@@ -38,14 +38,7 @@ StrictParameters::StrictParameters(const Request& request,
 }
 
 StrictParameters::StrictParameters(const Request& request)
-    : form_(std::string(request.query()).append("&").append(request.body)),
-      refusal_type_(ContentType::kText) {
-  if (request.form || request.body.empty()) return;
-  fail(
-      "Send the parameters in the query, or as a form with the Content-Type "
-      "application/x-www-form-urlencoded.",
-      Status::kUnsupportedMediaType);
-}
+    : form_(request.query()), refusal_type_(ContentType::kText) {}
 
 void StrictParameters::add_form(std::string_view form, Names known) {
   while (const auto parameter = take_parameter(form)) {

@@ -1,4 +1,4 @@
-// The parameters of a request to the locks or to the series.
+// The parameters of a request to the series, or to their pages.
 #pragma once
 
 #include <cstdint>
@@ -20,8 +20,8 @@ class StrictParameters {
  public:
   /// A parameter is an error if it is not in `known`, or if it occurs twice.
   StrictParameters(const Request& request, std::initializer_list<std::string_view> known);
-  /// Keeps the released replies of the locks: checks a parameter only when it is read, and so
-  /// ignores unknown ones. Accepts no JSON.
+  /// For pages: reads only the query. Checks a parameter only when it is read, and so ignores
+  /// unknown ones.
   explicit StrictParameters(const Request& request);
 
   /// Both return nullopt if the parameter is missing.
@@ -51,7 +51,7 @@ class StrictParameters {
 
   std::vector<Decoded> decoded_;
   bool has_json_field_ = false;
-  /// The parameters of a request to the locks, as they were sent.
+  /// The query of a page, as it was sent.
   std::string form_;
   const ContentType refusal_type_ = ContentType::kUtf8;
   std::optional<Response> refusal_;

@@ -102,9 +102,10 @@ Response not_done(const services::Refusal& answer) {
 }
 
 Response outcome_unknown(const services::Unknown& answer, bool may_retry) {
-  return outcome_unknown(
-      answer, "Retry with the same Idempotency-Key; without one, a retry takes new numbers.",
-      may_retry);
+  return outcome_unknown(answer,
+                         "A retry never repeats a number. If gaps matter, send the same "
+                         "Idempotency-Key with each attempt.",
+                         may_retry);
 }
 
 }  // namespace ticketd::http

@@ -106,17 +106,17 @@ Result<std::uint64_t> number_in(std::string_view body) {
                ": it must be a whole number from 0 to 18446744073709551615"};
 }
 
-/// Returns the count if the body has nothing else, as a form, a multipart form or JSON. Other
-/// bodies are the client's own data, even if they have a field with that name.
-std::optional<std::uint64_t> count_in(std::string_view body) {
+/// Returns the number `field` if the body has nothing else, as a form, a multipart form or JSON.
+/// Other bodies are the client's own data, even if they have a field with that name.
+std::optional<std::uint64_t> only_field(std::string_view body, const std::string& field) {
   constexpr std::size_t kBytesMax = 512;
-  if (body.empty() || body.size() > kBytesMax) return std::nullopt;
+  if (body.size() > kBytesMax) return std::nullopt;
   if (body.starts_with("--")) {
     constexpr std::string_view kName = " name=";
     const std::size_t name = body.find(kName);
     const std::size_t blank_line = body.find("\r\n\r\n");
     if (name >= blank_line || blank_line == std::string_view::npos || name != body.rfind(kName) ||
-        !body.substr(name + kName.size()).starts_with("\"count\"")) {
+        !body.substr(name + kName.size()).starts_with('"' + field + '"')) {
       return std::nullopt;
     }
     body.remove_prefix(blank_line + 4);
@@ -127,14 +127,32 @@ std::optional<std::uint64_t> count_in(std::string_view body) {
   std::erase_if(bare, [](char c) {
     return std::string_view("{}\"' \t\r\n").find(c) != std::string_view::npos;
   });
-  if (!bare.starts_with("count=") && !bare.starts_with("count:")) return std::nullopt;
-  return whole_number(std::string_view(bare).substr(std::string_view("count=").size()));
+  if (!bare.starts_with(field + "=") && !bare.starts_with(field + ":")) return std::nullopt;
+  return whole_number(std::string_view(bare).substr(field.size() + 1));
 }
 
-[[gnu::noinline]] std::string how_to_set_count(const Request& request, std::uint64_t count) {
-  const std::string parameter = "count=" + std::to_string(count);
-  if (has_parameter(request.query(), "count")) return "change the query to have " + parameter;
-  return (request.target == request.path() ? "add ?" : "add &") + parameter + " to the URL";
+/// Fails if the body has only `field`, and the query does not give it the same value. The client
+/// would use numbers that others have too.
+[[gnu::noinline]] ticketd::Status check_misplaced(const Request& request, const std::string& field,
+                                                  std::optional<std::uint64_t> in_query) {
+  const std::optional<std::uint64_t> meant = only_field(request.body, field);
+  if (!meant || meant == in_query) return {};
+  const std::string fault = field + " belongs in the query, not in the body: ";
+  const std::string parameter = field + "=" + std::to_string(*meant);
+  if (has_parameter(request.query(), field)) {
+    return Error{fault + "change the query to have " + parameter};
+  }
+  return Error{fault + (request.target == request.path() ? "add ?" : "add &") + parameter +
+               " to the URL"};
+}
+
+[[gnu::noinline]] ticketd::Status read_highest(std::string_view query, ticket::Request& take) {
+  const auto text = single(query, "highest");
+  if (!text) return text.error();
+  if (!*text || (*text)->empty()) return {};
+  take.highest = whole_number(**text);
+  if (take.highest) return {};
+  return Error{"highest must be a whole number from 0 to 18446744073709551615"};
 }
 
 ticketd::Status read_take(const Request& request, std::string_view key, ParsedRequest& asked) {
@@ -145,12 +163,15 @@ ticketd::Status read_take(const Request& request, std::string_view key, ParsedRe
     if (!count) return count.error();
     take.value = count->value_or(1);
     if (count->has_value()) asked.shape = Shape::kRange;
+    const bool has_others = !count->has_value() || query.find('&') != std::string_view::npos;
+    if (has_others) {
+      if (auto valid = read_highest(query, take); !valid) return valid;
+    }
   }
   if (request.prefers_json()) asked.shape = Shape::kTicketJson;
-  // The client would use numbers that it did not get, and that others get too.
-  if (const auto meant = count_in(request.body); meant && *meant != take.value) {
-    return Error{"count belongs in the query, not in the body: " +
-                 how_to_set_count(request, *meant)};
+  if (!request.body.empty()) {
+    if (auto valid = check_misplaced(request, "count", take.value); !valid) return valid;
+    if (auto valid = check_misplaced(request, "highest", take.highest); !valid) return valid;
   }
   return read_idempotency_key(request, take.key);
 }

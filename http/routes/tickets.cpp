@@ -6,7 +6,9 @@
 
 #include "http/answers.h"
 #include "http/exchange.h"
+#include "http/routes/ignored_names.h"
 #include "http/routes/ticket_answers.h"
+#include "http/target.h"
 #include "services/ticket/answers.h"
 
 namespace ticketd::http {
@@ -33,6 +35,23 @@ std::optional<Response> refuse(const Exchange& exchange, access::Permission perm
   return std::nullopt;
 }
 
+[[gnu::noinline]] std::string ignored_names(const TicketRoute& route, const Request& request) {
+  IgnoredNames names;
+  names.add_unknown(request.query(), route.parameters);
+  if (route.parse == look_up_sequences && request.form) {
+    names.add_unknown(request.body, route.parameters);
+  } else if (route.parse == take_numbers && !request.body.empty()) {
+    // The body is the client's own data, so report only what looks like a misplaced parameter.
+    for (const std::string_view name : route.parameters) {
+      const std::string quoted = std::string(1, '"').append(name).append(1, '"');
+      const bool is_in_body =
+          has_parameter(request.body, name) || request.body.find(quoted) != std::string_view::npos;
+      if (is_in_body && !has_parameter(request.query(), name)) names.add(name);
+    }
+  }
+  return names.text();
+}
+
 /// Responds to one request when the service has answered.
 struct Answerer {
   Reply reply;
@@ -40,30 +59,35 @@ struct Answerer {
   /// Status for a redirect to the leader.
   Status moved;
   bool has_idempotency_key = false;
+  std::string ignored{};
 
   void operator()(const ticket::Answer& answer) const {
     const auto* done = std::get_if<ticket::Done>(&answer);
-    if (done != nullptr && shape == Shape::kNumber && !done->replayed) {
+    if (done != nullptr && shape == Shape::kNumber && !done->replayed && ignored.empty()) {
       return reply.send_number(done->first);
     }
     send(answer);
   }
   [[gnu::noinline]] void send(const ticket::Answer& answer) const {
     const auto* done = std::get_if<ticket::Done>(&answer);
-    if (done != nullptr) return reply.send(http::done(shape, *done), ticket::outcome_of(answer));
+    if (done != nullptr) return respond(http::done(shape, *done), ticket::outcome_of(answer));
     if (const auto* unknown = std::get_if<services::Unknown>(&answer)) {
-      return reply.send(outcome_unknown(*unknown, has_idempotency_key), metrics::Outcome::kUnknown);
+      return respond(outcome_unknown(*unknown, has_idempotency_key), metrics::Outcome::kUnknown);
     }
     refuse(std::get<services::Refusal>(answer));
   }
   void operator()(const ticket::QueryAnswer& answer) const {
     const auto* result = std::get_if<ticket::QueryResult>(&answer);
-    if (result != nullptr) return reply.send(found(shape, *result));
+    if (result != nullptr) return respond(found(shape, *result), metrics::Outcome::kDone);
     refuse(std::get<services::Refusal>(answer));
   }
   void refuse(const services::Refusal& answer) const {
     if (answer.leader) return reply.redirect(moved, answer.leader->of("http"));
-    reply.send(not_done(answer), ticket::outcome_of(answer));
+    respond(not_done(answer), ticket::outcome_of(answer));
+  }
+  void respond(Response response, metrics::Outcome outcome) const {
+    if (!ignored.empty()) response.ignored = ignored;
+    reply.send(response, outcome);
   }
 };
 
@@ -74,15 +98,17 @@ class Handler {
       : route_(route),
         service_(service),
         mode_(route.path.starts_with("/seq") ? options.redirect_sequences : options.redirect),
-        is_forbidden_(is_forbidden(route, options)) {}
+        is_forbidden_(is_forbidden(route, options)),
+        log_(route.method, route.path) {}
 
-  [[gnu::flatten]] void operator()(const Exchange& exchange) const {
+  [[gnu::flatten]] void operator()(const Exchange& exchange) {
     auto parsed = route_.parse(exchange.request(), exchange.key());
     auto* asked = std::get_if<ParsedRequest>(&parsed);
     if (asked != nullptr && is_forbidden_) {
       return exchange.answer(delete_forbidden(), route_.counted);
     }
     if (asked == nullptr) {
+      std::get<Response>(parsed).ignored = report_ignored(exchange.request());
       return exchange.answer(std::get<Response>(parsed), route_.counted);
     }
     if (has_names_in_parameters(route_)) {
@@ -95,8 +121,16 @@ class Handler {
   }
 
  private:
+  /// Logs the ignored parameters, and returns their names for the response.
+  std::string report_ignored(const Request& request) {
+    if (request.body.empty() && request.query().empty()) return {};
+    std::string names = ignored_names(route_, request);
+    if (!names.empty()) log_.add(names);
+    return names;
+  }
+
   /// Moves from `asked`.
-  void ask(const Exchange& exchange, ParsedRequest& asked) const {
+  void ask(const Exchange& exchange, ParsedRequest& asked) {
     // Redirect only if this node is a follower when the request arrives. If it is the leader and
     // loses leadership later, forward the request, because a client that chose the leader may not
     // expect a redirect.
@@ -111,8 +145,9 @@ class Handler {
     auto* change = std::get_if<ticket::Request>(&asked.what);
     const bool has_key = change != nullptr && !change->key.empty();
     const Answerer done{exchange.later(waits ? nullptr : route_.counted, bytes_at_most(asked)),
-                        asked.shape, redirect_status(exchange.request().method, mode_), has_key};
-    if (change != nullptr && done.shape == Shape::kNumber && !redirects) {
+                        asked.shape, redirect_status(exchange.request().method, mode_), has_key,
+                        report_ignored(exchange.request())};
+    if (change != nullptr && done.shape == Shape::kNumber && !redirects && done.ignored.empty()) {
       return has_key ? ask_for_number<true>(std::move(*change), done.reply)
                      : ask_for_number<false>(std::move(*change), done.reply);
     }
@@ -133,6 +168,7 @@ class Handler {
   ticket::Api& service_;
   const RedirectMode mode_;
   const bool is_forbidden_;
+  IgnoredLog log_;
 };
 
 }  // namespace

@@ -29,6 +29,7 @@ struct ChangeCall {
   std::string key;
   /// How long the caller waits for the reply, in microseconds.
   std::uint64_t timeout_us = 0;
+  std::optional<std::uint64_t> highest{};
 
   bool operator==(const ChangeCall&) const = default;
 };

@@ -43,7 +43,8 @@ struct EnumRange<Probed::State> {
 };
 template <>
 struct EnumRange<services::Reason> {
-  static constexpr auto kFirst = services::Reason::kNotLeader, kLast = services::Reason::kForbidden;
+  static constexpr auto kFirst = services::Reason::kNotLeader,
+                        kLast = services::Reason::kSequenceBehind;
 };
 template <>
 struct EnumRange<ticket::Kind> {

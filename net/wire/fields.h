@@ -109,6 +109,8 @@ void change_fields(A& wire, M& m) {
   wire.text("sequence", m.sequence, ticket::kMaxNameBytes);
   wire("value", m.value);
   wire.text("key", m.key, ticket::kMaxKeyBytes);
+  if (wire.since(8)) wire("highest", m.highest);
+  wire.require(!m.highest || m.kind == ticket::Kind::kTake, "only a take may have a highest");
   wire.require(m.key.empty() || ticket::is_key(m.key), "key is not visible ASCII");
   wire.require(m.kind != ticket::Kind::kRaiseBeginning && m.kind != ticket::Kind::kCreate,
                "only a recovery or an import may make this change");

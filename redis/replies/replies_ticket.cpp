@@ -42,10 +42,9 @@ std::string error_text(const services::Refusal& refusal) {
 }
 
 std::string error_text(const services::Unknown& unknown, bool for_counters) {
-  const char* advice =
-      for_counters
-          ? "A retry may leave a gap, but never repeats a number."
-          : "Retry with the same IDEMPOTENT token; without one, a retry takes new numbers.";
+  const char* advice = for_counters ? "A retry may leave a gap, but never repeats a number."
+                                    : "A retry never repeats a number, but may leave a gap unless "
+                                      "it has the same IDEMPOTENT token.";
   return error_text(Verdict::kOutcomeUnknown, text_of(unknown, advice));
 }
 

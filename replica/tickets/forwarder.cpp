@@ -31,7 +31,8 @@ ticket::Answer part_of(const ticket::Answer& run, std::uint32_t offset, std::uin
 void send_alone(Replica& replica, const ticket::Request& request, raft::Micros timeout,
                 const net::ErrorReply& earlier, ticket::AnswerDone done) {
   const bool may_be_done = earlier.code == Reason::kUnknown;
-  replica.ask_leader(net::ChangeCall{request.kind, request.sequence, request.value, request.key, 0},
+  replica.ask_leader(net::ChangeCall{request.kind, request.sequence, request.value, request.key, 0,
+                                     request.highest},
                      timeout, [may_be_done, done = std::move(done)](const net::Reply& reply) {
                        if (!may_be_done || net::is_verdict(reply)) {
                          return done(part_of(to_answer(reply), 0, 1));

@@ -8,7 +8,7 @@
 #include "base/text/json.h"
 #include "base/text/times.h"
 #include "server/status/units.h"
-#include "services/series/behind_watch.h"
+#include "services/behind_watch.h"
 #include "services/series/encoding.h"
 #include "services/series/shut_watch.h"
 #include "services/series/text/words.h"
@@ -32,11 +32,12 @@ series::Totals series_totals(const net::StatusReply& node) {
 }
 
 std::vector<std::string> series_behind(const net::StatusReply& node) {
-  return series::BehindWatch::decode_names(node.status_of(series::BehindWatch::kStatusNumber));
+  return services::BehindWatch::decode_names(
+      node.status_of(services::BehindWatch::kSeriesStatusNumber));
 }
 
 std::vector<std::string> series_shut(const net::StatusReply& node) {
-  return series::BehindWatch::decode_names(node.status_of(series::ShutWatch::kStatusNumber));
+  return services::BehindWatch::decode_names(node.status_of(series::ShutWatch::kStatusNumber));
 }
 
 Json json_of_names(const std::vector<std::string>& names) {

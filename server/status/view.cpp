@@ -8,6 +8,7 @@
 #include "base/text/json.h"
 #include "base/text/times.h"
 #include "server/status/health.h"
+#include "server/status/sequences.h"
 #include "server/status/tls_steps.h"
 #include "server/status/units.h"
 #include "server/status/warnings.h"
@@ -238,6 +239,7 @@ std::string status_json(const StatusView& view) {
   json.add("keys", node.keys);
   json.add("beginning", node.beginning);
   for (const ServicePart& part : view.parts) json.add(part.name, part.json(node));
+  add_sequence_troubles(view, json);
   json.add("space", space_json(node));
   json.add("disk", disk_json(node));
   const std::uint64_t last_backup = last_backup_s(node);

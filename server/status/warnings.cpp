@@ -8,6 +8,7 @@
 #include "base/text/hex.h"
 #include "base/text/times.h"
 #include "server/status/health.h"
+#include "server/status/sequences.h"
 #include "server/status/series.h"
 #include "server/status/units.h"
 
@@ -182,6 +183,7 @@ std::vector<std::string> warnings_of(const StatusView& view, std::uint64_t now_s
         counters_note(members), log_format_note(view)}) {
     if (!difference.empty()) notes.push_back(std::move(difference));
   }
+  for (std::string& note : sequence_notes(view)) notes.push_back(std::move(note));
   for (std::string note : {behind_note(view.node), shut_note(view.node), open_pause_note(view.node),
                            range_note(view.node), growth_note(view.node, now_s),
                            backup_note(last_backup_s(view.node), now_s), founding_note(view)}) {

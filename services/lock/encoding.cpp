@@ -17,7 +17,7 @@ using services::Is;
 namespace {
 
 /// The format version, which is stored in the second byte of a log entry.
-constexpr std::uint8_t kVersion = 1;
+constexpr std::uint8_t kOldestVersion = 1, kVersion = 2;
 /// Upper bound for fencing numbers and times.
 constexpr std::uint64_t kNumberMax = services::kFieldNumberMax;
 static_assert(kTextBytesMax == services::kFieldBytesMax);
@@ -30,6 +30,7 @@ void fields(auto& io, Is<Take> auto& take) {
   io.number(take.ttl_ms, 1, kTtlMsMax);
   io.number(take.wait_ms, 0, kWaitMsMax);
   io.text(take.text);
+  io.added(take.is_ttl_exact);
 }
 
 void fields(auto& io, Is<Renew> auto& renew) {
@@ -37,6 +38,7 @@ void fields(auto& io, Is<Renew> auto& renew) {
   io.bytes(renew.owner);
   io.number(renew.number);
   io.number(renew.ttl_ms, 1, kTtlMsMax);
+  io.added(renew.is_ttl_exact);
 }
 
 void fields(auto& io, Is<Release> auto& release) {
@@ -113,6 +115,7 @@ void fields(auto& io, Is<Holder> auto& holder) {
   io.number(holder.expires_us);
   io.number(holder.only_take);
   io.flag(holder.is_revoked);
+  io.added(holder.ttl_ms);
 }
 
 void fields(auto& io, Is<Waiter> auto& waiter) {
@@ -148,7 +151,8 @@ Status check_name(std::string_view name) {
 }
 
 std::string encode(const Batch& batch) {
-  return services::encoded_entry(kServiceNumber, kVersion, batch);
+  return services::encoded_entry(kServiceNumber, batch.stores_ttl ? kVersion : kOldestVersion,
+                                 batch);
 }
 
 std::string encode(const Request& request) { return encoded(request); }
@@ -165,11 +169,12 @@ Result<Batch> decode_batch(std::string_view entry) {
   if (entry.size() > 1 && static_cast<std::uint8_t>(entry[1]) > kVersion) {
     return Error{"a lock command that a newer ticketd has written: upgrade this node"};
   }
-  auto batch =
-      entry.size() > 1 && entry[1] == kVersion ? decoded<Batch>(entry.substr(2)) : std::nullopt;
+  auto batch = entry.size() > 1 && entry[1] >= kOldestVersion ? decoded<Batch>(entry.substr(2))
+                                                              : std::nullopt;
   if (!batch || !std::ranges::all_of(batch->requests, is_change)) {
     return Error{"a malformed lock command"};
   }
+  batch->stores_ttl = entry[1] == kVersion;
   return *std::move(batch);
 }
 
@@ -178,6 +183,7 @@ std::optional<Outcome> decode_outcome(std::string_view bytes) { return decoded<O
 
 std::optional<Lock> decode_lock(std::string_view bytes) {
   auto lock = decoded<Lock>(bytes);
+  if (lock && lock->holder && lock->holder->ttl_ms > kTtlMsMax) return std::nullopt;
   return lock && (lock->holder || !lock->releases.empty()) ? std::move(lock) : std::nullopt;
 }
 

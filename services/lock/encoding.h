@@ -24,6 +24,8 @@ struct Batch {
   std::uint64_t wall_clock_ms = 0;
   /// Contains only changes (see is_change()), because reads need no log entry.
   std::vector<Request> requests;
+  /// True in version 2, whose takes set Holder::ttl_ms.
+  bool stores_ttl = false;
 };
 
 /// Fails if `name` cannot be the name of a lock. The message is for users.

@@ -2,6 +2,7 @@
 // long polls from the member's own table of locks.
 #include "services/lock/locks.h"
 
+#include <set>
 #include <string_view>
 #include <utility>
 #include <variant>
@@ -66,6 +67,18 @@ services::Effect effect_of(const Request& request) {
 }
 
 services::Effect Locks::effect_of(const Request& request) const { return lock::effect_of(request); }
+
+void Locks::ask(Request request, Done done) {
+  adapt_to_log_format(request);
+  LeaderService::ask(std::move(request), std::move(done));
+}
+
+bool Locks::adapt_to_log_format(Request& request) const {
+  if (host().log_format() >= raft::kStoredTtlSince) return true;
+  if (auto* take = std::get_if<Take>(&request)) take->is_ttl_exact = false;
+  if (auto* renew = std::get_if<Renew>(&request)) renew->is_ttl_exact = false;
+  return true;
+}
 
 bool Locks::is_complete(const Request& request, const Outcome& outcome) const {
   return !outcome.locks.empty() || (std::holds_alternative<List>(request) && !outcome.more);
@@ -147,34 +160,47 @@ void Locks::begin_wait(const Request& request, Wait wait,
           return wait.done(interrupted(wait, kShuttingDown));
         }
         wait.index = outcome->index;
-        if (has_missed_turn(wait)) {
+        if (has_missed_turn(wait, outcome->locks.at(0))) {
           return wait.done(Unknown{"the owner left the queue before the leader's reply arrived"});
         }
         const std::string name = wait.name;
+        const bool has_left_queue = !wait.owner.empty() && !table_.holds_or_waits(name, wait.owner);
         waits_.add(host().now(), std::move(wait));
         answer_fulfilled(name);
+        if (has_left_queue) answer_dequeued(name);
         host().wake();
       });
 }
 
-/// Returns true if the owner has left the queue since its Take, and does not hold the lock. While
-/// the leader's reply is under way, the owner may get the lock and lose it again. It would then
-/// wait for nothing. A wait that has timed out ends as usual.
-bool Locks::has_missed_turn(const Wait& wait) const {
+/// Returns true if the owner may have got the lock and lost it again while the leader's reply was
+/// under way. A wait that has timed out ends as usual.
+bool Locks::has_missed_turn(const Wait& wait, const View& when_queued) const {
   return !wait.owner.empty() && is_loaded_ && host().now() < wait.until &&
          wait.index <= host().state().position().index.value &&
-         !table_.holds_or_waits(wait.name, wait.owner);
+         !table_.holds_or_waits(wait.name, wait.owner) &&
+         table_.view(wait.name).number != when_queued.number;
 }
 
 void Locks::answer_fulfilled(const std::string& name) {
   if (!is_loaded_ || waits_.empty()) return;
+  const std::uint64_t applied = host().state().position().index.value;
+  answer_waits(waits_.take_fulfilled(name, table_, applied), Verdict::kDone);
+}
+
+void Locks::answer_dequeued(const std::string& name) {
+  if (!is_loaded_ || waits_.empty()) return;
+  const std::uint64_t applied = host().state().position().index.value;
+  answer_waits(waits_.take_dequeued(name, table_, applied), Verdict::kRefused);
+}
+
+void Locks::answer_waits(std::vector<Wait> waits, Verdict verdict) {
   const services::Position& position = host().state().position();
-  for (Wait& wait : waits_.take_fulfilled(name, table_, position.index.value)) {
+  for (Wait& wait : waits) {
     if (wait.has_left()) {
       end_wait(std::move(wait));
     } else {
       wait.done(Outcome{
-          Verdict::kDone, {table_.view(name)}, false, position.index.value, position.time_us});
+          verdict, {table_.view(wait.name)}, false, position.index.value, position.time_us});
     }
   }
 }
@@ -267,7 +293,17 @@ void Locks::on_applied(services::LogPosition place, const services::Command& com
   // this member, which then schedules the next Sweep.
   if (host().leads() && !effects.changed.empty()) host().announce(place.index);
   answer_entry(place, effects.outcomes);
-  for (const Summary& summary : effects.changed) answer_fulfilled(summary.view.name);
+  if (waits_.empty()) return;
+  std::set<std::string> names;
+  for (const Summary& summary : effects.changed) names.insert(summary.view.name);
+  // An owner that joins and leaves a queue in the same entry changes no record.
+  for (const Outcome& outcome : effects.outcomes) {
+    if (outcome.verdict == Verdict::kQueued) names.insert(outcome.locks.at(0).name);
+  }
+  for (const std::string& name : names) {
+    answer_fulfilled(name);
+    answer_dequeued(name);
+  }
 }
 
 void Locks::write_metrics(metrics::Page& page) const {

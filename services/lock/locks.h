@@ -51,6 +51,9 @@ class Locks final : public services::LeaderService<Request, Outcome> {
   explicit Locks(Options options);
 
   // --- For clients -------------------------------------------------------------------------------
+  /// Like LeaderService::ask(), but also adapts the request while this member does not know the
+  /// log format, because the leader may run an older release.
+  void ask(Request request, Done done);
   /// Takes the lock, and waits in its queue for up to Take::wait_ms. The verdict is kRefused if the
   /// lock was not taken in that time.
   void take(Take take, HasLeft has_left, Done done);
@@ -86,6 +89,7 @@ class Locks final : public services::LeaderService<Request, Outcome> {
  private:
   // Defined in locks.cpp.
   services::Effect effect_of(const Request& request) const override;
+  bool adapt_to_log_format(Request& request) const override;
   bool is_complete(const Request& request, const Outcome& outcome) const override;
   bool hides_first_attempt(const Request& change, const Outcome& outcome) const override;
   void on_applied(services::LogPosition place, const services::Command& command) override;
@@ -95,8 +99,10 @@ class Locks final : public services::LeaderService<Request, Outcome> {
   /// answers the client immediately.
   void begin_wait(const Request& request, Wait wait,
                   bool (*must_wait)(const Wait&, const Outcome&));
-  bool has_missed_turn(const Wait& wait) const;
+  bool has_missed_turn(const Wait& wait, const View& when_queued) const;
   void answer_fulfilled(const std::string& name);
+  void answer_dequeued(const std::string& name);
+  void answer_waits(std::vector<Wait> waits, Verdict verdict);
   void end_wait(Wait wait);
   void abandon(Wait wait);
   void load(std::string after);

@@ -32,6 +32,8 @@ struct Holder {
   /// True if the holder got the lock before a recovery. Its fencing number must never be confirmed
   /// again, because a lost log entry may have given the lock to a different owner.
   bool is_revoked = false;
+  /// The longest time that the holder has taken the lock with. 0 unless it exceeds kTtlMsDefault.
+  std::uint64_t ttl_ms = 0;
 };
 
 struct Waiter {

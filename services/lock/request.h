@@ -19,6 +19,10 @@ namespace ticketd::lock {
 inline constexpr std::size_t kTextBytesMax = 255;
 /// Maximum time to live: 30 days.
 inline constexpr std::uint64_t kTtlMsMax = 2'592'000'000;
+/// The time to live in a request whose client has named none. It renews a lock for the time that
+/// the lock was taken with, if that is longer. A client that means exactly this time sets
+/// `is_ttl_exact`. Older log formats drop that flag, which never shortens a lock.
+inline constexpr std::uint64_t kTtlMsDefault = 30'000;
 /// Maximum time for which one request waits: an hour.
 inline constexpr std::uint64_t kWaitMsMax = 3'600'000;
 /// Maximum number of owners in the queue of one lock.
@@ -45,6 +49,8 @@ struct Take {
   std::uint64_t ttl_ms = 0;
   std::uint64_t wait_ms = 0;
   std::string text{};
+  /// See kTtlMsDefault.
+  bool is_ttl_exact = false;
 };
 
 /// Extends the lock so that it lasts at least `ttl_ms` from now. Never moves the expiry earlier,
@@ -54,6 +60,8 @@ struct Renew {
   std::string owner;
   std::uint64_t number = 0;
   std::uint64_t ttl_ms = 0;
+  /// See kTtlMsDefault.
+  bool is_ttl_exact = false;
 };
 
 struct Release {

@@ -90,9 +90,17 @@ class Execution {
   }
 
   void grant(Lock& lock, std::string owner, std::string text, std::uint64_t expires_us) {
+    // A holder from before a recovery gets a new number, but keeps its time to live.
+    const std::uint64_t ttl_ms = holds(lock, owner) ? lock.holder->ttl_ms : 0;
     lock.holder = {std::move(owner), std::move(text), ++last_number_, batch_.wall_clock_ms,
                    expires_us};
+    lock.holder->ttl_ms = ttl_ms;
     ++effects_.granted;
+  }
+
+  void store_ttl(Holder& holder, std::uint64_t ttl_ms) const {
+    if (batch_.stores_ttl && ttl_ms > std::max(holder.ttl_ms, kTtlMsDefault))
+      holder.ttl_ms = ttl_ms;
   }
 
   /// Removes the holder, and gives the lock to the first waiter.
@@ -103,10 +111,12 @@ class Execution {
     lock.queue.erase(lock.queue.begin());
     grant(lock, std::move(next.owner), std::move(next.text), after(next.ttl_ms));
     lock.holder->only_take = next.has_repeated ? 0 : next.take_index;
+    store_ttl(*lock.holder, next.ttl_ms);
   }
 
-  void extend(Holder& holder, std::uint64_t ttl_ms) const {
+  void extend(Holder& holder, std::uint64_t ttl_ms, bool is_exact) const {
     ENSURE(!holder.is_revoked);
+    if (ttl_ms == kTtlMsDefault && !is_exact) ttl_ms = std::max(ttl_ms, holder.ttl_ms);
     if (holder.expires_us != 0) holder.expires_us = std::max(holder.expires_us, after(ttl_ms));
     holder.only_take = 0;
   }
@@ -121,10 +131,11 @@ class Execution {
       grant(lock, take.owner, take.text, after(take.ttl_ms));
     } else if (holds(lock, take.owner)) {
       if (lock.holder->is_revoked) grant(lock, take.owner, take.text, lock.holder->expires_us);
-      extend(*lock.holder, take.ttl_ms);
+      extend(*lock.holder, take.ttl_ms, take.is_ttl_exact);
     } else {
       return take.wait_ms == 0 ? Verdict::kRefused : enqueue(lock, take);
     }
+    store_ttl(*lock.holder, take.ttl_ms);
     return Verdict::kDone;
   }
 
@@ -150,7 +161,7 @@ class Execution {
     Lock& lock = find(renew.name);
     if (!holds(lock, renew.owner) || lock.holder->number != renew.number) return Verdict::kRefused;
     if (lock.holder->is_revoked) return Verdict::kRefused;
-    extend(*lock.holder, renew.ttl_ms);
+    extend(*lock.holder, renew.ttl_ms, renew.is_ttl_exact);
     return Verdict::kDone;
   }
 
@@ -205,7 +216,10 @@ class Execution {
       Lock& lock = find(step.name);
       if (step.action == Step::Action::kRemove) pass_on(lock);
       if (step.action != Step::Action::kPut) continue;
-      if (!holds(lock, step.owner) || lock.holder->is_revoked) grant(lock, step.owner, "", 0);
+      if (!holds(lock, step.owner) || lock.holder->is_revoked) {
+        grant(lock, step.owner, "", 0);
+        store_ttl(*lock.holder, step.ttl_ms);
+      }
       std::erase_if(lock.queue, [&step](const Waiter& each) { return each.owner == step.owner; });
       lock.holder->expires_us = step.ttl_ms == 0 ? 0 : after(step.ttl_ms);
       lock.holder->only_take = 0;

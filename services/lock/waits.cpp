@@ -4,6 +4,8 @@
 #include <limits>
 #include <utility>
 
+#include "base/hash.h"
+
 namespace ticketd::lock {
 
 namespace {
@@ -49,6 +51,29 @@ std::vector<Wait> Waits::take_fulfilled(const std::string& name, const Table& ta
   take_range("", 0, number);
   take_range("", number + 1, std::numeric_limits<std::uint64_t>::max());
   return fulfilled;
+}
+
+std::vector<Wait> Waits::take_dequeued(const std::string& name, const Table& table,
+                                       std::uint64_t applied) {
+  // Skip the watchers, which sort first.
+  auto at = by_lock_.upper_bound({name, "", std::numeric_limits<std::uint64_t>::max()});
+  const auto has_more = [&] { return at != by_lock_.end() && at->second.wait.name == name; };
+  // Table::holds_or_waits() for each wait would take quadratic time.
+  std::vector<std::uint64_t> owners;
+  if (const Summary* held = has_more() ? table.find(name) : nullptr) {
+    owners = held->queue;
+    owners.push_back(hash64(held->view.owner));
+    std::ranges::sort(owners);
+  }
+  std::vector<Wait> dequeued;
+  while (has_more()) {
+    const auto each = at++;
+    const Wait& wait = each->second.wait;
+    if (wait.index <= applied && !std::ranges::binary_search(owners, hash64(wait.owner))) {
+      dequeued.push_back(take(each));
+    }
+  }
+  return dequeued;
 }
 
 std::vector<Wait> Waits::take_due(raft::Time now) {

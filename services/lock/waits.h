@@ -44,6 +44,9 @@ class Waits {
   /// `table` must reflect the log up to index `applied`.
   std::vector<Wait> take_fulfilled(const std::string& name, const Table& table,
                                    std::uint64_t applied);
+  /// Like take_fulfilled(), for the waits whose owners neither hold the lock nor are in its queue.
+  std::vector<Wait> take_dequeued(const std::string& name, const Table& table,
+                                  std::uint64_t applied);
   /// Removes the waits whose time is over or whose clients have disconnected.
   std::vector<Wait> take_due(raft::Time now);
   std::vector<Wait> take_all();

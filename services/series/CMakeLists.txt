@@ -1,5 +1,5 @@
 ticketd_library(series
-  SOURCES behind_watch.cpp checks.cpp description.cpp encoding.cpp open_series.cpp
+  SOURCES checks.cpp description.cpp encoding.cpp open_series.cpp
           record_encoding.cpp records.cpp series.cpp shut_watch.cpp state_machine.cpp take_list.cpp
           changes/changes.cpp changes/edits.cpp changes/insertion.cpp changes/migration.cpp
           changes/refusals.cpp changes/shut_periods.cpp changes/taking.cpp

@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
+#include "services/behind_watch.h"
 #include "services/leader_service.h"
-#include "services/series/behind_watch.h"
 #include "services/series/reads/scan.h"
 #include "services/series/request.h"
 #include "services/series/shut_watch.h"
@@ -92,7 +92,7 @@ class Series final : public services::LeaderService<Request, Outcome> {
   /// A copy for the status and the metrics, which must not wait for the disk.
   Totals totals_;
   std::uint64_t numbers_applied_ = 0;
-  BehindWatch behind_;
+  services::BehindWatch behind_{"register_behind", "series"};
   ShutWatch shut_;
   /// The first one is taking a step.
   std::deque<RunningScan> scans_;

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <variant>
 
-#include "services/series/behind_watch.h"
+#include "services/behind_watch.h"
 #include "services/series/changes/shut_periods.h"
 
 namespace ticketd::series {
@@ -119,7 +119,7 @@ void ShutWatch::examine(const std::string& name) {
 std::vector<std::string> ShutWatch::names(raft::LogFormat format) const {
   std::vector<std::string> found;
   for (const auto& [name, finding] : findings_) {
-    if (found.size() == BehindWatch::kSeriesMax) break;
+    if (found.size() == services::BehindWatch::kNamesMax) break;
     if (today() < finding.end && (finding.outlasts_upgrade || format == raft::kMovingInSince))
       found.push_back(name);
   }

@@ -21,7 +21,7 @@ namespace ticketd::series {
 /// its own records, one scan at a time, and then follows the log. Owned by Series.
 class ShutWatch {
  public:
-  /// Like BehindWatch::kStatusNumber.
+  /// Like BehindWatch::kSeriesStatusNumber.
   static constexpr std::uint8_t kStatusNumber = 'P';
 
   using RunScan = std::function<void(std::shared_ptr<Scan>, Done)>;
@@ -35,7 +35,7 @@ class ShutWatch {
   /// Starts the next scan, if one is due. Also repeats one that has failed.
   void proceed();
 
-  /// Returns the first BehindWatch::kSeriesMax names.
+  /// Returns the first BehindWatch::kNamesMax names.
   std::vector<std::string> names(raft::LogFormat format) const;
 
  private:

@@ -9,6 +9,13 @@
 
 namespace ticketd::ticket {
 
+std::string behind_text(std::uint64_t next) {
+  return "the sequence is behind your application: its next number, " + std::to_string(next) +
+         ", is not above your highest. Check that this is the right cluster, and that it has not "
+         "lost its data. Then move the sequence to the largest number that any client holds: "
+         "PUT that number to the sequence's URL, or run `ticketd import FILE`";
+}
+
 Answer to_answer(const Outcome& outcome) {
   using Result = Outcome::Result;
   const auto refused = [&](Reason why, std::string message) {
@@ -24,6 +31,8 @@ Answer to_answer(const Outcome& outcome) {
       // the highest number that the sequence may have issued.
       return refused(Reason::kBehind, "the sequence is already at " +
                                           std::to_string(outcome.first) + ", and cannot go back");
+    case Result::kSequenceBehind:
+      return refused(Reason::kSequenceBehind, behind_text(outcome.first));
     case Result::kKeyReused:
       return refused(
           Reason::kKeyReused,
@@ -31,7 +40,7 @@ Answer to_answer(const Outcome& outcome) {
     case Result::kKeysFull:
       return refused(Reason::kKeysFull,
                      "the table of idempotency keys is full; nothing was done. Try again later, "
-                     "or raise --idempotency-keys");
+                     "or raise --idempotency-keys. Send keys only where gaps matter");
   }
   UNREACHABLE("unknown result");
 }

@@ -2,13 +2,18 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <span>
+#include <string>
 
 #include "base/metrics/requests.h"
 #include "services/ticket/records.h"
 #include "services/ticket/request.h"
 
 namespace ticketd::ticket {
+
+/// Returns the message for a take whose first number, `next`, is not above its highest.
+std::string behind_text(std::uint64_t next);
 
 Answer to_answer(const Outcome& outcome);
 /// Combines the outcomes of several identical requests (Request::times) into one answer.

@@ -59,10 +59,14 @@ std::size_t BatchBuilder::add(Request& request) {
   std::vector<Operation>& operations = batch_.operations;
   const auto merge_into = [&](std::size_t index) {
     operations[index].values.push_back(request.value, request.times);
+    if (request.highest) {
+      operations[index].highest.resize(operations[index].values.size(), *request.highest);
+    }
     return index;
   };
   const auto fits = [&](std::size_t index) {
-    return request.key.empty() && operations[index].kind == request.kind;
+    return request.key.empty() && operations[index].kind == request.kind &&
+           operations[index].highest.empty() == !request.highest;
   };
   const bool last_is_open = !operations.empty() && is_mergeable(operations.back());
   const bool continues_last = last_is_open && operations.back().sequence == request.sequence;

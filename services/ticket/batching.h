@@ -24,7 +24,8 @@ using AnswerDone = std::function<void(Answer)>;
 
 /// Merges all requests that take numbers from the same sequence into one operation. The size of an
 /// entry then depends on the number of sequences, not of requests. Requests with an idempotency key
-/// are not merged. The requests for each sequence keep their order.
+/// are not merged, and requests with `highest` only with each other. The requests for each sequence
+/// keep their order.
 ///
 /// Keeps its memory from one entry to the next. Owned by the Issuer.
 class BatchBuilder {

@@ -15,7 +15,9 @@ namespace {
 /// Version of the entry layout. A newer version may be written only if the active log format allows
 /// it (raft/log_format.h). This version must remain readable forever.
 constexpr std::uint8_t kVersion = 3;
+constexpr std::uint8_t kVersionWithHighest = 4;
 constexpr std::uint8_t kKeyed = 0x80;
+constexpr std::uint8_t kWithHighest = 0x40;
 
 bool has_keys(const Batch& batch) {
   return std::any_of(batch.operations.begin(), batch.operations.end(),
@@ -24,7 +26,10 @@ bool has_keys(const Batch& batch) {
 
 /// Returns true if the operation is valid. Does not check whether it has too many values.
 bool is_valid(const Operation& operation) {
-  const auto& [kind, sequence, values, key] = operation;
+  const auto& [kind, sequence, values, key, highest] = operation;
+  if (!highest.empty() && (kind != Kind::kTake || highest.size() != values.size())) {
+    return false;
+  }
   if (sequence.size() > kMaxNameBytes || values.empty()) {
     return false;
   }
@@ -57,8 +62,8 @@ bool is_valid(const Operation& operation) {
 void write(ByteWriter& out, const Operation& operation) {
   ENSURE(is_valid(operation));
   const bool keyed = !operation.key.empty();
-  out.u8(
-      static_cast<std::uint8_t>(static_cast<std::uint8_t>(operation.kind) | (keyed ? kKeyed : 0)));
+  const int flags = (keyed ? kKeyed : 0) | (operation.highest.empty() ? 0 : kWithHighest);
+  out.u8(static_cast<std::uint8_t>(static_cast<std::uint8_t>(operation.kind) | flags));
   out.string(operation.sequence);
   if (takes_numbers(operation.kind)) {
     out.varint(operation.values.size());
@@ -67,6 +72,9 @@ void write(ByteWriter& out, const Operation& operation) {
     for (const std::uint64_t value : operation.values) {
       out.varint(value);
     }
+  }
+  for (const std::uint64_t highest : operation.highest) {
+    out.varint(highest);
   }
   if (keyed) {
     out.string(operation.key);
@@ -77,7 +85,7 @@ void write(ByteWriter& out, const Operation& operation) {
 /// `requests_left`. Fails if the operation has more than `requests_left` requests.
 void read_operation(ByteReader& in, Operation& operation, std::size_t& requests_left) {
   const std::uint8_t kind = in.u8();
-  operation.kind = static_cast<Kind>(kind & ~kKeyed);
+  operation.kind = static_cast<Kind>(kind & ~(kKeyed | kWithHighest));
   operation.sequence.append(in.string(kMaxNameBytes));
   const std::uint64_t count = takes_numbers(operation.kind) ? in.varint() : 1;
   // Each value takes at least one byte, so an invalid count is rejected before memory is allocated.
@@ -90,6 +98,10 @@ void read_operation(ByteReader& in, Operation& operation, std::size_t& requests_
   for (std::uint64_t i = 0; i < count; ++i) {
     operation.values.push_back(operation.kind == Kind::kRemove ? 0 : in.varint());
   }
+  if ((kind & kWithHighest) != 0) {
+    operation.highest.resize(count);
+    for (std::uint64_t& highest : operation.highest) highest = in.varint();
+  }
   if ((kind & kKeyed) != 0) {
     operation.key.append(in.string(kMaxKeyBytes));
     if (operation.key.empty()) {
@@ -101,9 +113,10 @@ void read_operation(ByteReader& in, Operation& operation, std::size_t& requests_
   }
 }
 
-[[gnu::flatten]] Result<Batch> read_batch(ByteReader& in) {
+[[gnu::flatten]] Result<Batch> read_batch(ByteReader& in, bool has_highest) {
   Batch batch;
   batch.stamp_us = in.varint();
+  if (has_highest) batch.wall_clock_s = in.varint();
   const std::uint8_t has_limits = in.u8();
   if (has_limits == 1) {
     batch.limits.age_us = in.varint();
@@ -119,7 +132,7 @@ void read_operation(ByteReader& in, Operation& operation, std::size_t& requests_
   for (std::uint64_t i = 0; i < operations && in.ok(); ++i) {
     read_operation(in, batch.operations.emplace_back(), requests_left);
   }
-  if (in.ok() && has_keys(batch) != (has_limits == 1)) {
+  if (in.ok() && (has_keys(batch) != (has_limits == 1) || batch.has_highest() != has_highest)) {
     in.fail();
   }
   if (!in.at_end()) {
@@ -165,12 +178,19 @@ std::size_t Batch::requests() const {
   return requests;
 }
 
+bool Batch::has_highest() const {
+  return std::ranges::any_of(operations,
+                             [](const Operation& each) { return !each.highest.empty(); });
+}
+
 std::string encode(const Batch& batch) {
   ENSURE(!batch.operations.empty());
   ByteWriter out;
   out.u8(kCommandType);
-  out.u8(kVersion);
+  const bool has_highest = batch.has_highest();
+  out.u8(has_highest ? kVersionWithHighest : kVersion);
   out.varint(batch.stamp_us);
+  if (has_highest) out.varint(batch.wall_clock_s);
   const bool keyed = has_keys(batch);
   out.u8(keyed ? 1 : 0);
   if (keyed) {
@@ -197,12 +217,12 @@ Result<Batch> decode_batch(std::string_view bytes) {
     return Error{"unknown command type " + std::to_string(type) + " (version " +
                  std::to_string(version) + ")"};
   }
-  if (version != kVersion) {
+  if (version != kVersion && version != kVersionWithHighest) {
     return Error{"unknown version " + std::to_string(version) + " of command type " +
-                 std::to_string(type) + "; this ticketd only knows version " +
-                 std::to_string(kVersion)};
+                 std::to_string(type) + "; this ticketd only knows versions " +
+                 std::to_string(kVersion) + " and " + std::to_string(kVersionWithHighest)};
   }
-  return read_batch(in);
+  return read_batch(in, version == kVersionWithHighest);
 }
 
 }  // namespace ticketd::ticket

@@ -33,6 +33,8 @@ struct Operation {
   /// The idempotency key, or empty. Allowed only for kTake and kAdvance, and only if there is
   /// exactly one value.
   std::string key;
+  /// Empty, or the Request::highest for each value. Allowed only for kTake.
+  std::vector<std::uint64_t> highest{};
 
   bool operator==(const Operation&) const = default;
 };
@@ -55,24 +57,30 @@ struct Batch {
   /// Ignored, and not encoded, unless an operation has an idempotency key.
   KeyLimits limits;
   std::vector<Operation> operations;
+  /// The leader's clock in seconds since 1970, so that a member that catches up does not report old
+  /// refusals. Not encoded unless has_highest().
+  std::uint64_t wall_clock_s = 0;
 
   /// Returns the number of requests in all operations. Applying the batch yields one outcome per
   /// request.
   std::size_t requests() const;
+  bool has_highest() const;
   bool operator==(const Batch&) const = default;
 };
 
 /// Encodes a batch, which must be within all limits above. Otherwise other members could not decode
 /// it. Layout, with varints and strings as in base/bytes.h:
 ///
-///   u8 type (1), u8 version (3), varint stamp_us
+///   u8 type (1), u8 version (4 if has_highest(), otherwise 3), varint stamp_us
+///   in version 4: varint wall_clock_s
 ///   u8 has_limits: 1 if any operation has a key, otherwise 0
 ///   if has_limits: varint age_us, varint keys
 ///   varint number of operations, then for each operation:
-///     u8 kind, plus 128 if it has a key
+///     u8 kind, plus 128 if it has a key, plus 64 if it has `highest`
 ///     string sequence
 ///     kTake, kIncrement: varint number of values, then each value as a varint
 ///     other kinds, except kRemove: varint value
+///     a varint for each element of `highest`
 ///     string key, if it has one
 std::string encode(const Batch& batch);
 /// Decodes a batch. Fails for bytes that encode() cannot have written, and for an unknown type or

@@ -7,8 +7,10 @@
 
 #include "base/check.h"
 #include "base/metrics/page.h"
+#include "base/text/escaped.h"
 #include "services/ticket/import.h"
 #include "services/ticket/records.h"
+#include "services/ticket/troubles.h"
 
 namespace ticketd::ticket {
 namespace {
@@ -92,7 +94,11 @@ void Issuer::hold_back() {
 }
 
 Issuer::Entry Issuer::make_entry(Group& group, std::uint64_t time_us) {
+  if (host().log_format() < raft::kHighestSince) {
+    for (Request& request : group.requests) request.highest.reset();
+  }
   Batch& batch = builder_.build(group, time_us, options_.key_limits);
+  batch.wall_clock_s = batch.has_highest() ? wall_clock_s() : 0;
   Entry entry{encode(batch), nullptr};
   const auto may_need_disk = [this](const Operation& operation) {
     return !operation.key.empty() || !host().state().is_cached(sequence_key(operation.sequence));
@@ -109,6 +115,8 @@ void Issuer::on_applied(services::LogPosition place, const services::Command& co
   const auto& batch = static_cast<const BatchCommand&>(command);
   queries_->note_changes(batch.batch());
   note_applied(batch);
+  watch_refusals(batch);
+  watch_keys(batch);
   answer_entry(place, batch.outcomes(),
                [](std::span<const Outcome> run) { return to_answer(run); });
 }
@@ -125,6 +133,37 @@ void Issuer::note_applied(const BatchCommand& batch) {
   numbers_applied_ += numbers;
   if (host().leads()) numbers_issued_ += numbers;
   peak_rate_.given(batch.time_us(), numbers);
+}
+
+void Issuer::watch_refusals(const BatchCommand& applied) {
+  std::span<const Outcome> outcomes = applied.outcomes();
+  for (const Operation& operation : applied.batch().operations) {
+    for (std::size_t i = 0; i < operation.highest.size(); ++i) {
+      if (outcomes[i].result != Outcome::Result::kSequenceBehind) continue;
+      const std::string message = "sequence '" + escaped(operation.sequence) + "', highest " +
+                                  std::to_string(operation.highest[i]) + ": " +
+                                  behind_text(outcomes[i].first);
+      behind_.add(operation.sequence, message, applied.batch().wall_clock_s, wall_clock_s());
+    }
+    outcomes = outcomes.subspan(operation.values.size());
+  }
+}
+
+/// Expired keys stay until new ones replace them, so their number does not tell whether the table
+/// has room. The oldest key does. Read it now, because the status must not wait for the disk.
+void Issuer::watch_keys(const BatchCommand& applied) {
+  // Under a steady overload, the oldest key is always about to expire.
+  constexpr std::uint64_t kFullAfterRefusalUs = 1'000'000;
+  const std::uint64_t limit = applied.batch().limits.keys;
+  if (limit == 0 || counters().keys() < limit) return;
+  const services::StateStore& state = host().state();
+  if (const std::string oldest = ordinal_key(counters().oldest_key); state.is_cached(oldest)) {
+    const KeyRecord record = decode_key_record(state.find(oldest).value()).value();
+    keys_full_until_us_ = std::max(keys_full_until_us_, record.expires_us);
+  }
+  if (std::ranges::count(applied.outcomes(), Outcome::Result::kKeysFull, &Outcome::result) > 0) {
+    keys_full_until_us_ = std::max(keys_full_until_us_, applied.time_us() + kFullAfterRefusalUs);
+  }
 }
 
 void Issuer::replaced(raft::Index index) {
@@ -172,6 +211,18 @@ void Issuer::write_metrics(metrics::Page& page) const {
   page.only("ticketd_sequences", Kind::kGauge, "Sequences.", now.sequences);
   page.only("ticketd_idempotency_keys", Kind::kGauge, "Idempotency keys currently remembered.",
             now.keys());
+  page.only("ticketd_sequences_behind", Kind::kGauge,
+            "Sequences that were behind their application in the last hour.",
+            behind_.names(wall_clock_s()).size());
+  page.only("ticketd_sequences_behind_refusals_total", Kind::kCounter,
+            "Takes of the whole cluster that were refused as sequence-behind.", behind_.refusals());
+}
+
+std::string Issuer::status() const {
+  const std::uint64_t limit = options_.key_limits.keys;
+  const bool are_keys_full = limit != 0 && counters().keys() >= limit && host().leads() &&
+                             host().time_us() < keys_full_until_us_;
+  return encode(Troubles{are_keys_full, behind_.names(wall_clock_s())});
 }
 
 void Issuer::check_invariants() const {

@@ -9,8 +9,10 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
+#include "services/behind_watch.h"
 #include "services/service.h"
 #include "services/ticket/batching.h"
 #include "services/ticket/command.h"
@@ -26,6 +28,8 @@ struct IssuerOptions {
   KeyLimits key_limits;
   /// Allows clients to delete sequences.
   bool allow_delete = false;
+  /// Returns the number of milliseconds since 1970.
+  std::function<std::uint64_t()> wall_clock_ms = [] { return std::uint64_t{0}; };
 };
 
 /// The ticket service: issues consecutive numbers from named sequences.
@@ -39,7 +43,7 @@ struct IssuerOptions {
 /// leader and forwards requests. Use only on the event loop's thread.
 class Issuer final : public Proposer {
  public:
-  explicit Issuer(const IssuerOptions& options) : options_(options) {}
+  explicit Issuer(IssuerOptions options) : options_(std::move(options)) {}
 
   // --- Requests, at the leader -------------------------------------------------------------------
   void change(raft::Time now, Request&& request, raft::Micros timeout, AnswerDone done);
@@ -71,6 +75,8 @@ class Issuer final : public Proposer {
   bool serve(std::string_view request, services::Caller caller,
              std::function<void(services::LeaderReply)> reply) override;
   void write_metrics(metrics::Page& page) const override;
+  /// Returns the encoded Troubles.
+  std::string status() const override;
   void check_invariants() const override;
   bool holds_nothing() const override {
     return Proposer::holds_nothing() && queries_->holds_nothing();
@@ -81,6 +87,9 @@ class Issuer final : public Proposer {
   void on_applied(services::LogPosition place, const services::Command& command) override;
   std::optional<Refusal> refusal_of(std::span<const Request> requests);
   void note_applied(const BatchCommand& batch);
+  void watch_refusals(const BatchCommand& applied);
+  void watch_keys(const BatchCommand& applied);
+  std::uint64_t wall_clock_s() const { return options_.wall_clock_ms() / 1'000; }
 
   IssuerOptions options_;
   const StateMachine machine_;
@@ -94,6 +103,9 @@ class Issuer final : public Proposer {
   std::uint64_t numbers_issued_ = 0;
   PeakRateMeter peak_rate_;
   std::uint64_t numbers_applied_ = 0;
+  services::BehindWatch behind_{"sequence_behind", "sequence"};
+  /// Replicated time at which a full table of idempotency keys has room again.
+  std::uint64_t keys_full_until_us_ = 0;
 };
 
 }  // namespace ticketd::ticket

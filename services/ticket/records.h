@@ -49,6 +49,8 @@ struct Outcome {
     /// The limit of idempotency keys is reached, and none is old enough to be forgotten; nothing
     /// changed.
     kKeysFull = 5,
+    /// The next number, which is in `first`, is not above the take's highest; nothing changed.
+    kSequenceBehind = 6,
   };
   Result result = Result::kDone;
   std::uint64_t first = 0;

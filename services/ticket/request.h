@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -35,6 +36,9 @@ struct Request {
   /// Number of identical pipelined requests that this object represents. They are queued and
   /// answered together. 1 to kMaxTimes. More than 1 only if it takes numbers without a key.
   std::uint32_t times = 1;
+  /// A number that the caller holds. The take is refused unless its first number is larger.
+  /// Allowed only with kTake. Ignored before the log format raft::kHighestSince.
+  std::optional<std::uint64_t> highest{};
 
   bool operator==(const Request&) const = default;
 };
@@ -43,7 +47,7 @@ struct Request {
 inline bool continues_run(const Request& run, const Request& next) {
   return takes_numbers(run.kind) && run.kind == next.kind && run.key.empty() && next.key.empty() &&
          run.value == next.value && run.times + next.times <= kMaxTimes &&
-         run.sequence == next.sequence;
+         run.highest == next.highest && run.sequence == next.sequence;
 }
 
 struct Done {

@@ -139,6 +139,8 @@ void Execution::apply_once(const Operation& operation, const KeyLimits& limits,
     return outcomes.push_back({.result = Outcome::Result::kKeysFull});
   }
   apply(operation, outcomes);
+  // A retry with this key must succeed after an operator has moved the sequence.
+  if (outcomes.back().result == Outcome::Result::kSequenceBehind) return;
   remember(record_key, operation, limits, outcomes.back());
 }
 
@@ -196,8 +198,15 @@ std::optional<std::uint64_t> Execution::next_number(const Operation& operation,
 [[gnu::flatten]] void Execution::take(const Operation& operation, std::vector<Outcome>& outcomes) {
   const std::optional<std::uint64_t> before = last_of(operation.sequence);
   std::optional<std::uint64_t> reached = before;
+  auto highest = operation.highest.begin();
   for (const std::uint64_t count : operation.values) {
     const std::optional<std::uint64_t> first = next_number(operation, reached);
+    if (highest != operation.highest.end()) {
+      if (const std::uint64_t held = *highest++; first && *first <= held) {
+        outcomes.push_back({.result = Outcome::Result::kSequenceBehind, .first = *first});
+        continue;
+      }
+    }
     if (!first || count - 1 > kLastNumber - *first) {
       // Refuse only this request. A later one that asks for fewer numbers may still fit.
       outcomes.push_back({.result = Outcome::Result::kOverflow});

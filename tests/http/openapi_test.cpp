@@ -231,5 +231,20 @@ TEST_CASE("the parameters of series in the OpenAPI document have the program's l
   }
 }
 
+TEST_CASE("a route of sequences reports exactly the parameters that the OpenAPI document lacks") {
+  for (const TicketRoute& route : kTicketRoutes) {
+    const Json& operation =
+        document()["paths"][std::string(route.path)][lower(method_name(route.method))];
+    std::set<std::string> described, known;
+    for (const Json& each : operation["parameters"]) {
+      if (resolved(each)["in"] == "query")
+        described.insert(resolved(each)["name"].get<std::string>());
+    }
+    if (route.parse == look_up_sequences) described.insert("key");  // a POST has it in its form
+    for (const std::string_view name : route.parameters) known.emplace(name);
+    CHECK(difference(described, known) == "");
+  }
+}
+
 }  // namespace
 }  // namespace ticketd::http

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "http/routes/lock_parameters.h"
 #include "http/routes/series_batch.h"
 #include "http/routes/strict_parameters.h"
 #include "services/series/text/register_csv.h"
@@ -95,13 +96,14 @@ TEST_CASE("the body of a batch is one JSON object with known fields") {
 }
 
 TEST_CASE("without a list of names, only the parameters that are read are checked") {
-  StrictParameters given({.target = "/?owner=a&other=%ff&other=2&text=1", .body = "text=2"});
+  LockParameters given(
+      {.method = Method::kPost, .target = "/?owner=a&other=%ff&other=2&text=1", .body = "text=2"});
   CHECK(given.text("owner") == "a");
   CHECK(!given.refusal());
-  CHECK(!given.text("text"));
+  CHECK(given.text("text").empty());
   CHECK(given.refusal().value().body == "text is given more than once\n");
-  const StrictParameters json({.target = "/", .form = false, .body = R"({"owner": "a"})"});
-  CHECK(json.refusal().value().status == Status::kUnsupportedMediaType);
+  const LockParameters plain({.target = "/", .form = false, .body = "owner=a"});
+  CHECK(plain.refusal().value().status == Status::kUnsupportedMediaType);
 }
 
 TEST_CASE("the largest series and the largest refusal fit into the room that a request reserves") {

@@ -122,7 +122,7 @@ void add_calls(std::vector<Sample>& all) {
   const auto add = [&all](const std::string& name, Call call) {
     all.push_back({"Request " + name, Request{5, std::move(call)}});
   };
-  add("Change", ChangeCall{ticket::Kind::kTake, "orders", 17, "retry-1", 5'000'000});
+  add("Change", ChangeCall{ticket::Kind::kTake, "orders", 17, "retry-1", 5'000'000, 41});
   add("Lookup", QueryCall{ticket::Lookup{{"orders", ""}}, true, 5'000'000});
   add("Listing", QueryCall{ticket::Listing{"or", "orders", 100}, false, 5'000'000});
   add("Status", StatusCall{});
@@ -135,7 +135,8 @@ void add_calls(std::vector<Sample>& all) {
   add("Service", ServiceCall{2, "count", 1'000'000, 8});
   add("Backup", BackupCall{Index(190), raft::SnapshotId{Index(200), Term(5)}, 0xf1, 992, true});
   add("Overview", OverviewCall{});
-  add("Forward", ForwardCall{{{.sequence = "orders", .times = 3}, {.value = 17, .key = "retry-1"}},
+  add("Forward", ForwardCall{{{.sequence = "orders", .times = 3, .highest = 41},
+                              {.value = 17, .key = "retry-1"}},
                              5'000'000,
                              CallId{0xa5, 12, Term(7)}});
 }

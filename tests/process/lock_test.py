@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Locks over HTTP, at the leader and at followers."""
 
+import itertools
 import json
 import os
 from urllib.parse import quote, urlencode
@@ -9,7 +10,7 @@ from support import isolation
 from support.harness import Cluster, ProcessTest, close_cleanly, main
 from support.http_client import Connection, curl, request_bytes
 from support.node import ticketd
-from support.pace import wait_until
+from support.pace import SLOWDOWN, wait_until
 from support.redis_client import redis_cli
 
 # Use a private network, because a restore fails if anything listens at an old member's address.
@@ -139,12 +140,52 @@ class SharedCluster(LockTest):
                            self.ask("POST", node, "-d", "owner=b", owner="a"))
         self.assert_answer(400, "number is missing", self.ask("PUT", node, owner="a"))
         self.assert_answer(400, "wait_ms requires number", self.ask("GET", node, wait_ms=1))
-        self.assert_answer(415, "form", self.ask("POST", node, "--json", '{"owner":"a"}'))
+        self.assert_answer(415, "form", self.ask("POST", node, "-F", "owner=a"))
         self.assert_answer(404, "%2F", curl("-d", "owner=a", node.url + "lock/a/b"))
         self.assertFalse(self.show(node)["held"])
 
+    def test_every_wait_of_an_owner_ends_when_it_leaves_the_queue(self):
+        number = self.take(self.nodes[0], "ann")
+        other = self.enqueue(self.nodes[0], "cy")
+        for node in self.nodes:
+            waiting = self.enqueue(node, "bob")
+            self.assertEqual(200, self.ask("DELETE", self.nodes[1], owner="bob").status)
+            self.assertEqual("lock-held", waiting.response().headers["ticketd-error"])
+        # The newest request decides how long the owner stays.
+        waiting = self.enqueue(self.nodes[1], "bob")
+        self.assertEqual(409, self.ask("POST", self.nodes[2], owner="bob", wait_ms=1).status)
+        self.assertEqual(409, waiting.response().status)
+        self.ask("DELETE", self.nodes[0], owner="ann", number=number)
+        self.assertEqual(200, other.response().status)
+
+    def test_an_owner_keeps_its_place_when_the_earlier_of_two_requests_ends(self):
+        node = self.cluster.leader()
+        number = self.take(node, "ann")
+        connection = self.send(node, "POST", owner="bob", wait_ms=1500 * SLOWDOWN)
+        wait_until(lambda: self.show(node)["waiting"], "bob in the queue")
+        later = self.send(self.cluster.followers()[0], "POST", owner="bob", wait_ms=LONG_MS)
+        self.enqueue(node, "cy")
+        self.assertEqual(409, connection.response().status)
+        self.ask("DELETE", node, owner="ann", number=number)
+        self.assertEqual(200, later.response().status)
+
 
 class OwnCluster(LockTest):
+    def test_a_renewal_keeps_the_time_to_live_after_a_wait_and_a_restart(self):
+        cluster = self.new_cluster(2)
+        number = self.take(cluster[1], "ann", ttl_ms=2 * LONG_MS)
+        waiting = self.enqueue(cluster[2], "bob")
+        self.ask("DELETE", cluster[1], owner="ann", number=number)
+        number = waiting.response().text
+        self.assertEqual(0, cluster[2].stop())
+        cluster[2].rejoin()
+        cluster.lead(cluster[2])
+        for node, method in itertools.product(cluster.running, ("PUT", "POST")):
+            for given in ({}, {"ttl_ms": 30_000}):
+                lock = json.loads(self.ask(method, node, *JSON, owner="bob", number=number,
+                                           **given).text)
+                self.assertEqual(not given, lock["expires_in_ms"] == LONG_MS, lock)
+
     def test_a_lock_keeps_its_holder_and_waiters_across_failover_and_restart(self):
         cluster = self.new_cluster(3)
         leader, follower = cluster.leader(), cluster.followers()[0]

@@ -40,6 +40,14 @@ def values(parameter, schema):
     """Returns two lists of test values for a parameter: valid ones and invalid ones."""
     name = parameter["name"]
     left_out = [] if parameter.get("required") else ["-"]
+    if "x-maximum" in schema:
+        most = int(schema["x-maximum"])
+        texts = ["0", "1", str(most), "", "-1", "x"]
+        valid = [text for text in texts if re.search(schema["pattern"], text)]
+        if name == "at_least":  # a larger one would wait
+            valid = ["0"]
+        return left_out + valid, [str(most + 1), *(text for text in texts
+                                                   if not re.search(schema["pattern"], text))]
     if name in VALUES and schema["type"] != "integer":
         return [value for value in VALUES[name] if value != "-" or left_out], REFUSED[name]
     if "enum" in schema:
@@ -164,7 +172,7 @@ class OpenApi(ProcessTest):
             elif parameter["in"] == "header":
                 options += ["-H", f"{parameter['name']}: {value}"]
             elif parameter["in"] == "body":
-                fields[parameter["name"]] = int(value) if value.isdigit() else value
+                fields[parameter["name"]] = value
             else:
                 query.append(f"{parameter['name']}={value}")
         if fields:
@@ -352,6 +360,20 @@ class OpenApi(ProcessTest):
         response = curl("-d", "", "-H", "Accept: application/json", url)
         self.assertGreater(json.loads(response.body)["expires_in_ms"], 2 ** 31)
         self.assert_described(self.document["paths"]["/lock/{key}"]["post"], "post", url, response)
+
+    def test_a_generated_client_can_pass_every_number_of_a_reply_to_a_request(self):
+        # Amounts are integers. All other numbers may exceed 2^53, so they are strings.
+        amounts = {"count", "limit", "ttl_ms", "wait_ms"}
+        given = {(name, resolved(self.document, field)["type"])
+                 for schema in objects_in(self.as_served["components"]["schemas"])
+                 for name, field in schema.get("properties", {}).items()}
+        self.assertLessEqual({(name, "string") for name in ("number", "last", "next")}, given)
+        for path, method, operation in self.operations():
+            for each in self.parameters(operation):
+                name, wanted = each["name"], resolved(self.document, each["schema"])["type"]
+                self.assertEqual(name in amounts, wanted == "integer", (method, path, name))
+                other = "string" if wanted == "integer" else "integer"
+                self.assertNotIn((name, other), given, (method, path))
 
     def test_no_value_has_alternative_types(self):
         self.assertEqual([], [schema for schema in objects_in(self.as_served)

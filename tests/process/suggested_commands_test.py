@@ -273,6 +273,13 @@ class SuggestedCommands(ProcessTest):
         self.assert_works(message, "drop", node=others[1])
         self.cluster.wait_voters(1, 2)
 
+    @follows(answers="import")
+    def test_a_sequence_that_is_behind_is_moved_forward(self):
+        message = self.refusal(self.node.start(), "next", "rows", "--highest", 7)
+        self.file.write_text("rows\t7\n", encoding="utf-8")
+        self.assert_works(message, "import", node=self.node, FILE=self.file)
+        self.assertEqual("8\n", self.node.ticketd("next", "rows", "--highest", 7).out)
+
     @follows(commands_resume="upgrade, series resume", state_machine="upgrade", view="upgrade",
              issuer="import", recovery_preview="import")
     def test_old_data_gets_new_features(self):

@@ -7,7 +7,7 @@ from collections import Counter, namedtuple
 from urllib.parse import parse_qsl, quote, urlencode
 
 from support import http_client, redis_client
-from support.models import DONE, FORBIDDEN, INVALID, QUEUED, REPLAYED
+from support.models import DONE, FORBIDDEN, INVALID, QUEUED, REFUSED, REPLAYED
 from support.redis_client import ReplyError
 
 SCRIPT = "return redis.call(unpack(ARGV))"  # runs its arguments as a command
@@ -113,7 +113,7 @@ class ModelClient:
         query, form, body = step.parameters(query), [], request.body.format(**step.arguments)
         for parameter in step.parameters(request.form):
             (query if self.random.random() < 0.4 else form).append(parameter)
-        if form and path.startswith("/series") and self.random.random() < 0.5:
+        if form and path.startswith(("/series", "/lock")) and self.random.random() < 0.5:
             headers.append("Content-Type: application/json")
             body = json.dumps(dict(form))
         elif request.json:
@@ -148,16 +148,17 @@ class ModelClient:
         return any(step.replies["claim"].number for step in self.waiting.values())
 
     def check_waiters(self):
-        """Checks that a waiter gets its answer when it gets the lock, and not before."""
+        """Checks that a waiter gets its answer when it gets the lock or leaves, and not before."""
         for connection, step in list(self.waiting.items()):
             claim = step.replies["claim"]
-            if not claim.number:
+            if not claim.number and not claim.has_left:
                 assert not connection.is_closed(), f"{claim} was answered: {connection.response()}"
                 continue
             del self.waiting[connection]
             with connection:
-                self._check_response(step._replace(outcome=DONE, replies={"number": claim.number}),
-                                     connection.response())
+                answered = step._replace(outcome=REFUSED if claim.has_left else DONE,
+                                         replies={"number": claim.number})
+                self._check_response(answered, connection.response())
 
     # --- Redis ------------------------------------------------------------------------------------
 

@@ -3,7 +3,7 @@
 
 #include <doctest/doctest.h>
 
-#include "services/series/behind_watch.h"
+#include "services/behind_watch.h"
 #include "services/series/encoding.h"
 
 namespace ticketd::status {
@@ -91,12 +91,12 @@ TEST_CASE("the notes say who has paused a series, and how many series are nearly
 }
 
 TEST_CASE("the status names a series for an hour after it was behind its application") {
-  using series::BehindWatch;
-  BehindWatch watch;
+  using services::BehindWatch;
+  BehindWatch watch("register_behind", "series");
   const auto note_at = [&watch](std::uint64_t time_s) {
     net::StatusReply node;
     node.services.push_back(
-        {BehindWatch::kStatusNumber, BehindWatch::encode_names(watch.names(time_s))});
+        {BehindWatch::kSeriesStatusNumber, BehindWatch::encode_names(watch.names(time_s))});
     return behind_note(node);
   };
   watch.add("replayed", "", kTodayS - 3'600, kTodayS);
@@ -106,7 +106,7 @@ TEST_CASE("the status names a series for an hour after it was behind its applica
   CHECK(note_at(kTodayS + 3'600).empty());
 
   for (int i = 0; i < 20; ++i) watch.add(std::to_string(i), "", kTodayS, kTodayS);
-  CHECK(watch.names(kTodayS).size() == BehindWatch::kSeriesMax);
+  CHECK(watch.names(kTodayS).size() == BehindWatch::kNamesMax);
   CHECK(watch.refusals() == 22);
   watch.add("invoices", "", kTodayS + 1, kTodayS + 1);
   watch.add("later", "", kTodayS + 3'600, kTodayS + 3'600);

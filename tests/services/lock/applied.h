@@ -23,7 +23,7 @@ struct Applied {
     return effects;
   }
   Effects apply_all(std::vector<Request> requests) {
-    return apply_entry(encode(Batch{now_us, wall_clock_ms, std::move(requests)}));
+    return apply_entry(encode(Batch{now_us, wall_clock_ms, std::move(requests), stores_ttl}));
   }
   Outcome apply(Request request) { return apply_all({std::move(request)}).outcomes.at(0); }
   Verdict verdict(Request request) { return apply(std::move(request)).verdict; }
@@ -42,6 +42,7 @@ struct Applied {
   Table table;
   std::uint64_t now_us = 1'000;
   std::uint64_t wall_clock_ms = 7;
+  bool stores_ttl = true;
 };
 
 }  // namespace ticketd::lock

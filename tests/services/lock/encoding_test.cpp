@@ -52,7 +52,7 @@ TEST_CASE("a lock entry that is cut short or has extra bytes is refused") {
   }
   CHECK_FALSE(decode_batch(entry + '\0').ok());
   CHECK_FALSE(decode_batch(encode(Batch{1, 2, {Show{"a"}}})).ok());
-  CHECK(decode_batch("l\2").error().message.find("upgrade") != std::string::npos);
+  CHECK(decode_batch("l\3").error().message.find("upgrade") != std::string::npos);
 }
 
 TEST_CASE("a lock entry with one corrupted byte is either refused or produces valid records") {
@@ -91,6 +91,15 @@ TEST_CASE("the largest page of locks fits into a reply between members") {
   const View view{longest, kLarge, longest, longest, kLarge, kLarge, kQueueMax};
   CHECK(encode(Outcome{Verdict::kDone, std::vector(kPageMax, view)}).size() <
         services::kMaxCallBytes);
+}
+
+TEST_CASE("the formats that keep a lock's time to live do not change") {
+  const std::string entry = "l\2\1\2\2\0\1a\1o\3\0\0\201\0\1\1a\1o\5\6\201\0"s;
+  CHECK(encode(Batch{1, 2, {Take{"a", "o", 3, 0, "", true}, Renew{"a", "o", 5, 6, true}}, true}) ==
+        entry);
+  CHECK(encode(decode_batch(entry).value()) == entry);
+  CHECK(encode(Lock{Holder{"o", "", 1, 2, 3, 4, false, 5}, {}, {}, 0}) ==
+        "\1\1o\0\1\2\3\4\0\201\0\5\0\0\0"s);
 }
 
 }  // namespace

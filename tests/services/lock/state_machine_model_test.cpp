@@ -11,20 +11,26 @@
 namespace ticketd::lock {
 namespace {
 
-Request random_request(Random& random, const Applied& locks, const std::string& name) {
+Request random_request(Random& random, const Applied& locks, const std::string& name,
+                       std::uint64_t tick_ms) {
   const View seen = locks.table.view(name);
   const bool as_holder = seen.is_held() && random.chance(1, 2);
   const std::string owner = as_holder ? seen.owner : std::to_string(random.below(5));
   const std::uint64_t number = std::max<std::uint64_t>(seen.number, 3) - random.below(3) / 2;
   switch (random.below(6)) {
     case 0:
-      return Renew{name, owner, number, random.between(1, 9)};
+      return Renew{name, owner, number, random.between(1, 9) * tick_ms, random.chance(1, 4)};
     case 1:
       return Release{name, owner, number};
     case 2:
       return Leave{name, owner};
     default:
-      return Take{name, owner, random.between(1, 9), random.below(3) * 6};
+      return Take{name,
+                  owner,
+                  random.between(1, 9) * tick_ms,
+                  random.below(3) * 6 * tick_ms,
+                  "",
+                  random.chance(1, 4)};
   }
 }
 
@@ -46,20 +52,23 @@ void check_table(Applied& locks) {
 
 TEST_CASE("random batches of lock requests get the same answers as in the model") {
   std::map<Verdict, int> verdicts;
-  for (std::uint64_t seed = 0; seed < 100; ++seed) {
+  for (std::uint64_t seed = 0; seed < 200; ++seed) {
     CAPTURE(seed);
     Random random(seed);
     Applied locks;
+    // With long ticks, times to live lie on both sides of the default.
+    const std::uint64_t tick_ms = seed % 2 == 0 ? 1 : kTtlMsDefault / 3;
     sim::LockModel model;
     model.remembers_releases = true;
     model.wall_clock_ms = locks.wall_clock_ms;
     for (int entry = 0; entry < 100; ++entry) {
-      locks.now_us += random.below(4) * 1'000;
+      locks.now_us += random.below(4) * tick_ms * 1'000;
+      model.stores_ttl = locks.stores_ttl = entry >= 20;
       std::vector<std::string> names(random.between(1, 4));
       std::vector<Request> batch;
       for (std::string& name : names) {
         name = static_cast<char>('a' + random.below(3));
-        batch.push_back(random_request(random, locks, name));
+        batch.push_back(random_request(random, locks, name, tick_ms));
       }
       const Effects effects = locks.apply_all(batch);
       for (std::size_t i = 0; i < batch.size(); ++i) {

@@ -247,5 +247,40 @@ TEST_CASE("missing() lists every uncached record that a lock command reads") {
   CHECK(keys == std::vector<std::string>{"n", "la", "lb", "lc"});
 }
 
+TEST_CASE("the default renewal is for the time that the holder took the lock with, or for 30 s") {
+  Applied locks;
+  std::uint64_t expected_ms = 90'000;
+  SUBCASE("taken at once") { locks.apply(Take{"a", "ann", 90'000}); }
+  SUBCASE("taken over the Redis protocol") {
+    locks.apply(Commit{{{"a", 0, 0, Step::Action::kPut, "ann", 90'000}}});
+  }
+  SUBCASE("taken from a holder with a longer time") {
+    const std::uint64_t number = locks.after(Take{"a", "bob", 500'000}).number;
+    locks.apply_all({Take{"a", "ann", 90'000, kLong}, Release{"a", "bob", number}});
+  }
+  SUBCASE("taken before a recovery") {
+    locks.apply(Take{"a", "ann", 90'000});
+    locks.recover();
+  }
+  SUBCASE("taken for a short time") {
+    locks.apply(Take{"a", "ann", 25'000});
+    expected_ms = 30'000;
+  }
+  SUBCASE("taken in an older log format") {
+    locks.stores_ttl = false;
+    locks.apply(Take{"a", "ann", 40'000});
+    expected_ms = 30'000;
+  }
+  const auto renewed_ms = [&locks](const Request& request) {
+    locks.now_us += 20'000'000;
+    return locks.after(request).remaining_ms(locks.now_us);
+  };
+  CHECK(renewed_ms(Take{"a", "ann", kTtlMsDefault}) == expected_ms);
+  Renew renew{"a", "ann", locks.table.view("a").number, kTtlMsDefault};
+  CHECK(renewed_ms(renew) == expected_ms);
+  renew.is_ttl_exact = true;
+  CHECK(renewed_ms(renew) == std::max(kTtlMsDefault, expected_ms - 20'000));
+}
+
 }  // namespace
 }  // namespace ticketd::lock

@@ -252,5 +252,19 @@ TEST_CASE("every short list of requests is merged as by a plain search, with one
   }
 }
 
+TEST_CASE("takes share an operation although each has its own highest") {
+  RequestQueue queue;
+  std::vector<int> answered;
+  for (const std::uint32_t times : {2U, 1U}) {
+    Waiter each = waiter(answered, 0);
+    each.times = times;
+    queue.add({.sequence = "a", .times = times, .highest = 10 * times}, std::move(each));
+  }
+  queue.add(taking("a", 5), waiter(answered, 1));
+  CHECK(
+      queue.next_group(0, kKeyLimits).batch ==
+      Batch{0, {}, {{Kind::kTake, "a", {1, 1, 1}, "", {20, 20, 10}}, {Kind::kTake, "a", {5}, ""}}});
+}
+
 }  // namespace
 }  // namespace ticketd::ticket

@@ -243,5 +243,14 @@ TEST_CASE("a byte is checked at every position of an idempotency key") {
   }
 }
 
+TEST_CASE("only a command with a highest has version 4") {
+  const Batch batch{5, {}, {{Kind::kTake, "a", {1, 2}, "", {8, 9}}}, 6};
+  CHECK(encode(batch) == bytes({1, 4, 5, 6, 0, 1, 65, 1, 'a', 2, 1, 2, 8, 9}));
+  CHECK(decode_batch(encode(batch)).value() == batch);
+  CHECK_FALSE(decode_batch(bytes({1, 3, 5, 0, 1, 65, 0, 1, 1, 8})).ok());
+  CHECK_FALSE(decode_batch(bytes({1, 4, 5, 6, 0, 1, 1, 0, 1, 1})).ok());
+  CHECK_FALSE(decode_batch(bytes({1, 4, 5, 6, 0, 1, 66, 0, 1, 8})).ok());
+}
+
 }  // namespace
 }  // namespace ticketd::ticket

@@ -77,6 +77,10 @@ rc::Gen<Operation> any_change() {
         operation.values = {0};
         break;
     }
+    if (operation.kind == Kind::kTake && *rc::gen::inRange(0, 3) == 0) {
+      const int size = static_cast<int>(operation.values.size());
+      operation.highest = some(size, size, any_number());
+    }
     return operation;
   });
 }
@@ -124,8 +128,9 @@ TEST_CASE("the state machine gives the same answers as the model") {
       model.begin_entry(tickets.state.position().index + 1, batch.stamp_us, batch.limits);
       std::vector<Outcome> expected;
       for (const Operation& operation : batch.operations) {
-        for (const std::uint64_t value : operation.values) {
-          expected.push_back(model.apply(operation.kind, operation.sequence, value, operation.key));
+        for (std::size_t i = 0; const std::uint64_t value : operation.values) {
+          expected.push_back(model.apply(operation.kind, operation.sequence, value, operation.key,
+                                         sim::highest_at(operation, i++)));
         }
       }
       RC_ASSERT(tickets.apply(batch) == expected);

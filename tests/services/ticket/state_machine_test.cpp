@@ -321,5 +321,29 @@ TEST_CASE_FIXTURE(Fixture, "raising the start value reads no record") {
   CHECK(keys.empty());
 }
 
+// --- The caller's highest number -----------------------------------------------------------------
+
+Outcome behind_at(std::uint64_t next) { return {Verdict::kSequenceBehind, next}; }
+
+TEST_CASE_FIXTURE(Fixture, "a take is refused unless its first number is above its highest") {
+  CHECK(apply({Kind::kTake, "a", {100}, "", {0}}) == behind_at(0));
+  CHECK(counters().sequences == 0);
+  CHECK(apply_all({{Kind::kTake, "", {1, 2, 1, 1, 1}, "", {1, 0, 3, kMax, 2}}}) ==
+        std::vector{behind_at(1), numbers(1, 2), behind_at(3), behind_at(3), numbers(3, 1)});
+  apply(raise_to(50));
+  CHECK(apply_all({{Kind::kTake, "a", {1, 1}, "", {50, 49}}}) ==
+        std::vector{behind_at(50), numbers(50, 1)});
+  apply(advance("a", kMax));
+  CHECK(apply({Kind::kTake, "a", {1}, "", {kMax}}) == kOverflow);
+}
+
+TEST_CASE_FIXTURE(Fixture, "a key remembers a take with a highest only if it has succeeded") {
+  CHECK(apply({Kind::kTake, "a", {1}, "k", {7}}) == behind_at(0));
+  CHECK(counters().keys() == 0);
+  apply(advance("a", 7));
+  CHECK(apply({Kind::kTake, "a", {1}, "k", {7}}) == numbers(8, 1));
+  CHECK(apply({Kind::kTake, "a", {1}, "k", {99}}) == again(numbers(8, 1)));
+}
+
 }  // namespace
 }  // namespace ticketd::ticket

@@ -94,8 +94,7 @@ BUGS = (
             Edit("services/lock/locks.cpp", "      end_wait(std::move(wait));\n",
                  "      return end_wait(std::move(wait));\n"),), test=ISOLATION_TEST),
     Bug("renewal-without-its-time", "a renewal succeeds, but does not extend the lock", (
-        Edit("http/routes/locks.cpp", "kFencingNumberMax).value_or(0), given.ttl_ms()};",
-             "kFencingNumberMax).value_or(0), 1};"),),
+        Edit("http/routes/locks.cpp", "given.read_ttl(renew);", "renew.ttl_ms = 1;"),),
         harness=("--nemesis", "kill-leader", "--workload", "locks"),
         simulated=False),
     Bug("sweep-of-locks-too-long", "a sweep names more locks than members can decode", (

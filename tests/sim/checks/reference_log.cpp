@@ -165,9 +165,12 @@ void ReferenceLog::check_tickets(const raft::Entry& entry, const ticket::BatchCo
   for (const ticket::Operation& operation : batch.operations) {
     require(configurations_.back().configuration.log_format() >= first_log_format(operation.kind),
             "entry ", entry.index, " has a change that the log format does not allow");
-    for (const std::uint64_t value : operation.values) {
-      const ticket::Outcome expected =
-          model_.apply(operation.kind, operation.sequence, value, operation.key);
+    require(operation.highest.empty() ||
+                configurations_.back().configuration.log_format() >= raft::kHighestSince,
+            "entry ", entry.index, " has a highest, which the log format does not allow");
+    for (std::size_t i = 0; const std::uint64_t value : operation.values) {
+      const ticket::Outcome expected = model_.apply(operation.kind, operation.sequence, value,
+                                                    operation.key, highest_at(operation, i++));
       require(next < outcomes.size(), "entry ", entry.index, " has too few outcomes");
       const ticket::Outcome& outcome = outcomes[next++];
       require(outcome == expected, "entry ", entry.index, " has outcome ", text_of(outcome),

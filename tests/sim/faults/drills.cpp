@@ -64,9 +64,13 @@ void Drills::drill(bool is_enabled, const std::function<void()>& action) {
 /// A service reports totals from its memory. They must not depend on how a member got its state.
 void Drills::require_equal_statuses() {
   const std::vector<Process*> members = running();
-  const auto agrees = [&members](const Process* member) {
-    return std::ranges::equal(member->all_services(), members.front()->all_services(), {},
-                              &services::Service::status, &services::Service::status);
+  // The status of the ticket service has no totals, only the refusals that this member has seen.
+  const auto totals = [](const services::Service* service) {
+    return service->machine().number() == ticket::kCommandType ? "" : service->status();
+  };
+  const auto agrees = [&](const Process* member) {
+    return std::ranges::equal(member->all_services(), members.front()->all_services(), {}, totals,
+                              totals);
   };
   require(simulation_.run_until([&] { return std::ranges::all_of(members, agrees); }, kSecond),
           "members with the same state report different totals");

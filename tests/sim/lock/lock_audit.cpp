@@ -32,6 +32,10 @@ void LockAudit::committed(const services::Command& command) {
   const lock::Batch decoded = lock::decode_batch(reference_.payload()).value();
   const std::vector<lock::Request>& requests = decoded.requests;
   model_.wall_clock_ms = decoded.wall_clock_ms;
+  model_.stores_ttl = decoded.stores_ttl;
+  require(!decoded.stores_ttl ||
+              reference_.configuration(index).configuration.log_format() >= raft::kStoredTtlSince,
+          "entry ", index, " has a lock command that the log format does not allow");
   const std::vector<lock::Outcome>& outcomes = batch->effects().outcomes;
   require(outcomes.size() == requests.size(), "entry ", index, " has ", requests.size(),
           " lock requests, but ", outcomes.size(), " outcomes");

@@ -113,6 +113,9 @@ void LockCalls::check_answer(const LockCall& call) {
   const bool has_timed_out = call.watch_ms != 0 ? outcome->locks.at(0).number == call.watched_number
                                                 : outcome->verdict == lock::Verdict::kRefused;
   const Micros waited = call.process->local_now() - call.received_local;
+  const auto* take = std::get_if<lock::Take>(&call.request);
+  if (take != nullptr && audit_.model().was_dequeued(*take, call.committed + 1, outcome->index))
+    return;
   require(!has_timed_out || waited >= wait_of(call), "a lock request asked to wait for ",
           wait_of(call), " us, but timed out after only ", waited, " us");
 }

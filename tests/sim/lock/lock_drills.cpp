@@ -165,6 +165,14 @@ void check_leaving_clients(Simulation& simulation, Drills& drills, LockCalls& ca
   drills.await("a lock is taken", {0, Drills::kAtOnce}, [&] { return held->answer.has_value(); });
   const auto* outcome = std::get_if<lock::Outcome>(&*held->answer);
   require(outcome != nullptr, "drill: a free lock cannot be taken");
+  const auto canceled = send({lock::Take{"left", "canceler", 1, kLongMs}});
+  drills.await("an owner joins the queue", {0, Drills::kAtOnce}, [&] {
+    return canceled->answer ||
+           simulation.leader()->service<lock::Locks>().table().view("left").waiting == 1;
+  });
+  send({lock::Leave{"left", "canceler"}});
+  drills.await("an owner that has left the queue stops waiting", {0, 2 * Drills::kAtOnce},
+               [&] { return canceled->answer.has_value(); });
   for (const LockCall& call :
        {LockCall{lock::Take{"left", "waiter", 1, kLongMs}},
         LockCall{lock::Show{"left"}, kLongMs, outcome->locks.at(0).number}}) {

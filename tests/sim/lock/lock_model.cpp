@@ -71,6 +71,13 @@ void LockModel::compare(const lock::View& actual, std::uint64_t number_before) {
           " the number ", actual.number, ", which is not above the earlier number ", number_before);
   last_number_ = std::max(last_number_, actual.number);
   lock.history.emplace_back(index_, actual);
+  std::vector<std::string> queue;
+  queue.reserve(lock.queue.size());
+  for (const Waiter& waiter : lock.queue) queue.push_back(waiter.owner.name);
+  for (const std::string& owner : lock.compared_queue) {
+    if (std::ranges::count(queue, owner) == 0) lock.dequeued.emplace(owner, index_);
+  }
+  lock.compared_queue = std::move(queue);
 }
 
 // --- History -------------------------------------------------------------------------------------
@@ -89,6 +96,12 @@ bool LockModel::had(const lock::View& view, std::uint64_t index) const {
   const auto& history = lock->second.history;
   return std::any_of(first_after(history, index - 1), first_after(history, index),
                      [&view](const auto& state) { return state.second == view; });
+}
+
+bool LockModel::was_dequeued(const lock::Take& take, std::uint64_t first,
+                             std::uint64_t last) const {
+  const auto& dequeued = locks_.at(take.name).dequeued;
+  return dequeued.lower_bound({take.owner, first}) != dequeued.upper_bound({take.owner, last});
 }
 
 std::vector<lock::View> LockModel::held(std::uint64_t index) const {
@@ -128,12 +141,18 @@ LockModel::Lock& LockModel::find(const std::string& name) {
 void LockModel::grant(Lock& lock, Owner owner) {
   ++granted;
   ++lock.grants;
+  if (owner.name == lock.holder.name) owner.taken_for_ms = lock.holder.taken_for_ms;
   lock.holder = std::move(owner);
   lock.number = kNewNumber;
   lock.since_ms = wall_clock_ms;
 }
 
-void LockModel::extend(Lock& lock, std::uint64_t ttl_ms) const {
+void LockModel::note_taken(Lock& lock, std::uint64_t ttl_ms) const {
+  if (stores_ttl) lock.holder.taken_for_ms = std::max(lock.holder.taken_for_ms, ttl_ms);
+}
+
+void LockModel::extend(Lock& lock, std::uint64_t ttl_ms, bool is_exact) const {
+  if (ttl_ms == 30'000 && !is_exact) ttl_ms = std::max(ttl_ms, lock.holder.taken_for_ms);
   lock.holder.only_take = 0;
   if (lock.expires_us != 0) lock.expires_us = std::max(lock.expires_us, now_us_ + ttl_ms * 1'000);
 }
@@ -145,6 +164,7 @@ void LockModel::pass_on(Lock& lock) {
   ++served;
   grant(lock, lock.queue.front().owner);
   lock.expires_us = now_us_ + lock.queue.front().ttl_ms * 1'000;
+  note_taken(lock, lock.queue.front().ttl_ms);
   lock.queue.erase(lock.queue.begin());
 }
 
@@ -156,7 +176,8 @@ Verdict LockModel::predict(const lock::Take& take) {
   }
   if (lock.holder.name == take.owner) {
     if (lock.holder.is_revoked) grant(lock, {take.owner, take.text});
-    extend(lock, take.ttl_ms);
+    extend(lock, take.ttl_ms, take.is_ttl_exact);
+    note_taken(lock, take.ttl_ms);
     return Verdict::kDone;
   }
   if (take.wait_ms == 0) return Verdict::kRefused;
@@ -178,7 +199,7 @@ Verdict LockModel::predict(const lock::Renew& renew) {
   Lock& lock = find(renew.name);
   if (lock.holder.name != renew.owner || lock.number != renew.number) return Verdict::kRefused;
   if (lock.holder.is_revoked) return Verdict::kRefused;
-  extend(lock, renew.ttl_ms);
+  extend(lock, renew.ttl_ms, renew.is_ttl_exact);
   return Verdict::kDone;
 }
 
@@ -200,10 +221,15 @@ Verdict LockModel::predict(const lock::Release& release, Verdict actual) {
 
 Verdict LockModel::predict(const lock::Leave& leave) {
   Lock& lock = find(leave.name);
-  std::erase_if(lock.queue, [&leave](const Waiter& waiter) {
+  const bool is_only_wait =
+      leave.take_index != 0 && std::ranges::any_of(lock.queue, [&leave](const Waiter& waiter) {
+        return waiter.owner.name == leave.owner && waiter.owner.only_take != 0;
+      });
+  const std::size_t removed = std::erase_if(lock.queue, [&leave](const Waiter& waiter) {
     return waiter.owner.name == leave.owner &&
            (leave.take_index == 0 || leave.take_index == waiter.take_index);
   });
+  if (removed != 0 && is_only_wait) std::erase(lock.compared_queue, leave.owner);
   if (lock.holder.name != leave.owner) return Verdict::kDone;
   lock.holder.only_take = 0;
   return Verdict::kRefused;
@@ -228,7 +254,10 @@ Verdict LockModel::predict(const lock::Commit& commit) {
     Lock& lock = find(step.name);
     if (step.action == lock::Step::Action::kRemove) pass_on(lock);
     if (step.action != lock::Step::Action::kPut) continue;
-    if (lock.holder.name != step.owner || lock.holder.is_revoked) grant(lock, {step.owner, ""});
+    if (lock.holder.name != step.owner || lock.holder.is_revoked) {
+      grant(lock, {step.owner, ""});
+      note_taken(lock, step.ttl_ms);
+    }
     std::erase_if(lock.queue,
                   [&step](const Waiter& each) { return each.owner.name == step.owner; });
     lock.holder.only_take = 0;

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -29,6 +30,9 @@ class LockModel {
   /// Returns true if the lock had this state after the entry at `index`, or after one of the
   /// requests in that entry.
   bool had(const lock::View& view, std::uint64_t index) const;
+  /// Returns true if an entry from `first` to `last` has removed the owner from the queue, other
+  /// than by the Leave with which a member ends the owner's only wait.
+  bool was_dequeued(const lock::Take& take, std::uint64_t first, std::uint64_t last) const;
   /// Returns the locks that were held after the entry at `index`, ordered by name.
   std::vector<lock::View> held(std::uint64_t index) const;
   /// Returns the largest number that any holder has received, or 0.
@@ -40,6 +44,8 @@ class LockModel {
   bool remembers_releases = false;
   /// The leader's wall clock in the entry that is being applied.
   std::uint64_t wall_clock_ms = 0;
+  /// See lock::Batch::stores_ttl.
+  bool stores_ttl = false;
 
  private:
   struct Owner {
@@ -49,6 +55,7 @@ class LockModel {
     std::uint64_t only_take = 0;
     /// True for a holder from before a recovery. It gets a new number if it takes the lock again.
     bool is_revoked = false;
+    std::uint64_t taken_for_ms = 0;
   };
   struct Waiter {
     Owner owner;
@@ -67,6 +74,9 @@ class LockModel {
     std::vector<Waiter> queue;
     /// For each owner, the log index of its last Take that was queued.
     std::map<std::string, std::uint64_t> queued_at;
+    /// The queue at the last comparison, and each owner that left it, with the entry's index.
+    std::vector<std::string> compared_queue;
+    std::set<std::pair<std::string, std::uint64_t>> dequeued;
     std::uint64_t grants = 0;
     /// By owner and number.
     std::map<std::pair<std::string, std::uint64_t>, Released> released;
@@ -76,7 +86,8 @@ class LockModel {
 
   Lock& find(const std::string& name);
   void grant(Lock& lock, Owner owner);
-  void extend(Lock& lock, std::uint64_t ttl_ms) const;
+  void extend(Lock& lock, std::uint64_t ttl_ms, bool is_exact) const;
+  void note_taken(Lock& lock, std::uint64_t ttl_ms) const;
   void pass_on(Lock& lock);
   lock::Verdict predict(const lock::Take& take);
   lock::Verdict predict(const lock::Renew& renew);

@@ -92,6 +92,8 @@ const char* reason_of(services::Reason why) {
       return "behind";
     case Reason::kKeyReused:
       return "key reused";
+    case Reason::kSequenceBehind:
+      return "sequence behind";
     case Reason::kKeysFull:
       return "keys full";
     case Reason::kForbidden:

@@ -31,6 +31,8 @@ std::optional<Outcome> applied_outcome(const ticket::Answer& answer) {
       return Outcome{Outcome::Result::kKeyReused, 0, 0, refused->replayed};
     case Reason::kKeysFull:
       return Outcome{Outcome::Result::kKeysFull, 0, 0, refused->replayed};
+    case Reason::kSequenceBehind:
+      return Outcome{Outcome::Result::kSequenceBehind, 0, 0, refused->replayed};
     default:
       return std::nullopt;
   }
@@ -48,6 +50,21 @@ std::string request_text(const ticket::Request& request) {
   return "kind " + std::to_string(static_cast<int>(request.kind)) + ", value " +
          std::to_string(request.value) + ", sequence \"" + request.sequence + "\", key \"" +
          request.key + '"';
+}
+
+/// The model judges only the `highest` in the log. This checks that it was the client's own.
+void check_highest(const ReferenceLog& reference, const SentRequest& asked,
+                   const ticket::Answer& answer) {
+  const std::optional<std::uint64_t>& highest = asked.request.highest;
+  if (const auto* refused = std::get_if<Refusal>(&answer)) {
+    require(highest || refused->why != Reason::kSequenceBehind,
+            "a take without a highest was refused as behind");
+    return;
+  }
+  const auto& done = std::get<ticket::Done>(answer);
+  if (!highest || done.replayed || done.first > *highest) return;
+  require(reference.configuration(asked.committed).configuration.log_format() < raft::kHighestSince,
+          "a take with the highest ", *highest, " got the number ", done.first);
 }
 
 }  // namespace
@@ -68,6 +85,7 @@ void Audit::answered(const SentRequest& asked, const ticket::Answer& answer) {
     unknown_[fields_of(asked.request)].push_back(asked.committed);
     return;
   }
+  check_highest(reference_, asked, answer);
   // A request that was refused before it was applied must have no entry in the log. finish() checks
   // that.
   if (const std::optional<Outcome> outcome = applied_outcome(answer)) match(asked, *outcome);

@@ -185,8 +185,9 @@ void Clients::follow(Client& client, std::uint32_t number, const SentRequest& as
   Statistics& statistics = simulation_.statistics;
   const auto* refused = std::get_if<Refusal>(&answer);
   const bool for_good =
-      refused != nullptr && (refused->why == Reason::kOverflow || refused->why == Reason::kBehind ||
-                             refused->why == Reason::kKeyReused);
+      refused != nullptr &&
+      (refused->why == Reason::kOverflow || refused->why == Reason::kBehind ||
+       refused->why == Reason::kKeyReused || refused->why == Reason::kSequenceBehind);
   const bool done = std::holds_alternative<ticket::Done>(answer) || for_good;
   ++(done ? statistics.changes : refused != nullptr ? statistics.refused : statistics.unknown);
   if (done && std::get_if<ticket::Done>(&answer) != nullptr &&

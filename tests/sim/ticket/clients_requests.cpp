@@ -32,6 +32,12 @@ void use_as_counter(ticket::Request& request, std::uint64_t turn) {
   }
 }
 
+/// Gives some takes a highest near the sequence's last number. `turn` selects which ones.
+void add_highest(ticket::Request& request, const TicketModel& model, std::uint64_t turn) {
+  if (request.kind != Kind::kTake || turn % 3 != 0) return;
+  request.highest = model.value(request.sequence).value_or(0) + turn % 5 / 3;
+}
+
 }  // namespace
 
 std::string Clients::sequence_name(std::uint64_t number) const {
@@ -89,6 +95,7 @@ ticket::Request Clients::draw_known_key() {
       break;
     case 2:
       request.kind = request.kind == Kind::kTake ? Kind::kAdvance : request.kind;
+      request.highest.reset();
       break;
     default:
       break;
@@ -109,9 +116,10 @@ ticket::Request Clients::draw_request(std::uint32_t number) {
   if (random_.chance(knobs.keyed_permille, 1'000)) {
     request.times = 1;
     request.key = "c" + std::to_string(number) + "-" + std::to_string(++client.keys);
-    client.keyed = request;
   }
   use_as_counter(request, ++turn_);
+  add_highest(request, simulation_.oracle.reference.model(), turn_);
+  if (!request.key.empty()) client.keyed = request;
   return request;
 }
 
@@ -120,7 +128,9 @@ std::vector<ticket::Request> Clients::draw_group() {
   for (const std::uint64_t size = random_.between(1, 5); requests.size() < size;) {
     ticket::Request request = draw_plain_request();
     if (request.kind == Kind::kRemove) continue;
-    use_as_counter(request, random_.next());
+    const std::uint64_t turn = random_.next();
+    use_as_counter(request, turn);
+    add_highest(request, simulation_.oracle.reference.model(), turn);
     requests.push_back(std::move(request));
   }
   return requests;

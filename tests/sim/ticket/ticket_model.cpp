@@ -23,10 +23,10 @@ void TicketModel::begin_entry(raft::Index index, std::uint64_t stamp_us,
 }
 
 Outcome TicketModel::apply(Kind kind, std::string_view sequence, std::uint64_t value,
-                           std::string_view key) {
+                           std::string_view key, std::optional<std::uint64_t> highest) {
   auto history = histories_.find(sequence);
   if (history == histories_.end()) history = histories_.try_emplace(std::string(sequence)).first;
-  if (key.empty()) return change(kind, *history, value);
+  if (key.empty()) return change(kind, *history, value, highest);
   if (const auto position = key_positions_.find(key); position != key_positions_.end()) {
     const KeyRecord& before = keys_[position->second - keys_dropped_];
     const bool same = before.kind == kind && before.sequence == sequence && before.value == value;
@@ -37,7 +37,8 @@ Outcome TicketModel::apply(Kind kind, std::string_view sequence, std::uint64_t v
   }
   expire_two();
   if (keys_.size() >= limits_.keys) return {.result = Outcome::Result::kKeysFull};
-  const Outcome outcome = change(kind, *history, value);
+  const Outcome outcome = change(kind, *history, value, highest);
+  if (outcome.result == Outcome::Result::kSequenceBehind) return outcome;
   key_positions_.emplace(key, keys_dropped_ + keys_.size());
   keys_.push_back({kind, history->first, value, std::string(key),
                          stamp_us_ + std::min(limits_.age_us, kMax - stamp_us_), outcome});
@@ -54,7 +55,8 @@ void TicketModel::expire_two() {
   }
 }
 
-Outcome TicketModel::change(Kind kind, Histories::value_type& sequence, std::uint64_t value) {
+Outcome TicketModel::change(Kind kind, Histories::value_type& sequence, std::uint64_t value,
+                            std::optional<std::uint64_t> highest) {
   auto& [name, history] = sequence;
   const std::optional<std::uint64_t> last = history.empty() ? std::nullopt : history.back().second;
   // The unnamed sequence starts at 1, as if it had already issued 0.
@@ -64,6 +66,9 @@ Outcome TicketModel::change(Kind kind, Histories::value_type& sequence, std::uin
       if (!last && first == 0) first = 1;
       [[fallthrough]];
     case Kind::kTake:
+      if (last != kMax && highest >= first) {
+        return {.result = Outcome::Result::kSequenceBehind, .first = first};
+      }
       if (last ? value > kMax - *last : value - 1 > kMax - first) {
         return {.result = Outcome::Result::kOverflow};
       }

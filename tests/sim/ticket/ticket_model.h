@@ -29,7 +29,7 @@ class TicketModel {
   void advance_time(std::uint64_t stamp_us) { stamp_us_ = std::max(stamp_us_, stamp_us); }
   /// Applies the next request of the current log entry, and returns its expected outcome.
   ticket::Outcome apply(ticket::Kind kind, std::string_view sequence, std::uint64_t value,
-                        std::string_view key);
+                        std::string_view key, std::optional<std::uint64_t> highest = {});
 
   std::uint64_t stamp_us() const { return stamp_us_; }
   std::uint64_t beginning() const { return beginning_; }
@@ -58,7 +58,8 @@ class TicketModel {
     ticket::Outcome outcome;
   };
 
-  ticket::Outcome change(ticket::Kind kind, Histories::value_type& sequence, std::uint64_t value);
+  ticket::Outcome change(ticket::Kind kind, Histories::value_type& sequence, std::uint64_t value,
+                         std::optional<std::uint64_t> highest);
   void expire_two();
 
   raft::Index index_;
@@ -72,6 +73,12 @@ class TicketModel {
   std::uint64_t keys_dropped_ = 0;
   KeyMap<std::uint64_t> key_positions_;  // position of each key in order of arrival
 };
+
+/// Returns the `highest` of the operation's request at `index`.
+inline std::optional<std::uint64_t> highest_at(const ticket::Operation& operation,
+                                               std::size_t index) {
+  return operation.highest.empty() ? std::nullopt : std::optional(operation.highest.at(index));
+}
 
 /// Formats the outcome for error messages.
 std::string text_of(const ticket::Outcome& outcome);

@@ -26,6 +26,7 @@ class Claim:
     text: str | None = None
     number: Learned | None = None
     since: Learned | None = None
+    has_left: bool = False
 
 
 class Locks:
@@ -136,7 +137,8 @@ class Locks:
     @operation(permission="lock", operation_label="lock", requests=[
         Http("DELETE /lock/{name}", form="owner={owner}", expect="json")])
     def leave_queue(self, _user, name, owner):
-        self.dequeue(name, owner)  # the request that queued it stays open
+        if claim := self.dequeue(name, owner):
+            claim.has_left = True
         return self.result(REFUSED if self.holds(name, owner) else DONE, name)
 
     @operation(permission="lock", operation_label=None, requests=[

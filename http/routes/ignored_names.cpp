@@ -1,0 +1,42 @@
+#include "http/routes/ignored_names.h"
+
+#include <algorithm>
+
+#include "base/log/log_event.h"
+#include "base/log/logger.h"
+#include "http/router.h"
+#include "http/target.h"
+
+namespace ticketd::http {
+
+void IgnoredNames::add(std::string_view name) {
+  // In broken JSON, or in a form that was encoded twice, the value looks like a part of the name.
+  name = name.substr(0, std::min(name.find_first_of(":="), kNameBytesMax));
+  if (name.empty() || names_.size() == kNamesMax) return;
+  if (std::ranges::find(names_, name) == names_.end()) names_.emplace_back(name);
+}
+
+void IgnoredNames::add_unknown(std::string_view form, std::span<const std::string_view> known) {
+  while (const auto parameter = take_parameter(form)) {
+    if (std::ranges::find(known, parameter->name) != known.end()) continue;
+    const Result<std::string> decoded = percent_decoded(parameter->name, Plus::kSpace);
+    const std::string_view name = decoded ? *decoded : parameter->name;
+    if (std::ranges::find(known, name) == known.end()) add(name);
+  }
+}
+
+std::string IgnoredNames::text() const {
+  std::string text;
+  for (const std::string& name : names_) text += (text.empty() ? "" : ", ") + query_encoded(name);
+  return text;
+}
+
+[[gnu::noinline]] void IgnoredLog::add(const std::string& names, Clock::time_point now) {
+  if (now < next_) return;
+  next_ = now + std::chrono::minutes(1);
+  const std::string route = std::string(method_name(method_)).append(" ").append(path_);
+  const LogEvent event("ignored_parameters", {{"route", route}, {"names", names}});
+  logger::warn("ignored parameters of {}: {}. /openapi.json lists the valid ones", route, names);
+}
+
+}  // namespace ticketd::http

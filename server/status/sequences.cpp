@@ -1,0 +1,45 @@
+#include "server/status/sequences.h"
+
+#include "services/series/text/words.h"
+#include "services/ticket/command.h"
+#include "services/ticket/troubles.h"
+
+namespace ticketd::status {
+
+namespace {
+
+ticket::Troubles troubles_of(const StatusView& view) {
+  const auto reported = [](const net::StatusReply& node) {
+    return ticket::decode_troubles(node.status_of(ticket::kCommandType));
+  };
+  return {view.leader && reported(*view.leader).are_keys_full, reported(view.node).behind};
+}
+
+}  // namespace
+
+std::vector<std::string> sequence_notes(const StatusView& view) {
+  const auto [are_keys_full, behind] = troubles_of(view);
+  std::vector<std::string> notes;
+  if (are_keys_full) {
+    notes.emplace_back(
+        "the table of idempotency keys is full, so requests with a new key are refused: send keys "
+        "only where gaps matter, or raise --idempotency-keys");
+  }
+  if (!behind.empty()) {
+    notes.push_back("in the last hour, an application had a number that sequence " +
+                    series::some_names({behind.begin(), behind.end()}) +
+                    " had not reached: see \"sequence-behind\" in docs/errors.md");
+  }
+  return notes;
+}
+
+void add_sequence_troubles(const StatusView& view, Json& status) {
+  const auto [are_keys_full, behind] = troubles_of(view);
+  if (are_keys_full) status.add("keys_full", true);
+  if (behind.empty()) return;
+  Json names = Json::array();
+  for (const std::string& name : behind) names.push_back(name);
+  status.add("sequences_behind", names);
+}
+
+}  // namespace ticketd::status
