@@ -1,4 +1,5 @@
 // recover: creates a new cluster from the data of a single surviving node.
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <string>
@@ -6,8 +7,10 @@
 #include <vector>
 
 #include "base/text/escaped.h"
+#include "base/text/times.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/newer_data.h"
+#include "cli/commands/recovery_distance.h"
 #include "cli/commands/recovery_preview.h"
 #include "cli/console.h"
 #include "cli/rpc/membership.h"
@@ -105,8 +108,11 @@ std::string node_summary(const replica::RecoveryPlan& plan, const Directory& dir
   return text + series_totals(plan) + "Other members: " + others(plan) + ".\n\n";
 }
 
-std::string sequences_preview(const replica::RecoveryPlan& plan, const NewerData& newer) {
-  return "Numbers will repeat if another member is ahead by more than --forward (" +
+std::string recovered_sequences(const replica::RecoveryPlan& plan, const Distance& forward,
+                                const NewerData& newer) {
+  return "Every sequence moves forward by " + std::to_string(forward.numbers) + ".\n" +
+         forward.reason +
+         "Numbers will repeat if another member is ahead by more than --forward (" +
          std::to_string(plan.forward) +
          "),\n"
          "so recover the node with the highest term and index.\n" +
@@ -119,18 +125,29 @@ std::string sequences_preview(const replica::RecoveryPlan& plan, const NewerData
          std::to_string(plan.sequences.size()) + " in total):\n" + recovery_preview(plan);
 }
 
-std::string described(const replica::RecoveryPlan& plan, const NewerData& newer) {
+std::string described(const replica::RecoveryPlan& plan, const Distance& forward,
+                      const NewerData& newer) {
   return "recover makes this node the only member of a new cluster, without the others' data.\n" +
          (concerns_sequences(plan)
-              ? sequences_preview(plan, newer)
+              ? recovered_sequences(plan, forward, newer)
               : "If several nodes have data, recover the node with the highest term and index.\n" +
                     newer.report(plan)) +
-         services_preview(plan);
+         services_preview(plan) + crossed_limits(plan);
 }
 
-int recover_disk(store::LmdbDisk& disk, const RecoverCommand& command, const Numbers& floors,
-                 NewerData& newer, const net::Security& security) {
-  Result<replica::RecoveryPlan> plan = replica::plan_recovery(disk, command.forward);
+/// Call this before the directory is opened.
+Result<Distance> forward_of(const RecoverCommand& command, const store::Verified& contents,
+                            const NewerData& newer) {
+  if (command.forward) return Distance{*command.forward, ""};
+  KnownTraffic traffic = traffic_in_directory(command.directory.path, !contents.log_damage.empty());
+  // A busy node compacts its log within minutes, but a backup knows a whole day.
+  traffic.busiest_minute = std::max(traffic.busiest_minute, newer.busiest_minute());
+  return distance_to_recover(traffic, now_s());
+}
+
+int recover_disk(store::LmdbDisk& disk, const RecoverCommand& command, const Distance& forward,
+                 const Numbers& floors, NewerData& newer, const net::Security& security) {
+  Result<replica::RecoveryPlan> plan = replica::plan_recovery(disk, forward.numbers);
   if (!plan) return fail(plan.error());
   const std::string data = node_summary(*plan, command.directory);
   Status possible = set_floors(*plan, floors);
@@ -138,7 +155,7 @@ int recover_disk(store::LmdbDisk& disk, const RecoverCommand& command, const Num
   if (possible) possible = check_others(*plan, security, kSearchTime);
   if (possible) possible = ask_members(*plan, newer, security);
   if (!possible) return fail("nothing was changed: " + possible.error().message);
-  print_note(data + described(*plan, newer));
+  print_note(data + described(*plan, forward, newer));
   if (Status agreed = ask_to_go_ahead(command.yes); !agreed) return fail(agreed.error());
   if (Status recovered = replica::recover(disk, *plan); !recovered) {
     return fail("nothing was changed: " + recovered.error().message);
@@ -181,6 +198,8 @@ int recover(const RecoverCommand& command, const net::Security& security) {
   }
   if (!contents) return fail(contents.error());
   if (!identity) return fail("cannot read the identity of the node in '" + path + "': try again");
+  const Result<Distance> forward = forward_of(command, *contents, newer);
+  if (!forward) return fail("nothing was changed: " + forward.error().message);
   store::DiskOptions options;
   options.path = path;
   options.map_bytes = command.directory.map_bytes;
@@ -189,7 +208,7 @@ int recover(const RecoverCommand& command, const net::Security& security) {
   const auto no_loop = [](const std::function<void()>&) {};
   auto disk = store::LmdbDisk::open(std::move(**lock), options, no_loop);
   if (!disk) return fail(disk.error());
-  const int code = recover_disk(**disk, command, *floors, newer, security);
+  const int code = recover_disk(**disk, command, *forward, *floors, newer, security);
   (*disk)->close();
   return code;
 }

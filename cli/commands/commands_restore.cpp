@@ -10,6 +10,7 @@
 #include "cli/commands/backup_file.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/newer_data.h"
+#include "cli/commands/recovery_distance.h"
 #include "cli/commands/recovery_preview.h"
 #include "cli/console.h"
 #include "cli/rpc/membership.h"
@@ -26,20 +27,6 @@
 namespace ticketd::cli {
 namespace {
 
-/// Maximum clock skew between two machines.
-constexpr std::uint64_t kClockSkewS = 60;
-/// --forward auto needs traffic statistics for at least a full day, so that they include the
-/// busiest hours.
-constexpr std::uint64_t kDayS = 86'400;
-/// --forward auto for a backup without sequences. A sequence may have been started after the
-/// backup, at a rate that no statistics show. A million numbers per second take 11 days to get this
-/// far, and the numbers stay exact in JavaScript.
-constexpr std::uint64_t kForwardWithoutSequences = 1'000'000'000'000;
-constexpr const char* kNeedsForward =
-    "restore needs --forward N, with N high enough to skip all numbers issued since the "
-    "backup. To estimate N from the backup's age, use --forward auto. If you use only series, "
-    "give auto too";
-
 Status check_directory(const Directory& directory) {
   const std::string& path = directory.path;
   if (Status access = store::check_access(path); !access) return access;
@@ -51,43 +38,26 @@ Status check_directory(const Directory& directory) {
                directory.commands.with_options("ticketd drop") + "`"};
 }
 
-/// How far to move every sequence forward. `reason` explains how --forward auto chose the distance,
-/// and is empty if the user gave a number.
-struct Forward {
-  std::uint64_t numbers = 0;
-  std::string reason;
-};
-
 /// `unmoved` is the plan for --forward 0.
-Result<Forward> forward_of(const RestoreCommand& command, const store::BackupPreface& preface,
-                           const replica::RecoveryPlan& unmoved) {
-  if (command.forward) return Forward{*command.forward, ""};
-  if (!unmoved.uses_sequences()) {
-    const std::uint64_t estimate =
-        replica::forward_after(now_s() - std::min(now_s(), preface.time_s), preface.busiest_minute);
-    return Forward{
-        std::max(kForwardWithoutSequences, estimate),
-        "No sequence is in use in this backup, and series and locks do not move. The\n"
-        "distance is so large in case a sequence was first used after the backup.\n"
-        "To start a new sequence lower later, use `ticketd import --never-used FILE`.\n"};
+Result<Distance> forward_of(const RestoreCommand& command, const store::BackupPreface& preface,
+                            const store::SnapshotHeader& header,
+                            const replica::RecoveryPlan& unmoved) {
+  Result<Distance> forward = command.forward
+                                 ? Distance{*command.forward, ""}
+                                 : distance_to_restore(preface, unmoved.uses_sequences(), now_s());
+  if (!forward) return forward;
+  if (Status possible = replica::check_forward(header, forward->numbers); !possible) {
+    return possible.error();
   }
-  if (preface.counted_s < kDayS) {
-    return Error{"--forward auto needs a full day of statistics, and this backup has only " +
-                 span(preface.counted_s) +
-                 ": give --forward N, with N high enough to skip all numbers issued since the "
-                 "backup"};
-  }
-  const std::uint64_t now = now_s();
-  if (now + kClockSkewS < preface.time_s) {
-    return Error{"the backup is from " + utc(preface.time_s) + ", but this machine's clock says " +
-                 utc(now) + ": correct the clock, or give --forward N instead of auto"};
-  }
-  const std::uint64_t age = now - std::min(now, preface.time_s);
-  return Forward{replica::forward_after(age, preface.busiest_minute),
-                 "This estimate assumes that every minute since the backup was twice as busy as\n"
-                 "the busiest recorded minute (" +
-                     std::to_string(preface.busiest_minute) +
-                     " numbers). It also includes a safety margin.\n"};
+  return forward;
+}
+
+/// Advises auto only if its result, `estimate`, is a distance.
+std::string needs_forward(const Result<Distance>& estimate) {
+  if (!estimate) return "restore needs --forward N, since " + estimate.error().message;
+  return "restore needs --forward N, with N high enough to skip all numbers issued since the "
+         "backup. To estimate N from the backup's age, use --forward auto. If you use only series, "
+         "give auto too";
 }
 
 /// Returns the error to report if something still accepts connections at an old member's address.
@@ -142,7 +112,7 @@ Status check_old_cluster_is_gone(const replica::RecoveryPlan& plan, NewerData& n
   return {};
 }
 
-std::string sequences_preview(const replica::RecoveryPlan& plan, const Forward& forward,
+std::string sequences_preview(const replica::RecoveryPlan& plan, const Distance& forward,
                               const NewerData& newer) {
   return "Every sequence moves forward by " + std::to_string(forward.numbers) + ".\n" +
          forward.reason +
@@ -155,12 +125,12 @@ std::string sequences_preview(const replica::RecoveryPlan& plan, const Forward& 
          std::to_string(plan.sequences.size()) + " in total):\n" + recovery_preview(plan);
 }
 
-std::string described(const replica::RecoveryPlan& plan, const Forward& forward,
+std::string described(const replica::RecoveryPlan& plan, const Distance& forward,
                       const NewerData& newer, const Directory& directory) {
   return "restore creates a new one-node cluster from this backup, in " + directory.in_words() +
          ".\n" +
          (concerns_sequences(plan) ? sequences_preview(plan, forward, newer) : newer.report(plan)) +
-         services_preview(plan);
+         services_preview(plan) + crossed_limits(plan);
 }
 
 raft::Member self_of(const RestoreCommand& command) {
@@ -190,21 +160,13 @@ Status write_node(const RestoreCommand& command, const BackupReader& backup,
   return replica::restore(std::move(**lock), options, *snapshot, plan, self_of(command));
 }
 
-/// Applies --forward and --floor to a plan for --forward 0. Returns the distance.
-Result<Forward> move_forward(replica::RecoveryPlan& plan, const RestoreCommand& command,
-                             const store::BackupPreface& preface,
-                             const store::SnapshotHeader& header) {
-  const Result<Numbers> floors = read_floor_file(command.floor);
+/// Applies --forward and --floor to a plan for --forward 0.
+Status move_forward(replica::RecoveryPlan& plan, std::uint64_t forward, const std::string& floor) {
+  const Result<Numbers> floors = read_floor_file(floor);
   if (!floors) return floors.error();
-  Result<Forward> forward = forward_of(command, preface, plan);
-  if (!forward) return forward;
-  if (Status possible = replica::check_forward(header, forward->numbers); !possible) {
-    return possible.error();
-  }
-  plan.forward = forward->numbers;
-  plan.beginning += forward->numbers;
-  if (Status set = set_floors(plan, *floors); !set) return set.error();
-  return forward;
+  plan.forward = forward;
+  plan.beginning += forward;
+  return set_floors(plan, *floors);
 }
 
 }  // namespace
@@ -225,16 +187,19 @@ int restore(const RestoreCommand& command, const net::Security& security) {
   replica::RecoveryPlan& plan = *planned;
   const store::BackupPreface& preface = (*backup)->preface();
   plan.before.cluster_id = preface.cluster_id;
+  const Result<Distance> forward = forward_of(command, preface, snapshot->header(), plan);
   if (!command.has_forward && (plan.uses_sequences() || !plan.uses_series()))
-    return fail_usage(kNeedsForward);
-  const Result<Forward> forward = move_forward(plan, command, preface, snapshot->header());
+    return fail_usage(needs_forward(forward));
   if (!forward) return fail(forward.error());
+  if (Status moved = move_forward(plan, forward->numbers, command.floor); !moved)
+    return fail(moved.error());
   const std::string data = "The backup is from " + origin(preface) + ".\n" + series_totals(plan);
   NewerData newer(plan.before.cluster_id, path, command.file);
   if (Status added = newer.add_to(plan); !added) return fail(added.error());
   if (Status gone = check_old_cluster_is_gone(plan, newer, security); !gone)
     return fail(gone.error());
-  print_note(data + "\n" + described(plan, *forward, newer, command.directory));
+  print_note(data + (concerns_sequences(plan) ? "\n" : "") +
+             described(plan, *forward, newer, command.directory));
   if (Status agreed = ask_to_go_ahead(command.yes); !agreed) return fail(agreed.error());
   if (Status written = write_node(command, **backup, plan); !written) {
     return fail(Error{"nothing was restored: " + written.error().message});

@@ -165,6 +165,7 @@ void NewerData::read_backups(const std::vector<std::string>& paths) {
   std::map<std::uint64_t, std::uint64_t> newest_s;
   for (const auto& [preface, path] : backups) {
     if (preface.time_s < newest_s[preface.cluster_id]) continue;
+    busiest_minute_ = std::max(busiest_minute_, preface.busiest_minute);
     Result<replica::RecoveryPlan> other = numbers_in_backup(path);
     if (other) newest_s[preface.cluster_id] = preface.time_s;
     note("the backup " + escaped(path), std::move(other));

@@ -1,5 +1,6 @@
 #include "cli/commands/recovery_preview.h"
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <utility>
@@ -12,6 +13,19 @@ namespace {
 
 /// Maximum number of sequences to list under one heading.
 constexpr std::size_t kShown = 20;
+
+/// Applications store ids in types that hold only the numbers below 2^bits.
+struct NarrowType {
+  unsigned bits = 0;
+  const char* name = "";
+};
+constexpr std::array<NarrowType, 3> kNarrowTypes{
+    {{31, "a 32-bit INT"}, {53, "a JavaScript number"}, {63, "a signed 64-bit BIGINT"}}};
+
+std::string movement(const ticket::Found& found, std::uint64_t moved) {
+  return "  " + (found.last ? std::to_string(*found.last) : "(unknown)") + " -> " +
+         std::to_string(moved);
+}
 
 std::string name_of(const std::string& sequence) {
   return sequence.empty() ? "(unnamed)" : escaped(sequence);
@@ -92,8 +106,7 @@ std::string recovery_preview(const replica::RecoveryPlan& plan) {
       "numbers:\n");
   for (const ticket::Found& found : plan.sequences) {
     const std::uint64_t moved = plan.moved(found);
-    const std::string change = "  " + (found.last ? std::to_string(*found.last) : "(unknown)") +
-                               " -> " + std::to_string(moved);
+    const std::string change = movement(found, moved);
     if (moved == replica::kLastNumber) {
       used_up.add(found.sequence, change + ", used up");
     } else {
@@ -102,6 +115,34 @@ std::string recovery_preview(const replica::RecoveryPlan& plan) {
   }
   for (const std::string& sequence : plan.unused_floors) unused.add(sequence, "");
   return usual.text() + used_up.text() + back.text() + unused.text();
+}
+
+std::string crossed_limits(const replica::RecoveryPlan& plan) {
+  std::string known;
+  std::string future;
+  for (const NarrowType& type : kNarrowTypes) {
+    const std::uint64_t largest = (std::uint64_t{1} << type.bits) - 1;
+    const std::string limit = "2^" + std::to_string(type.bits);
+    MovementList crossing("Warning: these sequences cross " + limit +
+                          ", so their next numbers do not fit " + type.name + ":\n");
+    for (const ticket::Found& found : plan.sequences) {
+      const std::uint64_t moved = plan.moved(found);
+      if (found.last.value_or(moved) < largest && moved >= largest) {
+        crossing.add(found.sequence, movement(found, moved));
+      }
+    }
+    if (concerns_sequences(plan)) known += crossing.text();
+    if (plan.beginning - plan.forward <= largest && plan.beginning > largest) future = limit;
+  }
+  if (!known.empty()) {
+    known +=
+        "To keep a sequence lower, add --floor LIST. Each line of that file has a name, a tab, "
+        "and\n"
+        "a number that the sequence has not passed. Count the ranges that clients have cached.\n";
+  }
+  if (future.empty()) return known;
+  return known + "New sequences will be past " + future +
+         ". To start one lower, first run `ticketd import --never-used FILE`.\n";
 }
 
 Result<Numbers> read_floor_file(const std::string& path) {

@@ -23,6 +23,10 @@ std::string address_to_join(const std::string& own);
 /// are listed last.
 std::string recovery_preview(const replica::RecoveryPlan& plan);
 
+/// Names the sequences that the plan moves past 2^31, 2^53 or 2^63, up to a limit, and says how to
+/// avoid that. Includes future sequences. Returns an empty string if there are none.
+std::string crossed_limits(const replica::RecoveryPlan& plan);
+
 /// Reads the --floor file. Returns no numbers if `path` is empty.
 Result<Numbers> read_floor_file(const std::string& path);
 

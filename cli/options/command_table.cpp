@@ -60,9 +60,12 @@ will do, and asks first. Recover only the node with the longest log (the highest
 highest index), and start it. Nodes that are waiting to be readmitted join it by themselves. Stop
 all others, and join them with --force:
 
-  ticketd recover --path store2 --forward 1000000
+  ticketd recover --path store2
   ticketd --path store2
   ticketd join tickets-2.example:9000 --id 1 --path store1 --force
+
+By default, --forward is twice as much as could have been issued since the node's last write, at
+the highest rate in its log, and at least 1000000. The command says what it has assumed.
 
 Sequences in --floor continue without a gap. If a running member, or a data directory or backup
 next to --path, has higher numbers, --forward counts from those. Make a new backup afterwards.

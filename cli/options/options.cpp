@@ -121,6 +121,11 @@ std::string file_argument(Values& values) {
   return values.given.argument.value_or("");
 }
 
+std::optional<std::uint64_t> exact_forward(Values& values) {
+  if (!values.given.has("forward") || values.text("forward") == "auto") return std::nullopt;
+  return values.number("forward");
+}
+
 RestoreCommand restore_command(Values& values) {
   const Given& given = values.given;
   RestoreCommand command = values.fields.restore;
@@ -133,9 +138,7 @@ RestoreCommand restore_command(Values& values) {
     values.wrong("restore needs --id ID, the id to give to the restored node");
   }
   command.has_forward = given.has("forward");
-  if (command.has_forward && values.text("forward") != "auto") {
-    command.forward = values.number("forward");
-  }
+  command.forward = exact_forward(values);
   return command;
 }
 
@@ -207,8 +210,8 @@ Command command_of(Values& values) {
     case CommandName::kDrop:
       return DropCommand{directory(values), given.flag("yes")};
     case CommandName::kRecover:
-      return RecoverCommand{directory(values), values.number("forward"),
-                            values.fields.restore.floor, given.flag("yes")};
+      return RecoverCommand{directory(values), exact_forward(values), values.fields.restore.floor,
+                            given.flag("yes")};
     case CommandName::kVerify:
       return VerifyCommand{values.fields.node.path};
     case CommandName::kBackup:

@@ -75,7 +75,8 @@ struct LeaveCommand {
 
 struct RecoverCommand {
   Directory directory;
-  std::uint64_t forward = 0;
+  /// How far to move each sequence. If unset, it is estimated from the node's log.
+  std::optional<std::uint64_t> forward;
   /// Path of the --floor file, or an empty string.
   std::string floor;
   bool yes = false;

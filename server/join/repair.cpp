@@ -30,7 +30,8 @@ constexpr std::chrono::seconds kMajorityTime{10};
 
 constexpr const char* kRestoreAdvice =
     "move the directory away, and run `ticketd restore FILE --id ID --forward auto` with the "
-    "newest backup";
+    "newest backup. If that has sequences and no node had run for a day, give a number instead of "
+    "auto";
 constexpr const char* kJoinAdvice =
     "move the directory away, and run `ticketd join HOST:PORT --id ID --replace`";
 

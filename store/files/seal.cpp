@@ -150,6 +150,13 @@ std::string reason_to_verify(const std::string& database, const std::string& sea
   return "";
 }
 
+std::optional<std::uint64_t> sealed_s(const std::string& seal) {
+  const auto file = File::open(seal, File::Mode::kRead);
+  const std::optional<Content> content = file ? read(*file) : std::nullopt;
+  if (!content || content->state.changed_ns <= 0) return std::nullopt;
+  return content->state.changed_ns / 1'000'000'000;
+}
+
 void break_seal() noexcept {
   if (open_seal.front() != '\0') ::unlink(open_seal.data());
 }

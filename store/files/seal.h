@@ -52,6 +52,9 @@ class Seal {
 std::string reason_to_verify(const std::string& database, const std::string& seal,
                              const std::string& boot_id);
 
+/// Returns the Unix time of the database's last change according to the seal, even a broken one.
+std::optional<std::uint64_t> sealed_s(const std::string& seal);
+
 /// Breaks the seal of the database that this process opened last, so that the next start verifies
 /// the whole database. Call this if the database may be damaged. Safe in signal handlers.
 void break_seal() noexcept;

@@ -6,9 +6,10 @@
 namespace ticketd::cli {
 namespace {
 
-TEST_CASE("by default, 'recover' advances sequences by a million and asks for confirmation") {
+TEST_CASE("by default, 'recover' estimates its distance and asks for confirmation") {
   CHECK(parsed<RecoverCommand>("recover -P p").directory.path == "p");
-  CHECK(parsed<RecoverCommand>("recover").forward == 1'000'000);
+  CHECK_FALSE(parsed<RecoverCommand>("recover").forward);
+  CHECK_FALSE(parsed<RecoverCommand>("recover --forward auto").forward);
   CHECK_FALSE(parsed<RecoverCommand>("recover").yes);
   CHECK(parsed<RecoverCommand>("recover --forward 0 --yes").forward == 0);
   CHECK(parsed<RecoverCommand>("recover --forward 18446744073709551615").forward == ~0ull);

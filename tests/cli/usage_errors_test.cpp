@@ -50,7 +50,7 @@ TEST_CASE("every usage error is reported with its cause") {
       {"leave --yes", "--yes is only valid with 'drop', 'recover', 'restore'"},
       {"start --id 1 --forward 5", "--forward is only valid with 'recover', 'restore'"},
       {"recover --forward -1", "--forward: must be a whole number"},
-      {"recover --forward auto", "--forward: must be a whole number"},
+      {"recover --forward all", "--forward: must be a whole number"},
       {"restore b --id 1 --forward all", "--forward: must be a whole number"},
       {"restore b --forward auto", "restore needs --id ID"},
       {"restore --id 1 --forward auto", "restore needs the name of a file: ticketd restore FILE"},

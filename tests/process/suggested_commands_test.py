@@ -39,7 +39,7 @@ OLD_BACKUP = Path(__file__).parent / "backups" / "format-1"
 NOT_FOLLOWED = {
     "the message only mentions the command": {
         "admission": "verify", "commands_lock": "lock", "commands_recover": "verify",
-        "commands_restore": "import, restore", "number_list": "list",
+        "commands_restore": "restore", "number_list": "list",
         "principal": "import, series continue", "commands_drop_verify": "recover"},
     "backup_test.py repeats the restore": {
         "commands_drop_verify": "restore", "lmdb_disk": "restore"},
