@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <fstream>
+#include <sstream>
 #include <system_error>
 #include <utility>
 
@@ -17,6 +18,11 @@ constexpr std::chrono::seconds kStepTimeout(30);
 constexpr std::size_t kNumbersPerStep = 30;
 constexpr std::size_t kPausedAnswersMin = 5, kBatchAnswersMin = 4;
 constexpr std::uint64_t kFirstFormatWithBatches = 8;
+/// The ranges of one step exceed the shortest distance of a recovery, so only an estimate skips
+/// them.
+constexpr std::uint64_t kRangesPerStep = 2, kIdsPerRange = 600'000;
+constexpr const char* kBusySequence = "ranges";
+constexpr const char* kQuietSequence = "singles";
 
 template <class Ready>
 Status wait_until(const std::string& what, Ready ready) {
@@ -77,7 +83,7 @@ Status OperatedWorkload::upgrade() {
   if (Status activated = command_at(1, {"upgrade"}); !activated) return activated;
   announce(std::string(kEndFault) + "upgrade", "the new log format is active");
   if (Status sent = wait_for_batches(); !sent) return sent;
-  return wait_for_numbers();
+  return issue_numbers(1, {});
 }
 
 // --- Disasters -----------------------------------------------------------------------------------
@@ -87,7 +93,7 @@ void OperatedWorkload::next_disaster() {
       operations_.disasters[disasters_begun_++ % operations_.disasters.size()];
   if (has_failed_) return;
   const auto survivor = static_cast<std::uint32_t>(survivors_.between(1, cluster_.size()));
-  Status done = wait_for_numbers();
+  Status done = issue_numbers(survivor, {kBusySequence});
   if (done) {
     announce(std::string(kBeginFault) + name, "on node " + std::to_string(survivor));
     done = name == kRecover ? recover(survivor) : restore(survivor);
@@ -95,7 +101,7 @@ void OperatedWorkload::next_disaster() {
   if (done) done = resume(survivor);
   if (done) {
     announce(std::string(kEndFault) + name, "the series is resumed");
-    done = wait_for_numbers();
+    done = issue_numbers(survivor, {kBusySequence, lost_sequence()});
   }
   has_failed_ = !done;
   if (has_failed_) add_failure(name + ": " + done.error().message);
@@ -123,11 +129,23 @@ Status OperatedWorkload::restore(std::uint32_t survivor) {
   const std::string backup = (run_.directory / "backup").string();
   if (Status saved = command_at(survivor, {"backup", backup}); !saved) return saved;
   if (Status destroyed = destroy(kRestore, 0); !destroyed) return destroyed;
-  return rebuild(survivor, {"restore", backup, "--id", std::to_string(survivor)});
+  const std::string id = std::to_string(survivor);
+  Status restored = rebuild(survivor, {"restore", backup, "--id", id, "--forward", "auto"});
+  if (restored) return restored;
+  // With less than a day of statistics, the command only suggests its estimate.
+  constexpr std::string_view kAdvice = "use --forward ";
+  const std::string& refusal = restored.error().message;
+  const std::size_t advice = refusal.find(kAdvice);
+  if (advice == std::string::npos) return restored;
+  std::string estimate;
+  std::istringstream(refusal.substr(advice + kAdvice.size())) >> estimate;
+  return rebuild(survivor, {"restore", backup, "--id", id, "--forward", estimate});
 }
 
 Status OperatedWorkload::destroy(std::string_view disaster, std::uint32_t spared) {
-  if (Status issued = wait_for_numbers(); !issued) return issued;
+  const std::uint32_t running = spared % cluster_.size() + 1;
+  Status issued = issue_numbers(running, {kBusySequence, lost_sequence()});
+  if (!issued) return issued;
   for (std::uint32_t node = 1; node <= cluster_.size(); ++node) cluster_.kill(node);
   wait_for_answers();
   announce(std::string(disaster), "all nodes are down");
@@ -182,17 +200,41 @@ Status OperatedWorkload::command_at(std::uint32_t node, std::vector<std::string>
 
 Status OperatedWorkload::rebuild(std::uint32_t node, std::vector<std::string> arguments) {
   const Address peer = cluster_.peer(node);
-  arguments.insert(arguments.end(),
-                   {"--yes", "--forward", "1000000", "--path", cluster_.data(node).string(),
-                    "--host", peer.host, "--raft-port", std::to_string(peer.port)});
+  arguments.insert(arguments.end(), {"--yes", "--path", cluster_.data(node).string(), "--host",
+                                     peer.host, "--raft-port", std::to_string(peer.port)});
   // The command runs without the shim, so a later power cut must not undo older writes.
   if (NodeShim* const node_shim = cluster_.shim(node)) node_shim->forget();
   return command(arguments);
 }
 
-Status OperatedWorkload::wait_for_numbers() {
+Status OperatedWorkload::issue_numbers(std::uint32_t node,
+                                       const std::vector<std::string>& sequences) {
   const std::size_t enough = stored() + kNumbersPerStep;
+  if (Status taken = take_ids(node, kQuietSequence, 1); !taken) return taken;
+  for (const std::string& sequence : sequences) {
+    for (std::uint64_t i = 0; i < kRangesPerStep; ++i) {
+      if (Status taken = take_ids(node, sequence, kIdsPerRange); !taken) return taken;
+    }
+  }
   return wait_until("clients get new numbers", [&] { return stored() >= enough; });
+}
+
+Status OperatedWorkload::take_ids(std::uint32_t node, const std::string& sequence,
+                                  std::uint64_t count) {
+  std::string output;
+  const Status taken = wait_until("the sequence " + sequence + " issues ids", [&] {
+    const auto done = cluster_.command({"next", sequence, "--count", std::to_string(count),
+                                        "--peer", to_string(cluster_.peer(node))},
+                                       kStepTimeout);
+    output = done ? done->output : done.error().message;
+    return done && done->ending == Ending{};
+  });
+  if (!taken) return Error{taken.error().message + ": " + output};
+  return ids_.add(sequence, count, output);
+}
+
+std::string OperatedWorkload::lost_sequence() const {
+  return "lost-" + std::to_string(disasters_begun_);
 }
 
 Status OperatedWorkload::wait_for_batch_answers() {

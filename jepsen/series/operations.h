@@ -11,6 +11,7 @@
 
 #include "base/random.h"
 #include "base/result.h"
+#include "jepsen/series/issued_ids.h"
 #include "jepsen/series/workload.h"
 
 namespace ticketd::jepsen::series {
@@ -39,7 +40,7 @@ class OperatedWorkload : public Workload {
 
  private:
   Status upgrade();
-  /// Adds a failure if the series does not continue.
+  /// Adds a failure if the series does not continue, or if a sequence repeats an id.
   void next_disaster();
   /// Both functions stop all nodes, and leave `survivor` with data that lacks the last numbers.
   Status recover(std::uint32_t survivor);
@@ -56,7 +57,12 @@ class OperatedWorkload : public Workload {
   Status command_at(std::uint32_t node, std::vector<std::string> arguments);
   /// Like command(), for a command that makes the data of `node` the start of a new cluster.
   Status rebuild(std::uint32_t node, std::vector<std::string> arguments);
-  Status wait_for_numbers();
+  /// Waits until the clients have more numbers. Meanwhile takes a single id at `node`, and ranges
+  /// of each of the `sequences`.
+  Status issue_numbers(std::uint32_t node, const std::vector<std::string>& sequences);
+  Status take_ids(std::uint32_t node, const std::string& sequence, std::uint64_t count);
+  /// Returns the name of the sequence that begins in the time that the current disaster loses.
+  std::string lost_sequence() const;
   /// Waits until the clients have tried a few more batches, which the cluster need not support.
   Status wait_for_batch_answers();
   /// Waits until batches have succeeded, unless the active log format has none.
@@ -68,6 +74,7 @@ class OperatedWorkload : public Workload {
   Cluster& cluster_;
   const Operations operations_;
   Random survivors_;
+  IssuedIds ids_;
   std::size_t disasters_begun_ = 0;
   /// After a failed disaster, the cluster is in no state for another.
   bool has_failed_ = false;

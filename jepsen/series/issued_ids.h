@@ -1,0 +1,39 @@
+// Checks the ids of sequences that are taken before, during and after the time that a disaster
+// loses.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "base/result.h"
+#include "client/http.h"
+
+namespace ticketd::jepsen::series {
+
+/// The takes follow each other, so each must get higher ids than all earlier ones of its sequence.
+class IssuedIds {
+ public:
+  /// `output` is what `ticketd next` has printed for a take of `count` ids.
+  Status add(const std::string& sequence, std::uint64_t count, std::string_view output) {
+    if (output.ends_with('\n')) output.remove_suffix(1);
+    const std::string issued = "the sequence " + sequence + " issued " + std::string(output);
+    // Notes of the command may precede the ids.
+    const auto ids = client::parse_tickets(output.substr(output.rfind('\n') + 1));
+    if (!ids || ids->last - ids->first + 1 != count) {
+      return Error{issued + " for a count of " + std::to_string(count)};
+    }
+    const auto before = last_.find(sequence);
+    if (before != last_.end() && ids->first <= before->second) {
+      return Error{issued + " after " + std::to_string(before->second)};
+    }
+    last_[sequence] = ids->last;
+    return {};
+  }
+
+ private:
+  std::map<std::string, std::uint64_t> last_;
+};
+
+}  // namespace ticketd::jepsen::series
