@@ -32,11 +32,11 @@ store::BackupPreface preface_with(std::uint64_t busiest_minute, std::uint64_t co
 
 TEST_CASE("a steady rate gives the same busiest minute, however little of it the log has") {
   for (const std::uint64_t first_s : {0U, 59U, 1'000'000U}) {
-    for (const std::uint64_t seconds : {1U, 2U, 59U, 60U, 61U, 500U}) {
+    for (const std::uint64_t length_s : {1U, 2U, 59U, 60U, 61U, 500U}) {
       LogTraffic log;
-      take_each_second(log, first_s, first_s + seconds, 100);
+      take_each_second(log, first_s, first_s + length_s, 100);
       CHECK(log.busiest_minute() == 6'000);
-      CHECK(log.counted_s() == seconds);
+      CHECK(log.counted_s() == length_s);
     }
   }
 }
