@@ -83,7 +83,7 @@ TEST_CASE("a hint is left out if it is far-fetched, or does not fit the command 
                                  "status --chek all",
                                  "lock a --wiat soon -- b",
                                  "lock a --ttl /a=1 -- b",
-                                 "recover --forwrd auto",
+                                 "recover --forwrd all",
                                  "strat --count 2",
                                  "stauts now",
                                  "remve all"}) {
