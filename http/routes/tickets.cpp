@@ -123,7 +123,11 @@ class Handler {
  private:
   /// Logs the ignored parameters, and returns their names for the response.
   std::string report_ignored(const Request& request) {
-    if (request.body.empty() && request.query().empty()) return {};
+    const std::string_view query = request.query();
+    const bool is_usual =
+        query.empty() || (route_.parse == take_numbers && query.starts_with("count=") &&
+                          query.find('&') == std::string_view::npos);
+    if (is_usual && request.body.empty()) return {};
     std::string names = ignored_names(route_, request);
     if (!names.empty()) log_.add(names);
     return names;
@@ -144,14 +148,15 @@ class Handler {
     if (waits && !exchange.begin_waiting()) return exchange.answer(no_room_to_wait());
     auto* change = std::get_if<ticket::Request>(&asked.what);
     const bool has_key = change != nullptr && !change->key.empty();
-    const Answerer done{exchange.later(waits ? nullptr : route_.counted, bytes_at_most(asked)),
-                        asked.shape, redirect_status(exchange.request().method, mode_), has_key,
-                        report_ignored(exchange.request())};
+    Answerer done{exchange.later(waits ? nullptr : route_.counted, bytes_at_most(asked)),
+                  asked.shape, redirect_status(exchange.request().method, mode_), has_key,
+                  report_ignored(exchange.request())};
     if (change != nullptr && done.shape == Shape::kNumber && !redirects && done.ignored.empty()) {
       return has_key ? ask_for_number<true>(std::move(*change), done.reply)
                      : ask_for_number<false>(std::move(*change), done.reply);
     }
-    std::visit([&](auto& what) { service_.ask(std::move(what), if_follower, done); }, asked.what);
+    std::visit([&](auto& what) { service_.ask(std::move(what), if_follower, std::move(done)); },
+               asked.what);
   }
 
   /// Fast path for the most frequent request. A callback that captures only the Reply is small

@@ -146,9 +146,7 @@ void Execution::apply_once(const Operation& operation, const KeyLimits& limits,
 
 std::optional<KeyRecord> Execution::remembered(std::string_view record_key) const {
   const std::optional<std::string> stored = state_.find(record_key);
-  if (!stored) {
-    return std::nullopt;
-  }
+  if (!stored) return std::nullopt;
   const std::optional<std::uint64_t> ordinal = decode_ordinal(*stored);
   ENSURE(ordinal);
   return key_record(state_.find(ordinal_key(*ordinal)));
@@ -221,9 +219,7 @@ std::optional<std::uint64_t> Execution::next_number(const Operation& operation,
     ENSURE_GE(*reached, *first);
     outcomes.push_back({.first = *first, .count = count});
   }
-  if (reached != before) {
-    set_last(operation, *reached);
-  }
+  if (reached != before) set_last(operation, *reached);
 }
 
 Outcome Execution::advance(const Operation& operation) {
@@ -280,9 +276,7 @@ Outcome Execution::read(const Operation& operation) {
 
 Outcome Execution::remove(const Operation& operation) {
   const std::optional<std::uint64_t> before = std::exchange(last_of(operation.sequence), {});
-  if (!before) {
-    return {};
-  }
+  if (!before) return {};
   --counters_.sequences;
   return {.first = *before, .count = 1};
 }
@@ -332,9 +326,7 @@ Counters counters_of(const services::Position& position) {
 std::optional<std::uint64_t> last_number(const services::StateStore& state,
                                          std::string_view sequence) {
   const std::optional<std::string> stored = state.find(sequence_key(sequence));
-  if (!stored) {
-    return std::nullopt;
-  }
+  if (!stored) return std::nullopt;
   const std::optional<std::uint64_t> number = decode_last(*stored);
   ENSURE(number);
   return number;

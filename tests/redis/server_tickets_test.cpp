@@ -75,7 +75,7 @@ TEST_CASE_FIXTURE(ServerFixture, "invalid requests are refused without asking th
            {"TICKET " + long_key, "-ERR the key has 256 bytes: the limit is 255"},
            {"TICKET \"\\xff\"", "-ERR the key is not UTF-8"},
            {"TICKET.GET \"\"", "-ERR the key is empty: it must be 1 to 255 bytes"},
-           {"TICKET a COUNT 1 IDEMPOTENT x y", "-ERR wrong number of arguments"},
+           {"TICKET a COUNT 1 IDEMPOTENT x HIGHEST 1 y", "-ERR wrong number of arguments"},
            {"TICKET.GET", "-ERR wrong number of arguments"},
            {"TICKET.MGET", "-ERR wrong number of arguments"},
            {"TICKET.MGET a \"\"", "-ERR the key is empty: it must be 1 to 255 bytes"},
