@@ -238,7 +238,7 @@ inline constexpr OptionRow kOptions[] = {
      "1 to 64 visible ASCII characters; a retry with the same key prints the same tickets instead "
      "of taking new ones"},
     {client(only(kNext, kSeries)), "highest", 0, "TEXT", nullptr, kNoField,
-     "next, series take: your newest number, which the sequence or series must have reached"},
+     "refuse a take unless this number was already reached"},
     {client(only(kGet)), "stale", 0, nullptr, nullptr, kNoField,
      "let any member answer from its own data, which may be old"},
     {client(only(kList)), "prefix", 0, "P", nullptr, FIELD(list.prefix),

@@ -102,7 +102,7 @@ class FullTable(ProcessTest):
     def test_every_node_warns_of_a_full_table_but_the_check_succeeds(self):
         cluster = self.new_cluster(2, "--idempotency-keys", "2")
         for key in "ab":
-            self.assertNotIn("keys_full", cluster[1].status())
+            self.assertFalse(cluster[1].status()["keys_full"])
             self.assertEqual(200, post(cluster[1], "seq/a", "-H", f"Idempotency-Key: {key}").status)
         for node in cluster.running:
             self.assertTrue(node.status()["keys_full"])
@@ -117,10 +117,10 @@ class FullTable(ProcessTest):
 
         def fill():
             post(node, "seq/a", "-H", f"Idempotency-Key: {next(keys)}")
-            return "keys_full" in curl(node.url + "status").text
+            return json.loads(curl(node.url + "status").text)["keys_full"]
         for _ in range(2):
             wait_until(fill, "the warning")
-            wait_until(lambda: "keys_full" not in node.status(), "the end of the warning")
+            wait_until(lambda: not node.status()["keys_full"], "the end of the warning")
 
 
 if __name__ == "__main__":
