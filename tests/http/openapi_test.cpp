@@ -222,7 +222,7 @@ TEST_CASE("the parameters of series in the OpenAPI document have the program's l
   CHECK(definition["format"]["maxLength"] == series::kFormatBytesMax);
   // A generated client would send a default, and so replace what an administrator has set.
   for (const Json& part : definition) CHECK_FALSE(resolved(part).contains("default"));
-  CHECK(definition["max"]["x-maximum"] == std::to_string(series::kNumberMax));
+  CHECK(definition["max"]["maximum"] == series::kNumberMax);
   CHECK(body_fields("/series/{name}/refs/{reference}/void")["reason"]["maxLength"] ==
         series::kTextBytesMax);
   for (const char* path : {"/series", "/series/{name}", "/series/{name}/numbers"}) {

@@ -172,7 +172,7 @@ class OpenApi(ProcessTest):
             elif parameter["in"] == "header":
                 options += ["-H", f"{parameter['name']}: {value}"]
             elif parameter["in"] == "body":
-                fields[parameter["name"]] = value
+                fields[parameter["name"]] = int(value) if value.isdigit() else value
             else:
                 query.append(f"{parameter['name']}={value}")
         if fields:
@@ -361,7 +361,7 @@ class OpenApi(ProcessTest):
         self.assertGreater(json.loads(response.body)["expires_in_ms"], 2 ** 31)
         self.assert_described(self.document["paths"]["/lock/{key}"]["post"], "post", url, response)
 
-    def test_a_generated_client_can_pass_every_number_of_a_reply_to_a_request(self):
+    def test_a_generated_client_can_pass_every_number_of_a_reply_to_a_query(self):
         # Amounts are integers. All other numbers may exceed 2^53, so they are strings.
         amounts = {"count", "limit", "ttl_ms", "wait_ms"}
         given = {(name, resolved(self.document, field)["type"])
@@ -370,6 +370,8 @@ class OpenApi(ProcessTest):
         self.assertLessEqual({(name, "string") for name in ("number", "last", "next")}, given)
         for path, method, operation in self.operations():
             for each in self.parameters(operation):
+                if each["in"] == "body":  # released programs send JSON integers there
+                    continue
                 name, wanted = each["name"], resolved(self.document, each["schema"])["type"]
                 self.assertEqual(name in amounts, wanted == "integer", (method, path, name))
                 other = "string" if wanted == "integer" else "integer"
