@@ -17,6 +17,8 @@ const TRUSTED_SHARE = 2 / 3;
 const RENEWALS_PER_TTL = 6;
 const MAX_RENEWAL_MS = 10_000;
 const MAX_LATE_REPLIES = 3;
+// Even a caller that does not want to wait repeats its requests for this long.
+const FAILOVER_MS = 3000;
 // A request keeps a waiter's place only until it ends. So requests overlap, at different nodes.
 const POLL_MS = 3000;
 const PLACE_MS = 4 * POLL_MS;
@@ -59,9 +61,11 @@ class Lock {
 
   async #keepRenewing(taken) {
     const interval = Math.min(this.#owner.ttlMs / RENEWALS_PER_TTL, MAX_RENEWAL_MS);
+    let roundTrip = performance.now() - taken;
     for (let due = taken + interval; await this.#lastsUntil(due);) {
       try {
-        const { sent } = await this.#owner.renew(this.number, interval);
+        const { sent } = await this.#owner.renew(this.number, Math.max(interval, 2 * roundTrip));
+        roundTrip = performance.now() - sent;
         this.#failure = undefined;
         if (!this.lost.aborted) this.#trust(sent);
         due = sent + interval;
@@ -112,7 +116,8 @@ class Owner {
     const request = this.#request("POST", { ttl_ms: this.ttlMs, text: this.#text }, signal);
     for (let lateReplies = 0; lateReplies < MAX_LATE_REPLIES;) {
       try {
-        const reply = await this.#cluster.ask(request);
+        const retryMs = Math.max(deadline - performance.now(), FAILOVER_MS);
+        const reply = await this.#cluster.ask(request, { retryMs });
         if (performance.now() - reply.sent < this.ttlMs * TRUSTED_SHARE / 2) return reply;
         lateReplies++;
       } catch (error) {
@@ -136,7 +141,7 @@ class Owner {
   async giveBack(number) {
     try {
       await this.#cluster.ask(this.#request("DELETE", { number }),
-                              { retryMs: number ? this.ttlMs : POLL_MS });
+                              { retryMs: number ? this.ttlMs : FAILOVER_MS });
     } catch (error) {
       if (error instanceof errors.FencingNumberMissing) {
         await this.giveBack(error.details.lock.number);

@@ -165,6 +165,13 @@ class WithScriptedServers(ProcessTest):
                 (each["number"], each["ttl_ms"]) for each in map(parameters_of, requests[1:])})
         in_both_languages(lose)
 
+    def test_a_renewal_may_be_as_slow_as_the_take(self):
+        def hold(language):
+            holder, requests = self.holder(language, 9, lambda request: granted(request, 1.6))
+            wait_until(lambda: len(requests) > 4 or holder.log.find("lost"), "four renewals")
+            self.assertIsNone(holder.log.find("lost"))
+        in_both_languages(hold)
+
     def test_a_refused_renewal_is_a_loss_at_once_but_a_failed_one_is_repeated(self):
         def lose(language):
             holder, requests = self.holder(language, 12, granted, refused(503, "busy", True),

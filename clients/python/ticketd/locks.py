@@ -26,6 +26,8 @@ TRUSTED_SHARE = 2 / 3
 RENEWALS_PER_TTL = 6
 MAX_RENEWAL_SECONDS = 10
 MAX_LATE_REPLIES = 3
+# Even a caller that does not want to wait repeats its requests for this long.
+FAILOVER_SECONDS = 3
 # A request keeps a waiter's place only until it ends. So requests overlap, at different nodes.
 POLL_SECONDS = 3
 PLACE_SECONDS = 4 * POLL_SECONDS
@@ -175,7 +177,8 @@ class _Owner:
         while late_replies < MAX_LATE_REPLIES:
             self.raise_if_done()
             try:
-                reply = self._cluster.ask(request)
+                reply = self._cluster.ask(
+                    request, retry_seconds=max(deadline - time.monotonic(), FAILOVER_SECONDS))
             except errors.Error as error:
                 if not error.retry or time.monotonic() >= deadline:
                     raise
@@ -195,12 +198,14 @@ class _Owner:
     def keep_renewing(self, reply: Reply, lost: Loss) -> None:
         request = self._request("PUT", number=reply.json["number"], ttl_ms=_milliseconds(self._ttl))
         interval = min(self._ttl / RENEWALS_PER_TTL, MAX_RENEWAL_SECONDS)
+        timeout = max(interval, 2 * (time.monotonic() - reply.sent))
         failure = None
         due = reply.sent + interval
         while not lost.wait(due - time.monotonic()) and not self.is_done:
             try:
-                reply = self._cluster.ask(request, timeout=interval, retry_seconds=0)
+                reply = self._cluster.ask(request, timeout=timeout, retry_seconds=0)
                 lost.postpone(self.trusted_until(reply))
+                timeout = max(interval, 2 * (time.monotonic() - reply.sent))
                 failure, due = None, reply.sent + interval
             except errors.Error as error:
                 failure = error
@@ -225,7 +230,7 @@ class _Owner:
         """Without a number, leaves the queue, and releases the lock if the owner has got it."""
         try:
             self._cluster.ask(self._request("DELETE", number=number),
-                              retry_seconds=self._ttl if number else POLL_SECONDS)
+                              retry_seconds=self._ttl if number else FAILOVER_SECONDS)
         except errors.FencingNumberMissing as refusal:
             self.give_back(int(refusal.details["lock"]["number"]))
         except errors.Error as error:
