@@ -7,6 +7,7 @@ const https = require("node:https");
 // Not the global ones, which the tests of an application may replace with fake timers.
 const { performance } = require("node:perf_hooks");
 const { clearTimeout, setTimeout } = require("node:timers");
+const { urlToHttpOptions } = require("node:url");
 const errors = require("./errors.js");
 
 const PAUSE_MS = 100;
@@ -20,6 +21,9 @@ class Node {
   #token;
   #transport;
   #agent;
+  #address;
+  #prefix;
+  #headers;
 
   constructor(url, token, caFile) {
     // These messages omit the values, which may be secret.
@@ -32,6 +36,11 @@ class Node {
     this.#transport = this.url.protocol === "https:" ? https : http;
     const ca = this.#transport === https && caFile ? readFileSync(caFile) : undefined;
     this.#agent = new this.#transport.Agent({ keepAlive: true, ca });
+    this.#address = urlToHttpOptions(this.url);
+    this.#prefix = this.url.pathname.replace(/\/+$/, "");
+    // Node.js sends a list of headers much faster than an object, but does not complete it.
+    this.#headers = ["Host", this.url.host, "Accept", "application/json, application/problem+json",
+                     ...(token ? ["Authorization", `Bearer ${token}`] : [])];
   }
 
   async ask(request, timeoutMs) {
@@ -52,14 +61,15 @@ class Node {
   }
 
   async #exchange(request, timeoutMs) {
-    const sent = this.#transport.request(this.url, {
-      method: request.method,
-      path: this.url.pathname.replace(/\/+$/, "") + request.target,
+    const { method, target, body } = request;
+    const sent = this.#transport.request({
+      hostname: this.#address.hostname,
+      port: this.#address.port,
       agent: this.#agent,
-      headers: {
-        Accept: "application/json, application/problem+json",
-        ...(this.#token && { Authorization: `Bearer ${this.#token}` }),
-      },
+      method,
+      path: this.#prefix + target,
+      headers: method === "GET" ? this.#headers
+        : [...this.#headers, "Content-Length", `${Buffer.byteLength(body ?? "")}`],
     });
     let timer, abort;
     try {
@@ -67,8 +77,8 @@ class Node {
         timer = setTimeout(() => reject(new Error("timed out")), timeoutMs);
         abort = () => reject(new Error("aborted"));
         request.signal?.addEventListener("abort", abort);
-        sent.on("response", (response) => read(response).then(resolve, reject));
-        sent.on("error", reject).end(request.body);
+        sent.on("response", (response) => read(response, resolve, reject));
+        sent.on("error", reject).end(body);
       });
     } catch (error) {
       sent.destroy();
@@ -152,13 +162,12 @@ class Cluster {
   }
 }
 
-async function read(response) {
+function read(response, resolve, reject) {
   let text = "";
-  for await (const chunk of response.setEncoding("utf8")) {
+  response.setEncoding("utf8").on("error", reject).on("data", (chunk) => {
     text += chunk;
-    if (text.length > MAX_REPLY_LENGTH) throw new Error("the response is too long");
-  }
-  return { status: response.statusCode, headers: response.headers, text };
+    if (text.length > MAX_REPLY_LENGTH) reject(new Error("the response is too long"));
+  }).on("end", () => resolve({ status: response.statusCode, headers: response.headers, text }));
 }
 
 function objectOf(text) {

@@ -2,7 +2,7 @@
 "use strict";
 
 const { performance } = require("node:perf_hooks");
-const { setImmediate } = require("node:timers/promises");
+const { nextTick } = require("node:process");
 
 const MAX_COUNT = 1_000_000;
 const PREFETCH_PAUSE_MS = 1000;
@@ -57,7 +57,7 @@ class Supply {
   async #send() {
     this.#isSending = true;
     do {
-      await setImmediate(); // the other callers in this turn of the event loop join meanwhile
+      await new Promise((resolve) => nextTick(resolve)); // lets callers that can run now join
       if (this.#callers.size > 0) await this.#serveCallers();
       else if (this.#needsPrefetch()) await this.#prefetch();
     } while (this.#callers.size > 0 || this.#needsPrefetch());

@@ -80,6 +80,16 @@ class OnANode(ProcessTest):
         self.assertIsInstance(canceled, asyncio.CancelledError)
         self.assertEqual((range(13, 14), 14), (served, ids.next()))
 
+    def test_a_loop_goes_on_after_all_its_tasks_were_canceled(self):
+        async def run(ids):
+            canceled = asyncio.create_task(ids.next_async())
+            await asyncio.sleep(0)
+            for task in asyncio.all_tasks() - {asyncio.current_task()}:
+                task.cancel()
+            await asyncio.wait([canceled])
+            return await ids.next_async()
+        self.assertEqual(12, asyncio.run(run(self.after(10))))
+
     def test_all_callers_of_a_failed_request_get_its_error(self):
         ids = self.after(10)
         failures = self.while_a_reply_is_held(ids, [1, 1], lambda _: self.node.kill())

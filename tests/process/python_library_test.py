@@ -165,6 +165,22 @@ class WithBrokenServers(ProcessTest):
                 with self.assertRaisesRegex(errors.Unavailable, "timed out"):
                     Client(url, retry_seconds=0, timeout=0.2).series("a").take("b")
 
+    def test_the_shortcut_for_usual_responses_agrees_with_the_full_parser(self):
+        def read(*pieces):
+            ours, theirs = socket.socketpair(type=socket.SOCK_SEQPACKET)  # keeps the pieces apart
+            with ours, theirs:
+                for piece in filter(None, pieces):
+                    theirs.send(piece)
+                return exchange(ours, b"request", 20)
+
+        exchange = python_library("exchange").exchange
+        length = "Content-Length: 2\r\n"
+        for other in ("", "Date: 1\r\n", "Connection: close\r\n", "Idempotency-Replayed: true\r\n"):
+            for status, headers in ((200, length + other), (200, other + length), (409, length)):
+                text = f"HTTP/1.1 {status} OK\r\n{headers}\r\n42".encode()
+                self.assertEqual({(status, b"42", "Replayed" in headers, "close" in headers)},
+                                 {read(text[:end], text[end:]) for end in range(len(text))})
+
     def test_a_batch_is_repeated_until_each_take_has_a_number(self):
         server = ScriptedServer(self, [response(200, json.dumps({"numbers": numbers}))
                                        for numbers in ([], ["7", "8"], "7", ["1"])])

@@ -2,7 +2,6 @@
 
 import collections
 import contextlib
-import io
 import itertools
 import json
 import math
@@ -11,17 +10,17 @@ import socket
 import ssl
 import time
 from collections.abc import Callable, Iterator, Sequence
-from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnection
+from http.client import HTTPConnection, HTTPException, HTTPSConnection
 from typing import Any, NamedTuple
 from urllib.parse import quote, urlsplit
 
 from ticketd.errors import Error, Refusal, Unavailable, refusal_of
+from ticketd.exchange import exchange
 from ticketd.forks import Process, this_process
 
 PAUSE_SECONDS = 0.1
 RETRIED_STATUSES = (502, 503, 504)
 REDIRECTS = (301, 307, 308)
-MAX_REPLY_BYTES = 16 << 20
 
 
 class Request(NamedTuple):
@@ -43,37 +42,6 @@ class Reply(NamedTuple):
     sent: float
 
 
-class _TimedReader(io.RawIOBase):
-    """Reads from a socket until a deadline. A socket's own timeout begins anew with each byte."""
-
-    def __init__(self, source: socket.socket, deadline: float) -> None:
-        super().__init__()
-        self._source = source
-        self._deadline = deadline
-
-    def readable(self) -> bool:
-        return True
-
-    def readinto(self, buffer: Any) -> int:
-        if (seconds := self._deadline - time.monotonic()) <= 0:
-            raise TimeoutError("timed out")
-        self._source.settimeout(seconds)
-        return self._source.recv_into(buffer)
-
-
-class _Response(HTTPResponse):
-    """Must arrive completely within the timeout of its socket."""
-
-    def __init__(self, sock: socket.socket, *arguments: Any, **keywords: Any) -> None:
-        super().__init__(sock, *arguments, **keywords)
-        self._file = self.fp  # keeps the socket open after "Connection: close"
-        self.fp = io.BufferedReader(_TimedReader(sock, time.monotonic() + (sock.gettimeout() or 0)))
-
-    def close(self) -> None:
-        super().close()
-        self._file.close()
-
-
 class Node:
     """Keeps idle connections to one URL. It uses no proxy and follows no redirect, so the token
     goes nowhere else."""
@@ -88,37 +56,34 @@ class Node:
         self._token = token
         is_secure = self.url.scheme == "https"
         self._tls = ssl.create_default_context(cafile=ca_file) if is_secure else None
-        self._headers = {"Accept": "application/json, application/problem+json"}
+        host = re.sub(":443$" if is_secure else ":80$", "", self.url.netloc)
+        self._headers = (f"Host: {host if host.isascii() else host.encode('idna').decode()}\r\n"
+                         "Accept: application/json, application/problem+json\r\n"
+                         "Accept-Encoding: identity\r\n")
         if token:
-            self._headers["Authorization"] = f"Bearer {token}"
+            self._headers += f"Authorization: Bearer {token}\r\n"
         # By process, because the child of a fork must not share its parent's sockets.
-        self._idle: dict[Process, list[HTTPConnection]] = collections.defaultdict(list)
+        self._idle: dict[Process, list[socket.socket]] = collections.defaultdict(list)
 
     def ask(self, request: Request, timeout: float) -> Reply:
         # There may be no idle connection, or the node may have closed it.
         with contextlib.suppress(IndexError, ConnectionError, ssl.SSLError):
-            idle = self._idle[this_process()].pop()
-            idle.sock.settimeout(timeout)
-            return self._exchange(idle, request)
+            return self._exchange(self._idle[this_process()].pop(), request, timeout)
         connection = (HTTPSConnection(self.url.netloc, timeout=timeout, context=self._tls)
                       if self._tls else HTTPConnection(self.url.netloc, timeout=timeout))
-        connection.response_class = _Response
-        return self._exchange(connection, request)
+        connection.connect()
+        return self._exchange(connection.sock, request, timeout)
 
     def close(self) -> None:
         with contextlib.suppress(IndexError):  # other threads take connections meanwhile
             while True:
                 self._idle[this_process()].pop().close()
 
-    def _exchange(self, connection: HTTPConnection, request: Request) -> Reply:
+    def _exchange(self, connection: socket.socket, request: Request, timeout: float) -> Reply:
         sent = time.monotonic()
         try:
-            connection.request(request.method, self.url.path + request.target, request.body,
-                               self._headers)
-            with connection.getresponse() as response:
-                text = response.read(MAX_REPLY_BYTES).decode(errors="replace")
-                if response.length or response.read(1):
-                    raise HTTPException("the response is incomplete, or too long")
+            response = exchange(connection, self._encoded(request), timeout)
+            text = response.body.decode(errors="replace")
             body = _object_of(text)
             if response.status == 200 and not request.is_expected(body):
                 raise HTTPException(f"unexpected response: {self._excerpt(text)}")
@@ -126,12 +91,20 @@ class Node:
             connection.close()
             self.close()  # a firewall may have dropped the idle connections too
             raise
-        if connection.sock:
+        if response.ends_connection:
+            connection.close()
+        else:
             self._idle[this_process()].append(connection)
         if response.status != 200:
             details = body if body.get("name") else {}
             raise refusal_of({"detail": self._excerpt(text), **details, "status": response.status})
-        return Reply(body, response.getheader("Idempotency-Replayed") == "true", sent)
+        return Reply(body, response.is_replayed, sent)
+
+    def _encoded(self, request: Request) -> bytes:
+        body = request.body or b""
+        length = "" if request.method == "GET" else f"Content-Length: {len(body)}\r\n"
+        return (f"{request.method} {self.url.path}{request.target} HTTP/1.1\r\n"
+                f"{self._headers}{length}\r\n").encode("ascii") + body
 
     def _excerpt(self, text: str) -> str:
         """A proxy's page may quote the request."""

@@ -17,6 +17,23 @@ PREFETCH_PAUSE_SECONDS = 1
 _log = logging.getLogger("ticketd")
 
 
+class _Job:
+    """Runs a function on a thread, once the other tasks that are ready have had their turn."""
+
+    def __init__(self, function: Callable[[], None]) -> None:
+        self._ended = asyncio.Event()
+        self._task = asyncio.create_task(asyncio.to_thread(function))
+        self._task.add_done_callback(lambda _: self._ended.set())
+
+    def has_ended(self) -> bool:
+        return self._task.done()
+
+    async def wait(self) -> None:
+        """A canceled waiter does not cancel the job. This is cheaper than asyncio.shield()."""
+        await self._ended.wait()
+        self._task.result()
+
+
 @dataclasses.dataclass
 class _Group:
     """Callers that share a request. The first one to get `turn` sends it. If that caller is
@@ -26,8 +43,7 @@ class _Group:
     outcome: int | Error | None = None
     turn: threading.Lock = dataclasses.field(default_factory=threading.Lock)
     # One thread waits on behalf of all tasks of an event loop.
-    jobs: dict[asyncio.AbstractEventLoop, asyncio.Future[None]] = dataclasses.field(
-        default_factory=dict)
+    jobs: dict[asyncio.AbstractEventLoop, _Job] = dataclasses.field(default_factory=dict)
 
     def first_id(self) -> int:
         if isinstance(self.outcome, Error):  # each caller needs its own traceback
@@ -86,20 +102,20 @@ class Supply:
 
     def take(self, count: int) -> int:
         """Returns the first of `count` consecutive ids."""
-        if first := self._cache.take(count):
+        if self._cache.size and (first := self._cache.take(count)):
             return first
         group, offset = self._join(count)
         self._serve(group)
         return group.first_id() + offset
 
     async def take_async(self, count: int) -> int:
-        if first := self._cache.take(count):
+        if self._cache.size and (first := self._cache.take(count)):
             return first
         group, offset = self._join(count)
         loop = asyncio.get_running_loop()
-        if loop not in group.jobs:
-            group.jobs[loop] = loop.run_in_executor(None, self._serve, group)
-        await asyncio.shield(group.jobs[loop])
+        if loop not in group.jobs or group.jobs[loop].has_ended():
+            group.jobs[loop] = _Job(lambda: self._serve(group))
+        await group.jobs[loop].wait()
         return group.first_id() + offset
 
     def _join(self, count: int) -> tuple[_Group, int]:
