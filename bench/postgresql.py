@@ -92,6 +92,9 @@ class PostgreSQL(Server):
         self.programs = programs() or Path()
         [self.port] = free_ports(1)
         self.password = secrets.token_hex()
+        self.environment = {"PATH": os.defpath, "PGHOST": HOST, "PGPORT": str(self.port),
+                            "PGUSER": "bench", "PGPASSWORD": self.password,
+                            "PGDATABASE": "postgres"}
 
     @classmethod
     def missing(cls) -> str:
@@ -122,9 +125,7 @@ class PostgreSQL(Server):
         raise Failed("`ticketd bench` cannot measure PostgreSQL")
 
     def _run(self, program: str, *arguments: Any, **options: Any) -> str:
-        environment = {"PATH": os.defpath, "PGHOST": HOST, "PGPORT": str(self.port),
-                       "PGUSER": "bench", "PGPASSWORD": self.password, "PGDATABASE": "postgres"}
-        done = subprocess.run([self.programs / program, *map(str, arguments)], env=environment,
+        done = subprocess.run([self.programs / program, *map(str, arguments)], env=self.environment,
                               capture_output=True, text=True, check=False, **options)
         if done.returncode != 0:
             raise Failed(f"{program} failed: {done.stderr.strip()}")

@@ -64,6 +64,11 @@ MORE_FILES = {
           all.push(await series.lookup("a"));
           return (await takeMany(db, series, [{ draft: 1 }]))[0].text;
         }
+        export async function numbers(client: Client, signal: AbortSignal): Promise<bigint[]> {
+          const ids = client.sequence("a", { highest: async () => "7", cache: 10, max: 2n ** 63n });
+          for await (const it of client.watch("a", { signal })) if (it) return [it.number];
+          return [await ids.next({ signal }), ...await ids.take(2)];
+        }
         import("ticketd").then((it) => console.log(it.errors === errors, Client.name,
                                                    takeMany.name, throwaway.name));"""}
 
@@ -115,7 +120,7 @@ class Manual(ProcessTest):
                          TZ="Asia/Tokyo")
 
     def check_programs(self, command, suffix, create):
-        for name in ("first", "refused", "batch"):
+        for name in ("first", "refused", "batch", "report"):
             shown = re.search(r" (?:#|//) (.*\n)", FILES[name + suffix])[1]
             self.assertEqual(shown, self.shell(command.format(name)))
         self.postgres.sql(self.database, FILES["invoices.sql"] +
@@ -163,6 +168,13 @@ class Manual(ProcessTest):
         self.check_the_recipe_after_the_commit()
         for recipe in ("after.ts", "inside.ts"):
             self.assertLessEqual(len(list(filter(None, FILES[recipe].splitlines()))), 15)
+
+    def test_the_benchmark_fills_its_table_and_finds_the_guides_short(self):
+        require_node_modules("pg")
+        table = output_of(sys.executable, ROOT / "bench/libraries", "--rounds", "1", "--seconds",
+                          "0.02", "--ticketd", TICKETD, "--directory", self.home)
+        self.assertRegex(table, r"safe ids \| 3 \| 3 \|\n.*election( \| [1-8]){2} \|\n"
+                                r"(\| [^|]+( \| [\d.,*–]+){2} \|\n){11}$")
 
 
 if __name__ == "__main__":

@@ -22,7 +22,8 @@ NO_PRIVATE_NETWORK = isolation.enter_namespaces(network=True)
 PAGES = {str(page.relative_to(ROOT)): page.read_text("utf-8")
          for page in [ROOT / "README.md", *sorted(ROOT.glob("docs/**/*.md"))]}
 EMPTY_NODE = Step("ticketd start --id 1 --redis-port 7000 --pid-file node.pid --daemonize")
-PACKAGES = {"http": "httpie", "jq": "jq", "node": "nodejs", "sqlite3": "sqlite3"}
+PACKAGES = {"http": "httpie", "jq": "jq", "node": "nodejs", "php": "php-redis",
+            "sqlite3": "sqlite3"}
 # For each test: its page, the part that it reads, and the types of the blocks that it runs there.
 OTHER_TESTS = [
     # claims_test.py

@@ -64,7 +64,8 @@ def other_prompts(text):
 def listings(text):
     """Returns the code blocks that begin with a comment that names their file."""
     return {name: code for code, name in re.findall(
-        r"^```\w+\n((?:#|//|--) ([\w.]+\.\w+)\n.*?)^```$", text, re.MULTILINE | re.DOTALL)}
+        r"^```\w+\n((?:#|//|--|<\?php //) ([\w.]+\.\w+)\n.*?)^```$", text,
+        re.MULTILINE | re.DOTALL)}
 
 
 def shape(command, line):
