@@ -38,9 +38,10 @@ class Node {
     this.#agent = new this.#transport.Agent({ keepAlive: true, ca });
     this.#address = urlToHttpOptions(this.url);
     this.#prefix = this.url.pathname.replace(/\/+$/, "");
-    // Node.js sends a list of headers much faster than an object, but does not complete it.
-    this.#headers = ["Host", this.url.host, "Accept", "application/json, application/problem+json",
-                     ...(token ? ["Authorization", `Bearer ${token}`] : [])];
+    this.#headers = {
+      Accept: "application/json, application/problem+json",
+      ...(token && { Authorization: `Bearer ${token}` }),
+    };
   }
 
   async ask(request, timeoutMs) {
@@ -61,15 +62,13 @@ class Node {
   }
 
   async #exchange(request, timeoutMs) {
-    const { method, target, body } = request;
     const sent = this.#transport.request({
       hostname: this.#address.hostname,
       port: this.#address.port,
       agent: this.#agent,
-      method,
-      path: this.#prefix + target,
-      headers: method === "GET" ? this.#headers
-        : [...this.#headers, "Content-Length", `${Buffer.byteLength(body ?? "")}`],
+      method: request.method,
+      path: this.#prefix + request.target,
+      headers: { ...this.#headers }, // tracing libraries add their own
     });
     let timer, abort;
     try {
@@ -78,7 +77,7 @@ class Node {
         abort = () => reject(new Error("aborted"));
         request.signal?.addEventListener("abort", abort);
         sent.on("response", (response) => read(response, resolve, reject));
-        sent.on("error", reject).end(body);
+        sent.on("error", reject).end(request.body);
       });
     } catch (error) {
       sent.destroy();
@@ -163,11 +162,16 @@ class Cluster {
 }
 
 function read(response, resolve, reject) {
-  let text = "";
-  response.setEncoding("utf8").on("error", reject).on("data", (chunk) => {
-    text += chunk;
-    if (text.length > MAX_REPLY_LENGTH) reject(new Error("the response is too long"));
-  }).on("end", () => resolve({ status: response.statusCode, headers: response.headers, text }));
+  const chunks = [];
+  let length = 0;
+  response.on("error", reject).on("data", (chunk) => {
+    chunks.push(chunk);
+    length += chunk.length;
+    if (length > MAX_REPLY_LENGTH) reject(new Error("the response is too long"));
+  }).on("end", () => {
+    const text = (chunks.length === 1 ? chunks[0] : Buffer.concat(chunks)).toString();
+    resolve({ status: response.statusCode, headers: response.headers, text });
+  });
 }
 
 function objectOf(text) {

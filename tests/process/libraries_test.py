@@ -19,10 +19,9 @@ from support.node import ROOT
 from support.packages import require
 from support.scripted_server import ScriptedServer, response
 
-# No call of the libraries can meet these, nor the refusals of sequences and locks.
+# No call of the libraries can meet these, except for a full queue, which they wait out.
 OUT_OF_REACH = set("""cross-site wrong-method unfit-format series-in-use period-in-use no-document
-    wrong-last-number list-required no-sequence sequence-used-up sequence-ahead key-reused keys-full
-    delete-disabled lock-held lock-free not-lock-holder fencing-number-missing
+    wrong-last-number list-required no-sequence sequence-ahead key-reused keys-full delete-disabled
     lock-queue-full""".split())
 
 

@@ -1,6 +1,7 @@
 // What only the library for Node.js does. libraries_test.py runs this with an empty node in NODES.
 import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
+import http from "node:http";
 import net from "node:net";
 import { test } from "node:test";
 import { inspect } from "node:util";
