@@ -10,7 +10,7 @@ import struct
 import time
 
 import releases
-from support import isolation
+from support import isolation, redis_client
 from support.cut_links import CutLinks
 from support.harness import ProcessTest, main
 from support.http_client import Connection
@@ -92,6 +92,13 @@ class Recover(DistanceTest):
             answer = self.preview(voter.directory, "--db-size", size)
             self.assertIn("(3 h ago)", answer.err)
             self.assertGreater(distance(answer), 2 * 180 * MILLION)
+
+    def test_each_take_of_a_shared_entry_counts(self):
+        node = self.new_cluster(1, "--redis-counters", "c", redis=True)[1]
+        redis_client.transaction(node, "TICKET a", "TICKET a COUNT 20", "INCRBY c 300",
+                                 "TICKET b COUNT 4000 IDEMPOTENT key")
+        node.stop()
+        self.assertIn("minute (4321 numbers)", self.preview(node.directory).err)
 
     def test_a_copy_with_new_file_times_keeps_its_age(self):
         self.node.start().stop()

@@ -59,6 +59,12 @@ class Behind(ProcessTest):
             self.assertEqual([4, 5], replies[-4])
             self.assertEqual(["ERR"] * 3, [str(reply).split()[0] for reply in replies[-3:]])
 
+    def test_only_the_refused_sequences_of_a_shared_entry_are_reported(self):
+        node = self.new_cluster(1, redis=True)[1]
+        redis_client.transaction(node, "TICKET a", "TICKET a", "TICKET b HIGHEST 5",
+                                 "TICKET a HIGHEST 1", "TICKET c", "TICKET d HIGHEST 5")
+        self.assertEqual(["b", "d"], node.status()["sequences_behind"])
+
     def test_each_member_reports_the_sequence_and_stays_healthy(self):
         cluster = self.new_cluster(2, "--log-format", "json")
         for path in ("", "seq/%3Cb%3E%1B") * 2:

@@ -119,3 +119,11 @@ class Follower:
             host, port = where.rsplit(":", 1)
             self._endpoints.sort(key=lambda endpoint: endpoint != (host, int(port)))
             self._connection = None
+
+
+def transaction(node, *commands):
+    """Puts the commands into one log entry, and returns their replies."""
+    lines = ["MULTI", *commands, "EXEC"]
+    with Connection((node.host, node.redis_port)) as connection:
+        connection.send(b"".join(request(*line.split()) for line in lines))
+        return [connection.reply() for _ in lines][-1]

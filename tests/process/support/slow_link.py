@@ -67,7 +67,8 @@ class SlowLink:
                     readable = ready[(i + self._turn) % len(ready)]
                     if readable is self._listener:
                         self._accept()
-                    elif readable in self._other:
+                    # The link may have been cut during the wait.
+                    elif readable in self._other and not self._is_cut(self._callers[readable]):
                         self._forward(readable)
         for end in list(self._other):
             end.close()
