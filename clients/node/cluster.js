@@ -110,12 +110,13 @@ class Cluster {
   /** `request` has `method` and `target`, and may have `body` and `signal`. Its `isExpected(json)`
    * tells the reply from a proxy's own page, and from the reply to another request. `waitMs` is how
    * long the node may wait on purpose, and `mayBeRedirected` that only the leader may answer.
-   * The two limits can only shorten those of the client. */
+   * The two limits can only shorten those of the client. Each node is asked once before `retryMs`
+   * counts, or a silent one could use up that time. */
   async ask(request, { timeoutMs, retryMs = Infinity } = {}) {
-    const deadline = performance.now() + Math.min(retryMs, this.#retrySeconds * 1000);
+    const began = performance.now();
     let named; // says more than the silence of another node
     let index = this.#preferred;
-    for (;;) {
+    for (let attempts = 1; ; attempts++) {
       request.signal?.throwIfAborted();
       try {
         return await this.askNode(index, request, timeoutMs);
@@ -129,7 +130,9 @@ class Cluster {
         // Also after an abort, or callers with short timeouts would never leave a silent node.
         this.#preferred = index = (index + 1) % this.#nodes.length;
         request.signal?.throwIfAborted();
-        if (performance.now() >= deadline) throw named ?? error;
+        const limitMs = Math.min(attempts >= this.#nodes.length ? retryMs : Infinity,
+                                 this.#retrySeconds * 1000);
+        if (performance.now() - began >= limitMs) throw named ?? error;
       }
       await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
     }

@@ -22,7 +22,8 @@ const FAILOVER_MS = 3000;
 // A request keeps a waiter's place only until it ends. So requests overlap, at different nodes.
 const POLL_MS = 3000;
 const PLACE_MS = 4 * POLL_MS;
-// A waiter may have died, so it gets the lock only for this long until it renews.
+// A take may arrive after its owner has died or released the lock. So it asks for at most this
+// long, and a renewal asks for the rest.
 const MAX_GRANT_MS = 10_000;
 
 /** A lock that this process has taken. It is renewed until it is lost or released. */
@@ -64,7 +65,8 @@ class Lock {
     let roundTrip = performance.now() - taken;
     for (let due = taken + interval; await this.#lastsUntil(due);) {
       try {
-        const { sent } = await this.#owner.renew(this.number, Math.max(interval, 2 * roundTrip));
+        const timeoutMs = Math.max(interval, 2 * roundTrip);
+        const { sent } = await this.#owner.renew(this.number, { timeoutMs, retryMs: 0 });
         roundTrip = performance.now() - sent;
         this.#failure = undefined;
         if (!this.lost.aborted) this.#trust(sent);
@@ -113,12 +115,11 @@ class Owner {
   /** A wait has used an unknown part of the time to live. So only the reply to a take that did not
    * wait counts. Such a take renews the lock if the owner has got it meanwhile. */
   async take(deadline, signal) {
-    const request = this.#request("POST", { ttl_ms: this.ttlMs, text: this.#text }, signal);
     for (let lateReplies = 0; lateReplies < MAX_LATE_REPLIES;) {
       try {
         const retryMs = Math.max(deadline - performance.now(), FAILOVER_MS);
-        const reply = await this.#cluster.ask(request, { retryMs });
-        if (performance.now() - reply.sent < this.ttlMs * TRUSTED_SHARE / 2) return reply;
+        const reply = await this.#takeNow({ retryMs }, signal);
+        if (reply) return reply;
         lateReplies++;
       } catch (error) {
         if (signal.aborted || !error.retry || performance.now() >= deadline) throw error;
@@ -132,9 +133,8 @@ class Owner {
       `replies are too slow for the lock '${this.#name}'. Raise its ttlSeconds`);
   }
 
-  renew(number, timeoutMs) {
-    return this.#cluster.ask(this.#request("PUT", { number, ttl_ms: this.ttlMs }),
-                             { timeoutMs, retryMs: 0 });
+  renew(number, limits, signal) {
+    return this.#cluster.ask(this.#request("PUT", { number, ttl_ms: this.ttlMs }, signal), limits);
   }
 
   /** Without a number, leaves the queue, and releases the lock if the owner has got it. */
@@ -152,11 +152,20 @@ class Owner {
     }
   }
 
+  /** Returns null if the reply came too late to be of use. */
+  async #takeNow(limits, signal) {
+    let reply = await this.#cluster.ask(this.#takeRequest(signal), limits);
+    try {
+      if (this.ttlMs > MAX_GRANT_MS) reply = await this.renew(reply.json.number, limits, signal);
+    } catch (error) {
+      if (error instanceof errors.NotLockHolder) return null;
+      throw error;
+    }
+    return performance.now() - reply.sent < this.ttlMs * TRUSTED_SHARE / 2 ? reply : null;
+  }
+
   /** Resolves when it is worth trying to take the lock again. */
   async #waitInQueue(deadline, signal) {
-    const request = this.#request("POST", {
-      ttl_ms: Math.min(this.ttlMs, MAX_GRANT_MS), wait_ms: PLACE_MS, text: this.#text,
-    }, signal);
     let hasGotIt, refusal, wake, timer;
     const granted = () => {
       hasGotIt = true;
@@ -170,13 +179,18 @@ class Owner {
       if (refusal) throw refusal;
       const left = deadline - performance.now();
       if (hasGotIt || signal.aborted || left <= 0) return;
-      this.#cluster.askNode(node, request).then(granted, failed);
+      this.#cluster.askNode(node, this.#takeRequest(signal, PLACE_MS)).then(granted, failed);
       await new Promise((resolve) => {
         wake = resolve;
         timer = setTimeout(wake, Math.min(left + 2, POLL_MS)); // a timer may be 2 ms early
       });
       clearTimeout(timer);
     }
+  }
+
+  #takeRequest(signal, waitMs) {
+    const ttlMs = Math.min(this.ttlMs, MAX_GRANT_MS);
+    return this.#request("POST", { ttl_ms: ttlMs, wait_ms: waitMs, text: this.#text }, signal);
   }
 
   #request(method, parameters, signal) {

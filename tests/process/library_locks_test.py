@@ -30,7 +30,7 @@ class User:
     def __init__(self, test, language, urls, action, *arguments):
         self._process = test.enterContext(subprocess.Popen(  # pylint: disable=consider-using-with
             [*COMMANDS[language], action, language, *map(str, arguments)],
-            env=environment(NODES=",".join(urls), RETRY_SECONDS=4,
+            env=environment(NODES=",".join(urls), RETRY_SECONDS=6,
                             PYTHONPATH=ROOT / "clients/python"),
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT))
         test.addCleanup(self._process.kill)
@@ -151,19 +151,34 @@ class WithScriptedServers(ProcessTest):
         return User(self, language, [f"http://{server.address}"], "hold", ttl), server.requests
 
     def test_a_holder_without_answers_is_told_before_its_lock_expires(self):
-        def lose(language):
+        def lose(language, replies):
             arrivals = []
 
             def slowly(request):
                 arrivals.append(time.monotonic())
                 return granted(request, 2)
-            holder, requests = self.holder(language, 9, slowly, SILENCE)
+            holder, requests = self.holder(language, 9, *[slowly] * replies, SILENCE)
             holder.says("^lost$")
             # The 6 s that the holder trusts its lock begin with the request, not with the reply.
-            self.assertAlmostEqual(6, time.monotonic() - arrivals[0], delta=1.9)
+            self.assertAlmostEqual(6, time.monotonic() - arrivals[-1], delta=1.9)
             self.assertEqual({(str(2**62 + 1), "9000")}, {
                 (each["number"], each["ttl_ms"]) for each in map(parameters_of, requests[1:])})
-        in_both_languages(lose)
+        in_both_languages(lambda language: lose(language, replies=1))
+        in_both_languages(lambda language: lose(language, replies=2))
+
+    def test_a_holder_has_time_to_pass_over_two_silent_nodes(self):
+        def hold(language):
+            holder, requests = self.holder(language, 12, granted, granted, SILENCE, SILENCE,
+                                           granted)
+            wait_until(lambda: len(requests) > 5 or holder.log.find("lost"), "two renewals")
+            self.assertIsNone(holder.log.find("lost"))
+        in_both_languages(hold)
+
+    def test_a_caller_that_does_not_wait_passes_over_a_silent_node(self):
+        def hold(language):
+            urls = [f"http://{ScriptedServer(self, [it]).address}" for it in (SILENCE, granted)]
+            self.assertEqual(2**62 + 1, User(self, language, urls, "hold", 10, 0).number())
+        in_both_languages(hold)
 
     def test_a_renewal_may_be_as_slow_as_the_take(self):
         def hold(language):
@@ -174,7 +189,7 @@ class WithScriptedServers(ProcessTest):
 
     def test_a_refused_renewal_is_a_loss_at_once_but_a_failed_one_is_repeated(self):
         def lose(language):
-            holder, requests = self.holder(language, 12, granted, refused(503, "busy", True),
+            holder, requests = self.holder(language, 10, granted, refused(503, "busy", True),
                                            response(200, "{}"), refused(409, "not-lock-holder"))
             holder.says("lost the lock .*not-lock-holder")
             self.assertEqual(4, len(requests))
@@ -183,10 +198,13 @@ class WithScriptedServers(ProcessTest):
     def test_a_lock_that_was_granted_in_the_queue_counts_only_after_a_renewal(self):
         def wait(language):
             held = refused(409, "lock-held", True)
-            holder, requests = self.holder(language, 600, held, granted, held, granted)
+            holder, requests = self.holder(language, 600, held, granted, granted,
+                                           refused(409, "not-lock-holder"), granted)
             self.assertEqual(2**62 + 1, holder.number())
-            self.assertEqual(["600000", "10000", "600000", "10000", "600000"],
-                             [parameters_of(each)["ttl_ms"] for each in requests])
+            # Only a renewal may ask for long, because a delayed take gets the lock for nobody.
+            take, renewal = (False, "10000"), (True, "600000")
+            self.assertEqual([take, take, take, renewal, take, renewal], [
+                ("number" in it, it["ttl_ms"]) for it in map(parameters_of, requests)])
         in_both_languages(wait)
 
     def test_late_replies_and_final_refusals_end_the_wait(self):

@@ -41,6 +41,8 @@ class OnANode(ProcessTest):
     def while_a_reply_is_held(self, ids, counts, meanwhile=lambda tasks: None):
         """Returns the outcomes of takes that begin while an earlier one waits for its reply."""
         async def run():
+            # The request must not need the loop's pool, which the test uses meanwhile.
+            asyncio.get_running_loop().set_default_executor(ThreadPoolExecutor(1))
             may_reply = threading.Event()
             self.before_reply = may_reply.wait
             earlier = asyncio.create_task(ids.next_async())

@@ -126,8 +126,9 @@ class Cluster:
 
     def ask(self, request: Request, timeout: float = math.inf,
             retry_seconds: float = math.inf) -> Reply:
-        """The two limits can only shorten those of the client."""
-        deadline = time.monotonic() + min(retry_seconds, self._retry_seconds)
+        """The two limits can only shorten those of the client. Each node is asked once before
+        `retry_seconds` counts, or a silent one could use up that time."""
+        began, failures = time.monotonic(), 0
         named: Error | None = None  # says more than the silence of another node
         index = self._preferred
         while True:
@@ -138,7 +139,9 @@ class Cluster:
                 if isinstance(cause, Refusal) and cause.name:  # pylint: disable=no-member
                     named = cause
                 self._preferred = index = (index + 1) % len(self._nodes)
-                if time.monotonic() >= deadline:
+                failures += 1
+                limit = retry_seconds if failures >= len(self._nodes) else math.inf
+                if time.monotonic() - began >= min(limit, self._retry_seconds):
                     if named:
                         raise named from None
                     raise

@@ -31,7 +31,8 @@ FAILOVER_SECONDS = 3
 # A request keeps a waiter's place only until it ends. So requests overlap, at different nodes.
 POLL_SECONDS = 3
 PLACE_SECONDS = 4 * POLL_SECONDS
-# A waiter may have died, so it gets the lock only for this long until it renews.
+# A take may arrive after its owner has died or released the lock. So it asks for at most this
+# long, and a renewal asks for the rest.
 MAX_GRANT_SECONDS = 10
 
 _log = logging.getLogger("ticketd")
@@ -172,31 +173,26 @@ class _Owner:
     def take(self, deadline: float) -> Reply:
         """A wait has used an unknown part of the time to live. So only the reply to a take that
         did not wait counts. Such a take renews the lock if the owner has got it meanwhile."""
-        request = self._request("POST", ttl_ms=_milliseconds(self._ttl), text=self._text)
         late_replies = 0
         while late_replies < MAX_LATE_REPLIES:
             self.raise_if_done()
             try:
-                reply = self._cluster.ask(
-                    request, retry_seconds=max(deadline - time.monotonic(), FAILOVER_SECONDS))
+                if reply := self._take_now(max(deadline - time.monotonic(), FAILOVER_SECONDS)):
+                    return reply
+                late_replies += 1
             except errors.Error as error:
                 if not error.retry or time.monotonic() >= deadline:
                     raise
                 if not isinstance(error, errors.LockHeld):
                     _log.warning("still waiting for the lock %r: %s", self._name, error)
-            else:
-                if time.monotonic() - reply.sent < self._ttl * TRUSTED_SHARE / 2:
-                    return reply
-                late_replies += 1
-                continue
-            self._wait_in_queue(deadline)
+                self._wait_in_queue(deadline)
         raise errors.Unavailable(f"replies are too slow for the lock {self._name!r}. Raise its ttl")
 
     def trusted_until(self, reply: Reply) -> float:
         return reply.sent + self._ttl * TRUSTED_SHARE
 
     def keep_renewing(self, reply: Reply, lost: Loss) -> None:
-        request = self._request("PUT", number=reply.json["number"], ttl_ms=_milliseconds(self._ttl))
+        request = self._renewal(reply)
         interval = min(self._ttl / RENEWALS_PER_TTL, MAX_RENEWAL_SECONDS)
         timeout = max(interval, 2 * (time.monotonic() - reply.sent))
         failure = None
@@ -237,6 +233,16 @@ class _Owner:
             if number and not isinstance(error, errors.NotLockHolder):
                 _log.warning("the lock %r was not released, and will expire: %s", self._name, error)
 
+    def _take_now(self, retry_seconds: float) -> Reply | None:
+        """Returns None if the reply came too late to be of use."""
+        reply = self._cluster.ask(self._take_request(), retry_seconds=retry_seconds)
+        if self._ttl > MAX_GRANT_SECONDS:
+            try:
+                reply = self._cluster.ask(self._renewal(reply), retry_seconds=retry_seconds)
+            except errors.NotLockHolder:
+                return None
+        return reply if time.monotonic() - reply.sent < self._ttl * TRUSTED_SHARE / 2 else None
+
     def _wait_in_queue(self, deadline: float) -> None:
         """Returns when it is worth trying to take the lock again."""
         for node in self._cluster.rotation():
@@ -253,16 +259,21 @@ class _Owner:
                 return
 
     def _poll(self, node: int) -> None:
-        request = self._request("POST", PLACE_SECONDS, text=self._text,
-                                ttl_ms=_milliseconds(min(self._ttl, MAX_GRANT_SECONDS)))
         try:
-            reply = self._cluster.ask_node(node, request)
+            reply = self._cluster.ask_node(node, self._take_request(PLACE_SECONDS))
         except errors.Error as error:
             self._polled.put(error)
             return
         self._polled.put(None)
         if self.is_done:  # the request was overtaken by the release
             self.give_back(int(reply.json["number"]))
+
+    def _take_request(self, wait: float = 0) -> Request:
+        return self._request("POST", wait, text=self._text,
+                             ttl_ms=_milliseconds(min(self._ttl, MAX_GRANT_SECONDS)))
+
+    def _renewal(self, taken: Reply) -> Request:
+        return self._request("PUT", number=taken.json["number"], ttl_ms=_milliseconds(self._ttl))
 
     def _request(self, method: str, wait: float = 0, **parameters: object) -> Request:
         def is_expected(reply: dict[str, Any]) -> bool:

@@ -2,12 +2,14 @@
 
 import asyncio
 import contextlib
+import contextvars
 import copy
 import dataclasses
 import logging
 import threading
 import time
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 
 from ticketd.errors import Error
 
@@ -20,9 +22,12 @@ _log = logging.getLogger("ticketd")
 class _Job:
     """Runs a function on a thread, once the other tasks that are ready have had their turn."""
 
-    def __init__(self, function: Callable[[], None]) -> None:
+    def __init__(self, thread: ThreadPoolExecutor, function: Callable[[], None]) -> None:
+        async def run() -> None:
+            await asyncio.wrap_future(thread.submit(contextvars.copy_context().run, function))
+
         self._ended = asyncio.Event()
-        self._task = asyncio.create_task(asyncio.to_thread(function))
+        self._task = asyncio.create_task(run())
         self._task.add_done_callback(lambda _: self._ended.set())
 
     def has_ended(self) -> bool:
@@ -99,6 +104,7 @@ class Supply:
         self._sending = threading.Lock()
         self._joining = threading.Lock()
         self._unsent = _Group()
+        self._thread_for_tasks = ThreadPoolExecutor(1)  # the event loop's own pool may be busy
 
     def take(self, count: int) -> int:
         """Returns the first of `count` consecutive ids."""
@@ -114,7 +120,7 @@ class Supply:
         group, offset = self._join(count)
         loop = asyncio.get_running_loop()
         if loop not in group.jobs or group.jobs[loop].has_ended():
-            group.jobs[loop] = _Job(lambda: self._serve(group))
+            group.jobs[loop] = _Job(self._thread_for_tasks, lambda: self._serve(group))
         await group.jobs[loop].wait()
         return group.first_id() + offset
 

@@ -20,7 +20,7 @@ test("a release aborts lost, and then frees the lock once", async (t) => {
   const released = [lock.release(), lock.release()];
   assert.ok(lock.lost.reason instanceof errors.LockLost);
   await Promise.all(released);
-  assert.deepEqual([await client.holder("a/b"), link.queries.length], [null, 2]);
+  assert.deepEqual([await client.holder("a/b"), link.queries.length], [null, 3]);
 });
 
 test("the clock decides a loss while no timer can run", async (t) => {

@@ -131,6 +131,13 @@ test("highest follows batches and ignores old numbers", async (t) => {
   assert.equal(await highest(), "x-10");
 });
 
+test("a tracing library can add a header to each request", async (t) => {
+  const { request } = http;
+  t.mock.method(http, "request", (options) =>
+    request({ ...options, headers: { ...options.headers, traceparent: "1" } }));
+  assert.equal((await client.series(t.name, { format }).take("a", x)).text, "x-1");
+});
+
 test("takes reuse a connection, and leave no listener on their signal", async (t) => {
   const { mock } = t.mock.method(net.Socket.prototype, "connect");
   const { signal } = new AbortController();
