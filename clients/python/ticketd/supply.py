@@ -24,7 +24,8 @@ class _Job:
 
     def __init__(self, thread: ThreadPoolExecutor, function: Callable[[], None]) -> None:
         async def run() -> None:
-            await asyncio.wrap_future(thread.submit(contextvars.copy_context().run, function))
+            context = contextvars.copy_context()
+            await asyncio.wrap_future(thread.submit(lambda: context.run(function)))
 
         self._ended = asyncio.Event()
         self._task = asyncio.create_task(run())
