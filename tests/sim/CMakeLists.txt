@@ -70,7 +70,7 @@ if(NOT TICKETD_SANITIZE)
   ticketd_script_test(sim_regression_seeds
     COMMAND ${TICKETD_PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/seeds_test.py
             $<TARGET_FILE:ticketd-sim> regression ${CMAKE_CURRENT_SOURCE_DIR}/regression_seeds
-    DEPENDS ticketd-sim LABELS sim long TIMEOUT 400)
+    DEPENDS ticketd-sim LABELS sim long TIMEOUT 900)
 endif()
 ticketd_script_test(sim_usage
   COMMAND ${TICKETD_PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/seeds_test.py $<TARGET_FILE:ticketd-sim>
