@@ -26,6 +26,7 @@ from support.libraries import in_fork  # pylint: disable=import-error
 
 TTL_SECONDS = 2
 WORK_SECONDS = 0.03
+# Paces the load. No result depends on these pauses.
 MAX_PAUSE_SECONDS = 0.4
 CALLERS = ("ordered", "ordered", "ordered", "cached", "cached")
 COUNTS = (1, 1, 1, 1, 1, 2, 7, 30)
@@ -95,14 +96,14 @@ class Worker:
         while True:
             with attempt() as began, self.client.lock("leader", ttl=TTL_SECONDS) as self.lock:
                 while self.goes_on(began):
-                    time.sleep(WORK_SECONDS)
+                    self.lock.lost.wait(WORK_SECONDS)
 
     async def contend_async(self):
         while True:
             with attempt() as began:
                 async with self.client.lock("leader", ttl=TTL_SECONDS) as self.lock:
                     while self.goes_on(began):
-                        await asyncio.sleep(WORK_SECONDS)
+                        await self.lock.lost.wait_async(WORK_SECONDS)
 
     async def run_tasks(self):
         await asyncio.gather(self.contend_async(), *map(self.keep_taking_async, CALLERS))
