@@ -14,6 +14,11 @@ const PAUSE_MS = 100;
 const RETRIED_STATUSES = [502, 503, 504];
 const REDIRECTS = [301, 307, 308];
 const MAX_REPLY_LENGTH = 16 << 20;
+// How often a client looks for a ready node earlier in its list, and how long that node may take.
+// That time is short, because an attempt to connect keeps the process alive, even after unref().
+const MIN_RETURN_MS = 10_000;
+const MAX_RETURN_MS = 600_000;
+const READY_MS = 1000;
 
 /** Keeps idle connections to one URL. It uses no proxy and follows no redirect, so the token goes
  * nowhere else. */
@@ -57,6 +62,17 @@ class Node {
     throw refusalOf({ detail, ...(json.name && json), status });
   }
 
+  async isReady() {
+    try {
+      const { status, text } = await this.#exchange({ method: "GET", target: "/readyz" }, READY_MS);
+      return status === 200 && text === "ok\n";
+    } catch {
+      return false;
+    } finally {
+      this.close(); // the client may have been closed meanwhile
+    }
+  }
+
   close() {
     for (const socket of Object.values(this.#agent.freeSockets).flat()) socket.destroy();
   }
@@ -90,12 +106,52 @@ class Node {
   }
 }
 
-/** The nodes of one cluster. A request begins with the node that has answered last. */
+/** Chooses the node with which a request begins: the one that has answered last, until a node
+ * earlier in the list is ready again. Requests trigger the search for that node, but do not wait
+ * for it. So an idle client sends nothing. */
+class Preference {
+  index = 0;
+  #nodes;
+  // Doubles with each return, until one lasts. A ready node may still refuse our requests.
+  #intervalMs = MIN_RETURN_MS;
+  #searchAt = -Infinity;
+  #returnedTo = 0;
+  #returnedAt = -Infinity;
+
+  constructor(nodes) {
+    this.#nodes = nodes;
+  }
+
+  moveTo(index) {
+    this.#searchAt = performance.now() + this.#intervalMs;
+    this.index = index;
+  }
+
+  noteAnswer(index, sent) {
+    if (sent < this.#returnedAt) return; // a late reply must not undo the return
+    this.index = index;
+    if (sent < this.#searchAt) return;
+    if (index === this.#returnedTo) this.#intervalMs = MIN_RETURN_MS;
+    this.moveTo(index);
+    if (index > 0) this.#search(index);
+  }
+
+  async #search(end) {
+    const ready = await Promise.all(this.#nodes.slice(0, end).map((node) => node.isReady()));
+    if (!ready.includes(true)) return;
+    this.#intervalMs = Math.min(2 * this.#intervalMs, MAX_RETURN_MS);
+    this.#returnedTo = ready.indexOf(true);
+    this.#returnedAt = performance.now();
+    this.moveTo(this.#returnedTo);
+  }
+}
+
+/** The nodes of one cluster. */
 class Cluster {
   #nodes;
   #retrySeconds;
   #timeoutSeconds;
-  #preferred = 0;
+  #preferred;
 
   constructor(urls, { token = "", caFile, retrySeconds = 15, timeoutSeconds = 3 } = {}) {
     if (urls.length === 0) throw new TypeError("the list of nodes is empty");
@@ -103,6 +159,7 @@ class Cluster {
       throw new RangeError(`cannot retry for ${retrySeconds} s, with ${timeoutSeconds} s per node`);
     }
     this.#nodes = urls.map((url) => new Node(String(url).trim(), token.trim(), caFile));
+    this.#preferred = new Preference(this.#nodes);
     this.#retrySeconds = retrySeconds;
     this.#timeoutSeconds = timeoutSeconds;
   }
@@ -115,7 +172,7 @@ class Cluster {
   async ask(request, { timeoutMs, retryMs = Infinity } = {}) {
     const began = performance.now();
     let named; // says more than the silence of another node
-    let index = this.#preferred;
+    let index = this.#preferred.index;
     for (let attempts = 1; ; attempts++) {
       request.signal?.throwIfAborted();
       try {
@@ -128,7 +185,8 @@ class Cluster {
           this.#nodes[index].close(); // a firewall may have dropped the idle connections too
         }
         // Also after an abort, or callers with short timeouts would never leave a silent node.
-        this.#preferred = index = (index + 1) % this.#nodes.length;
+        index = (index + 1) % this.#nodes.length;
+        this.#preferred.moveTo(index);
         request.signal?.throwIfAborted();
         const limitMs = Math.min(attempts >= this.#nodes.length ? retryMs : Infinity,
                                  this.#retrySeconds * 1000);
@@ -144,7 +202,7 @@ class Cluster {
     try {
       const limitMs = Math.min(timeoutMs, this.#timeoutSeconds * 1000) + (request.waitMs ?? 0);
       const reply = await node.ask(request, limitMs);
-      this.#preferred = index;
+      this.#preferred.noteAnswer(index, reply.sent);
       return reply;
     } catch (cause) {
       const isRetried = RETRIED_STATUSES.includes(cause.status) ||
@@ -156,7 +214,7 @@ class Cluster {
 
   /** Yields the indexes of the nodes in turn, without end. */
   *rotation() {
-    for (let index = this.#preferred; ; index++) yield index % this.#nodes.length;
+    for (let index = this.#preferred.index; ; index++) yield index % this.#nodes.length;
   }
 
   close() {

@@ -16,13 +16,15 @@ from support import isolation, reference
 from support.harness import ProcessTest, main
 from support.libraries import environment, output_of
 from support.node import ROOT
+from support.pace import wait_until
 from support.packages import require
-from support.scripted_server import ScriptedServer, response
+from support.scripted_server import SILENCE, ScriptedServer, response
 
 # No call of the libraries can meet these, except for a full queue, which they wait out.
 OUT_OF_REACH = set("""cross-site wrong-method unfit-format series-in-use period-in-use no-document
     wrong-last-number list-required no-sequence sequence-ahead key-reused keys-full delete-disabled
     lock-queue-full""".split())
+READY = response(200, "ok\n")
 
 
 def issued(text, second=0, is_replayed=False):
@@ -55,6 +57,8 @@ class Python(ProcessTest):
             for line in sys.stdin:
                 for result in pool.map(take, line.split()):
                     print(result)"""
+    # Makes a program's clock stand still, at as many seconds as the file CLOCK has bytes.
+    clock = "import os, time; time.monotonic = lambda: os.path.getsize(os.environ['CLOCK'])\n"
     careless = "import sys, ticketd; ticketd.Client(sys.argv[1]).series('s').take('a')"
     # Runs a command as the child of a test, and then waits for the end of its input.
     tester = """if True:
@@ -138,6 +142,51 @@ class Python(ProcessTest):
             self.assertEqual(["1-x", "1-x"], self.ask(worker, "a") + self.ask(worker, "a"))
             self.assertEqual(counts, [len(server.requests) for server in servers])
 
+    def leave_two_nodes(self):
+        """Returns three servers, a worker that has moved on to the last, and a function that lets
+        seconds pass, takes a number, and returns the position of the server that issued it."""
+        clock = self.new_cluster().directory / "clock"
+        clock.touch()
+        servers = [ScriptedServer(self, [response(503)] * (n < 2) + [issued(f"{n}-x")])
+                   for n in range(3)]
+        worker = self.start(self.clock + self.worker,
+                            ",".join(f"http://{each.address}" for each in servers), CLOCK=clock)
+
+        def take_after(seconds):
+            os.truncate(clock, clock.stat().st_size + seconds)
+            return int(self.ask(worker, "a")[0][0])
+        self.assertEqual(2, take_after(0))
+        return servers, worker, take_after
+
+    def test_a_client_returns_to_the_earliest_node_that_is_ready(self):
+        (first, second, _), _, take_after = self.leave_two_nodes()
+        first.health, second.health = SILENCE, READY
+        wait_until(lambda: take_after(10) == 1, "a return to the second node")
+        self.assertEqual(1, len(first.requests))
+        for _ in range(2):
+            first.health = READY
+            wait_until(lambda: take_after(60) == 0, "a return to the first node")
+            first.script.insert(0, response(503))
+            wait_until(lambda: take_after(0) == 1, "a failover")
+
+    def test_a_node_that_is_not_ready_gets_no_request_and_does_not_prevent_the_exit(self):
+        (first, _, _), worker, take_after = self.leave_two_nodes()
+        for first.health in (response(503), response(200, "a proxy's page"), "", SILENCE):
+            first.checks = 0
+            self.assertEqual(2, take_after(10))
+            wait_until(lambda: first.checks, "a health check")
+            self.assertEqual(2, take_after(0))
+        worker.stdin.close()
+        self.assertEqual((0, 1), (worker.wait(20), len(first.requests)))
+
+    def test_a_ready_node_that_refuses_is_tried_less_and_less_often(self):
+        (first, _, _), _, take_after = self.leave_two_nodes()
+        first.health, first.script = READY, [response(503)]
+        for _ in range(60):
+            take_after(10)
+            take_after(0)
+        self.assertIn(len(first.requests), range(2, 10))
+
     def test_a_call_never_reports_the_refusal_of_an_earlier_one(self):
         server = ScriptedServer(self, [])
         worker = self.start(self.worker, f"http://{server.address}", RETRY_SECONDS=0)
@@ -209,6 +258,9 @@ class NodeJs(Python):
             for (const result of references.splice(0, 8).map(take)) console.log(await result);
           }
         }"""
+    clock = """
+        import { statSync } from "node:fs";
+        performance.now = () => statSync(process.env.CLOCK).size * 1000;"""
     careless = """
         import { Client } from "ticketd";
         await new Client({ nodes: process.argv[1] }).series("s").take("a");"""

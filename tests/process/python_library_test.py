@@ -8,13 +8,16 @@ import os
 import pickle
 import socket
 import threading
+import time
 import traceback
 import uuid
 from concurrent.futures import ThreadPoolExecutor
+from http.client import HTTPConnection
 from unittest import mock
 
 from support.harness import TICKETD, ProcessTest, main
-from support.libraries import python_library
+from support.libraries import in_fork, python_library
+from support.pace import wait_until
 from support.scripted_server import ScriptedServer, response
 
 ticketd = python_library()
@@ -125,6 +128,39 @@ class OnANode(ProcessTest):
                     os._exit(connect.call_count)  # pylint: disable=protected-access
             self.assertEqual(2, os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]))
             self.assertEqual(("x-3", 1), (self.take("c"), connect.call_count))
+
+    def test_hooks_in_http_client_see_each_request_of_a_series(self):
+        self.take("a")
+        request, getresponse = (self.enterContext(mock.patch.object(
+            HTTPConnection, name, autospec=True, side_effect=getattr(HTTPConnection, name)))
+            for name in ("request", "getresponse"))
+        self.take("b")
+        self.client.sequence("on the same connection").next()
+        self.series.take_many([Take("c", period="x")])
+        self.series.void("c", "why")
+        self.series.lookup("c")
+        self.series.periods()
+        self.assertEqual(["PUT", "POST", "PUT", "GET", "GET"],
+                         [call.args[1] for call in request.call_args_list])
+        self.assertEqual(5, getresponse.call_count)
+
+    def test_a_fork_returns_to_the_first_node_and_a_late_reply_does_not_undo_that(self):
+        cluster = python_library("cluster")
+        preference = cluster.Preference([cluster.Node(self.node.url)] * 2)
+        long_ago = time.monotonic()
+        with mock.patch("threading.Thread.start", side_effect=RuntimeError):
+            preference.note_answer(1, long_ago)  # like a search that only the parent finishes
+
+        def has_returned():
+            if preference.index == 0:
+                return True
+            return preference.note_answer(1, time.monotonic() + 10)
+
+        def index_after_a_late_reply():
+            wait_until(has_returned, "the return")
+            preference.note_answer(1, long_ago)
+            return preference.index
+        self.assertEqual((0, 1), (in_fork(index_after_a_late_reply), preference.index))
 
     def test_a_stale_connection_costs_no_attempt(self):
         self.take("a")

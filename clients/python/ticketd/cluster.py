@@ -6,8 +6,8 @@ import itertools
 import json
 import math
 import re
-import socket
 import ssl
+import threading
 import time
 from collections.abc import Callable, Iterator, Sequence
 from http.client import HTTPConnection, HTTPException, HTTPSConnection
@@ -15,12 +15,16 @@ from typing import Any, NamedTuple
 from urllib.parse import quote, urlsplit
 
 from ticketd.errors import Error, Refusal, Unavailable, refusal_of
-from ticketd.exchange import exchange
+from ticketd.exchange import Response, exchange, response_on
 from ticketd.forks import Process, this_process
 
 PAUSE_SECONDS = 0.1
 RETRIED_STATUSES = (502, 503, 504)
 REDIRECTS = (301, 307, 308)
+# How often a client looks for a ready node earlier in its list, and how long that node may take.
+MIN_RETURN_SECONDS = 10
+MAX_RETURN_SECONDS = 600
+READY_SECONDS = 1
 
 
 class Request(NamedTuple):
@@ -33,6 +37,8 @@ class Request(NamedTuple):
     wait: float = 0
     # With --redirect, only the leader answers such a request.
     may_be_redirected: bool = False
+    # This is faster, but tracers and recorders that hook into http.client miss the request.
+    bypasses_http_client: bool = False
 
 
 class Reply(NamedTuple):
@@ -57,32 +63,42 @@ class Node:
         is_secure = self.url.scheme == "https"
         self._tls = ssl.create_default_context(cafile=ca_file) if is_secure else None
         host = re.sub(":443$" if is_secure else ":80$", "", self.url.netloc)
-        self._headers = (f"Host: {host if host.isascii() else host.encode('idna').decode()}\r\n"
-                         "Accept: application/json, application/problem+json\r\n"
-                         "Accept-Encoding: identity\r\n")
+        self._headers = {"Accept": "application/json, application/problem+json"}
         if token:
-            self._headers += f"Authorization: Bearer {token}\r\n"
+            self._headers["Authorization"] = f"Bearer {token}"
+        self._header_lines = "".join(f"{name}: {value}\r\n" for name, value in {
+            "Host": host if host.isascii() else host.encode("idna").decode(),
+            "Accept-Encoding": "identity", **self._headers}.items())
         # By process, because the child of a fork must not share its parent's sockets.
-        self._idle: dict[Process, list[socket.socket]] = collections.defaultdict(list)
+        self._idle: dict[Process, list[HTTPConnection]] = collections.defaultdict(list)
 
     def ask(self, request: Request, timeout: float) -> Reply:
         # There may be no idle connection, or the node may have closed it.
         with contextlib.suppress(IndexError, ConnectionError, ssl.SSLError):
             return self._exchange(self._idle[this_process()].pop(), request, timeout)
-        connection = (HTTPSConnection(self.url.netloc, timeout=timeout, context=self._tls)
-                      if self._tls else HTTPConnection(self.url.netloc, timeout=timeout))
-        connection.connect()
-        return self._exchange(connection.sock, request, timeout)
+        return self._exchange(self._new_connection(timeout), request, timeout)
+
+    def is_ready(self) -> bool:
+        try:
+            with contextlib.closing(self._new_connection(READY_SECONDS)) as connection:
+                response = self._send(connection, Request("GET", "/readyz", bool), READY_SECONDS)
+        except (OSError, HTTPException):
+            return False
+        return response.status == 200 and response.body == b"ok\n"
 
     def close(self) -> None:
         with contextlib.suppress(IndexError):  # other threads take connections meanwhile
             while True:
                 self._idle[this_process()].pop().close()
 
-    def _exchange(self, connection: socket.socket, request: Request, timeout: float) -> Reply:
+    def _new_connection(self, timeout: float) -> HTTPConnection:
+        return (HTTPSConnection(self.url.netloc, timeout=timeout, context=self._tls)
+                if self._tls else HTTPConnection(self.url.netloc, timeout=timeout))
+
+    def _exchange(self, connection: HTTPConnection, request: Request, timeout: float) -> Reply:
         sent = time.monotonic()
         try:
-            response = exchange(connection, self._encoded(request), timeout)
+            response = self._send(connection, request, timeout)
             text = response.body.decode(errors="replace")
             body = _object_of(text)
             if response.status == 200 and not request.is_expected(body):
@@ -100,19 +116,70 @@ class Node:
             raise refusal_of({"detail": self._excerpt(text), **details, "status": response.status})
         return Reply(body, response.is_replayed, sent)
 
+    def _send(self, connection: HTTPConnection, request: Request, timeout: float) -> Response:
+        if request.bypasses_http_client:
+            if not connection.sock:
+                connection.connect()
+            return exchange(connection.sock, self._encoded(request), timeout)
+        if connection.sock:
+            connection.sock.settimeout(timeout)
+        connection.request(request.method, self.url.path + request.target, request.body,
+                           self._headers)
+        return response_on(connection)
+
     def _encoded(self, request: Request) -> bytes:
         body = request.body or b""
         length = "" if request.method == "GET" else f"Content-Length: {len(body)}\r\n"
         return (f"{request.method} {self.url.path}{request.target} HTTP/1.1\r\n"
-                f"{self._headers}{length}\r\n").encode("ascii") + body
+                f"{self._header_lines}{length}\r\n").encode("ascii") + body
 
     def _excerpt(self, text: str) -> str:
         """A proxy's page may quote the request."""
         return (text.replace(self._token, "...") if self._token else text)[:500].strip()
 
 
+class Preference:
+    """Chooses the node with which a request begins: the one that has answered last, until a node
+    earlier in the list is ready again. Requests trigger the search for that node, and nothing waits
+    for its thread. So an idle client sends nothing, and the child of a fork searches by itself."""
+
+    def __init__(self, nodes: Sequence[Node]) -> None:
+        self.index = 0
+        self._nodes = nodes
+        # Doubles with each return, until one lasts. A ready node may still refuse our requests.
+        self._interval = MIN_RETURN_SECONDS
+        self._search_at = -math.inf
+        self._returned_to = 0
+        self._returned_at = -math.inf
+
+    def move_to(self, index: int) -> None:
+        self._search_at = time.monotonic() + self._interval
+        self.index = index
+
+    def note_answer(self, index: int, sent: float) -> None:
+        if sent < self._returned_at:  # a late reply must not undo the return
+            return
+        self.index = index
+        if sent < self._search_at:
+            return
+        if index == self._returned_to:
+            self._interval = MIN_RETURN_SECONDS
+        self.move_to(index)
+        if index > 0:
+            with contextlib.suppress(RuntimeError):  # the process is exiting, or out of threads
+                threading.Thread(target=self._search, args=(index,), daemon=True).start()
+
+    def _search(self, end: int) -> None:
+        for index in range(end):
+            if self._nodes[index].is_ready():
+                self._interval = min(2 * self._interval, MAX_RETURN_SECONDS)
+                self._returned_to, self._returned_at = index, time.monotonic()
+                self.move_to(index)
+                return
+
+
 class Cluster:
-    """The nodes of one cluster. A request begins with the node that has answered last."""
+    """The nodes of one cluster."""
 
     def __init__(self, nodes: Sequence[Node], retry_seconds: float, timeout: float) -> None:
         if not nodes:
@@ -122,7 +189,7 @@ class Cluster:
         self._nodes = nodes
         self._retry_seconds = retry_seconds
         self._timeout = timeout
-        self._preferred = 0
+        self._preferred = Preference(nodes)
 
     def ask(self, request: Request, timeout: float = math.inf,
             retry_seconds: float = math.inf) -> Reply:
@@ -130,7 +197,7 @@ class Cluster:
         `retry_seconds` counts, or a silent one could use up that time."""
         began, failures = time.monotonic(), 0
         named: Error | None = None  # says more than the silence of another node
-        index = self._preferred
+        index = self._preferred.index
         while True:
             try:
                 return self.ask_node(index, request, timeout)
@@ -138,7 +205,8 @@ class Cluster:
                 cause = error.__cause__
                 if isinstance(cause, Refusal) and cause.name:  # pylint: disable=no-member
                     named = cause
-                self._preferred = index = (index + 1) % len(self._nodes)
+                index = (index + 1) % len(self._nodes)
+                self._preferred.move_to(index)
                 failures += 1
                 limit = retry_seconds if failures >= len(self._nodes) else math.inf
                 if time.monotonic() - began >= min(limit, self._retry_seconds):
@@ -157,12 +225,12 @@ class Cluster:
                     request.may_be_redirected and error.status in REDIRECTS):
                 raise
             raise Unavailable(f"{node.url.geturl()}: {error}") from error
-        self._preferred = index
+        self._preferred.note_answer(index, reply.sent)
         return reply
 
     def rotation(self) -> Iterator[int]:
         """Yields the indexes of the nodes in turn, without end."""
-        return (index % len(self._nodes) for index in itertools.count(self._preferred))
+        return (index % len(self._nodes) for index in itertools.count(self._preferred.index))
 
     def close(self) -> None:
         for node in self._nodes:

@@ -1,10 +1,10 @@
-"""Sends one HTTP request on an open socket, and reads its response."""
+"""Sends one HTTP request and reads its response, through http.client or on a bare socket."""
 
 import io
 import re
 import socket
 import time
-from http.client import HTTPException, HTTPResponse
+from http.client import HTTPConnection, HTTPException, HTTPResponse
 from typing import Any, NamedTuple, cast
 
 MAX_REPLY_BYTES = 16 << 20
@@ -47,6 +47,26 @@ class _TimedReader(io.RawIOBase):
         return self._source.recv_into(buffer)
 
 
+class _TimedResponse(HTTPResponse):
+    """Must arrive completely within the timeout of its socket."""
+
+    def __init__(self, sock: socket.socket, *arguments: Any, **keywords: Any) -> None:
+        super().__init__(sock, *arguments, **keywords)
+        self._file = self.fp  # keeps the socket open after "Connection: close"
+        self.fp = _TimedReader(b"", sock, time.monotonic() + (sock.gettimeout() or 0)).makefile("")
+
+    def close(self) -> None:
+        super().close()
+        self._file.close()
+
+
+def response_on(connection: HTTPConnection) -> Response:
+    """Call this after connection.request()."""
+    connection.response_class = _TimedResponse
+    with connection.getresponse() as response:
+        return _read(response, not connection.sock)
+
+
 def exchange(connection: socket.socket, request: bytes, timeout: float) -> Response:
     """The whole response must arrive within `timeout` seconds after the request was sent."""
     if connection.gettimeout() != timeout:  # setting it is a system call
@@ -59,8 +79,12 @@ def exchange(connection: socket.socket, request: bytes, timeout: float) -> Respo
     reader = _TimedReader(received, connection, deadline)
     with HTTPResponse(cast(socket.socket, reader)) as response:
         response.begin()
-        body = response.read(MAX_REPLY_BYTES)
-        if response.length or response.read(1):
-            raise HTTPException("the response is incomplete, or too long")
-        return Response(response.status, body,
-                        response.getheader("Idempotency-Replayed") == "true", response.will_close)
+        return _read(response, response.will_close)
+
+
+def _read(response: HTTPResponse, ends_connection: bool) -> Response:
+    body = response.read(MAX_REPLY_BYTES)
+    if response.length or response.read(1):
+        raise HTTPException("the response is incomplete, or too long")
+    return Response(response.status, body, response.getheader("Idempotency-Replayed") == "true",
+                    ends_connection)

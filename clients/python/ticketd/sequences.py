@@ -86,7 +86,8 @@ class _Requests:  # pylint: disable=too-few-public-methods
 
         highest = self._highest[cluster]
         target = f"{self._path}?count={count}" + (f"&highest={highest}" if highest else "")
-        reply = cluster.ask(Request("POST", target, is_expected, may_be_redirected=True))
+        reply = cluster.ask(Request("POST", target, is_expected, may_be_redirected=True,
+                                    bypasses_http_client=True))
         first = int(reply.json["first"])
         if highest and first <= highest:  # ticketd 1.1 ignores the parameter
             raise _refusal("sequence-behind", f"sequence {self._name!r} is behind the application, "

@@ -17,8 +17,8 @@ def response(status, body="", location=None):
 
 class ScriptedServer(http.server.ThreadingHTTPServer):
     """Answers each change with the next text of `script`, and closes the connection. The last
-    text is repeated. A function in `script` gets the request and returns the text. GET always
-    succeeds, for health checks. Serves until the end of `test`."""
+    text is repeated. A function in `script` gets the request and returns the text. GET is a
+    health check: it gets `health`, and counts in `checks`. Serves until the end of `test`."""
 
     def __init__(self, test, script, tls=None):
         super().__init__(("127.0.0.1", 0), _Handler)
@@ -26,7 +26,8 @@ class ScriptedServer(http.server.ThreadingHTTPServer):
             self.socket = tls.wrap_socket(self.socket, server_side=True)
         self.script = list(script)
         self.requests = []
-        self.connections = 0
+        self.health = response(200)
+        self.connections = self.checks = 0
         self.address = f"127.0.0.1:{self.server_port}"
         threading.Thread(target=self.serve_forever, args=(0.01,), daemon=True).start()
         test.addCleanup(self.server_close)
@@ -42,7 +43,9 @@ class ScriptedServer(http.server.ThreadingHTTPServer):
 
 class _Handler(http.server.BaseHTTPRequestHandler):
     def do_GET(self):  # pylint: disable=invalid-name
-        self.wfile.write(response(200).encode())
+        health = self.server.health
+        self.server.checks += 1
+        self._send(health)
 
     def do_POST(self):  # pylint: disable=invalid-name
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
@@ -50,8 +53,9 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         self.server.requests.append(request)
         script = self.server.script
         text = script.pop(0) if len(script) > 1 else script[0]
-        if callable(text):
-            text = text(request)
+        self._send(text(request) if callable(text) else text)
+
+    def _send(self, text):
         if text is SILENCE:
             self.rfile.read()
         else:
