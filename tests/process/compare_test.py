@@ -88,8 +88,8 @@ class Compare(ProcessTest):
              "--directory", self.new_cluster().directory / "cost"],
             capture_output=True, text=True, check=False)
         self.assertEqual(0, done.returncode, done.stderr)
-        self.assertRegex(done.stdout, r"\n\| frozen( \| [\d,]+ \([\d.]+\)){4} \| 0 \|\n")
-        self.assertRegex(done.stdout, r"\n\| all-250ms \| [\d,]+ \([\d.]+\) \| 0 \| \d+ \|\n")
+        self.assertRegex(done.stdout, r"\n\| frozen( \| [\d,]+ \([\d.]+\)){6} \| 0 \|\n")
+        self.assertRegex(done.stdout, r"\n\| all-250ms( \| [\d,]+ \([\d.]+\)){2} \| 0 \| \d+ \|\n")
 
 
 if __name__ == "__main__":

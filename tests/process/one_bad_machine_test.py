@@ -4,18 +4,25 @@ Each trouble lasts until clients were served, so these tests do not depend on sp
 
 import shutil
 import time
+import unittest
 
 from support import troubles
 from support.harness import ProcessTest, main
+from support.network import Network, isolate
 from support.trouble_trial import Trial
+
+NO_NETWORK = isolate()
 
 # A node looks at its free space once a second, so shorter troubles could go unnoticed.
 TROUBLE_MIN_S = 1.5
 
 
-class OneBadMachine(ProcessTest):
+class TrialTest(ProcessTest):
+    has_network = has_batches = False
+
     def setUp(self):
-        self.trial = Trial(self.new_cluster())
+        network = self.enterContext(Network(3)) if self.has_network else None
+        self.trial = Trial(self.new_cluster(), network, self.has_batches)
         self.addCleanup(self.trial.clients.stop)
         self.addCleanup(self.trial.release_flushes)
 
@@ -31,10 +38,12 @@ class OneBadMachine(ProcessTest):
     def assert_survives(self, role, *names):
         for name in names:
             self.trial.give_role(role)
-            with self.noting(name), troubles.TROUBLES[name](self.trial.shim):
+            with self.noting(name), self.trial.trouble(name):
                 self.assert_numbers_go_on()
         self.assert_recovers()
 
+
+class OneBadMachine(TrialTest):
     def test_a_leader_with_a_slow_hung_or_failing_disk_or_without_processor_time(self):
         self.assert_survives("leader", "flush-1000ms", "hung-disk", "failing-writes",
                              "starved-200ms")
@@ -88,6 +97,24 @@ class OneBadMachine(ProcessTest):
         with self.trial.all_disks_slow(1000):
             self.trial.clients.wait_served(4)
         self.assert_recovers()
+
+
+class OneBadDiskWithBatches(TrialTest):
+    has_batches = True
+
+    def test_a_leader_with_a_slow_or_hung_disk(self):
+        self.assert_survives("leader", "flush-1000ms", "hung-disk")
+
+
+@unittest.skipIf(NO_NETWORK, NO_NETWORK)
+class OneBadNetworkWithBatches(TrialTest):
+    has_network = has_batches = True
+
+    def test_a_leader_with_each_trouble_of_the_network(self):
+        self.assert_survives("leader", *troubles.NETWORK_TROUBLES)
+
+    def test_a_follower_that_is_heard_but_hears_nothing(self):
+        self.assert_survives("follower", "cannot-receive")
 
 
 if __name__ == "__main__":

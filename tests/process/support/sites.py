@@ -4,6 +4,7 @@ import base64
 import contextlib
 import json
 import os
+import random
 import time
 
 from support.http_client import Connection, NoAnswer, NotConnected, request_bytes
@@ -13,7 +14,8 @@ from support.pace import wait_until
 
 # The far node has the lowest id, so a choice by id would prefer it.
 FAR, NEAR = 1, [2, 3]
-PAUSE_S = 0.02
+# With random pauses, some request is at each point of its way when a node stops.
+CLIENTS_PER_NODE, PAUSE_MAX_S = 8, 0.2
 
 
 def send(node, request, timeout_s=15):
@@ -34,8 +36,11 @@ def outcome(node, request, timeout_s=15):
 
 
 def insist(node, request, timeout_s=40):
-    """Repeats a request until it succeeds."""
-    wait_until(lambda: outcome(node, request) == "done", f"success at node {node.id}", timeout_s)
+    """Repeats a request until it succeeds, and returns the response."""
+    def succeeds():
+        response = send(node, request)
+        return response if response and response.status == 200 else None
+    return wait_until(succeeds, f"success at node {node.id}", timeout_s)
 
 
 class Sites:
@@ -104,22 +109,21 @@ class Sites:
 
     @contextlib.contextmanager
     def clients(self, nodes):
-        """Runs a client at each entry of `nodes`, which repeats no request. Yields the list of
-        their outcomes."""
-        outcomes = []
+        """Runs clients at these nodes, which repeat no request. Yields the list of outcomes."""
+        outcomes, pauses, nodes = [], random.Random(0), nodes * CLIENTS_PER_NODE
 
         def take_at(node):
+            time.sleep(pauses.uniform(0, PAUSE_MAX_S))
             outcomes.append(outcome(node, self.take()))
-            time.sleep(PAUSE_S)
         with contextlib.ExitStack() as stack:
             for node in nodes:
                 stack.enter_context(Repeat(lambda node=node: take_at(node)))
-            wait_until(lambda: len(outcomes) >= len(nodes), "the first answers")
+            wait_until(lambda: len(outcomes) >= 2 * len(nodes), "the first answers")
             yield outcomes
 
     def restart_under_load(self, node):
         """Stops a node with SIGTERM, and starts it again. Returns the failures at the others."""
-        with self.clients(self.others(node) * 2) as outcomes:
+        with self.clients(self.others(node)) as outcomes:
             node.terminate()
             node.wait_exit(30)
             node.rejoin()

@@ -2,7 +2,9 @@
 
 As a program, measures one cell of `bench/cost --only trouble`, and prints it as JSON:
 
-    python3 -m support.trouble_trial TROUBLE leader|follower serving|repairing SECONDS DIRECTORY
+    python3 -m support.trouble_trial TROUBLE leader|follower PHASE SECONDS DIRECTORY
+
+PHASE is serving, batches or repairing.
 """
 
 import contextlib
@@ -18,13 +20,16 @@ from datetime import datetime, timedelta, timezone
 
 from support.harness import Cluster, close_cleanly, wait_until
 from support.http_client import Connection, NoAnswer, NotConnected
+from support.network import Network, isolate
 from support.shim import SYNCS
-from support.troubles import TROUBLES, begin_with_shims, revive, slow_disk
+from support.troubles import (NETWORK_TROUBLES, TROUBLES, bad_network, begin_with_shims, revive,
+                              slow_disk)
 
 JSON = ["Accept: application/json"]
 FIRST_REFERENCE = "the-first-order"
 DAMAGE_FOUND = "restarted because of damaged data"
 PAUSE_S = 0.01
+BATCH_TAKES, BATCH_PAUSE_S = 500, 0.2
 # Clients give a healthy node longer than its own time limit, and the bad one a second.
 HEALTHY_TIMEOUT_S, BAD_TIMEOUT_S = 7, 1
 # The register's times are whole seconds.
@@ -34,11 +39,11 @@ TIME_ERROR_MAX_S = 2
 Take = namedtuple("Take", "node reference number sent answered")
 
 
-def ask(node, method, target, timeout_s=HEALTHY_TIMEOUT_S):
+def ask(node, method, target, timeout_s=HEALTHY_TIMEOUT_S, body=b""):
     """Returns the response, or None if the client should repeat the request."""
     with contextlib.suppress(NotConnected, NoAnswer):
         with Connection(node.http_endpoint, timeout_s) as connection:
-            response = connection.request(method, target, JSON)
+            response = connection.request(method, target, JSON, body)
             return None if response.status in (503, 504) else response
     return None
 
@@ -52,10 +57,12 @@ def fetch(node, method, target):
 
 class Clients:
     """Threads that take numbers: two at each healthy node, and one that tries the bad node first.
-    One more sends a date that is too far in the future, which only a wrong clock would accept."""
+    One more sends a date that is too far in the future, which only a wrong clock would accept.
+    With `batches`, every request is a batch, because a single take could reveal a trouble to the
+    leader that batches do not."""
 
-    def __init__(self, healthy, bad):
-        self.healthy, self.bad = healthy, bad
+    def __init__(self, healthy, bad, batches):
+        self.healthy, self.bad, self._batches = healthy, bad, batches
         self.takes, self.wrong = [], []
         self._today = datetime.now(timezone.utc).date()
         self._over = threading.Event()
@@ -65,18 +72,28 @@ class Clients:
         routes = [healthy, healthy[::-1]] * 2 + [[bad, *healthy]]
         self._threads = [threading.Thread(target=self._take_numbers, args=each, daemon=True)
                          for each in enumerate(routes)]
-        self._threads.append(threading.Thread(target=self._send_future_dates, daemon=True))
+        if not batches:
+            self._threads.append(threading.Thread(target=self._send_future_dates, daemon=True))
         for thread in self._threads:
             thread.start()
 
     def _take(self, nodes, reference):
+        if self._batches:
+            references = [f"{reference}-{index:032}" for index in range(BATCH_TAKES)]
+            takes = [{"reference": each, "date": str(self._today)} for each in references]
+            method, target, body = "POST", "takes", json.dumps({"takes": takes}).encode()
+        else:
+            references = [reference]
+            method, target, body = "PUT", f"refs/{reference}?date={self._today}", b""
         sent = time.time()
         for node in itertools.cycle(nodes):
-            response = ask(node, "PUT", f"/series/invoices/refs/{reference}?date={self._today}",
-                           BAD_TIMEOUT_S if node is self.bad else HEALTHY_TIMEOUT_S)
+            response = ask(node, method, f"/series/invoices/{target}",
+                           BAD_TIMEOUT_S if node is self.bad else HEALTHY_TIMEOUT_S, body)
             if response and response.status == 200:
-                number = int(json.loads(response.body)["number"])
-                self.takes.append(Take(nodes[0], reference, number, sent, time.time()))
+                answered, answer = time.time(), json.loads(response.body)
+                numbers = answer["numbers"] if self._batches else [answer["number"]]
+                self.takes.extend([Take(nodes[0], each, int(number), sent, answered)
+                                   for each, number in zip(references, numbers, strict=True)])
                 return
             if response:
                 self.wrong.append(f"node {node.id} said {response.status} {response.text.strip()}")
@@ -87,7 +104,7 @@ class Clients:
         for turn in itertools.count(1):
             # Every tenth request repeats an earlier one.
             self._take(nodes, f"order-{client}-{turn if turn % 10 else turn // 10}")
-            if self._over.wait(PAUSE_S):
+            if self._over.wait(BATCH_PAUSE_S if self._batches else PAUSE_S):
                 return
 
     def _send_future_dates(self):
@@ -137,12 +154,18 @@ class Clients:
 class Trial:
     """Starts the nodes of an empty cluster, and the clients."""
 
-    def __init__(self, cluster):
-        self.cluster = cluster
-        self.shims = begin_with_shims(cluster)
+    def __init__(self, cluster, network=None, batches=False):
+        self.cluster, self.network = cluster, network
+        self.shims = begin_with_shims(cluster, network=network)
         self.bad, self.shim = cluster[3], self.shims[3]
-        self.clients = Clients([cluster[1], cluster[2]], self.bad)
+        self.clients = Clients([cluster[1], cluster[2]], self.bad, batches)
         self._old_incarnations = set()
+
+    def trouble(self, name):
+        """Returns a context in which the bad machine has this trouble."""
+        if name in NETWORK_TROUBLES:
+            return bad_network(self.network, self.bad.id, **NETWORK_TROUBLES[name])
+        return TROUBLES[name](self.shim)
 
     def give_role(self, role):
         self.wait_healthy()
@@ -246,12 +269,14 @@ def _suffer(trial, trouble, seconds):
         if trouble.startswith("all-"):
             stack.enter_context(trial.all_disks_slow(int(trouble[4:].removesuffix("ms"))))
         elif trouble != "damaged":
-            stack.enter_context(TROUBLES[trouble](trial.shim))
+            stack.enter_context(trial.trouble(trouble))
         elif trial.is_repairing():  # the new database may have no register yet
             os.truncate(trial.bad.directory / "data.mdb", 2 * mmap.PAGESIZE)
         else:
             trial.damage()
         trial.release_flushes()
+        if trouble == "stalled-checkpoint":
+            wait_until(lambda: trial.shim.control.hanging, "a checkpoint that stalls")
         began = time.time()
         time.sleep(seconds)
         return began, time.time()
@@ -273,8 +298,8 @@ def _suffer_in_repair(trial, trouble, role, seconds):
     return [*periods, _suffer(trial, trouble, seconds)]
 
 
-def measure(cluster, trouble, role, phase, seconds):
-    trial = Trial(cluster)
+def measure(trial, trouble, role, phase, seconds):
+    cluster = trial.cluster
     trial.give_role(role)
     term, began = cluster[1].status()["term"], time.time()
     periods = (_suffer_in_repair(trial, trouble, role, seconds) if phase == "repairing"
@@ -290,10 +315,15 @@ def measure(cluster, trouble, role, phase, seconds):
 
 def main():
     trouble, role, phase, seconds, directory = (sys.argv[at] for at in range(1, 6))
+    if trouble in NETWORK_TROUBLES and isolate():
+        print(json.dumps({"skipped": isolate(), "wrong": []}))
+        return
     cluster = Cluster(parent=directory)
     try:
-        result = measure(cluster, trouble, role, phase, float(seconds))
-        close_cleanly(cluster)
+        with Network(3) if trouble in NETWORK_TROUBLES else contextlib.nullcontext() as network:
+            trial = Trial(cluster, network, batches=phase == "batches")
+            result = measure(trial, trouble, role, phase, float(seconds))
+            close_cleanly(cluster)
         print(json.dumps(result))
     finally:
         with contextlib.redirect_stdout(sys.stderr):

@@ -14,9 +14,12 @@ from functools import partial
 from support.shim import GROWTH, NAMES, SYNCS, WRITES, Shim
 
 
-def begin_with_shims(cluster, size=3):
+def begin_with_shims(cluster, size=3, network=None):
     """Starts the nodes of an empty cluster. Returns their shims by id."""
     shims = {node_id: Shim(cluster.add(node_id)) for node_id in range(1, size + 1)}
+    if network:
+        for node in cluster.nodes.values():
+            network.place(node)
     cluster[1].start()
     for node_id in range(2, size + 1):
         cluster[node_id].join(cluster[1])
@@ -47,6 +50,11 @@ def slow_disk(shim, flush_ms):
 
 def hung_disk(shim):
     return _disk(shim, hung=WRITES | SYNCS | NAMES)
+
+
+def stalled_checkpoint(shim):
+    """Writes block if they extend a file. Checkpoints do that, but the journal has a fixed size."""
+    return _disk(shim, hung=GROWTH)
 
 
 def nearly_full_disk(shim):
@@ -107,6 +115,31 @@ def wrong_clock(shim, days):
         shim.shift_wall_clock(0)
 
 
+@contextlib.contextmanager
+def bad_network(network, host, outward=True, inward=True, **link):
+    """Affects the paths between the host and the other hosts. Clients still reach every node."""
+    others = network.others(host)
+    if outward:
+        network.one_way([host], others, **link)
+    if inward:
+        network.one_way(others, [host], **link)
+    try:
+        yield
+    finally:
+        network.link([host], others)
+
+
+# Arguments of bad_network().
+NETWORK_TROUBLES = {
+    "cut-off": {"loss": 1},
+    "cannot-send": {"loss": 1, "inward": False},
+    "cannot-receive": {"loss": 1, "outward": False},
+    "loss-30": {"loss": 0.3},
+    "wrong-mtu": {"mtu": 1450},
+    "thin-link": {"mbit": 0.5},
+    "delay-300ms": {"round_trip_ms": 300},
+    "no-new-connections": {"connects": False},
+}
 TROUBLES = {
     "killed": killed,
     "frozen": frozen,
@@ -114,6 +147,7 @@ TROUBLES = {
     "flush-300ms": partial(slow_disk, flush_ms=300),
     "flush-1000ms": partial(slow_disk, flush_ms=1000),
     "hung-disk": hung_disk,
+    "stalled-checkpoint": stalled_checkpoint,
     "nearly-full": nearly_full_disk,
     "full": full_disk,
     "failing-writes": failing_writes,
