@@ -55,7 +55,7 @@ def fetch(node, method, target):
     return json.loads(response.body)
 
 
-class Clients:
+class Clients:  # pylint: disable=too-many-instance-attributes
     """Threads that take numbers: two at each healthy node, and one that tries the bad node first.
     One more sends a date that is too far in the future, which only a wrong clock would accept.
     With `batches`, every request is a batch, because a single take could reveal a trouble to the
