@@ -40,29 +40,14 @@ class Search {
 
   Result<Reply> run(const Call& call, Conversation& conversation) {
     if (!cluster_id_) cluster_id_ = conversation.cluster_id;
-    const auto answer_in = [&](Outcome outcome) {
-      if (!cluster_id_) cluster_id_ = outcome.cluster_id;
-      AskAgain ask_again = std::move(outcome.ask_again);
-      std::optional<Result<Reply>> answer = final_answer(call, std::move(outcome));
-      if (answer) conversation = {cluster_id_, std::move(ask_again)};
-      return answer;
-    };
-    const AskAgain ask_again = std::exchange(conversation.ask_again, {});
-    if (auto outcome = ask_again ? ask_again(call, deadline_) : std::nullopt) {
-      if (auto answer = answer_in(*std::move(outcome))) return *std::move(answer);
+    if (conversation.connection.is_open_to(conversation.leader)) {
+      if (auto answer = attempt(conversation.leader, call, conversation)) return *std::move(answer);
     }
     while (Clock::now() < deadline_ && !gives_up_) {
       const std::string address = hint_.value_or(addresses_[next_]);
       const bool hinted = hint_.has_value();
       hint_.reset();
-      const Clock::time_point now = Clock::now();
-      const Clock::time_point handshake_by = std::min(now + timeout_ / kHandshakePart, deadline_);
-      const Clock::time_point answer_by =
-          is_idempotent(call) ? std::max(now + (deadline_ - now) / kAnswerPart, handshake_by)
-                              : deadline_;
-      Outcome outcome =
-          ask(address, call, cluster_id_, handshake_by, answer_by, security_, deadline_);
-      if (auto answer = answer_in(std::move(outcome))) return *std::move(answer);
+      if (auto answer = attempt(address, call, conversation)) return *std::move(answer);
       if (!hint_ || hinted) {
         advance(hinted);
       }
@@ -79,6 +64,25 @@ class Search {
   bool barred() const { return barred_; }
 
  private:
+  /// Asks one member, and returns final_answer().
+  std::optional<Result<Reply>> attempt(const std::string& address, const Call& call,
+                                       Conversation& conversation) {
+    const Clock::time_point now = Clock::now();
+    const Clock::time_point handshake_by = std::min(now + timeout_ / kHandshakePart, deadline_);
+    const Clock::time_point answer_by =
+        is_idempotent(call) ? std::max(now + (deadline_ - now) / kAnswerPart, handshake_by)
+                            : deadline_;
+    Outcome outcome = conversation.connection.ask(address, call, cluster_id_, handshake_by,
+                                                  answer_by, security_, deadline_);
+    if (!cluster_id_) cluster_id_ = outcome.cluster_id;
+    std::optional<Result<Reply>> answer = final_answer(call, std::move(outcome));
+    if (answer) {
+      conversation.cluster_id = cluster_id_;
+      conversation.leader = address;
+    }
+    return answer;
+  }
+
   /// Returns nullopt if the search must continue with the next member.
   std::optional<Result<Reply>> final_answer(const Call& call, Outcome outcome) {
     may_be_done_ = may_be_done_ || outcome.may_be_done;
@@ -171,13 +175,16 @@ class Search {
 Client::Client(std::chrono::milliseconds timeout, Security security)
     : timeout_(timeout), security_(std::move(security)) {}
 
-Result<Reply> Client::call(const std::string& address, const Call& call, std::size_t parts) {
+Result<Reply> Client::call(const std::string& address, const Call& call, std::size_t parts,
+                           Conversation* conversation) {
   if (Status status = check(call); !status) {
     return status.error();
   }
   const Clock::time_point now = Clock::now();
   const Clock::time_point by = now + Clock::duration(timeout_) / static_cast<Clock::rep>(parts);
-  Outcome outcome = ask(address, call, cluster_id_, by, by, security_, now + timeout_);
+  KeptConnection only_this_call;
+  KeptConnection& connection = conversation != nullptr ? conversation->connection : only_this_call;
+  Outcome outcome = connection.ask(address, call, cluster_id_, by, by, security_, now + timeout_);
   barred_ = outcome.barred;
   return std::move(outcome.reply);
 }

@@ -3,7 +3,7 @@
 
 #include <chrono>
 #include <cstdint>
-#include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -15,17 +15,35 @@
 
 namespace ticketd::net {
 
+class Exchange;
 struct Outcome;
-/// Sends another call on the connection of an earlier one. Returns nullopt, and sends nothing, if
-/// the connection was closed or has been idle for long.
-using AskAgain =
-    std::function<std::optional<Outcome>(const Call& call, Clock::time_point deadline)>;
 
-/// Calls to the leader that belong together. They all go to one cluster, and share a connection for
-/// as long as its node answers them.
+/// Keeps the connection of a successful call for the next call to the same address, which then
+/// costs one round trip. A connection that the node has closed, or that was idle for long, is
+/// replaced before anything is sent. Not thread-safe.
+class KeptConnection {
+ public:
+  /// See ask() in net/exchange.h.
+  Outcome ask(const std::string& address, const Call& call, std::optional<std::uint64_t> cluster_id,
+              Clock::time_point handshake_by, Clock::time_point deadline, const Security& security,
+              Clock::time_point latest);
+  /// Sends a call without waiting, if there is a connection. The next ask() with an equal call
+  /// returns the reply, which stays in memory until then. The call must be safe to repeat, because
+  /// ask() sends it again if the connection was replaced.
+  void send_ahead(const Call& call, Clock::time_point deadline);
+  bool is_open_to(const std::string& address) const;
+  void close() { exchange_.reset(); }
+
+ private:
+  std::shared_ptr<Exchange> exchange_;
+};
+
+/// Calls that belong together, and share a connection. Those to the leader all go to one cluster.
 struct Conversation {
   std::optional<std::uint64_t> cluster_id;
-  AskAgain ask_again;
+  /// The address that has answered the last call to the leader.
+  std::string leader;
+  KeptConnection connection;
 };
 
 /// Makes blocking calls to the peer port, with one connection at a time. Not thread-safe.
@@ -45,7 +63,8 @@ class Client {
   /// Sends one call to HOST:PORT. HOST may be a name or an IP address, with IPv6 in brackets. The
   /// error says what failed, and whether the request may have been carried out. Gives up if the
   /// node is silent for 1/`parts` of the timeout.
-  Result<Reply> call(const std::string& address, const Call& call, std::size_t parts = 1);
+  Result<Reply> call(const std::string& address, const Call& call, std::size_t parts = 1,
+                     Conversation* conversation = nullptr);
 
   /// Asks the given members in turn, follows kNotLeader to the leader, and retries after kNoLeader
   /// and kBusy until the timeout. A change with an unknown outcome is repeated only if it has an

@@ -1,282 +1,22 @@
 #include "net/exchange.h"
 
-#include <sys/socket.h>
-
 #include <algorithm>
-#include <asio/io_context.hpp>
 #include <asio/ip/tcp.hpp>
-#include <asio/write.hpp>
-#include <cerrno>
 #include <memory>
 #include <optional>
 #include <system_error>
 #include <thread>
 #include <utility>
 
+#include "net/client_exchange.h"
 #include "net/sockets.h"
-#include "net/wire/frame_decoder.h"
 
 namespace ticketd::net {
 
 namespace {
 
-constexpr std::size_t kReadBytes = 16 << 10;
-constexpr std::uint64_t kRequestId = 1;
 /// Maximum number of addresses to probe for one name.
 constexpr std::size_t kProbesMax = 16;
-/// A connection that is idle for longer is not used again, because its node may be gone.
-constexpr std::chrono::seconds kIdleMax{10};
-
-class Exchange {
- public:
-  Exchange(std::string name, std::uint8_t version, const Security& security, bool speaks_tls)
-      : name_(std::move(name)),
-        version_(version),
-        security_(security),
-        speaks_tls_(speaks_tls),
-        socket_(loop_) {}
-
-  asio::error_code reach(const asio::ip::tcp::endpoint& endpoint, Clock::time_point deadline) {
-    stays_here_ = endpoint.address().is_loopback();
-    return run(deadline, [&](auto&& done) { socket_.async_connect(endpoint, done); });
-  }
-
-  Status connect(const asio::ip::tcp::endpoint& endpoint, Clock::time_point deadline) {
-    const asio::error_code error = reach(endpoint, deadline);
-    if (error == asio::error::timed_out) {
-      return Error{"no node answers at " + name_ +
-                   " (no response): check that the host is up and reachable"};
-    }
-    if (error) {
-      return Error{"no node answers at " + name_ + " (" + error.message() +
-                   "): check that it is running"};
-    }
-    send_at_once(socket_.native_handle());
-    connected_at_ = Clock::now();
-    return {};
-  }
-
-  /// Performs the TLS handshake, if this side uses TLS.
-  Status secure(Clock::time_point deadline) {
-    if (!speaks_tls_) {
-      return {};
-    }
-    channel_ = security_.dial(name_);
-    Status status = decrypt({}, deadline);
-    while (status && !channel_->is_open()) {
-      status = read(deadline);
-    }
-    if (timed_out()) return status;
-    barred_ = barred_ || hung_up_;  // a node too old for TLS just closes the connection
-    declined_ = declined_ || hung_up_;
-    return status;
-  }
-
-  Status handshake(std::optional<std::uint64_t> cluster_id, Clock::time_point deadline) {
-    std::string bytes;
-    // Never send the token over the network in plain text.
-    const bool sends_token = channel_ != nullptr || stays_here_;
-    encode(ClientHello{sends_token ? security_.token : ""}, bytes, version_);
-    Result<Frame> answer = say(bytes, deadline);
-    if (!answer && is_refused()) {
-      return Error{"the node at " + name_ + " refuses the connection: " + answer.error().message};
-    }
-    if (!answer) {
-      return Error{"no handshake from the node at " + name_ + ": " + answer.error().message +
-                   "; check that this is its --raft-port"};
-    }
-    if (const auto* refused = std::get_if<Refused>(&*answer)) {
-      barred_ = refused->reason == Refused::Reason::kUnknownMember;
-      return Error{"the node at " + name_ + " refuses the connection: " + refused->message};
-    }
-    welcome_ = std::get<Welcome>(*answer);
-    if (cluster_id && welcome_->cluster_id != *cluster_id) {
-      return Error{"the node at " + name_ + " belongs to another cluster"};
-    }
-    decoder_.expect(Expected::kResponses);
-    return {};
-  }
-
-  Result<Probed> probe(const Probe& message, Clock::time_point deadline) {
-    decoder_.expect(Expected::kProbeAnswer);
-    std::string bytes;
-    encode(message, bytes, version_);
-    Result<Frame> answer = say(bytes, deadline);
-    if (!answer) {
-      return answer.error();
-    }
-    if (const auto* refused = std::get_if<Refused>(&*answer)) {
-      return Error{refused->message};
-    }
-    return std::get<Probed>(std::move(*answer));
-  }
-
-  /// Sends nothing, and waits until the peer closes the connection.
-  Status leave(Clock::time_point deadline) {
-    asio::error_code ignored;
-    socket_.shutdown(asio::ip::tcp::socket::shutdown_send, ignored);
-    Status heard;
-    while (heard) heard = read(deadline);
-    return hung_up_ ? Status() : heard;
-  }
-
-  /// Returns true if the peer has neither closed the connection nor sent anything unasked.
-  bool is_quiet() {
-    char byte = 0;
-    const auto received = ::recv(socket_.native_handle(), &byte, 1, MSG_PEEK | MSG_DONTWAIT);
-    return received < 0 && errno == EAGAIN;
-  }
-
-  /// Returns true if the peer closed the connection instead of answering.
-  bool hung_up() const { return hung_up_; }
-  /// Returns true if the handshake took too long for this side, or for the node.
-  bool timed_out() const {
-    return timed_out_ ||
-           (hung_up_ && connected_at_ && Clock::now() >= *connected_at_ + kHandshakeTime);
-  }
-  /// Returns true if the peer does not support TLS, or refused the handshake.
-  bool declined() const { return declined_; }
-  /// Returns true if the peer refused our certificate.
-  bool is_refused() const { return channel_ != nullptr && channel_->is_refused(); }
-  /// Returns true if the peer is on this machine.
-  bool stays_here() const { return stays_here_; }
-  bool connected() const { return connected_at_.has_value(); }
-  /// Returns true if a node answered, but does not use the caller's cluster key.
-  bool barred() const { return barred_; }
-  /// Unset if no node has answered the handshake.
-  const std::optional<Welcome>& welcome() const { return welcome_; }
-
-  Result<Reply> request(const Call& call, Clock::time_point deadline) {
-    if (!check(call, version_)) {
-      return Reply(ErrorReply{
-          services::Reason::kRefused,
-          "the node at " + name_ +
-              " runs an older ticketd that does not support this request: upgrade it first",
-          "", false});
-    }
-    std::string bytes;
-    encode(Request{kRequestId, call}, bytes, version_);
-    Result<Frame> answer = say(bytes, deadline);
-    if (!answer) {
-      return answer.error();
-    }
-    auto* response = std::get_if<Response>(&*answer);
-    if (response == nullptr || response->id != kRequestId) {
-      return Error{"unexpected reply"};
-    }
-    return std::move(response->reply);
-  }
-
- private:
-  /// Runs one asynchronous operation. Returns timed_out, and closes the socket, if it does not end
-  /// by the deadline.
-  template <class Operation>
-  asio::error_code run(Clock::time_point deadline, Operation&& operation) {
-    std::optional<asio::error_code> result;
-    operation([&result](const asio::error_code& error) { result = error; });
-    loop_.restart();
-    while (!result && loop_.run_one_until(deadline) > 0) {
-    }
-    if (result) {
-      return *result;
-    }
-    asio::error_code ignored;
-    socket_.close(ignored);
-    loop_.restart();
-    loop_.run();  // wait for the aborted operation, which refers to `result`
-    timed_out_ = true;
-    return asio::error::timed_out;
-  }
-
-  Status write(const std::string& bytes, Clock::time_point deadline) {
-    const asio::error_code written = run(deadline, [&](auto&& done) {
-      asio::async_write(socket_, asio::buffer(bytes),
-                        [done](const asio::error_code& e, std::size_t) { done(e); });
-    });
-    return written ? Status(Error{describe(written)}) : Status();
-  }
-
-  /// Reads once, and passes the data to the decoder.
-  Status read(Clock::time_point deadline) {
-    const FrameDecoder::Space space = decoder_.prepare(kReadBytes);
-    std::size_t count = 0;
-    const asio::error_code read = run(deadline, [&](auto&& done) {
-      socket_.async_read_some(asio::buffer(space.data, space.size),
-                              [done, &count](const asio::error_code& e, std::size_t n) {
-                                count = n;
-                                done(e);
-                              });
-    });
-    if (read) {
-      hung_up_ = read != asio::error::timed_out;
-      return Error{describe(read)};
-    }
-    if (channel_) {
-      return decrypt({space.data, count}, deadline);
-    }
-    decoder_.commit(count);
-    return {};
-  }
-
-  Status decrypt(std::string_view received, Clock::time_point deadline) {
-    std::string plain, to_send;
-    const Status opened = channel_->open(received, plain, to_send);
-    const Status written = to_send.empty() ? Status() : write(to_send, deadline);
-    if (!opened) {
-      barred_ = true;
-      declined_ = received.find(kMagic) != std::string_view::npos;
-      return Error{describe_failure(opened.error(), *channel_, received)};
-    }
-    decoder_.feed(plain);
-    return written;
-  }
-
-  /// Sends a frame and waits for the answer.
-  Result<Frame> say(std::string bytes, Clock::time_point deadline) {
-    if (channel_) {
-      const std::string plain = std::exchange(bytes, {});
-      channel_->seal(plain, bytes);
-    }
-    if (Status written = write(bytes, deadline); !written) {
-      return written.error();
-    }
-    while (true) {
-      Result<std::optional<Frame>> next = decoder_.next();
-      if (!next) {
-        return next.error();
-      }
-      if (*next) {
-        return std::move(**next);
-      }
-      if (Status heard = read(deadline); !heard) {
-        return heard.error();
-      }
-    }
-  }
-
-  static std::string describe(const asio::error_code& error) {
-    return error == asio::error::timed_out ? "no answer in time"
-           : error == asio::error::eof     ? "it closed the connection"
-                                           : error.message();
-  }
-
-  const std::string name_;
-  const std::uint8_t version_;
-  const Security security_;
-  const bool speaks_tls_;
-  asio::io_context loop_;
-  asio::ip::tcp::socket socket_;
-  /// Null for plain text.
-  std::unique_ptr<tls::Channel> channel_;
-  FrameDecoder decoder_{Expected::kHelloAnswer};
-  bool hung_up_ = false;
-  bool declined_ = false;
-  bool stays_here_ = false;
-  bool timed_out_ = false;
-  std::optional<Clock::time_point> connected_at_;
-  bool barred_ = false;
-  std::optional<Welcome> welcome_;
-};
 
 /// Advice for the user after a failed TLS handshake.
 const char* advice(const Security& security) {
@@ -339,21 +79,17 @@ Status open(std::optional<Exchange>& exchange, const std::string& name,
              : open(exchange, name, endpoint, cluster_id, patience, security, false);
 }
 
-Outcome request(const std::shared_ptr<std::optional<Exchange>>& kept, const std::string& name,
-                const Call& call, Clock::time_point deadline) {
-  Exchange& exchange = **kept;
+Outcome request(std::shared_ptr<Exchange> connection, const Call& call,
+                Clock::time_point deadline) {
+  Exchange& exchange = *connection;
   Result<Reply> reply = exchange.request(call, deadline);
   if (!reply) {
-    return {Error{"no reply from the node at " + name + " (" + reply.error().message +
+    return {Error{"no reply from the node at " + exchange.name() + " (" + reply.error().message +
                   "); the request may still take effect"},
             true, true, exchange.welcome()->cluster_id};
   }
-  AskAgain again = [kept, name, until = Clock::now() + kIdleMax](
-                       const Call& next, Clock::time_point by) -> std::optional<Outcome> {
-    if (Clock::now() > until || !(*kept)->is_quiet()) return std::nullopt;
-    return request(kept, name, next, by);
-  };
-  return {std::move(reply), false, true, exchange.welcome()->cluster_id, false, std::move(again)};
+  return {std::move(reply),     false, true, exchange.welcome()->cluster_id, false,
+          std::move(connection)};
 }
 
 Result<Probed> probe_at(const std::string& name, const asio::ip::tcp::endpoint& endpoint,
@@ -469,9 +205,35 @@ Outcome ask(const std::string& name, const Endpoints& endpoints, const Call& cal
       if (exchange->welcome()) other_cluster = exchange->welcome()->cluster_id;
       continue;
     }
-    return request(kept, name, call, std::min(deadline + (Clock::now() - now), latest));
+    return request({kept, &*exchange}, call, std::min(deadline + (Clock::now() - now), latest));
   }
   return {failure, false, connected, other_cluster, barred};
+}
+
+Outcome KeptConnection::ask(const std::string& address, const Call& call,
+                            std::optional<std::uint64_t> cluster_id, Clock::time_point handshake_by,
+                            Clock::time_point deadline, const Security& security,
+                            Clock::time_point latest) {
+  if (!is_open_to(address) || (cluster_id && exchange_->welcome()->cluster_id != *cluster_id))
+    close();
+  Outcome outcome =
+      exchange_ ? request(exchange_, call, deadline)
+                : net::ask(address, call, cluster_id, handshake_by, deadline, security, latest);
+  exchange_ = std::move(outcome.connection);
+  // The node may be shutting down, or the next connection to its name may reach a better one.
+  if (exchange_ && std::holds_alternative<ErrorReply>(*outcome.reply) &&
+      !exchange_->has_pending_calls()) {
+    close();
+  }
+  return outcome;
+}
+
+void KeptConnection::send_ahead(const Call& call, Clock::time_point deadline) {
+  if (exchange_ && !(exchange_->is_usable() && exchange_->send(call, deadline))) close();
+}
+
+bool KeptConnection::is_open_to(const std::string& address) const {
+  return exchange_ && exchange_->name() == address && exchange_->is_usable();
 }
 
 }  // namespace ticketd::net

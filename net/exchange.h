@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -27,7 +28,7 @@ struct Outcome {
   /// True if a node answered, but does not use the caller's cluster key.
   bool barred = false;
   /// Set if a reply arrived. It keeps the connection open.
-  AskAgain ask_again = {};
+  std::shared_ptr<Exchange> connection = {};
 };
 
 /// Connects to HOST:PORT, sends the call and waits for the reply. If `cluster_id` is set, does not

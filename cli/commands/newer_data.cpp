@@ -30,11 +30,11 @@ namespace fs = std::filesystem;
 /// How long a member of the old cluster may be silent.
 constexpr std::chrono::seconds kOldMemberTime{2};
 
-net::Outcome ask_old_member(const std::string& address, const net::Call& call,
-                            const net::Security& security) {
+net::Outcome ask_old_member(net::KeptConnection& connection, const std::string& address,
+                            const net::Call& call, const net::Security& security) {
   const net::Clock::time_point deadline = net::Clock::now() + kOldMemberTime;
-  return net::ask(address, call, std::nullopt, deadline, deadline, security,
-                  deadline + net::kHandshakeTime);
+  return connection.ask(address, call, std::nullopt, deadline, deadline, security,
+                        deadline + net::kHandshakeTime);
 }
 
 /// Returns the absolute path without a trailing slash. Does not resolve symbolic links.
@@ -80,10 +80,12 @@ Result<replica::RecoveryPlan> numbers_of_member(const std::string& address,
   for (const net::MemberView& view : status.members) {
     plan.old_addresses.insert(view.member.addresses.peer);
   }
+  net::KeptConnection connection;
   ticket::Query query = ticket::Lookup{{""}};
   while (true) {
     const auto page = expect<net::QueryReply>(
-        ask_old_member(address, net::QueryCall{query, true, 1'000'000}, security).reply);
+        ask_old_member(connection, address, net::QueryCall{query, true, 1'000'000}, security)
+            .reply);
     if (!page) return page.error();
     for (const ticket::Found& found : page->found) {
       plan.sequences.push_back({found.sequence, found.last.value_or(0)});
@@ -248,7 +250,8 @@ std::vector<OldAddress> probe_old_addresses(const replica::RecoveryPlan& plan,
   std::vector<std::future<OldAddress>> asked;
   for (const std::string& address : plan.addresses()) {
     asked.push_back(std::async(std::launch::async, [address, &security] {
-      OldAddress place{address, ask_old_member(address, net::StatusCall{}, security)};
+      net::KeptConnection connection;
+      OldAddress place{address, ask_old_member(connection, address, net::StatusCall{}, security)};
       if (!place.outcome.connected) return place;
       const auto node = server::probe_all({address}, security).front().answer;
       place.is_waiting = node && node->state <= net::Probed::State::kClosed;

@@ -159,6 +159,7 @@ class Renewer {
       due = sent + lease_.interval();
       job_.set(lease_.deadlines(sent));
       client_.learn_members();
+      client_.disconnect();  // a handshake detects a frozen leader sooner than a request
     }
   }
 
@@ -328,6 +329,7 @@ class LockedRun {
       print_error("warning: cannot read " + children +
                   ", so the lock does not cover the command's children; mount /proc");
     }
+    client_.disconnect();  // the command must not inherit a connection with our permissions
     Job job(interrupts_);
     const Status started = job.start(command_.words,
                                      {{"TICKETD_LOCK_OWNER", owner_},

@@ -103,11 +103,11 @@ void LockClient::learn_members() {
 net::Outcome LockClient::call(const net::Call& call, BootClock::time_point deadline) {
   const BootClock::duration left = deadline - BootClock::now();
   const net::Clock::time_point now = net::Clock::now();
-  // Give the handshake only half of the timeout. It needs no disk access, so a slow handshake
-  // probably means a hung node.
+  // Give each step of the handshake only half of the timeout. It needs no disk access, so a slow
+  // handshake probably means a hung node.
   net::Outcome outcome =
-      net::ask(members_[current_], call, cluster_id_, now + std::min(left, patience_ / 2),
-               now + std::min(left, patience_), security_);
+      connection_.ask(members_[current_], call, cluster_id_, now + std::min(left, patience_ / 2),
+                      now + std::min(left, patience_), security_, now + left);
   if (!cluster_id_) cluster_id_ = outcome.cluster_id;
   const bool is_foreign = outcome.cluster_id && outcome.cluster_id != cluster_id_;
   if (is_foreign && replica::have_same_origin(*outcome.cluster_id, *cluster_id_)) {

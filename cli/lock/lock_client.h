@@ -43,6 +43,8 @@ class LockClient {
                      const Pause& pause, std::optional<services::Effect> effect = {});
   /// Fetches the members' addresses, once per leader. Call this after a successful ask().
   void learn_members();
+  /// Makes the next request open a new connection.
+  void disconnect() { connection_.close(); }
 
   /// Returns true if the last ask() failed for a reason that a retry cannot fix, such as a missing
   /// permission.
@@ -62,6 +64,7 @@ class LockClient {
 
   std::vector<std::string> members_;
   const net::Security security_;
+  net::KeptConnection connection_;
   const BootClock::duration patience_min_;
   BootClock::duration patience_;
   /// If false, learn_members() does nothing, because the user may lack permission for the request.

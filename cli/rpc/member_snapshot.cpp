@@ -14,6 +14,10 @@ constexpr std::chrono::milliseconds kBetweenRequests{50};
 /// Time limit for the linearizable read on the leader. The command's own timeout may be shorter.
 constexpr std::uint64_t kReadTimeoutUs = 5'000'000;
 
+/// Number of pieces in flight. They carry 80 Mbit/s at a round trip of 300 ms, and stay within the
+/// limits of every release: Session::kUnreadBytesMax and Backups::kReadsMax.
+constexpr int kPiecesAhead = 12;
+
 /// Returns the longest uptime of any member. Members share their traffic statistics, so this is
 /// also how far back the statistics reach.
 std::uint64_t longest_uptime_s(const net::StatusReply& status) {
@@ -65,6 +69,7 @@ Status MemberSnapshot::begin(raft::Index at_least) {
       next_.snapshot_id = reply->piece.snapshot_id;
       next_.file_id = reply->piece.file_id;
       total_bytes_ = reply->piece.total_bytes;
+      piece_bytes_ = reply->piece.data.size();
       busiest_minute_ = reply->busiest_minute;
       return {};
     }
@@ -72,23 +77,34 @@ Status MemberSnapshot::begin(raft::Index at_least) {
   }
 }
 
-/// Repeats the call until the member answers or the timeout has passed.
+/// Repeats the call until the member answers or the timeout has passed. The timeout begins again
+/// after the first attempt, because a connection that died silently uses it up.
 Result<net::Reply> MemberSnapshot::ask(const net::BackupCall& call) const {
   rpc_.renew();
-  while (true) {
-    Result<net::Reply> reply = rpc_.call(address_, call, 1);
-    if (!is_busy(reply)) return reply;
+  Result<net::Reply> reply = rpc_.call(address_, call, 1);
+  rpc_.renew();
+  while (is_busy(reply)) {
     rpc_.pause(kBetweenRequests);
-    if (rpc_.is_over()) return reply;
+    if (rpc_.is_over()) break;
+    reply = rpc_.call(address_, call, 1);
   }
+  return reply;
 }
 
 Status MemberSnapshot::fetch() const {
+  // The last piece is never requested ahead, because it tells the member that the file is free.
+  net::BackupCall ahead = next_;
+  for (int i = 0; i < kPiecesAhead && ahead.offset + piece_bytes_ < total_bytes_; ++i) {
+    rpc_.send_ahead(ahead);
+    ahead.offset += piece_bytes_;
+  }
   const auto reply = expect<net::BackupReply>(ask(next_));
   if (!reply) return reply.error();
   const raft::SnapshotChunk& piece = reply->piece;
   if (piece.snapshot_id != next_.snapshot_id || piece.file_id != next_.file_id ||
-      piece.data.size() == 0 || piece.offset != next_.offset || piece.total_bytes != total_bytes_) {
+      piece.data.size() == 0 ||
+      piece.data.size() != std::min(piece_bytes_, total_bytes_ - next_.offset) ||
+      piece.offset != next_.offset || piece.total_bytes != total_bytes_) {
     return Error{"the member at " + address_ + " sent a different piece than requested"};
   }
   window_ += piece.data.view();

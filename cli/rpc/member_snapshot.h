@@ -24,7 +24,7 @@ class MemberSnapshot final : public store::ReadableFile {
 
   /// Requests a snapshot from the first of `contacts` that can provide one. The snapshot contains
   /// everything that was acknowledged before this call. `rpc` must outlive the result. The timeout
-  /// of `rpc` applies to each reply separately.
+  /// of `rpc` limits how long the member may be silent.
   static Result<std::unique_ptr<MemberSnapshot>> take(RpcClient& rpc, const Addresses& contacts);
 
   void on_piece(OnPiece callback) { on_piece_ = std::move(callback); }
@@ -56,6 +56,8 @@ class MemberSnapshot final : public store::ReadableFile {
   std::uint64_t busiest_minute_ = 0;
   std::uint64_t counted_s_ = 0;
   std::uint64_t total_bytes_ = 0;
+  /// The size of every piece but the last.
+  std::uint64_t piece_bytes_ = 0;
   /// The request for the next piece.
   mutable net::BackupCall next_;
   /// The part of the snapshot that is kept in memory. It begins at offset window_begin_.

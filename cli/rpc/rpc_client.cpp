@@ -27,7 +27,7 @@ Result<net::Reply> PeerRpcClient::call(const std::string& address, const net::Ca
                                        std::size_t parts) {
   if (is_over()) return over();
   net::Client asking = client(left());
-  Result<net::Reply> reply = asking.call(address, call, parts);
+  Result<net::Reply> reply = asking.call(address, call, parts, &conversation_);
   barred_ = barred_ || asking.was_barred();
   return reply;
 }
@@ -37,8 +37,7 @@ Result<net::Reply> PeerRpcClient::call_leader(const std::vector<std::string>& ad
   if (is_over()) return refusal_.value_or(over());
   net::Client asking = client(left());
   asking.do_not_wait_for_a_leader();
-  Result<net::Reply> reply =
-      asking.call_leader(addresses, call, conversation_ ? &*conversation_ : nullptr);
+  Result<net::Reply> reply = asking.call_leader(addresses, call, &conversation_);
   barred_ = barred_ || asking.was_barred();
   if (reply || !std::holds_alternative<net::ServiceCall>(call)) {
     refusal_.reset();
@@ -46,6 +45,10 @@ Result<net::Reply> PeerRpcClient::call_leader(const std::vector<std::string>& ad
     refusal_ = reply.error();
   }
   return refusal_ ? *refusal_ : std::move(reply);
+}
+
+void PeerRpcClient::send_ahead(const net::Call& call) {
+  conversation_.connection.send_ahead(call, net::Clock::now() + time_);
 }
 
 void PeerRpcClient::pause(std::chrono::milliseconds time) { std::this_thread::sleep_for(time); }

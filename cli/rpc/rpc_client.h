@@ -26,8 +26,9 @@ class RpcClient {
                                   std::size_t parts) = 0;
   virtual Result<net::Reply> call_leader(const std::vector<std::string>& addresses,
                                          const net::Call& call) = 0;
-  /// Makes later calls of call_leader() a net::Conversation.
-  virtual void begin_conversation() {}
+  /// Announces a later call to the member that has answered last, to save its round trip. See
+  /// net::KeptConnection::send_ahead().
+  virtual void send_ahead(const net::Call& /*call*/) {}
   /// Sleeps between two attempts.
   virtual void pause(std::chrono::milliseconds time) = 0;
   /// Returns true if the timeout has passed. All calls fail from then on.
@@ -51,7 +52,7 @@ class PeerRpcClient : public RpcClient {
                           std::size_t parts) override;
   Result<net::Reply> call_leader(const std::vector<std::string>& addresses,
                                  const net::Call& call) override;
-  void begin_conversation() override { conversation_.emplace(); }
+  void send_ahead(const net::Call& call) override;
   void pause(std::chrono::milliseconds time) override;
   bool is_over() const override { return left() <= std::chrono::milliseconds(0); }
   void renew() override { deadline_ = net::Clock::now() + time_; }
@@ -69,7 +70,7 @@ class PeerRpcClient : public RpcClient {
   const net::Security security_;
   net::Clock::time_point deadline_;
   std::optional<std::uint64_t> cluster_id_;
-  std::optional<net::Conversation> conversation_;
+  net::Conversation conversation_;
   bool barred_ = false;
   /// Why the credentials were refused, until a member replies. A ServiceCall is repeated up to the
   /// deadline, so its last attempt may have too little time to hear the refusal again.

@@ -74,20 +74,19 @@ Status carry_out(const Survey& survey, const Plan& plan, SeriesClient& client, P
 
 Status send_voids(const Survey& survey, const Plan& plan, SeriesClient& client) {
   const std::string& name = survey.summary().name;
+  std::vector<series::Request> voids;
+  voids.reserve(plan.unnumbered_voids.size() + plan.voids.size());
   for (const std::string& reference : plan.unnumbered_voids) {
-    const series::Void request{name, reference, survey.list.reason_for(reference)};
-    if (Status done = client.change(request); !done) return done;
+    voids.emplace_back(series::Void{name, reference, survey.list.reason_for(reference)});
   }
   // A void must repeat the register's fingerprint. An older log format has dropped the list's.
   const auto references = std::views::keys(plan.voids);
-  Status voided;
   const Status found = client.find_all(
       name, {references.begin(), references.end()}, [&](const series::Document& known) {
-        if (voided)
-          voided = client.change(series::Void{name, known.reference, plan.voids.at(known.reference),
-                                              "", known.fingerprint});
+        voids.emplace_back(series::Void{name, known.reference, plan.voids.at(known.reference), "",
+                                        known.fingerprint});
       });
-  return found ? voided : found;
+  return found ? client.change_all(voids) : found;
 }
 
 }  // namespace ticketd::cli

@@ -22,6 +22,9 @@ namespace {
 constexpr std::size_t kReferencesMax = 400;
 static_assert((kReferencesMax + 2) * (series::kTextBytesMax + 16) < net::kClientBytesMax);
 
+/// Maximum number of requests in flight.
+constexpr std::size_t kRequestsAhead = 64;
+
 /// Tells the user what to do if the outcome of the change is unknown.
 std::string advice_for(const series::Request& change) {
   if (describe(change).effect == services::Effect::kIdempotent) return "Run the same command again";
@@ -63,13 +66,16 @@ Result<series::Outcome> SeriesClient::ask_for_verdict(series::Request request) {
                 "outcome unknown: " + why + ". " + advice_for(request));
 }
 
+net::ServiceCall SeriesClient::call_for(const series::Request& request) const {
+  const auto timeout_us = static_cast<std::uint64_t>(timeout_.count()) * 1'000;
+  return {series::kServiceNumber, encode(request), timeout_us, raft::kNewestLogFormat,
+          net::protocol_version_of(describe(request).first_log_format)};
+}
+
 series::Answer SeriesClient::attempt(series::Request& request) {
   using services::Reason;
-  const auto timeout_us = static_cast<std::uint64_t>(timeout_.count()) * 1'000;
   const raft::LogFormat format = describe(request).first_log_format;
-  const net::ServiceCall call{series::kServiceNumber, encode(request), timeout_us,
-                              raft::kNewestLogFormat, net::protocol_version_of(format)};
-  const Result<net::Reply> reply = rpc_.call_leader(contacts_, call);
+  const Result<net::Reply> reply = rpc_.call_leader(contacts_, call_for(request));
   series::Answer answer = services::decode_answer(service_answer(reply), series::kOutcomeCodec);
   const auto* outcome = std::get_if<series::Outcome>(&answer);
   was_refused_ = is_forbidden(reply) || (outcome != nullptr && outcome->is_refused());
@@ -108,6 +114,18 @@ Status SeriesClient::change(series::Request request) {
   return outcome ? Status() : outcome.error();
 }
 
+Status SeriesClient::change_all(const std::vector<series::Request>& requests) {
+  for (std::span rest(requests); !rest.empty();) {
+    const auto batch = rest.first(std::min(kRequestsAhead, rest.size()));
+    for (const series::Request& request : batch) rpc_.send_ahead(call_for(request));
+    for (const series::Request& request : batch) {
+      if (Status done = change(request); !done) return done;
+    }
+    rest = rest.subspan(batch.size());
+  }
+  return {};
+}
+
 Status SeriesClient::for_all_series(const OnPage& on_page) {
   for (series::List list;;) {
     const Result<series::Outcome> page = ask(list);
@@ -134,20 +152,29 @@ Result<std::vector<series::Summary>> SeriesClient::summaries(const std::string& 
 
 Status SeriesClient::for_register(const series::Outcome& shown, const std::string& period,
                                   const OnPage& on_page, bool prints_pages) {
+  const std::string& name = shown.series.front().name;
   std::vector<std::string> labels;
+  std::vector<std::uint64_t> ends;  // the number of lines up to the end of each period
   std::uint64_t all = 0;
   for (const series::Period& each : shown.periods) {
     if (!period.empty() && each.label != period) continue;
     labels.push_back(each.label);
     all += each.counts.issued + each.counts.voids + each.counts.lost + each.contents.gaps;
+    ends.push_back(all);
   }
   // Ask for an unknown period too, so that the leader says if the series has no periods.
   if (labels.empty() && !period.empty()) labels.push_back(period);
   const bool prints_to_terminal = prints_pages && ::isatty(STDOUT_FILENO) != 0;
   std::optional<Progress> progress;  // a single page must not clear the caller's line
   std::uint64_t done = 0;
-  for (const std::string& label : labels) {
-    for (series::Numbers numbers{shown.series.front().name, label};;) {
+  for (std::size_t i = 0, ahead = 0; i < labels.size(); ++i) {
+    // Small periods share a round trip, as far as their lines would fit on one page.
+    for (ahead = std::max(ahead, i); ahead < std::min(ends.size(), i + kRequestsAhead) &&
+                                     ends[ahead] <= ends[i] + series::kPageMax;
+         ++ahead) {
+      rpc_.send_ahead(call_for(series::Numbers{name, labels[ahead]}));
+    }
+    for (series::Numbers numbers{name, labels[i]};;) {
       const Result<series::Outcome> page = ask(numbers);
       if (!page) return page.error();
       if (Status used = on_page(*page); !used) return used;

@@ -21,9 +21,7 @@ class SeriesClient {
   using OnDocument = std::function<void(const series::Document&)>;
 
   SeriesClient(RpcClient& rpc, std::vector<std::string> contacts, std::chrono::milliseconds timeout)
-      : rpc_(rpc), contacts_(std::move(contacts)), timeout_(timeout) {
-    rpc_.begin_conversation();
-  }
+      : rpc_(rpc), contacts_(std::move(contacts)), timeout_(timeout) {}
 
   /// Repeats the request until it gets an answer, as long as that is safe. A refusal is an error.
   Result<series::Outcome> ask(series::Request request);
@@ -31,6 +29,9 @@ class SeriesClient {
   Result<series::Outcome> ask_for_verdict(series::Request request);
   /// Like ask(), without the outcome.
   Status change(series::Request request);
+  /// Makes independent changes that are safe to repeat, many in one round trip. Stops at the first
+  /// error, when some of the later changes may already be done.
+  Status change_all(const std::vector<series::Request>& requests);
   /// Returns the series with all its periods.
   Result<series::Outcome> show(const std::string& name);
   Status for_all_series(const OnPage& on_page);
@@ -57,6 +58,7 @@ class SeriesClient {
   }
 
  private:
+  net::ServiceCall call_for(const series::Request& request) const;
   /// May rewrite the request for a leader of release 0.1.0+1517.
   series::Answer attempt(series::Request& request);
 

@@ -20,10 +20,6 @@ namespace ticketd::server {
 
 namespace {
 
-/// Time limit for asking the leader whether this node is still a member. Without an answer, the
-/// node asks to rejoin anyway.
-constexpr std::chrono::seconds kSearchTime{2};
-
 Error in_use(const std::string& path) {
   const auto holder = store::DirectoryLock::holder(path);
   const std::string by = holder ? "process " + std::to_string(holder->pid) : "another process";
@@ -72,9 +68,9 @@ struct ClusterView {
 /// Asks the cluster whether the node is still a member. Assumes yes if there is no answer, as when
 /// the cluster has no leader or was replaced by `ticketd recover`.
 ClusterView ask_about(const store::Identity& before, const store::Identity& asking,
-                      const PeerSecurity& security) {
+                      const PeerSecurity& security, std::chrono::milliseconds time) {
   ClusterView view{false, asking.learner};
-  net::Client client{kSearchTime, security.now()};
+  net::Client client{time, security.now()};
   client.expect_cluster(before.cluster_id);
   const auto reply = client.call_leader(asking.contacts, net::MembersCall{});
   const auto* members = reply ? std::get_if<net::MembersReply>(&*reply) : nullptr;
@@ -240,7 +236,7 @@ Result<Admission> ask_for_readmission(store::LmdbDisk& disk, const raft::Address
           : opened.doubt);
   store::Identity asking = *opened.readmission;
   ClusterView view;
-  run_blocking([&] { view = ask_about(*opened.identity, asking, security); });
+  run_blocking([&] { view = ask_about(*opened.identity, asking, security, time); });
   if (view.removed) return Admission{"this node was removed from the cluster", true, {}};
   asking.learner = view.learner;
   return ask(asking, addresses, run_blocking, security, time,

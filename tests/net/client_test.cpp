@@ -229,7 +229,7 @@ TEST_CASE("a conversation stays with the leader while it leads, and never leaves
   first_leads = false;
   CHECK(ask(dead_address()).ok());
   CHECK(second.asked == 1);
-  conversation.ask_again = nullptr;
+  conversation.connection.close();
   CHECK_FALSE(Client(kShort).call_leader({foreign.address()}, take(17), &conversation).ok());
   CHECK(foreign.asked == 0);
 }

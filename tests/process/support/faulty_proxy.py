@@ -40,7 +40,7 @@ _ERROR_REPLY, _NODE_IS_STARTING = 7, 5
 _HEADER_BYTES, _VERSION_OFFSET, _LENGTH_OFFSET = 20, 4, 8
 
 
-def _read_frame(connection):
+def read_frame(connection):
     header = connection.recv(_HEADER_BYTES, socket.MSG_WAITALL)
     if len(header) < _HEADER_BYTES:
         raise ConnectionError("closed")
@@ -53,7 +53,7 @@ def _refusal_of(hello):
     return frame(_REFUSED_FRAME, bytes([_NODE_IS_STARTING]) + empty_fields, hello[_VERSION_OFFSET])
 
 
-def _error_for(request, fault):
+def error_for(request, fault):
     request_id, message = request[_HEADER_BYTES], fault.name.encode()
     assert request_id < 0x80, "the id must fit into one byte"
     no_leader_address, is_replayed, is_leaderless = 0, False, fault is Fault.NO_LEADER
@@ -105,7 +105,7 @@ class ProxiedCommand:
                     self._forward(client, fault)
 
     def _forward(self, client, fault):
-        hello = _read_frame(client)
+        hello = read_frame(client)
         if callable(fault):
             fault()
             fault = Fault.NONE
@@ -115,14 +115,14 @@ class ProxiedCommand:
             return
         with socket.create_connection(self._target) as node:
             node.sendall(hello)
-            client.sendall(_read_frame(node))
-            request = _read_frame(client)
+            client.sendall(read_frame(node))
+            request = read_frame(client)
             self.injected.append(fault)
             if fault not in REFUSALS and fault is not Fault.REQUEST_LOST:
                 node.sendall(request)
-                reply = _read_frame(node)
+                reply = read_frame(node)
         if fault in _ERROR_CODES:
-            client.sendall(_error_for(request, fault))
+            client.sendall(error_for(request, fault))
         elif fault in (Fault.NONE, Fault.LATE_REPLY):
             time.sleep(LATE_REPLY_S if fault is Fault.LATE_REPLY else 0)
             # The reply and the end of the connection arrive together, so that the command's next

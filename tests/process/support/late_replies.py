@@ -20,7 +20,8 @@ class _Call(socketserver.BaseRequestHandler):
             node.sendall(request)
             reply = node.recv(65536)
             time.sleep(delay_s)
-            self.request.sendall(reply)
+            # The end of the connection arrives with the reply, so the next request opens a new one.
+            self.request.sendall(reply, socket.MSG_MORE)
 
 
 class LateReplies(socketserver.ThreadingTCPServer):
