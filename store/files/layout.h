@@ -29,6 +29,9 @@ inline constexpr std::string_view kFlushFailedFile = "journal.failed";
 /// See member_file.h. Like data.seal, it is unknown to earlier releases.
 inline constexpr std::string_view kMemberFile = "member";
 inline constexpr std::string_view kNewMemberFile = "member.new";
+/// See fence_file.h. Releases before 1.2 ignore it.
+inline constexpr std::string_view kFenceFile = "fence";
+inline constexpr std::string_view kNewFenceFile = "fence.new";
 /// A directory with the damaged database and journal, until a repair is complete.
 inline constexpr std::string_view kDamagedDirectory = "damaged";
 /// Reserves disk space. If the disk is full when a node starts, this file is deleted to make room
@@ -46,10 +49,10 @@ inline constexpr std::string_view kUnfinishedSuffix = ".snap.new";
 /// Returns true if a node creates files with this name in its data directory.
 inline bool is_of_node(std::string_view name) {
   constexpr std::string_view kNames[] = {
-      kLockFile,        kDatabaseFile,    kSealFile,      kReadersFile,
-      kNewDatabaseFile, kDestroyedFile,   kRestoringFile, kJournalFile,
-      kNewJournalFile,  kFlushFailedFile, kReserveFile,   kProbeFile,
-      kIncomingFile,    kInstallingFile,  kMemberFile,    kNewMemberFile};
+      kLockFile,      kDatabaseFile,  kSealFile,     kReadersFile,    kNewDatabaseFile,
+      kDestroyedFile, kRestoringFile, kJournalFile,  kNewJournalFile, kFlushFailedFile,
+      kReserveFile,   kProbeFile,     kIncomingFile, kInstallingFile, kMemberFile,
+      kNewMemberFile, kFenceFile,     kNewFenceFile};
   return std::find(std::begin(kNames), std::end(kNames), name) != std::end(kNames) ||
          (name.starts_with(kSnapshotPrefix) &&
           (name.ends_with(kSnapshotSuffix) || name.ends_with(kUnfinishedSuffix)));

@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include "services/ticket/records.h"
+#include "store/files/fence_file.h"
 #include "store/files/layout.h"
 #include "store/files/member_file.h"
 #include "store/journaling/journal_format.h"
@@ -156,6 +157,14 @@ std::string member_file() {
   return read_text(in_directory(directory.path(), kMemberFile));
 }
 
+std::string fence_file() {
+  const TemporaryDirectory directory;
+  const FenceFile file{0xaa, 1'600'000'000'000, "b:1", 1'700'000'000'000};
+  REQUIRE(file.write(directory.path()).ok());
+  CHECK(FenceFile::read(directory.path()) == file);
+  return read_text(in_directory(directory.path(), kFenceFile));
+}
+
 /// Keys and values as they are in LMDB.
 struct Stored {
   std::string log_key;
@@ -206,6 +215,7 @@ TEST_CASE("docs/internals/storage.md shows the bytes that the program writes") {
       {"StateValue", in_lmdb.state_value},
       {"SegmentRow", segment_row()},
       {"MemberFile", member_file()},
+      {"FenceFile", fence_file()},
       {"Snapshot", snapshot()},
       {"BackupPreface", encode(BackupPreface{0xaa, 1'700'000'000, 6'000, 172'800, "1.2.0"})},
   };
@@ -224,7 +234,7 @@ TEST_CASE("docs/internals/storage.md names every file of a data directory") {
   for (std::string_view name :
        {kLockFile, kDatabaseFile, kReadersFile, kNewDatabaseFile, kDestroyedFile, kSealFile,
         kJournalFile, kNewJournalFile, kIncomingFile, kInstallingFile, kRestoringFile, kMemberFile,
-        kNewMemberFile}) {
+        kNewMemberFile, kFenceFile, kNewFenceFile}) {
     CHECK(page.find("`" + std::string(name) + "`") != std::string::npos);
   }
 }
