@@ -27,6 +27,8 @@ class Command {
   virtual ~Command() = default;
   /// Replicated time that the leader wrote into the entry.
   virtual std::uint64_t time_us() const = 0;
+  /// Returns true if the entry only removes what has expired, without any client's request.
+  virtual bool is_housekeeping() const { return false; }
   /// Appends to `keys` the uncached records that apply() needs. Call this again after loading them,
   /// because they may refer to further records.
   virtual void missing(const StateStore& state, std::vector<std::string>& keys) const = 0;

@@ -316,6 +316,11 @@ Summary summary_of(std::string name, const Lock& lock) {
           std::move(queue)};
 }
 
+bool BatchCommand::is_housekeeping() const {
+  return std::ranges::all_of(
+      batch_.requests, [](const Request& each) { return std::holds_alternative<Sweep>(each); });
+}
+
 void BatchCommand::missing(const services::StateStore& state,
                            std::vector<std::string>& keys) const {
   if (!state.is_cached(kNumberKey)) keys.emplace_back(kNumberKey);

@@ -49,6 +49,7 @@ class BatchCommand final : public services::Command {
   explicit BatchCommand(Batch batch) : batch_(std::move(batch)) {}
 
   std::uint64_t time_us() const override { return batch_.time_us; }
+  bool is_housekeeping() const override;
   void missing(const services::StateStore& state, std::vector<std::string>& keys) const override;
   void apply(services::StateStore& state) override;
   /// Empty until the command is applied.

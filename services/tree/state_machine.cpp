@@ -1,7 +1,9 @@
 #include "services/tree/state_machine.h"
 
+#include <algorithm>
 #include <iterator>
 #include <utility>
+#include <variant>
 
 #include "services/tree/execution.h"
 #include "services/tree/needs.h"
@@ -11,6 +13,11 @@ namespace ticketd::tree {
 BatchCommand::BatchCommand(Batch batch) : batch_(std::move(batch)) {}
 
 BatchCommand::~BatchCommand() = default;
+
+bool BatchCommand::is_housekeeping() const {
+  return std::ranges::all_of(
+      batch_.operations, [](const Operation& each) { return std::holds_alternative<Sweep>(each); });
+}
 
 void BatchCommand::missing(const services::StateStore& state,
                            std::vector<std::string>& keys) const {

@@ -24,6 +24,7 @@ class BatchCommand final : public services::Command {
   ~BatchCommand() override;
 
   std::uint64_t time_us() const override { return batch_.time_us; }
+  bool is_housekeeping() const override;
   void missing(const services::StateStore& state, std::vector<std::string>& keys) const override;
   void apply(services::StateStore& state) override;
 
