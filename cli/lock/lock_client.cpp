@@ -43,13 +43,16 @@ Result<LockClient::Answer> LockClient::ask(const lock::Request& request,
   const auto wait_longer = [&] { patience_ = std::min(2 * patience_, patience_max); };
   BootClock::time_point sent;
   Result<net::Reply> reply = Error{};
+  bool was_stale = false;
   const auto attempt = [&]() -> lock::Answer {
+    const bool is_kept = connection_.is_open_to(members_[current_]);
     sent = BootClock::now();
     const auto timeout_us = static_cast<std::uint64_t>(patience_ / std::chrono::microseconds(1));
     const net::Outcome called =
         call(net::ServiceCall{lock::kServiceNumber, lock::encode(request), timeout_us}, deadline);
     const BootClock::duration taken = BootClock::now() - sent;
     reply = called.reply;
+    was_stale = is_kept && !reply && taken < patience_ / 2;
     if (std::max(barred_calls_, foreign_calls_) >= members_.size()) {
       return services::Refusal{services::Reason::kRefused, reply.error().message};
     }
@@ -73,6 +76,8 @@ Result<LockClient::Answer> LockClient::ask(const lock::Request& request,
       reason = error != nullptr ? error_text(*error) : last.message;
       is_from_member = is_refusal;
     }
+    // A kept connection that broke costs no attempt. After a signal, a release has only one.
+    if (was_stale) return BootClock::now() < deadline;
     current_ =
         is_redirect ? position_of(error->leader_peer_address) : (current_ + 1) % members_.size();
     const bool ends_round = ++failures % members_.size() == 0;

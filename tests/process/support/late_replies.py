@@ -20,8 +20,8 @@ class _Call(socketserver.BaseRequestHandler):
             node.sendall(request)
             reply = node.recv(65536)
             time.sleep(delay_s)
-            # The end of the connection arrives with the reply, so the next request opens a new one.
-            self.request.sendall(reply, socket.MSG_MORE)
+            self.request.sendall(reply)
+            self.request.recv(1)  # a kept connection breaks just after its next request was sent
 
 
 class LateReplies(socketserver.ThreadingTCPServer):
