@@ -201,7 +201,7 @@ Status Exchange::read(Clock::time_point deadline) {
 Status Exchange::decrypt(std::string_view received, Clock::time_point deadline) {
   std::string plain, to_send;
   const Status opened = channel_->open(received, plain, to_send);
-  const Status written = to_send.empty() ? Status() : write(to_send, deadline);
+  Status written = to_send.empty() ? Status() : write(to_send, deadline);
   if (!opened) {
     barred_ = true;
     declined_ = received.find(kMagic) != std::string_view::npos;
