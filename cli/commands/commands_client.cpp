@@ -97,11 +97,10 @@ int status(const StatusCommand& command, RpcClient& rpc) {
   view.leader = leader_status(rpc, view.node);
   const std::vector<status::MemberRow> members = status::merged_members(view);
   std::string warnings;
-  for (const std::string& note : status::machine_notes(members, view.node.now_s())) {
-    warnings += "warning: " + note + "\n";
+  for (const auto& notes : {status::machine_notes(members, view.node.now_s()),
+                            status::sequence_notes(view), status::learner_notes(view)}) {
+    for (const std::string& note : notes) warnings += "warning: " + note + "\n";
   }
-  for (const std::string& note : status::sequence_notes(view))
-    warnings += "warning: " + note + "\n";
   if (!command.check) {
     return print(command.json ? status::status_json(view) : status::status_text(view) + warnings);
   }

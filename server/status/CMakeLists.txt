@@ -7,6 +7,7 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS page.css page.js)
 configure_file(assets.cpp.in assets.cpp @ONLY)
 
 ticketd_library(status COLD
-  SOURCES chart.cpp health.cpp html.cpp locks.cpp page.cpp sequences.cpp series.cpp service_parts.cpp
-          tls_steps.cpp units.cpp view.cpp warnings.cpp ${CMAKE_CURRENT_BINARY_DIR}/assets.cpp
+  SOURCES chart.cpp health.cpp html.cpp locks.cpp page.cpp round_trips.cpp sequences.cpp series.cpp
+          service_parts.cpp tls_steps.cpp units.cpp view.cpp warnings.cpp
+          ${CMAKE_CURRENT_BINARY_DIR}/assets.cpp
   LINKS net tls ticket series raft metrics base)

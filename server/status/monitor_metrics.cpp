@@ -8,6 +8,7 @@
 #include "server/status/health.h"
 #include "server/status/monitor.h"
 #include "server/status/process_figures.h"
+#include "server/status/round_trips.h"
 #include "services/verdict.h"
 
 namespace ticketd::server {
@@ -91,10 +92,11 @@ void Monitor::write_log_metrics(metrics::Page& page) {
 void Monitor::write_peer_metrics(metrics::Page& page) {
   replica::Replica& replica = *member_.replica;
   const auto peers = peers_of(replica);
+  const status::StatusView view{replica.report().status(), std::nullopt};
   if (replica.leads()) {
     page.only("ticketd_failed_voters", Kind::kGauge,
               "Voters that are unreachable or do not keep up. Only on the leader.",
-              status::voter_faults(replica.report().status()).size());
+              status::voter_faults(view.node).size());
     page.family("ticketd_peer_lag_entries", Kind::kGauge,
                 "Log entries that a member does not have yet. Only on the leader.");
     for (const raft::FollowerStatus& follower : replica.node().followers(replica.now())) {
@@ -127,6 +129,12 @@ void Monitor::write_peer_metrics(metrics::Page& page) {
          const metrics::Histogram* times = replica.round_trips().of(id.node);
          return times == nullptr ? metrics::Histogram(metrics::kRequestBuckets) : *times;
        });
+  page.family("ticketd_peer_distance_seconds", Kind::kGauge,
+              "Round trip to a member without load or disk, as last measured.");
+  status::RoundTrips round_trips = status::round_trips_of(view);
+  for (const auto& [peer, us] : round_trips[view.node.self.node]) {
+    page.value({{"peer", std::to_string(peer.value)}}, std::chrono::microseconds(us));
+  }
 }
 
 void Monitor::write_request_metrics(metrics::Page& page) const {

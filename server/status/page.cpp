@@ -8,6 +8,7 @@
 #include "server/status/chart.h"
 #include "server/status/health.h"
 #include "server/status/html.h"
+#include "server/status/round_trips.h"
 #include "server/status/units.h"
 #include "server/status/warnings.h"
 
@@ -273,7 +274,8 @@ std::string html_of(const Page& page) {
       << node_line(page.view, page.now_s) << notes(page.view, page.now_s)
       << members(page.view, page.now_s) << page.section
       << "<section id=\"traffic\" data-live><h2>The last 15 minutes</h2>"
-      << charts(page.steps, last_minute(page.view)) << "</section>" << space(page.view.node);
+      << charts(page.steps, last_minute(page.view)) << "</section>"
+      << round_trips_html(round_trips_of(page.view)) << space(page.view.node);
   for (const ServicePart& part : page.view.parts) {
     if (part.html != nullptr) out << part.html(page.view.node, page.now_s);
   }

@@ -8,6 +8,7 @@
 #include "base/text/json.h"
 #include "base/text/times.h"
 #include "server/status/health.h"
+#include "server/status/round_trips.h"
 #include "server/status/sequences.h"
 #include "server/status/tls_steps.h"
 #include "server/status/units.h"
@@ -34,6 +35,7 @@ void fill(MemberRow& row, const net::MemberView& view) {
     row.status->version = view.status->version;
     row.status->tls = view.status->tls;
   }
+  if (view.status && row.status->links.empty()) row.status->links = view.status->links;
 }
 
 }  // namespace
@@ -258,6 +260,7 @@ std::string status_json(const StatusView& view) {
     members.push_back(member);
   }
   json.add("members", members);
+  json.add("round_trips_ms", round_trips_json(round_trips_of(view)));
   return json.indented() + "\n";
 }
 
@@ -376,6 +379,9 @@ std::string header(const StatusView& view) {
   for (const ServicePart& part : view.parts) {
     if (const std::string text = part.summary(node); !text.empty())
       lines.push_back({part.name, text});
+  }
+  for (const std::string& text : round_trips_text(round_trips_of(view))) {
+    lines.push_back({"network", text});
   }
   return table(lines, 2);
 }

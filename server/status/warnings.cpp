@@ -130,6 +130,13 @@ std::vector<std::string> machine_notes(const std::vector<MemberRow>& members, st
   return notes;
 }
 
+std::vector<std::string> learner_notes(const StatusView& view) {
+  if (!view.leader) return {};
+  std::vector<std::string> notes = learner_faults(*view.leader);
+  for (std::string& note : notes) note += ": this learner's copy of the data is out of date";
+  return notes;
+}
+
 std::string founding_note(const StatusView& view) {
   const bool is_open = view.leader && view.leader->closed.empty();
   if (!is_open || !view.may_found) return {};
@@ -173,10 +180,7 @@ std::vector<std::string> warnings_of(const StatusView& view, std::uint64_t now_s
     if (!row.status->version.empty()) versions[row.status->version].push_back(node);
     levels[to_string(row.status->durability)].push_back(node);
   }
-  for (const std::string& fault :
-       view.leader ? learner_faults(*view.leader) : std::vector<std::string>()) {
-    notes.push_back(fault + ": this learner's copy of the data is out of date");
-  }
+  for (std::string& note : learner_notes(view)) notes.push_back(std::move(note));
   for (std::string difference :
        {replaced_note(members), differences(versions, "runs", "run"),
         differences(levels, "has durability", "have durability"), access_note(members),

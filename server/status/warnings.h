@@ -23,6 +23,9 @@ std::string replaced_note(const std::vector<MemberRow>& members);
 /// overdue, or whose machine is in trouble. `now_s` is Unix time.
 std::vector<std::string> machine_notes(const std::vector<MemberRow>& members, std::uint64_t now_s);
 
+/// Returns a sentence for each permanent learner that is silent or does not keep up.
+std::vector<std::string> learner_notes(const StatusView& view);
+
 /// Returns advice to set `found = no`, or an empty string if none is needed. That setting keeps the
 /// nodes from starting a second cluster if they all lose their volumes.
 std::string founding_note(const StatusView& view);

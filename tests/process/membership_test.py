@@ -120,6 +120,18 @@ class Joining(ProcessTest):
 
 
 class Learners(ProcessTest):
+    def test_the_health_check_warns_of_a_silent_learner_but_succeeds(self):
+        cluster = self.new_cluster(1)
+        learner = cluster.add(2).join(cluster[1], "--learner")
+
+        def check():
+            return self.assert_exit(0, cluster[1].ticketd("status", "--check")).out
+        learner.kill()
+        wait_until(lambda: "\nwarning: node 2 silent for" in check(), "a warning")
+        self.assertEqual("healthy: 1 of 1 voters, may lose none", check().splitlines()[0])
+        learner.rejoin()
+        wait_until(lambda: "learner" not in check(), "the warning to end")
+
     def test_a_permanent_learner_becomes_a_voter_if_it_rejoins_without_the_learner_flag(self):
         cluster = self.new_cluster(2)
         learner = cluster.add(3).join(cluster[1], "--learner")

@@ -90,6 +90,7 @@ class Metrics(ProcessTest):
         cls.leader = cls.cluster.leader()
 
     def test_the_documentation_lists_exactly_the_exported_metrics(self):
+        wait_until(lambda: "ticketd_peer_distance_seconds" in page(self.leader), "a measurement")
         self.assertEqual(documented(), families(page(self.leader)))
 
     def test_the_ten_metrics_to_watch_exist_and_have_alerts(self):
@@ -175,6 +176,16 @@ class Metrics(ProcessTest):
             self.assertLess(0, heard[("ticketd_peer_sent_bytes_total", ("peer", peer))])
             self.assertLess(0, heard[("ticketd_peer_round_trip_seconds_count", ("peer", peer))])
         self.assertLess(0, heard[("ticketd_journal_flush_duration_seconds_count",)])
+
+    def test_a_follower_shows_the_same_distances_in_its_metrics_and_its_status(self):
+        node = self.cluster.followers()[0]
+
+        def agree():
+            shown = json.loads(curl(node.url + "status").body)["round_trips_ms"]
+            exported = {key[1][1]: round(seconds * 1000, 3) for key, seconds in series(node).items()
+                        if key[0] == "ticketd_peer_distance_seconds"}
+            return len(exported) == 2 and exported == shown.get(str(node.id))
+        wait_until(agree, "the distances to both other members")
 
     def test_the_metrics_of_all_nodes_show_one_leader_and_the_same_term(self):
         all_series = [series(node) for node in self.cluster.running]
