@@ -32,6 +32,10 @@ bool may_be_later(std::uint64_t one, std::uint64_t other) {
          static_cast<std::int8_t>(generation_of(one) - generation_of(other)) >= 0;
 }
 
+bool is_later(std::uint64_t one, std::uint64_t other) {
+  return may_be_later(one, other) && generation_of(one) != generation_of(other);
+}
+
 std::vector<std::string> old_addresses(const store::Identity& identity) {
   return identity.is_founder() ? identity.contacts : std::vector<std::string>();
 }

@@ -1,6 +1,6 @@
 // After `ticketd recover` or `ticketd restore`, members of the old cluster may still run and issue
 // the same numbers as the new cluster. So a cluster issues no numbers as long as it hears from
-// another one with the same data.
+// another one with the same data, unless that one is fenced (fence.h).
 #pragma once
 
 #include <cstdint>
@@ -28,6 +28,8 @@ bool have_same_origin(std::uint64_t one, std::uint64_t other);
 
 /// Returns true if cluster `one` has the origin of `other`, and at least its generation.
 bool may_be_later(std::uint64_t one, std::uint64_t other);
+/// Returns true if cluster `one` has the origin of `other`, and a higher generation.
+bool is_later(std::uint64_t one, std::uint64_t other);
 
 /// Returns the peer addresses of the old cluster's members if this disk was recovered or restored.
 /// A non-empty result does not prove a recovery: the first members of a cluster that was
@@ -46,6 +48,8 @@ class OldMembers {
   /// peer address. Returns true if its cluster has the same origin.
   bool heard(std::uint64_t cluster_id, raft::NodeId node, const std::string& address,
              raft::Time now);
+  /// Call this when the member at `address` can no longer issue numbers.
+  void forget(const std::string& address) { heard_.erase(address); }
   /// Returns a message that says which nodes to stop, and why. Returns an empty string if no old
   /// member has been heard from recently.
   std::string present(raft::Time now);

@@ -3,7 +3,8 @@
 
 `ticketd recover` and `ticketd restore` make each sequence skip --forward numbers. They must count
 from the newest data that they can find: in directories, in backups and at running members. If a
-member of the old cluster comes back, the new cluster must pause. See docs/recovery.md.
+member of the old cluster comes back, it must be fenced, or the new cluster must pause. See
+docs/recovery.md.
 
 The first three classes have fixed scenarios. RandomHistory runs disasters in random order: extend
 it with a `step_` method, or with a `resume_` method in support/series_application.py."""
@@ -367,6 +368,14 @@ class RandomHistory(DisasterTest):
         if not free:
             return False
         old = self.random.choice(free).rejoin()
+        wait_until(lambda: old.logged("fenced: ") or
+                   OTHER_CLUSTER in self.current[0].ticketd("status", "--check").out,
+                   "a fence or a pause")
+        if old.logged("fenced: "):
+            self.assertEqual(503, curl("-X", "POST", f"{old.url}seq/any").status)
+            self.take(self.current[0], "any")
+            old.kill()
+            return True
         for node in self.current:
             wait_until(lambda node=node: OTHER_CLUSTER in node.ticketd("status", "--check").out,
                        f"node {node.id} to report the old member")

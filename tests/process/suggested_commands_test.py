@@ -46,6 +46,7 @@ NOT_FOLLOWED = {
     "durability_test.py runs it after a power cut": {"admission": "recover"},
     "repair_test.py runs it": {"repair": "join, recover, restore"},
     "cluster_test.py runs it": {"founding": "found"},
+    "returning_site_test.py runs it": {"fence": "backup, drop"},
     "upgrade_test.py runs it": {"membership": "upgrade", "execution": "upgrade"},
     "the tests of series run it": {
         "commands_series": "series void", "commands_continue": "series continue",

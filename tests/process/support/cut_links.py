@@ -47,11 +47,11 @@ class CutLinks:
         if isolated is None or node is isolated:
             return isolated is not None
         if caller not in self._is_own_port:
-            self._is_own_port[caller] = caller in _ports_of(isolated.process.pid)
+            self._is_own_port[caller] = caller in ports_of(isolated.process.pid)
         return self._is_own_port[caller]
 
 
-def _ports_of(pid):
+def ports_of(pid):
     """Returns the local TCP ports of a process."""
     sockets = set()
     for link in Path(f"/proc/{pid}/fd").iterdir():
