@@ -132,11 +132,11 @@ void Connection::take_read(std::string_view received) {
       break;
   }
   decoder_.commit(received.size());
-  take_frames();
+  take_frames(received.size());
 }
 
-void Connection::take_frames() {
-  while (is_open() && !finishing_) {
+void Connection::take_frames(std::size_t received_bytes) {
+  for (bool is_first = true; is_open() && !finishing_; is_first = false) {
     Result<std::optional<Frame>> next = decoder_.next();
     if (!next) {
       // Warnings are rate-limited per kind. The text before the colon serves as the kind, because
@@ -147,6 +147,8 @@ void Connection::take_frames() {
       return fail(next.error().message);
     }
     if (!*next) {
+      // An incomplete TLS record leaves nothing in the decoder.
+      if (is_first || decoder_.buffered() > 0) handler_->on_receiving(received_bytes);
       return;
     }
     // Keeps the handler alive, because handling the frame may close this connection.
@@ -195,6 +197,12 @@ void Connection::write() {
 }
 
 // --- Timeouts ------------------------------------------------------------------------------------
+
+void Connection::set_stall_limit(Clock::duration limit) {
+  stall_limit_ = limit;
+  if (std::exchange(kernels_stall_limit_, limit) == limit) return;
+  break_when_unacknowledged(socket_.descriptor(), limit);
+}
 
 void Connection::sweep(Clock::time_point now) {
   if (!is_open()) {

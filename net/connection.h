@@ -23,6 +23,8 @@ class ConnectionHandler {
  public:
   virtual ~ConnectionHandler() = default;
   virtual void on_frame(Frame frame) = 0;
+  /// Called when these bytes have arrived, and a frame is still incomplete.
+  virtual void on_receiving(std::size_t /*bytes*/) {}
   /// Called when the connection has broken, or was closed because the peer violated the protocol.
   /// Called at most once, from the event loop, and never after close().
   virtual void on_broken(const std::string& reason) = 0;
@@ -64,7 +66,8 @@ class Connection final : public std::enable_shared_from_this<Connection>,
 
   /// Sets the accepted frame types, starting with the next frame. Also sets the size of each read.
   void expect(Expected expected, std::size_t read_bytes);
-  void set_stall_limit(Clock::duration limit) { stall_limit_ = limit; }
+  /// Also sets TCP_USER_TIMEOUT.
+  void set_stall_limit(Clock::duration limit);
 
   /// Sets the protocol version in which send() encodes messages. The default is the newest version.
   void speak(std::uint8_t version) { version_ = version; }
@@ -127,7 +130,7 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   bool may_read() const;
   void read();
   void take_read(std::string_view received);
-  void take_frames();
+  void take_frames(std::size_t received_bytes);
   void schedule_write();
   bool take_gathered();
   void write();
@@ -155,6 +158,7 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   std::size_t sent_ = 0;
 
   Clock::duration stall_limit_;
+  Clock::duration kernels_stall_limit_{};
   /// written_ counts the bytes that were passed to the kernel. acknowledged_ counts the bytes that
   /// the peer had acknowledged at the last sweep().
   std::uint64_t written_ = 0;

@@ -60,7 +60,7 @@ void Connection::take_step(const std::string& received, tls::Handshakes::Step st
     if (channel_->is_open()) {
       speech_ = Speech::kTls;
       decoder_.feed(step.plain);
-      take_frames();
+      take_frames(received.size());
     }
   } else if (refused_) {
     speech_ = Speech::kPlain;
@@ -88,7 +88,7 @@ void Connection::decrypt(std::string_view received) {
     schedule_write();
   }
   decoder_.feed(plain);
-  take_frames();
+  take_frames(received.size());
 }
 
 }  // namespace ticketd::net

@@ -54,7 +54,7 @@ void PeerLink::nudge() {
 }
 
 void PeerLink::check_peer() {
-  lost_at_ = Clock::now() + core_->election_timeout() / 8;
+  lost_at_ = Clock::now() + core_->election_timeout() / 8 + 2 * core_->margin(peer_.id);
   nudge();
 }
 
@@ -149,7 +149,7 @@ void PeerLink::connect_next() {
 void PeerLink::connect() {
   const tcp::endpoint endpoint = endpoints_[next_ - 1];
   state_ = State::kConnecting;
-  deadline_ = Clock::now() + core_->election_timeout();
+  deadline_ = Clock::now() + core_->election_timeout() + core_->margin(peer_.id);
   socket_.emplace(core_->loop());
   socket_->async_connect(
       endpoint, [self = shared_from_this(), attempt = ++attempt_](const asio::error_code& error) {
@@ -174,13 +174,12 @@ void PeerLink::connected() {
     // the kernel picks that same port as the source port.
     return attempt_failed("connection refused");
   }
-  break_when_unacknowledged(socket_->native_handle(), core_->election_timeout());
-  connection_ = std::make_shared<Connection>(std::move(*socket_), core_->ready_set(),
-                                             Expected::kHelloAnswer, core_->election_timeout(),
-                                             core_->warnings());
+  connection_ =
+      std::make_shared<Connection>(std::move(*socket_), core_->ready_set(), Expected::kHelloAnswer,
+                                   core_->stall_limit(peer_.id), core_->warnings());
   socket_.reset();
   state_ = State::kHandshake;
-  deadline_ = Clock::now() + core_->election_timeout();
+  deadline_ = Clock::now() + core_->election_timeout() + core_->margin(peer_.id);
   connection_->speak(version_);
   if (core_->security().dials_tls()) {
     deadline_ += core_->election_timeout();  // TLS takes a round trip of its own
@@ -221,10 +220,19 @@ void PeerLink::welcomed(const Welcome& welcome) {
 }
 
 void PeerLink::refused(const Refused& refused) {
+  // Only a peer that this node would accept as a member can fence it.
+  Refused trusted = refused;
+  Hello as_member;
+  as_member.addresses.peer = peer_.address;
+  if (!core_->security().objection(connection_->channel(), as_member).empty()) {
+    trusted.served_for_us.reset();
+  }
   const bool another = refused.reason == Refused::Reason::kWrongCluster ||
                        refused.reason == Refused::Reason::kWrongMember;
   if (another && next_ < endpoints_.size()) {
-    return attempt_failed(refused.message);  // try the host's other addresses
+    attempt_failed(refused.message);  // try the host's other addresses
+    if (trusted.served_for_us) core_->events()->on_refused(peer_.id, trusted);
+    return;
   }
   connection_->close();
   let_go();
@@ -234,7 +242,7 @@ void PeerLink::refused(const Refused& refused) {
     tell(refused.message, name() + " refused the connection: " + refused.message);
   }
   wait();
-  core_->events()->on_refused(peer_.id, refused);
+  core_->events()->on_refused(peer_.id, trusted);
 }
 
 void PeerLink::attempt_failed(const std::string& reason) {
@@ -330,73 +338,6 @@ void PeerLink::on_broken(const std::string& reason) {
   }
 }
 
-void PeerLink::fail(TransportCore& core, std::vector<PendingCalls::Done> calls) {
-  for (PendingCalls::Done& done : calls) {
-    core.later([done = std::move(done)] { done(CallFailure::kNoReply); });
-  }
-}
-
-void PeerLink::call(Call call, Clock::time_point deadline, PendingCalls::Done done) {
-  auto* service_call = std::get_if<ServiceCall>(&call);
-  if (service_call == nullptr || service_call->request.size() < kLargeCallBytes) {
-    return send_call(std::move(call), deadline, std::move(done));
-  }
-  if (held_.size() >= kHeldCallsMax) return not_sent(std::move(done));
-  const Clock::time_point now = Clock::now();
-  held_.push_back({std::move(*service_call), now, deadline, std::move(done)});
-  release_held(now);
-}
-
-void PeerLink::release_held(Clock::time_point now) {
-  for (HeldCall& held : held_) {
-    const std::uint8_t service = held.call.service;
-    if (!is_ready() || now >= held.deadline) {
-      not_sent(std::exchange(held.done, nullptr));
-    } else if (large_bytes_[service] < kLargeBytesMax) {
-      const auto waited_us =
-          static_cast<std::uint64_t>((now - held.since) / std::chrono::microseconds(1));
-      held.call.timeout_us -= std::min(held.call.timeout_us, waited_us);
-      const std::size_t bytes = held.call.request.size();
-      large_bytes_[service] += bytes;
-      send_call(std::move(held.call), held.deadline,
-                [link = weak_from_this(), service, bytes,
-                 done = std::exchange(held.done, nullptr)](CallResult result) {
-                  if (const std::shared_ptr<PeerLink> self = link.lock()) {
-                    self->large_bytes_[service] -= bytes;
-                    self->release_held(Clock::now());
-                  }
-                  done(std::move(result));
-                });
-    }
-  }
-  std::erase_if(held_, [](const HeldCall& held) { return !held.done; });
-}
-
-void PeerLink::not_sent(PendingCalls::Done done) {
-  core_->later([done = std::move(done)] { done(CallFailure::kNotSent); });
-}
-
-void PeerLink::send_call(Call call, Clock::time_point deadline, PendingCalls::Done done) {
-  if (state_ != State::kReady || pending_.size() >= kPendingCallsMax || !check(call, version_)) {
-    return not_sent(std::move(done));
-  }
-  const std::uint64_t id = pending_.add(deadline, std::move(done));
-  last_sent_ = Clock::now();
-  if (!connection_->send(Request{id, std::move(call)}, core_->options().max_queue_bytes)) {
-    not_sent(pending_.take(id));
-  }
-}
-
-void PeerLink::answered(Response response) {
-  if (!pending_.knows(response.id)) {
-    return break_off("the peer replied to a request that was never sent");
-  }
-  // There is no callback if the call has timed out.
-  if (const PendingCalls::Done done = pending_.take(response.id)) {
-    done(std::move(response.reply));
-  }
-}
-
 void PeerLink::sweep(Clock::time_point now) {
   give_up_peer(now);
   switch (state_) {
@@ -432,6 +373,7 @@ void PeerLink::sweep(Clock::time_point now) {
   }
   fail(*core_, pending_.take_expired(now));
   release_held(Clock::now());
+  connection_->set_stall_limit(core_->stall_limit(peer_.id));
   connection_->sweep(now);
 }
 

@@ -37,6 +37,8 @@ class PeerLink : public ConnectionHandler, public std::enable_shared_from_this<P
   bool is_healthy() const { return is_ready() && !connection_->is_stalling(); }
   /// Returns true if the link is ready and the peer supports the given protocol version.
   bool speaks(std::uint8_t version) const { return is_ready() && version_ >= version; }
+  /// Returns true if the link is connected, or has messages that wait for a connection.
+  bool is_in_use() const { return is_ready() || !backlog_.empty(); }
   /// Returns the reason for the last failure. Cleared when the link becomes ready.
   const std::string& fault() const { return told_; }
   /// Returns true if the last attempt failed and the next one is not due yet.
@@ -126,9 +128,11 @@ class PeerLink : public ConnectionHandler, public std::enable_shared_from_this<P
   }
 
   void send_call(Call call, Clock::time_point deadline, PendingCalls::Done done);
-  /// Sends the held calls that fit. Fails a held call if it has expired, or if the link is down.
+  /// Sends the held calls that fit. Fails a held call if it is late, or if the link is down.
   void release_held(Clock::time_point now);
+  bool has_stale_queue() const;
   void not_sent(PendingCalls::Done done);
+  void refuse_as_busy(PendingCalls::Done done);
 
   // The steps of a connection attempt.
   void dial();

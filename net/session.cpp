@@ -46,6 +46,10 @@ void Session::on_frame(Frame frame) {
   }
 }
 
+void Session::on_receiving(std::size_t bytes) {
+  if (member_ && member_->lane == Lane::kControl) core_->events()->on_receiving(member_->id, bytes);
+}
+
 void Session::on_broken(const std::string& reason) {
   logger::debug("the connection from {} ended: {}", connection_->remote(), reason);
   core_->ended(shared_from_this());
@@ -98,6 +102,7 @@ void Session::sweep(Clock::time_point now) {
       now - connection_->last_heard() >= to_duration(core_->options().idle_timeout)) {
     return end("the peer was idle for too long");
   }
+  if (member_) connection_->set_stall_limit(core_->stall_limit(member_->id));
   connection_->sweep(now);
 }
 
@@ -109,6 +114,13 @@ void Session::take(Hello hello) {
   }
   if (!core_->knows_itself()) {
     return refuse_at_start();
+  }
+  // A proxy that closes connections makes a dialer fall back to an older version. That version
+  // would hide that the dialer is fenced.
+  if (hello.cluster_id != core_->self()->cluster_id &&
+      connection_->version() < kOldestVersionOfFences &&
+      protocol_version_of(hello.newest_format) >= kOldestVersionOfFences) {
+    return refuse({Refused::Reason::kStarting, 0, {}, "connect again with the newest version"});
   }
   const std::optional<Refused> refused = core_->events()->check_hello(hello);
   if (!connection_->is_open()) {
@@ -123,8 +135,6 @@ void Session::take(Hello hello) {
     return refuse(*refused);
   }
   member_ = Member{hello.from, hello.to, hello.lane, machine() + " " + hello.addresses.peer};
-  break_when_unacknowledged(connection_->socket().descriptor(), core_->election_timeout());
-  connection_->set_stall_limit(core_->election_timeout());
   welcome(hello.lane == Lane::kBulk ? Expected::kBulk : Expected::kControl, kMemberReadBytes);
   core_->welcomed(shared_from_this());
 }

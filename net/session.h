@@ -91,6 +91,7 @@ class Session : public ConnectionHandler, public std::enable_shared_from_this<Se
   };
 
   void on_frame(Frame frame) override;
+  void on_receiving(std::size_t bytes) override;
   void on_broken(const std::string& reason) override;
 
   void take(Hello hello);

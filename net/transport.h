@@ -2,6 +2,7 @@
 // has its own implementation.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -44,10 +45,14 @@ class TransportEvents {
   virtual ~TransportEvents() = default;
   virtual void on_message(raft::Envelope envelope) = 0;
   virtual void on_status(raft::MemberId from, const MemberStatus& status) = 0;
+  /// Called when bytes have arrived on the peer's control lane, and a message is still incomplete.
+  virtual void on_receiving(raft::MemberId /*peer*/, std::size_t /*bytes*/) {}
   /// Called when the outgoing connection to `peer` has broken. Messages to the peer may be lost.
   virtual void on_unreachable(raft::MemberId peer) = 0;
   /// Called when the incoming connection from `peer` has ended. The peer's responses may be lost.
   virtual void on_answers_lost(raft::MemberId peer) = 0;
+  /// Called when the last connection with the peer has ended, and the transport tries a new one.
+  virtual void on_suspected(raft::MemberId /*peer*/) {}
   /// Called when there is no connection with that peer in either direction, and the peer does not
   /// accept a new one. Usually its process has died, and the kernel has closed its connections.
   virtual void on_disconnected(raft::MemberId peer) = 0;
@@ -57,6 +62,8 @@ class TransportEvents {
   virtual std::optional<Refused> check_hello(const Hello& hello) = 0;
   /// Called when the peer has refused this node's handshake.
   virtual void on_refused(raft::MemberId peer, const Refused& refused) = 0;
+  /// Returns the time to add to a timeout that waits for this peer: about two round trips.
+  virtual raft::Micros margin(raft::MemberId /*peer*/) const { return 0; }
 };
 
 /// Sends messages to the other members. Messages may be lost, because queues are limited and

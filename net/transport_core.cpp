@@ -14,6 +14,19 @@ namespace {
 
 /// The first version of the protocol that accepts entries on the bulk lane.
 constexpr std::uint8_t kBulkEntriesVersion = 3;
+constexpr std::size_t kLargeEntryBytes = 256 << 10;
+
+/// Members of earlier releases count only whole messages as contact, so a large entry must not
+/// delay their heartbeats. Later appends follow it on the bulk lane, and so keep their order.
+bool takes_bulk_lane(const raft::Message& message, const PeerLink& control, const PeerLink& bulk) {
+  const auto* append = std::get_if<raft::AppendRequest>(&message);
+  if (append == nullptr) return std::holds_alternative<raft::SnapshotRequest>(message);
+  if (control.speaks(kOldestVersionOfLinkReports) || !control.speaks(kBulkEntriesVersion)) {
+    return false;
+  }
+  return bulk.is_in_use() ||
+         (append->entries.size() == 1 && append->entries[0].payload.size() > kLargeEntryBytes);
+}
 
 /// Returns true for messages without entries or snapshot data.
 bool is_small(const raft::Message& message) {
@@ -165,8 +178,7 @@ void TransportCore::send(const raft::Envelope& envelope) {
       acknowledge(links, envelope)) {
     return;
   }
-  const bool bulk = std::holds_alternative<raft::SnapshotRequest>(envelope.message) ||
-                    (envelope.bulk && links.control->speaks(kBulkEntriesVersion));
+  const bool bulk = takes_bulk_lane(envelope.message, *links.control, *links.bulk);
   PeerLink& link = bulk ? *links.bulk : *links.control;
   link.send(envelope.message, is_small(envelope.message));
 }
@@ -219,6 +231,7 @@ void TransportCore::disconnected(raft::MemberId peer) {
     }
     if (PeerLink* link = control_link(peer)) {
       link->check_peer();
+      events_->on_suspected(peer);
     } else {
       lost(peer);
     }

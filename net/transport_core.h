@@ -70,6 +70,14 @@ class TransportCore final : public TcpTransport,
   const std::shared_ptr<serve::ReadySet>& ready_set() const { return ready_set_; }
   const TcpOptions& options() const { return options_; }
   Clock::duration election_timeout() const { return to_duration(options_.election_timeout); }
+  /// See TransportEvents::margin().
+  Clock::duration margin(raft::MemberId peer) const {
+    return to_duration(events_ != nullptr ? events_->margin(peer) : 0);
+  }
+  /// Lets TCP send a packet several times, because a new connection starts a long message over.
+  Clock::duration stall_limit(raft::MemberId peer) const {
+    return election_timeout() + 4 * margin(peer);
+  }
   /// Interval between two calls of sweep(), which checks all deadlines. A small fraction of the
   /// election timeout.
   Clock::duration sweep_interval() const;

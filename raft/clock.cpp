@@ -9,7 +9,7 @@ Time Node::State::next_deadline() const {
   if (!leading) {
     return election_due;
   }
-  Time next = std::min(leading->heartbeat_due, majority_heard_at() + options.election_timeout_max);
+  Time next = std::min(leading->heartbeat_due, majority_heard_at() + timeout_max());
   next = std::min(next, leading->disk_lag.deadline(options).value_or(next));
   if (leading->transfer) {
     next = std::min(next, leading->transfer->gives_up_at);
@@ -32,7 +32,7 @@ void Node::State::tick() {
 
 void Node::State::tick_leader() {
   // If a leader cannot commit entries, it steps down, so that another node can take over.
-  if (elapsed(majority_heard_at()) >= options.election_timeout_max) {  // CheckQuorum
+  if (elapsed(majority_heard_at()) >= timeout_max()) {  // CheckQuorum
     become_follower(current_term(), std::nullopt);
     return;
   }

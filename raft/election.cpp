@@ -7,7 +7,7 @@
 namespace ticketd::raft {
 
 void Node::State::arm_election_timer() {
-  election_due = now + options.election_timeout_min +
+  election_due = now + timeout_min() +
                  random.below(options.election_timeout_max - options.election_timeout_min);
 }
 
@@ -20,8 +20,10 @@ void Node::State::arm_next_attempt() {
 }
 
 void Node::State::hurry() {
-  if (fast_retry)
-    election_due = std::min(election_due, now + *fast_retry + random.below(*fast_retry));
+  if (!fast_retry) return;
+  // Leave time for the responses, or for a better candidate's pre-vote and its request for votes.
+  const Micros delay = 2 * distances.reach + *fast_retry + random.below(*fast_retry);
+  election_due = std::min(election_due, now + delay);
 }
 
 /// Returns how much longer than usual an election may take, because disks are slow. A voter may
@@ -44,27 +46,42 @@ void Node::State::count_refusal() {
   }
 }
 
+// It takes a round trip to find out whether a far leader has died. The pre-vote fits into that
+// time.
+void Node::State::suspect(MemberId member) {
+  if (leader != member || distances.to(member).round_trip == 0) return;
+  election_timed_out();
+  suspected = member;
+}
+
 // All voters notice the loss of the leader at the same time. To avoid split votes, they campaign
-// one after the other, ordered by id. The first candidate's request then reaches the others before
-// they campaign too.
+// one after the other, the best successor first. Its request then reaches the others before they
+// campaign too, or makes them yield.
 void Node::State::disconnected(MemberId member) {
   if (role == Role::kCandidate && configuration().is_voter(member)) {
     count_refusal();  // the vote request to this member may be lost
+  }
+  const Micros step = std::max<Micros>(options.heartbeat_interval / 16, 1);
+  if (suspected == member) {
+    suspected.reset();
+    fast_retry = 2 * step;
+    hurry();
+    return count_votes();
   }
   if (leader != member) {
     return;
   }
   become_follower(current_term(), std::nullopt);
-  const Micros step = std::max<Micros>(options.heartbeat_interval / 16, 1);
   const auto& members = configuration().members();
   const auto before = std::count_if(members.begin(), members.end(), [&](const Member& other) {
-    return other.voter && other.id < self() && other.id != member;
+    return other.voter && distances.precedes(other.id, self()) && other.id != member;
   });
   fast_retry = 2 * step;
   election_due = now + static_cast<Micros>(before) * step;
 }
 
 void Node::State::election_timed_out() {
+  suspected.reset();
   if (role == Role::kCandidate && !gate.is_durable(hard) && !disk_hangs) {
     arm_election_timer();  // our vote requests are still waiting for the disk, so keep waiting
   } else if (may_campaign() && (gate.is_durable(hard) || !hard.has_voted)) {
@@ -92,7 +109,7 @@ bool Node::State::has_live_leader() const {
     return false;
   }
   const Time heard = role == Role::kLeader ? majority_heard_at() : leader_heard_at;
-  return elapsed(heard) < options.election_timeout_min;
+  return elapsed(heard) < timeout_min();
 }
 
 void Node::State::request_votes(const VoteRequest& request) {
@@ -112,11 +129,18 @@ bool Node::State::election_won() const {
 }
 
 void Node::State::count_votes() {
-  if (role == Role::kPreCandidate && election_won()) {
+  if (role == Role::kPreCandidate && !suspected && election_won()) {
     become_candidate(false);
   } else if (role == Role::kCandidate && gate.is_durable(hard) && election_won()) {
     become_leader();
   }
+}
+
+/// Requires a candidate whose log is up to date.
+bool Node::State::yields_to(MemberId candidate, const VoteRequest& request) const {
+  const bool has_newer_log =
+      request.last_log_term != log.last_term() || request.last_log_index != log.last_index();
+  return has_newer_log || distances.precedes(candidate, self());
 }
 
 bool Node::State::grants(MemberId candidate, const VoteRequest& request) const {
@@ -144,9 +168,10 @@ void Node::State::handle(MemberId from, const VoteRequest& request) {
     hard.voted_for = from;
     fast_retry.reset();
     arm_election_timer();
-  } else if (granted_now && role == Role::kPreCandidate && from < self()) {
-    // Yield to the candidate with the lower id. Otherwise both could win their pre-votes, and then
-    // split the votes.
+    // A candidate may be farther away than the majority, and needs a round trip to announce itself.
+    election_due = election_due + (std::max(margin(from), margin()) - margin());
+  } else if (granted_now && role == Role::kPreCandidate && yields_to(from, request)) {
+    // Otherwise both could win their pre-votes, and then split the votes.
     become_follower(current_term(), std::nullopt);
     if (fast_retry) {
       arm_next_attempt();  // our own attempt is over, so schedule the next one

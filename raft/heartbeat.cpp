@@ -11,7 +11,7 @@ namespace ticketd::raft {
 namespace {
 
 /// The slowest expected link speed. Determines how long to wait before a large entry counts as
-/// lost.
+/// lost, because members of earlier releases do not say that they are still receiving it.
 constexpr std::uint64_t kSlowestBytesPerSecond = 5'000;
 
 }  // namespace
@@ -37,6 +37,23 @@ void Node::State::announce_commit(Progress& follower) {
 void Node::State::broadcast_heartbeat() {
   for (Progress& follower : leading->followers) {
     send_heartbeat(follower);
+    if (due_index(follower) == log.last_index()) {
+      follower.goal = log.last_index();
+      follower.goal_set_at = now;
+    }
+  }
+}
+
+/// Heartbeats and their responses wait behind long messages, so the bytes of those stand in for
+/// them.
+void Node::State::receiving(MemberId from) {
+  if (Progress* follower = leading ? find_follower(from) : nullptr) {
+    if (follower->heard_at) follower->heard_at = now;
+  } else if (last_leader == std::pair(current_term(), from)) {
+    note_leader(from);
+    if (elapsed(told_receiving_at) < options.heartbeat_interval) return;
+    told_receiving_at = now;
+    send(from, AppendResponse::still_receiving(current_term()));
   }
 }
 
@@ -75,9 +92,10 @@ void Node::State::handle(MemberId from, const HeartbeatResponse& response) {
 
 /// Returns how long to wait for responses to the appends in the window.
 Micros Node::State::answer_timeout(const Progress& follower) const {
+  const std::size_t bytes = follower.window.front().bytes;
   const Micros on_the_way =
-      follower.bulk ? follower.window_bytes * 1'000'000 / kSlowestBytesPerSecond : 0;
-  return options.election_timeout_min + on_the_way;
+      bytes > options.max_append_bytes ? bytes * 1'000'000 / kSlowestBytesPerSecond : 0;
+  return options.election_timeout_min + margin(follower.id) + on_the_way;
 }
 
 Time Node::State::majority_heard_at() const {

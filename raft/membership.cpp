@@ -167,7 +167,7 @@ bool Node::State::is_live(MemberId member) const {
   }
   const Progress* follower = find_follower(member);
   return follower != nullptr && follower->heard_at &&
-         elapsed(*follower->heard_at) < options.election_timeout_max;
+         elapsed(*follower->heard_at) < options.election_timeout_max + margin(member);
 }
 
 bool Node::State::has_live_majority(const Configuration& next) const {
@@ -188,7 +188,7 @@ bool Node::State::caught_up(MemberId learner) const {
          elapsed(*follower->heard_at) < options.heartbeat_interval &&
          follower->state == ReplicationState::kReplicate &&
          follower->match_index >= log.configuration().index &&
-         follower->match_index + kPromotionLag >= log.last_index();
+         follower->match_index + kPromotionLag >= due_index(*follower);
 }
 
 /// Call this after the current or the committed configuration has changed.
@@ -258,8 +258,7 @@ void Node::State::configuration_committed() {
 
 void Node::State::leave_leadership() {
   // If a successor campaigns immediately, the cluster need not wait for an election timeout.
-  if (const std::optional<MemberId> successor = best_successor();
-      successor && find_follower(*successor)->match_index == log.last_index()) {
+  if (const std::optional<MemberId> successor = best_successor(log.last_index())) {
     send(*successor, TimeoutNowRequest{current_term()});
   }
   become_follower(current_term(), std::nullopt);

@@ -56,6 +56,9 @@ struct AppendResponse {
   Index conflict_index;
   Term conflict_term;
 
+  /// A refusal at index 0 refuses nothing. It says that the leader's bytes are still arriving, and
+  /// leaders of all releases count it as contact.
+  static AppendResponse still_receiving(Term term) { return {term, false, {}, {}, {}}; }
   bool operator==(const AppendResponse&) const = default;
 };
 
@@ -106,6 +109,7 @@ struct SnapshotResponse {
 /// 3.10).
 struct TimeoutNowRequest {
   Term term;
+  bool by_operator = false;
 
   bool operator==(const TimeoutNowRequest&) const = default;
 };
@@ -121,9 +125,6 @@ struct Envelope {
   MemberId from;
   MemberId to;
   Message message;
-  /// True for an append with a large entry. Send it over the connection for snapshots, so that it
-  /// does not delay heartbeats. Order is only preserved within each connection.
-  bool bulk = false;
 
   bool operator==(const Envelope&) const = default;
 };

@@ -65,15 +65,30 @@ void Node::tick(Time now) {
   state_->pursue_intents();
 }
 
+void Node::set_distances(Distances distances) { state_->distances = std::move(distances); }
+const Distances& Node::distances() const { return state_->distances; }
+Micros Node::election_timeout() const { return state_->timeout_max(); }
+Micros Node::margin(MemberId member) const { return state_->margin(member); }
+
 void Node::step(Time now, const Envelope& envelope) {
   state_->advance_clock(now);
   state_->step(envelope);
   state_->pursue_intents();
 }
 
+void Node::receiving(Time now, MemberId from) {
+  state_->advance_clock(now);
+  state_->receiving(from);
+}
+
 void Node::unreachable(Time now, MemberId member) {
   state_->advance_clock(now);
   state_->unreachable(member);
+}
+
+void Node::suspect(Time now, MemberId member) {
+  state_->advance_clock(now);
+  state_->suspect(member);
 }
 
 void Node::disconnected(Time now, MemberId member) {
@@ -97,10 +112,13 @@ Answer<ReadId> Node::read(Time now) {
   return state_->read();
 }
 
-Answer<MemberId> Node::transfer_leadership(Time now, std::optional<MemberId> target) {
+Answer<MemberId> Node::transfer_leadership(Time now, std::optional<MemberId> target,
+                                           bool by_operator) {
   state_->advance_clock(now);
-  return state_->transfer_leadership(target);
+  return state_->transfer_leadership(target, by_operator);
 }
+
+void Node::appoint() { state_->appointed_in = current_term(); }
 
 Answer<Node::Admitted> Node::add_learner(Time now, Member member, bool replace) {
   state_->advance_clock(now);
@@ -192,6 +210,8 @@ bool Node::ready_to_serve() const {
          state_->commit_index() >= state_->leading->first_index;
 }
 
+bool Node::is_appointed() const { return state_->appointed_in == current_term(); }
+Term Node::deposed_in() const { return state_->deposed_in; }
 Index Node::commit_index() const { return state_->commit_index(); }
 Index Node::applied_index() const { return state_->handed_out; }
 Index Node::last_index() const { return state_->log.last_index(); }
@@ -213,8 +233,9 @@ std::vector<FollowerStatus> Node::followers(Time now) const {
   std::vector<FollowerStatus> statuses;
   if (state_->leading) {
     for (const Progress& follower : state_->leading->followers) {
-      FollowerStatus status{follower.id, follower.match_index, follower.next_index, follower.state,
-                            std::nullopt};
+      FollowerStatus status{follower.id,         follower.match_index,
+                            follower.next_index, follower.state,
+                            std::nullopt,        state_->has_committed_entries(follower)};
       if (follower.heard_at) {
         ENSURE_LE(*follower.heard_at, now);
         status.last_heard = now - *follower.heard_at;

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "raft/configuration.h"
+#include "raft/distances.h"
 #include "raft/options.h"
 #include "raft/progress.h"
 #include "raft/ready.h"
@@ -76,6 +77,8 @@ struct FollowerStatus {
   ReplicationState state = ReplicationState::kProbe;
   /// Microseconds since the follower's last message. Unset if this leader has not received any.
   std::optional<Micros> last_heard;
+  /// True if the follower lacks no committed entry, except those that are on their way.
+  bool is_current = false;
 };
 
 /// The Raft state machine of one cluster member: elections, log replication, membership changes,
@@ -105,16 +108,26 @@ class Node {
   /// Handles the timeouts that have expired. `now` must never decrease from one call on this Node
   /// to the next.
   void tick(Time now);
+  void set_distances(Distances distances);
+  const Distances& distances() const;
+  /// Options::election_timeout_max, plus the margin for Distances::reach.
+  Micros election_timeout() const;
+  /// Returns the time to add to a timeout that waits for this member.
+  Micros margin(MemberId member) const;
 
   // --- Messages ----------------------------------------------------------------------------------
   /// Handles a message. Messages may be lost, delayed, duplicated and reordered. Ignores messages
   /// for a different MemberId, and messages from unknown members where safety requires it.
   void step(Time now, const Envelope& envelope);
+  /// Call this when a part of a message has arrived. That counts as contact.
+  void receiving(Time now, MemberId from);
   /// Call this when a connection to the member was lost. Messages in flight may be lost too.
   void unreachable(Time now, MemberId member);
-  /// Call this when no connection to the member is left. If the member is the leader, this node
-  /// considers it dead and campaigns soon. If the leader is in fact alive, members that still hear
-  /// from it refuse to vote.
+  /// Call this when no connection to the member is left, and a new one is being tried.
+  void suspect(Time now, MemberId member);
+  /// Call this when that attempt has failed. If the member is the leader, this node considers it
+  /// dead and campaigns soon. If the leader is in fact alive, members that still hear from it
+  /// refuse to vote.
   void disconnected(Time now, MemberId member);
 
   // --- Requests (leader only; a refused request changes nothing) ---------------------------------
@@ -129,7 +142,10 @@ class Node {
   /// leader() for the result. After election_timeout_max the node gives up and continues to lead.
   /// Returns kNoSuchMember if the target is this node or not a voter, and kNoLiveQuorum if the
   /// target has been silent for election_timeout_max.
-  Answer<MemberId> transfer_leadership(Time now, std::optional<MemberId> target);
+  Answer<MemberId> transfer_leadership(Time now, std::optional<MemberId> target,
+                                       bool by_operator = false);
+  /// Records that an operator wants this leader.
+  void appoint();
 
   // Membership changes (thesis 4.1). Only one may be uncommitted at a time. A change is refused if
   // the new configuration would not have a live majority.
@@ -203,6 +219,10 @@ class Node {
   /// Returns true if this node leads, has committed an entry of its own term, and is not handing
   /// over leadership.
   bool ready_to_serve() const;
+  /// Returns true if an operator has chosen this node to lead in the current term.
+  bool is_appointed() const;
+  /// The last term in which this node lost its leadership without a transfer, or 0.
+  Term deposed_in() const;
   Index commit_index() const;
   Index applied_index() const;
   Index last_index() const;

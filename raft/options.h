@@ -15,6 +15,9 @@ struct Options {
   /// leader.
   Micros election_timeout_min = 250'000;
   Micros election_timeout_max = 500'000;
+  /// Timeouts grow by this many round trips (see Distances). TCP needs a little more than one to
+  /// replace a lost packet.
+  Micros margin_round_trips = 2;
   /// Must be well below election_timeout_min.
   Micros heartbeat_interval = 50'000;
   /// Maximum payload bytes per AppendRequest. A request with just one entry may be larger.

@@ -73,7 +73,6 @@ void Progress::sent(Index last, std::size_t bytes, Time now) {
   window.push_back({last, bytes});
   window_bytes += bytes;
   next_index = last + 1;
-  drains = false;
 }
 
 bool Progress::acknowledged(Index index, Time now) {

@@ -60,7 +60,12 @@ struct Progress {
   };
 
   Progress(MemberId member, Index last_index, Time now)
-      : id(member), since(now), next_index(last_index + 1), changed_at(now) {}
+      : id(member),
+        since(now),
+        next_index(last_index + 1),
+        changed_at(now),
+        goal(last_index),
+        goal_set_at(now) {}
 
   MemberId id;
   /// When the leader began to track this follower.
@@ -93,15 +98,14 @@ struct Progress {
   /// kReplicate.
   std::deque<InFlight> window;
   std::size_t window_bytes = 0;
-  /// True if the appends in the window were sent as Envelope::bulk.
-  bool bulk = false;
-  /// True while a large entry waits for the window to become empty. The large entry will use a
-  /// separate connection, on which it could overtake the appends in the window.
-  bool drains = false;
   /// True while entries for this follower are being read from disk.
   bool fetching = false;
 
   SnapshotSending snapshot;
+
+  /// The leader's last index at a recent time. See State::due_index().
+  Index goal;
+  Time goal_set_at;
 
   /// Time of the last message that this leader received from the follower.
   std::optional<Time> heard_at;
@@ -123,7 +127,7 @@ struct Progress {
   /// Returns true if no further append may be sent now. An empty window has room for one append of
   /// any size.
   bool window_full(std::size_t max_count, std::size_t max_bytes) const {
-    return !window.empty() && (drains || window.size() >= max_count || window_bytes >= max_bytes);
+    return !window.empty() && (window.size() >= max_count || window_bytes >= max_bytes);
   }
 };
 

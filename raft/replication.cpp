@@ -80,36 +80,19 @@ bool Node::State::send_entries(Progress& follower) {
     }
     return false;
   }
-  return send_in_order(follower,
-                       log.slice(follower.next_index, log.last_index(), options.max_append_bytes));
+  send_append(follower, log.slice(follower.next_index, log.last_index(), options.max_append_bytes));
+  return true;
 }
 
 bool Node::State::is_large(const Entries& entries) const {
   return entries.size() == 1 && entries.front().payload.size() > options.max_append_bytes;
 }
 
-/// Sends `entries` so that they arrive after the appends in the window. Large entries use a
-/// separate connection, on which they could overtake those appends. So the leader switches to the
-/// separate connection only when the window is empty. Until then, this function returns false and
-/// sends nothing.
-bool Node::State::send_in_order(Progress& follower, Entries entries) {
-  const bool large = is_large(entries);
-  if (follower.window.empty()) {
-    follower.bulk = large;
-  } else if (large && !follower.bulk) {
-    follower.drains = true;
-    return false;
-  }
-  send_append(follower, std::move(entries));
-  return true;
-}
-
 /// Sends `entries`, which begin at next_index. In state kReplicate, next_index advances before the
 /// entries are acknowledged.
 void Node::State::send_append(Progress& follower, Entries entries) {
   const Index before = follower.next_index - 1;
-  const bool pipelined = !entries.empty() && follower.state == ReplicationState::kReplicate;
-  if (pipelined) {
+  if (!entries.empty() && follower.state == ReplicationState::kReplicate) {
     std::size_t bytes = 0;
     for (const Entry& entry : entries) {
       bytes += entry.charge();
@@ -123,16 +106,17 @@ void Node::State::send_append(Progress& follower, Entries entries) {
                         .prev_log_term = log.term_at(before).value(),
                         .commit_index = commit_index(),
                         .entries = std::move(entries)};
-  if (pipelined && follower.bulk) {
-    send_bulk(follower.id, std::move(request));
-  } else {
-    send(follower.id, std::move(request));
-  }
+  send(follower.id, std::move(request));
 }
 
 void Node::State::handle(MemberId from, const AppendResponse& response) {
   Progress* follower = note_follower(from);
   if (follower == nullptr) {
+    return;
+  }
+  if (response == AppendResponse::still_receiving(current_term())) {
+    // Other long messages also cause these, so a lost probe must not wait for their end.
+    if (follower->state == ReplicationState::kReplicate) follower->changed_at = now;
     return;
   }
   if (response.index > log.last_index()) {
@@ -199,7 +183,7 @@ void Node::State::fetched(const FetchEntries& request, Entries entries) {
     ENSURE(log.matches(entry.index, entry.term));
     ++index;
   }
-  send_in_order(*follower, std::move(entries));
+  send_append(*follower, std::move(entries));
 }
 
 void Node::State::unreachable(MemberId member) {
@@ -231,6 +215,13 @@ void Node::State::advance_commit_index() {
   if (commits_configuration) {
     configuration_committed();
   }
+}
+
+Index Node::State::due_index(const Progress& follower) const {
+  // An entry may wait one round trip for room in the window, and needs another to be acknowledged.
+  constexpr Micros kRoundTrips = 3;
+  const Micros allowed = kRoundTrips * distances.to(follower.id).round_trip;
+  return elapsed(follower.goal_set_at) < allowed ? follower.goal : log.last_index();
 }
 
 Progress* Node::State::find_follower(MemberId member) {

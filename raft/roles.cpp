@@ -10,6 +10,7 @@ void Node::State::become_follower(Term term, std::optional<MemberId> of_leader) 
   ENSURE_GE(term, current_term());
   if (role == Role::kLeader) {
     leader_heard_at = majority_heard_at();
+    if (!leading->transfer) deposed_in = current_term();
     fail_reads();
     leading.reset();
     arm_election_timer();
@@ -18,6 +19,7 @@ void Node::State::become_follower(Term term, std::optional<MemberId> of_leader) 
     hard.current_term = term;
     hard.has_voted = false;
     hard.voted_for = {};
+    suspected.reset();
   }
   role = Role::kFollower;
   leader = of_leader;
@@ -43,6 +45,7 @@ void Node::State::become_candidate(bool transfer) {
   role = Role::kCandidate;
   leader.reset();
   granted.clear();
+  suspected.reset();
   refusals = 0;
   ++hard.current_term;
   hard.has_voted = true;

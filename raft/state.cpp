@@ -71,9 +71,4 @@ void Node::State::send(MemberId to, Message message, Index promised) {
   outbox.post(Envelope{self(), to, std::move(message)}, gate.needed(hard, promised));
 }
 
-void Node::State::send_bulk(MemberId to, Message message) {
-  ENSURE(to != self());
-  outbox.post(Envelope{self(), to, std::move(message), true}, gate.needed(hard, Index(0)));
-}
-
 }  // namespace ticketd::raft

@@ -1,11 +1,13 @@
 // The private part of a Node. Only the .cpp files of raft/ include this header.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <deque>
 #include <optional>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "base/random.h"
@@ -20,7 +22,7 @@
 
 namespace ticketd::raft {
 
-/// A learner is promoted once it is at most this many entries behind the leader.
+/// A learner is promoted once it lacks at most this many entries, besides those on their way.
 inline constexpr std::uint64_t kPromotionLag = 64;
 
 /// Linearizable reads in one leader's term (thesis 6.4). Only one round of heartbeats is under way
@@ -43,6 +45,7 @@ struct ReadRounds {
 struct Transfer {
   MemberId target;
   Time gives_up_at;
+  bool by_operator = false;
 };
 
 /// State that exists only while this node leads.
@@ -119,6 +122,7 @@ struct Node::State {
   const Options options;
   Random random;
   Time now;
+  Distances distances;
 
   // The per-server state from figure 2 of the Raft paper.
   HardState hard;  // hard.current_term >= log.last_term()
@@ -133,6 +137,13 @@ struct Node::State {
   std::optional<MemberId> leader;
   Time leader_heard_at;  // used only while not leading
   Time election_due;     // used only while not leading
+  /// The last other node that led, and its term. Unlike `leader`, this outlasts a pre-vote.
+  std::optional<std::pair<Term, MemberId>> last_leader;
+  /// When this node last sent AppendResponse::still_receiving().
+  Time told_receiving_at;
+  /// The leader whose connections have closed, while it is unknown whether it has died. This node
+  /// collects pre-votes meanwhile, but does not become a candidate.
+  std::optional<MemberId> suspected;
   /// Short delay between election attempts, so that a failed leader is replaced quickly. Set when
   /// the connection to the leader breaks, and doubled with each attempt. If it is unset or has
   /// reached election_timeout_min, the normal election timeout applies. An attempt ends early only
@@ -160,6 +171,8 @@ struct Node::State {
   ReadId last_read;
 
   Term left_for_disk_in;        // see Node::left_for_disk()
+  Term deposed_in;              // see Node::deposed_in()
+  Term appointed_in;            // see Node::is_appointed()
   std::uint64_t malformed = 0;  // see Node::malformed_messages()
 
   // state.cpp: helpers, and the functions that send messages
@@ -174,12 +187,16 @@ struct Node::State {
   /// Requires since <= now.
   Micros elapsed(Time since) const;
   bool knows(MemberId member) const;
+  Micros margin() const { return options.margin_round_trips * distances.reach; }
+  Micros margin(MemberId member) const {
+    return options.margin_round_trips * distances.to(member).round_trip;
+  }
+  Micros timeout_min() const { return options.election_timeout_min + margin(); }
+  Micros timeout_max() const { return options.election_timeout_max + margin(); }
   /// Returns true if this leader should make way for a member with a faster disk.
   bool disk_lags() const;
   /// Sends a message once the term, the vote, and the log up to `promised` are durable.
   void send(MemberId to, Message message, Index promised = Index(0));
-  /// Sends a large message that must not delay heartbeats. It must not depend on a save.
-  void send_bulk(MemberId to, Message message);
 
   // roles.cpp: all changes of role
   void become_follower(Term term, std::optional<MemberId> of_leader);
@@ -197,12 +214,14 @@ struct Node::State {
   Micros time_for_slow_votes() const;
   void count_refusal();
   void election_timed_out();
+  void suspect(MemberId member);
   void disconnected(MemberId member);
   bool may_campaign() const;
   bool has_live_leader() const;
   void request_votes(const VoteRequest& request);
   bool election_won() const;
   void count_votes();
+  bool yields_to(MemberId candidate, const VoteRequest& request) const;
   bool grants(MemberId candidate, const VoteRequest& request) const;
   void handle(MemberId from, const VoteRequest& request);
   void handle(MemberId from, const VoteResponse& response);
@@ -228,7 +247,6 @@ struct Node::State {
   void replicate();
   void send_probe(Progress& follower);
   bool send_entries(Progress& follower);
-  bool send_in_order(Progress& follower, Entries entries);
   void send_append(Progress& follower, Entries entries);
   /// Returns true for a single entry that exceeds the usual size of an append.
   bool is_large(const Entries& entries) const;
@@ -237,6 +255,11 @@ struct Node::State {
   void fetched(const FetchEntries& request, Entries entries);
   void unreachable(MemberId member);
   void advance_commit_index();
+  /// Returns the index that the follower should have. Later entries may still be on their way.
+  Index due_index(const Progress& follower) const;
+  bool has_committed_entries(const Progress& follower) const {
+    return follower.match_index >= std::min(commit_index(), due_index(follower));
+  }
   Progress* find_follower(MemberId member);
   const Progress* find_follower(MemberId member) const;
   /// Returns the highest value that a majority of voters has reached, given `own` for this node and
@@ -248,6 +271,7 @@ struct Node::State {
   void send_heartbeat(Progress& follower);
   void announce_commit(Progress& follower);
   void broadcast_heartbeat();
+  void receiving(MemberId from);
   Micros answer_timeout(const Progress& follower) const;
   void handle(MemberId from, const HeartbeatRequest& request);
   void handle(MemberId from, const HeartbeatResponse& response);
@@ -281,8 +305,8 @@ struct Node::State {
   void pursue_intents();
 
   // transfer.cpp (thesis 3.10)
-  Answer<MemberId> transfer_leadership(std::optional<MemberId> target);
-  std::optional<MemberId> best_successor() const;
+  Answer<MemberId> transfer_leadership(std::optional<MemberId> target, bool by_operator);
+  std::optional<MemberId> best_successor(Index required = Index(0)) const;
   void push_transfer();
   void handle(MemberId from, const TimeoutNowRequest& request);
 

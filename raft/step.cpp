@@ -96,7 +96,9 @@ void Node::State::note_leader(MemberId from) {
     become_follower(current_term(), from);
   }
   leader = from;
+  last_leader = {current_term(), from};
   leader_heard_at = now;
+  suspected.reset();
   fast_retry.reset();
   late_vote_time = 0;
   arm_election_timer();

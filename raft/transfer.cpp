@@ -1,17 +1,20 @@
 // Leadership transfer (thesis 3.10).
+#include <tuple>
+
 #include "base/check.h"
 #include "raft/state.h"
 
 namespace ticketd::raft {
 
-Answer<MemberId> Node::State::transfer_leadership(std::optional<MemberId> target) {
+Answer<MemberId> Node::State::transfer_leadership(std::optional<MemberId> target,
+                                                  bool by_operator) {
   if (!leading) {
     return Refusal::kNotLeader;
   }
   if (leading->transfer) {
-    return !target || leading->transfer->target == *target
-               ? Answer<MemberId>(leading->transfer->target)
-               : Refusal::kTransferring;
+    if (target && leading->transfer->target != *target) return Refusal::kTransferring;
+    leading->transfer->by_operator |= by_operator;
+    return leading->transfer->target;
   }
   if (target && (*target == self() || !configuration().is_voter(*target))) {
     return Refusal::kNoSuchMember;
@@ -22,17 +25,22 @@ Answer<MemberId> Node::State::transfer_leadership(std::optional<MemberId> target
   if (!target || !is_live(*target)) {
     return Refusal::kNoLiveQuorum;
   }
-  leading->transfer = Transfer{*target, now + options.election_timeout_max + time_for_slow_votes()};
+  const Micros limit = options.election_timeout_max + margin(*target) + time_for_slow_votes();
+  leading->transfer = Transfer{*target, now + limit, by_operator};
   push_transfer();
   return *target;
 }
 
-/// Returns the live voter with the longest log.
-std::optional<MemberId> Node::State::best_successor() const {
+/// Returns the best of the live voters that have the log up to `required`.
+std::optional<MemberId> Node::State::best_successor(Index required) const {
+  const auto flaws = [this](const Progress& follower) {
+    return std::tuple(!has_committed_entries(follower), distances.to(follower.id).rank,
+                      log.last_index() - follower.match_index);
+  };
   const Progress* best = nullptr;
   for (const Progress& follower : leading->followers) {
-    if (follower.voter && is_live(follower.id) &&
-        (best == nullptr || follower.match_index > best->match_index)) {
+    if (follower.voter && is_live(follower.id) && follower.match_index >= required &&
+        (best == nullptr || flaws(follower) < flaws(*best))) {
       best = &follower;
     }
   }
@@ -50,13 +58,14 @@ void Node::State::push_transfer() {
   if (target == nullptr || !target->voter) {
     leading->transfer.reset();
   } else if (target->match_index == log.last_index()) {
-    send(target->id, TimeoutNowRequest{current_term()});
+    send(target->id, TimeoutNowRequest{current_term(), leading->transfer->by_operator});
   }
 }
 
-void Node::State::handle(MemberId, const TimeoutNowRequest&) {
+void Node::State::handle(MemberId, const TimeoutNowRequest& request) {
   if (role != Role::kLeader && may_campaign()) {
     become_candidate(true);
+    if (request.by_operator) appointed_in = current_term();
   }
 }
 

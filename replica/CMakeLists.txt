@@ -2,8 +2,9 @@
 ticketd_library(replica
   SOURCES applier.cpp backups.cpp contents.cpp leader_calls.cpp local_member.cpp recovery.cpp
           replica.cpp replica_host.cpp restoration.cpp services.cpp verifier.cpp waits.cpp
-          machine/clocks.cpp machine/disk_watch.cpp machine/machine.cpp machine/space.cpp
-          members/format_upgrades.cpp members/founding.cpp members/joining.cpp
+          machine/clocks.cpp machine/disk_watch.cpp machine/link_trial.cpp machine/links.cpp
+          machine/machine.cpp machine/ranking.cpp machine/space.cpp
+          members/fence.cpp members/format_upgrades.cpp members/founding.cpp members/joining.cpp
           members/member_book.cpp members/membership.cpp members/old_members.cpp members/peers.cpp
           members/standing.cpp
           status/cluster_traffic.cpp status/entry_latency.cpp status/report.cpp

@@ -16,6 +16,7 @@
 #include "replica/loop.h"
 #include "services/service.h"
 #include "store/disk.h"
+#include "store/files/fence_file.h"
 
 namespace ticketd::replica {
 
@@ -40,6 +41,11 @@ struct ReplicaOptions {
   /// Peer addresses of the old cluster's members. Set if this cluster was recovered or restored
   /// from the data of an old cluster (old_members.h).
   std::vector<std::string> old_addresses{};
+  /// The last value that ReplicaCallbacks::store_fence got before this start.
+  store::FenceFile fence{};
+  /// The longest time that a start waits for members that neither answer nor fail (Fence). Should
+  /// be 0 for a transport that does not report failed attempts to connect.
+  raft::Micros search_time = 0;
   /// Peer addresses on the --cluster list. Empty if the option is not set.
   std::vector<std::string> list{};
   /// The time between verifications of all data (Verifier), and before the first one. With an
@@ -99,6 +105,8 @@ struct ReplicaCallbacks {
   std::function<void()> configured = [] {};
   /// Called whenever the node has verified all of its data.
   std::function<void()> verified = [] {};
+  /// Stores the file for the next start. Need not wait for the disk.
+  std::function<void(const store::FenceFile&)> store_fence = [](const store::FenceFile&) {};
 };
 
 inline net::ErrorReply error(services::Reason code, std::string message) {

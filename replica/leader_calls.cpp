@@ -58,9 +58,9 @@ void LeaderCalls::find(std::function<void(services::Leader)> done) {
   const auto found = leader();
   if (found && searches_.empty()) return done(*found);
   if ((!found && is_leaderless()) || searches_.size() >= kMax) return done(services::NoLeader{});
-  const raft::Time hope_ends =
-      election_expected_since() + context_.options.raft.election_timeout_max;
-  searches_.push_back({std::move(done), std::min(hope_ends, context_.now() + timeout())});
+  const raft::Time hope_ends = election_expected_since() + context_.node.election_timeout();
+  const raft::Time deadline = context_.now() + context_.options.request_timeout / 2;
+  searches_.push_back({std::move(done), std::min(hope_ends, deadline)});
   context_.host.wake();
 }
 
@@ -73,7 +73,7 @@ raft::Time LeaderCalls::election_expected_since() const {
 /// Returns true if there has been no leader for longer than an election takes. Then requests are
 /// refused immediately.
 bool LeaderCalls::is_leaderless() const {
-  return election_expected_since() + context_.options.raft.election_timeout_max <= context_.now();
+  return election_expected_since() + context_.node.election_timeout() <= context_.now();
 }
 
 /// Restarts the wait for an election when a majority becomes reachable again, because a leader
@@ -95,7 +95,10 @@ void LeaderCalls::leader_changed() {
   has_leader_ = has_leader;
   gives_up_at_.reset();
   if (!has_leader_) return;
-  if (!sent_.empty()) gives_up_at_ = context_.now() + context_.options.raft.election_timeout_min;
+  if (!sent_.empty()) {
+    gives_up_at_ = context_.now() + context_.options.raft.election_timeout_min +
+                   context_.node.margin(sent_.begin()->second.to);
+  }
   try_again();
 }
 

@@ -42,7 +42,7 @@ class LeaderCalls {
   /// Returns the error for a request that raft::Node refused. `node` is the member that the request
   /// names.
   net::ErrorReply refusal(raft::Refusal why, raft::NodeId node) const;
-  /// Maximum duration of find().
+  /// Maximum duration of find() on a local network.
   raft::Micros timeout() const;
   /// Returns true if a majority of the voters was running at the last watch_majority().
   bool majority_is_present() const { return majority_present_; }

@@ -56,7 +56,7 @@ Replica::Replica(ReplicaOptions options, Services& services, const store::Opened
       membership_(context_, peers_, leader_calls_, waits_),
       upgrades_(context_, peers_, leader_calls_, waits_),
       verifier_(context_, peers_, applier_, machines_),
-      machine_(context_, peers_, applier_),
+      machine_(context_, peers_, applier_, [this] { report_.send(); }),
       report_(context_, peers_, leader_calls_, services_, verifier_, machine_),
       next_report_(loop.now()) {
   for (services::Service* service : services_.all) service->start(*this);
@@ -75,6 +75,7 @@ void Replica::start() {
   context_.disk.on_compacted(report_as<LogCompacted>());
   context_.loop.on_alarm(lifetime_.guard([this] { on_alarm(); }));
   context_.loop.on_turn(lifetime_.guard([this] { turn(); }));
+  peers_.fence().start();
   peers_.introduce();
   if (peers_.looks_for_old_members()) {
     logger::info("delaying requests for 4 s while this node looks for members of the old cluster");
@@ -108,8 +109,13 @@ void Replica::turn() {
 
 /// Lets the services propose entries, and begins reads, if raft::Node is ready for them.
 void Replica::lead() {
+  if (peers_.fence().advance()) {
+    peers_.introduce();
+    report_.send();
+  }
   const bool ready = node_.ready_to_serve() && clocks().is_settled();
-  const bool waits = machine_.disk().is_saving() || peers_.looks_for_old_members();
+  const bool waits = machine_.disk().is_saving() || peers_.looks_for_old_members() ||
+                     peers_.fence().delays_requests();
   for (services::Service* service : services_.all) {
     // While a save is running, queue the requests, so that the next entry contains all of them.
     ready && !waits ? service->propose() : service->hold_back();
@@ -218,6 +224,7 @@ void Replica::handle(const SnapshotInstalled& installed) {
 void Replica::on_applied(const raft::Entry& entry, const services::Command* command) {
   const services::LogPosition log_position{entry.index, entry.term};
   verifier_.applied(position());
+  if (command != nullptr) peers_.fence().applied(*command);
   ++counters_.entries_applied;
   answering_ = entry_latency_.applied(log_position, now());
   for (services::Service* service : services_.all) {
@@ -236,6 +243,7 @@ void Replica::on_settled() {
 // --- Reactions to what a turn has changed --------------------------------------------------------
 
 void Replica::follow_changes() {
+  machine_.disk().follow_checkpoints();
   const std::pair configurations(node_.configuration().index,
                                  node_.committed_configuration().index);
   if (std::exchange(configurations_, configurations) != configurations) {
@@ -252,6 +260,7 @@ void Replica::follow_changes() {
     if (leader_) {
       for (services::Service* service : services_.all) service->leader_changed();
     }
+    machine_.leader_changed();
     leader_calls_.leader_changed();
     log_role();
   }
@@ -315,6 +324,7 @@ void Replica::report_to_members() {
   // Keep the beat. A timer that is set after each pause would miss pauses with the same period.
   const raft::Micros interval = peers_.report_interval();
   next_report_ = next_report_ + ((now() - next_report_) / interval + 1) * interval;
+  peers_.fence().watch_service();
   peers_.introduce();
   report_.send();
   verifier_.compare_digests();
@@ -331,7 +341,7 @@ void Replica::arm() {
     if (!deadline) continue;
     when = std::min(when, *deadline > ticked_at_ ? *deadline : ticked_at_ + kTickAgain);
   }
-  when = std::min(when, machine_.disk().next_deadline().value_or(when));
+  when = std::min(when, machine_.next_deadline().value_or(when));
   when = std::min(when, leader_calls_.next_deadline().value_or(when));
   when = std::min(when, reads_.next_deadline().value_or(when));
   when = std::min(when, waits_.next_deadline().value_or(when));
@@ -361,9 +371,17 @@ void Replica::shut_down(std::function<void()> done) {
     wake();
     return now() + kAskedAfterwards;
   };
-  const auto at_rest = [this, done, hand_over, asked_until = hand_over()]() mutable {
+  raft::Micros farthest = 0;
+  for (const auto& member : node_.distances().members) {
+    farthest = std::max(farthest, member.round_trip);
+  }
+  const auto at_rest = [this, done, hand_over, farthest, asked_until = hand_over()]() mutable {
     // A new leader has no successor until a follower has answered it.
     if (!asked_until) asked_until = hand_over();
+    // The news needs half a round trip to reach them, and so do their last requests.
+    if (asked_until && !peers_.other_leader()) {
+      asked_until = std::max(*asked_until, now() + 2 * farthest);
+    }
     const bool alone = context_.members().voter_count() == 1;
     const bool idle = !waits_.has_entries() &&
                       std::all_of(services_.all.begin(), services_.all.end(),
@@ -374,7 +392,7 @@ void Replica::shut_down(std::function<void()> done) {
     return true;
   };
   const auto on_timeout = [this, done] { context_.loop.defer(done); };
-  waits_.add(at_rest, 2 * options_.raft.election_timeout_max, on_timeout);
+  waits_.add(at_rest, 2 * options_.raft.election_timeout_max + 8 * farthest, on_timeout);
 }
 
 void Replica::close() {

@@ -72,7 +72,7 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   }
 
   /// Hands over leadership if this member leads, waits until all requests in the log are answered,
-  /// then calls `done`. Takes no longer than about two election timeouts.
+  /// then calls `done`. Takes no longer than about two election timeouts and eight round trips.
   void shut_down(std::function<void()> done);
   /// Answers each pending request with an error, which says whether the request was not carried out
   /// or has an unknown outcome.
@@ -106,14 +106,17 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   // --- net::TransportEvents ----------------------------------------------------------------------
   void on_message(raft::Envelope envelope) override;
   void on_status(raft::MemberId from, const net::MemberStatus& status) override;
+  void on_receiving(raft::MemberId peer, std::size_t bytes) override;
   void on_unreachable(raft::MemberId peer) override;
   void on_answers_lost(raft::MemberId peer) override;
+  void on_suspected(raft::MemberId peer) override;
   void on_disconnected(raft::MemberId peer) override;
   void on_request(net::Call call, net::Responder respond) override;
   std::optional<net::Refused> check_hello(const net::Hello& hello) override {
     return peers_.check_hello(hello);
   }
   void on_refused(raft::MemberId peer, const net::Refused& refused) override;
+  raft::Micros margin(raft::MemberId peer) const override { return node_.margin(peer); }
 
   // --- For front ends ----------------------------------------------------------------------------
   /// Sends the call to the leader, which may be this member (see LeaderCalls).
@@ -132,8 +135,11 @@ class Replica final : public services::Host, public net::TransportEvents, privat
 
   // --- Parts and views ---------------------------------------------------------------------------
   Peers& peers() { return peers_; }
+  const Peers& peers() const { return peers_; }
   Membership& membership() { return membership_; }
   const Clocks& clocks() const { return machine_.clocks(); }
+  /// See LinkTrial::ignores().
+  bool ignores(raft::MemberId member) const { return machine_.trial().ignores(member); }
   bool disk_hangs() { return machine_.disk().hangs(); }
   Report& report() { return report_; }
   const Services& services() const { return services_; }

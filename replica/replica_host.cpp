@@ -89,6 +89,7 @@ std::uint64_t Replica::time_us() {
 /// committed one yet. That is safe: a command cannot be committed before the configuration entry
 /// that opens the cluster for requests.
 std::string Replica::why_closed() const {
+  if (std::string fenced = peers_.fence().why_fenced(); !fenced.empty()) return fenced;
   std::string closed = ticketd::replica::why_closed(
       context_.members(), [this](raft::MemberId member) { return peers_.is_present(member); });
   return closed.empty() ? peers_.held_back() : closed;
@@ -169,6 +170,7 @@ void Replica::ask_leader(const services::StateMachine& machine, std::string requ
     if (error == nullptr || error->code == Reason::kUnknown) {
       return done(services::Unknown{"the leader did not answer in time"});
     }
+    if (error->code == Reason::kBusy) return done(services::Refusal{Reason::kBusy, error->message});
     done(services::Refusal{Reason::kNoLeader, "no leader accepted the request in time"});
   };
   leader_calls_.ask(
@@ -179,7 +181,7 @@ void Replica::ask_leader(const services::StateMachine& machine, std::string requ
 // --- Events from the transport -------------------------------------------------------------------
 
 void Replica::on_message(raft::Envelope envelope) {
-  if (context_.has_ended()) return;
+  if (context_.has_ended() || ignores(envelope.from)) return;
   if (applier_.stage() != Applier::Stage::kInstalling) {
     const std::string fault = stale_data(node_, envelope);
     if (!fault.empty()) return end(End::kOldCopy, fault);
@@ -200,14 +202,24 @@ void Replica::on_status(raft::MemberId from, const net::MemberStatus& status) {
   if (context_.has_ended()) return;
   upgrades_.warn_of_old_program(from, status);
   peers_.reported(from, status);
-  machine_.clocks().reported(from, status);
+  machine_.reported(from, status);
   leader_calls_.watch_majority();
   verifier_.compare_digests();
   wake();
 }
 
+void Replica::on_receiving(raft::MemberId peer, std::size_t bytes) {
+  if (context_.has_ended() || ignores(peer)) return;
+  peers_.receiving(peer);
+  machine_.links().receiving(peer, bytes);
+  node_.receiving(now(), peer);
+  wake();
+}
+
 void Replica::on_refused(raft::MemberId peer, const net::Refused& refused) {
-  if (!context_.has_ended()) peers_.refused(peer, refused);
+  if (context_.has_ended()) return;
+  peers_.refused(peer, refused);
+  wake();
 }
 
 void Replica::on_unreachable(raft::MemberId peer) {
@@ -220,6 +232,12 @@ void Replica::on_unreachable(raft::MemberId peer) {
 void Replica::on_answers_lost(raft::MemberId peer) {
   if (context_.has_ended()) return;
   node_.unreachable(now(), peer);
+  wake();
+}
+
+void Replica::on_suspected(raft::MemberId peer) {
+  if (context_.has_ended()) return;
+  node_.suspect(now(), peer);
   wake();
 }
 
@@ -260,6 +278,7 @@ void Replica::serve(const net::Call& call, net::Responder respond) {
 }
 
 void Replica::answer(const net::ServiceCall& call, const net::Responder& respond) {
+  if (call.service == LinkTrial::kService) machine_.trial().join();
   if (auto refusal = not_leading()) return respond(*refusal);
   // Until its first commit, the leader of a new cluster would assume the oldest log format.
   if (node_.commit_index() == raft::Index(0)) {

@@ -164,6 +164,9 @@ void FrontEnds::start(replica::LocalMember& member, replica::Services& services)
   replica::Replica& replica = member.replica();
   clocks_ = &replica.clocks();
   slow_requests_.set_entry([&replica] { return replica.answering(); });
+  slow_requests_.set_allowance([this, &replica] {
+    return std::chrono::microseconds(allowed_round_trips_ * replica.node().distances().reach);
+  });
   std::vector<http::Route> routes = http::ticket_routes(member.tickets(), http_->options());
   std::ranges::move(http::lock_routes(services.locks), std::back_inserter(routes));
   std::ranges::move(http::series_routes(services.series), std::back_inserter(routes));

@@ -36,7 +36,7 @@ class FrontEnds {
         guard_(std::move(guard)),
         slow_requests_(loop),
         zookeeper_timer_(loop) {
-    set_slow_request(options.slow_request);
+    set_slow_request(options);
   }
 
   /// Opens the client ports, and adds their addresses to `addresses`. New connections wait in the
@@ -49,8 +49,10 @@ class FrontEnds {
   /// Calls `closed` when all servers are closed.
   void close(const std::function<void()>& closed);
 
-  /// Requests that take at least `limit` are logged. 0 disables this log.
-  void set_slow_request(std::chrono::milliseconds limit) { slow_requests_.set_limit(limit); }
+  void set_slow_request(const NodeOptions& options) {
+    slow_requests_.set_limit(options.slow_request);
+    allowed_round_trips_ = options.is_slow_request_given ? 0 : 2;
+  }
 
   /// Sets the fields about Redis counters.
   void describe(const lock::Table& locks, net::MemberStatus& status) const;
@@ -75,6 +77,8 @@ class FrontEnds {
   Monitor& monitor_;
   const std::shared_ptr<access::Guard> guard_;
   serve::SlowRequests slow_requests_;
+  /// A request may take this many round trips more before it counts as slow.
+  raft::Micros allowed_round_trips_ = 0;
   /// Set by start().
   const replica::Clocks* clocks_ = nullptr;
   std::optional<RedisOperations> redis_operations_;

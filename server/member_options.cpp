@@ -19,6 +19,7 @@ replica::ReplicaOptions replica_options_of(const NodeOptions& options, const sto
   replica.raft.seed = replica::random_id();
   replica.raft.election_timeout_min = options.election_timeout / 2;
   replica.raft.election_timeout_max = options.election_timeout;
+  if (options.is_election_timeout_given) replica.raft.margin_round_trips = 0;
   replica.raft.heartbeat_interval = options.heartbeat;
   replica.cluster_id = opened.identity->cluster_id;
   replica.request_timeout = options.request_timeout;
@@ -27,6 +28,8 @@ replica::ReplicaOptions replica_options_of(const NodeOptions& options, const sto
   replica.wall_clock_ms = now_ms;
   replica.processor_us = [] { return static_cast<raft::Micros>(std::clock()); };
   replica.list = options.cluster;
+  // A handshake with TLS takes three round trips, which may be 300 ms each.
+  replica.search_time = 2'000'000;
   if (options.hold_format) replica.upgrade_after.reset();
   replica.verify_interval = options.verify_interval;
   // A time in the future means that the clock was wrong, and makes the verification due.

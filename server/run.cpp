@@ -278,7 +278,9 @@ void NodeProcess::make_member() {
   replica_options.addresses = disk_.addresses();
   replica_options.contacts = disk_.contacts();
   replica_options.old_addresses = replica::old_addresses(*opened.identity);
+  replica_options.fence = stored_fence(options_.path);
   replica::ReplicaCallbacks callbacks;
+  callbacks.store_fence = [this](const auto& file) { store_fence(*disk_, options_.path, file); };
   callbacks.voting = [this] {
     disk_.repairs().finish(*disk_);
     if (join_progress_) join_progress_->voting();
@@ -319,9 +321,9 @@ int NodeProcess::run() {
   signals_.on_stop([this] { asio::post(context_, [this] { leave(); }); });
   signals_.on_new_options([this](const NodeOptions& options) {
     permissions_.change(options.security, reloads_);
-    asio::post(context_, [this, limits = key_limits_of(options), slow = options.slow_request] {
-      services_->tickets.set_key_limits(limits);
-      front_ends_.set_slow_request(slow);
+    asio::post(context_, [this, options] {
+      services_->tickets.set_key_limits(key_limits_of(options));
+      front_ends_.set_slow_request(options);
     });
     client_security_.change(options.security);
     peer_security_.change(options.security);

@@ -71,6 +71,8 @@ struct NodeOptions {
   Durability durability = Durability::kHigh;
   /// Upper end of the random election timeout. The lower end is half of it.
   raft::Micros election_timeout = 500'000;
+  /// A default grows with the distance between the members, but an operator's value does not.
+  bool is_election_timeout_given = false, is_slow_request_given = false;
   raft::Micros heartbeat = 50'000;
   raft::Micros request_timeout = 5'000'000;
   /// How followers answer requests: `redirect` applies to "/", and `redirect_sequences` to "/seq".

@@ -8,11 +8,11 @@ namespace {
 
 constexpr raft::Micros kPostponedFor = 2'000;
 
+}  // namespace
+
 Refusal too_many_batches() {
   return {Reason::kBusy, "batches arrive faster than the leader can store them; try again"};
 }
-
-}  // namespace
 
 void BulkGate::add(std::size_t weight, raft::Time deadline, Turn turn) {
   if (waiting_.size() == kWaitingMax || waiting_weight_ + weight > kWaitingWeightMax) {

@@ -11,6 +11,8 @@
 
 namespace ticketd::services {
 
+Refusal too_many_batches();
+
 /// The log is applied in order, so a request waits for all that the leader has admitted before it.
 /// Large requests therefore wait here, and enter the log a few at a time. The weight of a request
 /// is its size in bytes, plus an allowance for the records that it writes. Owned by a
@@ -23,7 +25,7 @@ class BulkGate {
   static constexpr std::size_t kAdmittedWeightMax = 1 << 20;
   /// The limit for some time after a small request. Large ones then share fewer flushes.
   static constexpr std::size_t kSharedWeightMax = 128 << 10;
-  static constexpr raft::Micros kSharedFor = 250'000;
+  static constexpr raft::Micros kSharedFor = 250'000, kRepeatedFor = 60'000'000;
   static constexpr std::size_t kWaitingWeightMax = 64 << 20, kWaitingMax = 4'096;
 
   void add(std::size_t weight, raft::Time deadline, Turn turn);
@@ -33,6 +35,9 @@ class BulkGate {
   /// Call this instead of admit() while the disk is busy. next_deadline() asks for another try.
   void postpone(raft::Time now);
   void finished(std::size_t weight) { admitted_weight_ -= weight; }
+  /// Call this if an admitted request has timed out. Its client will probably send it again.
+  void note_timeout(raft::Time now) { repetitions_until_ = now + kRepeatedFor; }
+  bool expects_repetitions(raft::Time now) const { return now < repetitions_until_; }
 
   std::size_t waiting() const { return waiting_.size(); }
   bool holds_nothing() const {
@@ -54,7 +59,7 @@ class BulkGate {
   std::size_t waiting_weight_ = 0, admitted_weight_ = 0;
   std::optional<raft::Time> retry_at_;
   bool has_seen_small_request_ = false;
-  raft::Time shared_until_;
+  raft::Time shared_until_, repetitions_until_;
 };
 
 }  // namespace ticketd::services

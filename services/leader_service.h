@@ -142,7 +142,8 @@ class LeaderService : public Proposer<Request, Outcome> {
   virtual std::optional<std::size_t> size_in_group(const Request& /*request*/) const {
     return std::nullopt;
   }
-  /// Returns the weight of a large change for the BulkGate, or 0. Such a change is in no group.
+  /// Returns the weight of a large change for the BulkGate, or 0. Such a change is in no group, and
+  /// read() must answer its repetition.
   virtual std::size_t bulk_weight(const Request& /*change*/) const { return 0; }
   /// Returns false if the leader's outcome lacks something that the request's callers rely on.
   virtual bool is_complete(const Request& /*request*/, const Outcome& /*outcome*/) const {
@@ -355,20 +356,30 @@ class LeaderService : public Proposer<Request, Outcome> {
                   GroupDone done) {
     const std::size_t weight = bulk_weight(one.front());
     const raft::Time deadline = host().now() + timeout;
+    // If it entered the log just before its deadline, its outcome would be unknown.
+    const raft::Time admit_by = host().now() + timeout / 2;
     auto turn = [=, this, one = std::move(one),
                  done = std::move(done)](const std::optional<Refusal>& refusal) mutable {
       if (refusal) return done({*refusal});
       GroupDone finished = [this, weight, done = std::move(done)](Answers answers) {
         bulk_.finished(weight);
+        if (is_unknown(answers.front())) bulk_.note_timeout(host().now());
         host().wake();
         done(std::move(answers));
       };
-      if (auto closed = this->closed()) return finished({*closed});
-      serve_changes(std::move(one), bytes, deadline - std::min(deadline, host().now()),
-                    std::move(finished));
+      const auto write = [=, this](std::vector<Request> changes) {
+        if (auto closed = this->closed()) return finished({*closed});
+        serve_changes(std::move(changes), bytes, deadline - std::min(deadline, host().now()),
+                      finished);
+      };
+      if (!bulk_.expects_repetitions(host().now()) || this->closed()) return write(std::move(one));
+      // On a thin link, each copy in the log would time out too, and delay the next one further.
+      serve_read(one.front(), deadline, [=, this](Answer known) {
+        if (std::holds_alternative<Outcome>(known)) return finished({std::move(known)});
+        host().now() < admit_by ? write(one) : finished({too_many_batches()});
+      });
     };
-    // If it entered the log just before its deadline, its outcome would be unknown.
-    bulk_.add(weight, host().now() + timeout / 2, std::move(turn));
+    bulk_.add(weight, admit_by, std::move(turn));
     host().wake();
   }
   void serve_changes(std::vector<Request> changes, std::size_t bytes, raft::Micros timeout,

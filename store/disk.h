@@ -139,6 +139,8 @@ class Disk {
   /// Returns true while too many changes wait for a checkpoint. Prefetches wait until that ends,
   /// and further entries should too.
   virtual bool is_behind() const = 0;
+  /// Returns a number that identifies the checkpoint that is being written, or 0 if there is none.
+  virtual std::uint64_t running_checkpoint() const = 0;
 
   /// Reads the entries [from, to] for a follower. A large range is cut short, but `done` gets at
   /// least one entry. `done` gets an empty list if `from` has been compacted or is beyond the end

@@ -90,6 +90,7 @@ class JournaledDisk final : public Disk {
   void applied(const AppliedState& applied) override;
   bool is_busy() const override { return has_enough_changes() && !space_.full; }
   bool is_behind() const override;
+  std::uint64_t running_checkpoint() const override { return in_flight_ ? checkpoints_ + 1 : 0; }
   void fetch(const raft::FetchEntries& request, std::function<void(raft::Entries)> done) override;
   void fetch(const raft::FetchChunk& request,
              std::function<void(std::optional<raft::SnapshotChunk>)> done) override;

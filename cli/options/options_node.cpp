@@ -29,6 +29,12 @@ void complete_mode(Option option, bool possible, const char* needs, server::Tls&
   }
 }
 
+/// A default in a file is no choice, because `ticketd config` prints all defaults.
+bool is_chosen(const Given& given, Option option) {
+  return given.has(option) && (given.origin(option).place.empty() ||
+                               given.all(option).back() != kOptions[option.index()].fallback);
+}
+
 void check_times(const server::NodeOptions& node, Values& values) {
   if (node.heartbeat * 3 > node.election_timeout) {
     values.wrong("--heartbeat: " + std::to_string(node.heartbeat / 1000) +
@@ -134,6 +140,8 @@ void check_security(const server::SecurityOptions& security, Values& values) {
 void complete_node(Values& values) {
   const Given& given = values.given;
   server::NodeOptions& node = values.fields.node;
+  node.is_election_timeout_given = is_chosen(given, "election_timeout");
+  node.is_slow_request_given = is_chosen(given, "slow_request");
   if (given.has("redirect")) node.redirect_sequences = node.redirect;
   // With --cluster, listen on all interfaces by default. That lets all nodes use identical options,
   // without a separate --host for each.

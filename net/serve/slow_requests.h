@@ -43,14 +43,19 @@ class SlowRequests {
 
   /// Requests that take at least this long are slow. 0 disables the log.
   void set_limit(std::chrono::milliseconds limit) { limit_ = limit; }
+  /// Sets the function that returns the time that requests may take in addition to the limit.
+  void set_allowance(std::function<std::chrono::microseconds()> allowance) {
+    allowance_ = std::move(allowance);
+  }
   /// Sets the function that supplies timestamps. By default, only a request's total time is logged.
   void set_entry(Entry entry) { entry_ = std::move(entry); }
 
   /// Returns true if `request`, which is being answered now, has taken too long. To avoid reading
   /// the clock, uses the timestamps from set_entry() when they are available.
   bool is_slow(const metrics::Request& request) const {
-    return limit_.count() > 0 && metrics::is_timed(request.operation) &&
-           answered_at(entry()) - request.came >= limit_;
+    if (limit_.count() == 0 || !metrics::is_timed(request.operation)) return false;
+    const metrics::Clock::duration took = answered_at(entry()) - request.came;
+    return took >= limit_ && (!allowance_ || took >= limit_ + allowance_());
   }
   void log(const Request& request);
 
@@ -62,6 +67,7 @@ class SlowRequests {
   void end_second();
 
   std::chrono::milliseconds limit_{0};
+  std::function<std::chrono::microseconds()> allowance_;
   Entry entry_;
   /// Runs for one second after a slow request. Until it expires, in_second_ counts the slow
   /// requests.

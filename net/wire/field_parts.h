@@ -33,6 +33,10 @@ struct EnumRange<Lane> {
   static constexpr Lane kFirst = Lane::kControl, kLast = Lane::kBulk;
 };
 template <>
+struct EnumRange<Activity> {
+  static constexpr Activity kFirst = Activity::kMayIssue, kLast = Activity::kFenced;
+};
+template <>
 struct EnumRange<Refused::Reason> {
   static constexpr auto kFirst = Refused::Reason::kWrongCluster,
                         kLast = Refused::Reason::kTooManyConnections;

@@ -44,6 +44,7 @@ void fields(A& wire, M& m) {
   if (wire.since(3)) {
     wire("log_format", m.log_format);
   }
+  if (wire.since(8)) wire("activity", m.activity);
 }
 
 template <class A, Like<ClientHello> M>
@@ -67,6 +68,7 @@ void fields(A& wire, M& m) {
   wire.fixed("cluster_id", m.cluster_id);
   wire("configuration_index", m.configuration_index);
   wire.prose("message", m.message);
+  if (wire.since(8)) wire("served_for_us", m.served_for_us);
 }
 
 template <class A, Like<Probe> M>
@@ -90,6 +92,7 @@ void fields(A& wire, M& m) {
     wire.text("founder", m.founders[i], raft::Addresses::kMaxAddressBytes);
   }
   wire.prose("waits_for", m.waits_for);
+  if (wire.since(8)) wire("activity", m.activity);
 }
 
 // --- Requests ------------------------------------------------------------------------------------

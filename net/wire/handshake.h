@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,6 +20,14 @@ enum class Lane : std::uint8_t {
   kBulk = 1,
 };
 
+/// Tells another cluster with the same data whether the sender may issue numbers (replica::Fence).
+enum class Activity : std::uint8_t {
+  kMayIssue = 0,
+  /// The sender has just started, and issues nothing until it has tried its members.
+  kStarting = 1,
+  kFenced = 2,
+};
+
 /// First frame from a member that dials another member.
 struct Hello {
   std::uint64_t cluster_id = 0;
@@ -33,6 +42,7 @@ struct Hello {
   /// Index and log format of the newest configuration that the dialer knows to be committed.
   raft::Index configuration_index;
   raft::LogFormat log_format = raft::kOldestLogFormat;
+  Activity activity = Activity::kMayIssue;
 
   bool operator==(const Hello&) const = default;
 };
@@ -85,6 +95,9 @@ struct Refused {
   /// Index of the newest configuration that the listener knows to be committed.
   raft::Index configuration_index;
   std::string message;
+  /// Time since the listener's cluster first served a client. Set only if it has served one, and
+  /// the dialer belongs to another cluster with the same data.
+  std::optional<std::uint64_t> served_for_us{};
 
   bool operator==(const Refused&) const = default;
 };
@@ -119,6 +132,7 @@ struct Probed {
   std::vector<std::string> founders;
   /// What the node is waiting for, as text for messages. Empty if the node is not waiting.
   std::string waits_for;
+  Activity activity = Activity::kMayIssue;
 
   bool operator==(const Probed&) const = default;
 };

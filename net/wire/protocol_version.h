@@ -22,6 +22,10 @@ inline constexpr std::uint8_t kOldestVersionOfAcknowledgments = 5;
 inline constexpr std::uint8_t kOldestVersionOfCounters = 5;
 /// The first version in which members report their clocks.
 inline constexpr std::uint8_t kOldestVersionOfClocks = 7;
+/// The first version whose members can be fenced.
+inline constexpr std::uint8_t kOldestVersionOfFences = 8;
+/// The first version in which members measure their links, and count arriving bytes as contact.
+inline constexpr std::uint8_t kOldestVersionOfLinkReports = 8;
 
 /// Returns the version of the first release that has this log format.
 constexpr std::uint8_t protocol_version_of(std::uint32_t log_format) {

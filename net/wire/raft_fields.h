@@ -130,6 +130,7 @@ void fields(A& wire, M& m) {
 template <class A, Like<raft::TimeoutNowRequest> M>
 void fields(A& wire, M& m) {
   wire("term", m.term);
+  if (wire.since(8)) wire("by_operator", m.by_operator);
   wire.require(m.term.value > 0, "term is 0");
 }
 

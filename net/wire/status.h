@@ -31,6 +31,39 @@ struct TlsReport {
   bool operator==(const TlsReport&) const = default;
 };
 
+/// What a member has measured on its link with another one.
+struct LinkReport {
+  raft::MemberId member;
+  /// MemberStatus::sent_us of that member's last report, and the time since it arrived.
+  std::uint64_t echo_us = 0;
+  std::uint64_t echo_age_us = 0;
+  /// The round trip without load. Unset until it was measured.
+  std::optional<std::uint64_t> round_trip_us{};
+  /// Total of the bytes from that member that have arrived as parts of incomplete messages.
+  std::uint64_t streamed_bytes = 0;
+
+  bool operator==(const LinkReport&) const = default;
+};
+
+/// Why another voter would lead better.
+enum class Trouble : std::uint8_t { kNone, kDisk, kProcessor, kSpace, kNetwork, kDistance };
+
+/// The state of a member's replica::Fence. Has ages instead of times, so that clocks may differ.
+struct FenceReport {
+  /// True until the member has tried the address of each other member.
+  bool is_searching = false;
+  /// Time since the cluster first served a client.
+  std::optional<std::uint64_t> served_for_us{};
+  /// How long the cluster has been in service without a break.
+  std::optional<std::uint64_t> in_service_for_us{};
+  /// A peer address of the cluster that has replaced this one. Empty unless the member is fenced.
+  std::string replacement{};
+  /// Time since the replacement first served a client.
+  std::uint64_t replaced_for_us = 0;
+
+  bool operator==(const FenceReport&) const = default;
+};
+
 /// Sent to every member a few times a second.
 struct MemberStatus {
   raft::Index applied_index;
@@ -92,7 +125,22 @@ struct MemberStatus {
   bool disk_hangs = false;
   /// True if the sender's machine often keeps it from running.
   bool is_starved = false;
+  /// The time of this report on the sender's monotonic clock. 0 if it does not measure its links.
+  std::uint64_t sent_us = 0;
+  std::vector<LinkReport> links{};
+  /// Duration of the sender's slowest recent checkpoint. Unset if its release does not report it.
+  std::optional<std::uint64_t> checkpoint_us{};
+  /// The trouble that has recently ended the sender's leadership.
+  Trouble rests_after = Trouble::kNone;
+  /// The term whose leader has failed the sender's replica::LinkTrial, or 0.
+  raft::Term doubted_term{};
+  /// Unset if the sender's release cannot be fenced.
+  std::optional<FenceReport> fence{};
 
+  const LinkReport* link_with(raft::MemberId member) const {
+    const auto found = std::ranges::find(links, member, &LinkReport::member);
+    return found == links.end() ? nullptr : &*found;
+  }
   bool operator==(const MemberStatus&) const = default;
 };
 inline constexpr std::size_t kRepairsShownMax = 32;

@@ -26,6 +26,15 @@ void fields(A& wire, M& m) {
   wire("settled", m.settled);
 }
 
+template <class A, Like<FenceReport> M>
+void fields(A& wire, M& m) {
+  wire("is_searching", m.is_searching);
+  wire("served_for_us", m.served_for_us);
+  wire("in_service_for_us", m.in_service_for_us);
+  wire.text("replacement", m.replacement, raft::Addresses::kMaxAddressBytes);
+  wire("replaced_for_us", m.replaced_for_us);
+}
+
 template <class A, Like<metrics::Answers> M>
 void fields(A& wire, M& m) {
   wire("failed", m.failed);
@@ -47,6 +56,20 @@ void fields(A& wire, M& m) {
 template <class A, Like<std::uint64_t> M>
 void fields(A& wire, M& number) {
   wire("number", number);
+}
+
+template <>
+struct EnumRange<Trouble> {
+  static constexpr auto kFirst = Trouble::kNone, kLast = Trouble::kDistance;
+};
+
+template <class A, Like<LinkReport> M>
+void fields(A& wire, M& m) {
+  wire("member", m.member);
+  wire("echo_us", m.echo_us);
+  wire("echo_age_us", m.echo_age_us);
+  wire("round_trip_us", m.round_trip_us);
+  wire("streamed_bytes", m.streamed_bytes);
 }
 
 template <class A, Like<MemberStatus> M>
@@ -91,6 +114,14 @@ void fields(A& wire, M& m) {
     wire("disk_hangs", m.disk_hangs);
     wire("is_starved", m.is_starved);
   }
+  if (wire.since(8)) {
+    wire("sent_us", m.sent_us);
+    wire.list("links", m.links, raft::Configuration::kMaxMembers);
+    wire("checkpoint_us", m.checkpoint_us);
+    wire("rests_after", m.rests_after);
+    wire("doubted_term", m.doubted_term);
+  }
+  if (wire.since(8)) wire("fence", m.fence);
 }
 
 template <class A, Like<MemberView> M>

@@ -25,13 +25,38 @@ std::optional<raft::Time> DiskWatch::next_deadline() const {
   return hangs_ ? std::nullopt : hangs_at();
 }
 
-bool DiskWatch::holds_up_entries(raft::Time now) const {
-  const auto since = applier_.caching_since();
-  return since && now >= std::max(*since, behind_at_) + context_.options.raft.election_timeout_max;
+void DiskWatch::follow_checkpoints() {
+  if (const std::uint64_t running = context_.disk.running_checkpoint(); running != checkpoint_) {
+    const raft::Time now = context_.now();
+    if (checkpoint_ != 0) slowest_checkpoint_ -= slowest_checkpoint_ / 8;
+    slowest_checkpoint_ = slowest_checkpoint(now);
+    if (std::exchange(overdue_since_, std::nullopt)) caught_up_at_ = now;
+    checkpoint_ = running;
+    checkpoint_began_ = now;
+  }
+  if (checkpoint_ != 0 && !overdue_since_ && context_.disk.is_busy()) {
+    overdue_since_ = context_.now();
+  }
+}
+
+raft::Micros DiskWatch::slowest_checkpoint(raft::Time now) const {
+  return std::max(slowest_checkpoint_, checkpoint_ != 0 ? now - checkpoint_began_ : 0);
+}
+
+bool DiskWatch::holds_up_requests(raft::Time now) const {
+  const auto since = services::earliest({applier_.caching_since(), overdue_since_});
+  return since &&
+         now >= std::max(*since, caught_up_at_) + context_.options.raft.election_timeout_max;
+}
+
+bool DiskWatch::is_outdone_by(const net::MemberStatus& other, raft::Time now) const {
+  if (!overdue_since_) return other.applied_index > context_.host.state().position().index;
+  // Under full load, requests wait for checkpoints on any node.
+  constexpr raft::Micros kFactor = 4;
+  return other.checkpoint_us && *other.checkpoint_us < (now - checkpoint_began_) / kFactor;
 }
 
 void DiskWatch::expire(raft::Time now) {
-  if (context_.disk.is_behind()) behind_at_ = now;
   if (!saving_since_ && !pinging_since_ && now >= idle_since_ + kPingInterval) {
     pinging_since_ = now;
     context_.disk.ping(context_.lifetime.guard([this] {

@@ -1,6 +1,7 @@
 // Notices a disk that does not answer.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <set>
 
@@ -28,14 +29,20 @@ class DiskWatch {
     idle_since_ = now;
   }
 
+  /// Call this after each turn of the event loop.
+  void follow_checkpoints();
   /// Call this at next_deadline(), and a few times a second.
   void expire(raft::Time now);
   std::optional<raft::Time> next_deadline() const;
 
   bool is_saving() const { return saving_since_.has_value(); }
   bool hangs() const { return hangs_; }
-  /// Returns true if a committed entry has waited an election timeout for its records to be read.
-  bool holds_up_entries(raft::Time now) const;
+  /// Returns true if requests have waited an election timeout for records or for a checkpoint.
+  bool holds_up_requests(raft::Time now) const;
+  /// Returns true if the member that has sent this report would not hold them up as well.
+  bool is_outdone_by(const net::MemberStatus& other, raft::Time now) const;
+  /// See net::MemberStatus::checkpoint_us.
+  raft::Micros slowest_checkpoint(raft::Time now) const;
   bool holds_nothing() const { return reads_.empty() && !saving_since_ && !pinging_since_; }
 
  private:
@@ -48,8 +55,14 @@ class DiskWatch {
   std::multiset<raft::Time> reads_;
   std::optional<raft::Time> saving_since_, pinging_since_;
   raft::Time idle_since_;
-  /// The last time at which reads waited for a checkpoint, as they do on any node under full load.
-  raft::Time behind_at_;
+  /// See store::Disk::running_checkpoint().
+  std::uint64_t checkpoint_ = 0;
+  raft::Time checkpoint_began_;
+  /// When that checkpoint began to hold up requests, and when the last such checkpoint ended.
+  std::optional<raft::Time> overdue_since_;
+  raft::Time caught_up_at_;
+  /// The longest checkpoint so far, reduced a little by each later one.
+  raft::Micros slowest_checkpoint_ = 0;
   bool hangs_ = false;
 };
 

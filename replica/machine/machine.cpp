@@ -1,65 +1,188 @@
 #include "replica/machine/machine.h"
 
+#include <algorithm>
+#include <utility>
+#include <vector>
+
 #include "base/log/log_event.h"
 #include "base/log/logger.h"
 #include "replica/machine/space.h"
 
 namespace ticketd::replica {
+
+using net::Trouble;
+
 namespace {
 
-/// A handover that fails holds up requests for an election timeout, or up to nine if disks are
-/// slow. So the next one begins this many later.
-constexpr raft::Micros kTimeoutsBetweenHandovers = 30;
+/// Long enough for all members to have measured a change of the network.
+constexpr raft::Micros kFarForAtLeast = 3'000'000, kFarForReportsMin = 12;
 
 }  // namespace
 
-void Machine::expire(raft::Time now) {
-  disk_.expire(now);
-  if (!context_.node.ready_to_serve() || now < next_handover_) return;
-  // A successor might not know that no numbers may be issued.
-  if (!peers_.held_back().empty()) return;
-  const char* why = trouble(now);
-  const auto successor = why != nullptr ? untroubled_voter(now) : std::nullopt;
-  if (!successor || !context_.node.transfer_leadership(now, successor)) return;
-  next_handover_ = now + kTimeoutsBetweenHandovers * context_.options.raft.election_timeout_max;
-  const LogEvent event("handing_over", {{"peer", successor->node.value}});
-  logger::warn("this node {}; transferring leadership to node {}", why, successor->node.value);
-}
+Machine::Machine(const Context& context, const Peers& peers, const Applier& applier,
+                 std::function<void()> report)
+    : context_(context),
+      peers_(peers),
+      disk_(context, applier),
+      clocks_(context),
+      links_(context),
+      trial_(context, peers, links_, std::move(report)),
+      rest_(kTimeoutsBetweenHandovers * context.options.raft.election_timeout_max) {}
 
-const char* Machine::trouble(raft::Time now) const {
-  if (disk_.holds_up_entries(now)) return "has a disk that reads slowly";
-  if (starvation_.is_starved()) return "is starved of processor time";
-  const store::SpaceReport space = context_.disk.space();
-  const bool is_short = (space.low || space.full) && majority_has_space(context_, peers_);
-  return is_short ? "is short of space" : nullptr;
-}
-
-std::optional<raft::MemberId> Machine::untroubled_voter(raft::Time now) const {
-  for (const raft::FollowerStatus& follower : context_.node.followers(now)) {
-    const net::MemberStatus* status = peers_.book().status(follower.id);
-    if (status == nullptr || !context_.members().is_voter(follower.id)) continue;
-    if (!peers_.is_present(follower.id) || follower.match_index < context_.node.commit_index()) {
-      continue;
-    }
-    const bool reads_slowly = disk_.holds_up_entries(now) &&
-                              status->applied_index <= context_.host.state().position().index;
-    if (!reads_slowly && !status->is_starved && !status->space_low && !status->disk_hangs) {
-      return follower.id;
-    }
-  }
-  return std::nullopt;
-}
+// --- Measuring -----------------------------------------------------------------------------------
 
 void Machine::measure(raft::Time due) {
   clocks_.compare();
   starvation_.update(due, context_.now(), context_.options.processor_us());
+  links_.forget_former_members();
+  rank_voters();
 }
 
 void Machine::describe(net::MemberStatus& status) const {
+  const raft::Time now = context_.now();
   status.clock_ms = context_.options.wall_clock_ms();
   status.clock_error_s = clocks_.error_s();
   status.disk_hangs = disk_.hangs();
   status.is_starved = starvation_.is_starved();
+  status.checkpoint_us = disk_.slowest_checkpoint(now);
+  status.rests_after = rest_.lasts(now) ? rests_after_ : Trouble::kNone;
+  status.doubted_term = trial_.doubted_term();
+  links_.describe(status);
+}
+
+void Machine::reported(raft::MemberId member, const net::MemberStatus& status) {
+  clocks_.reported(member, status);
+  links_.reported(member, status);
+  rank_voters();
+  trial_.follow();
+}
+
+void Machine::leader_changed() {
+  const raft::Term deposed_in = context_.node.deposed_in();
+  if (std::exchange(deposed_in_, deposed_in) != deposed_in) {
+    rest(context_.node.left_for_disk() ? Trouble::kDisk : Trouble::kNetwork, context_.now());
+  }
+  rank_voters();
+  trial_.follow();
+}
+
+void Machine::rank_voters() {
+  net::MemberStatus own;
+  describe(own);
+  own.space_low = context_.disk.space().low || context_.disk.space().full;
+  std::vector<Voter> voters;
+  for (const raft::Member& member : context_.members().members()) {
+    const auto* status = member.id == context_.self() ? &own : peers_.book().status(member.id);
+    if (member.voter) voters.push_back({member.id, status, peers_.is_present(member.id)});
+  }
+  ranking_ = Ranking(voters);
+  raft::Distances distances{.reach = reach()};
+  for (const raft::Member& member : context_.members().members()) {
+    distances.members.push_back(
+        {member.id, links_.round_trip(member.id), ranking_.rank(member.id)});
+  }
+  context_.node.set_distances(std::move(distances));
+  const bool is_far =
+      context_.host.leads() && (ranking_.rank(context_.self()) & Ranking::kFar) != 0;
+  if (!is_far) too_far_at_.reset();
+  const raft::Micros wait = std::max(kFarForAtLeast, kFarForReportsMin * peers_.report_interval());
+  if (is_far && !too_far_at_) too_far_at_ = context_.now() + wait;
+}
+
+/// See raft::Distances::reach. Silent voters count only if there is no majority without them.
+raft::Micros Machine::reach() const {
+  std::vector<std::pair<bool, raft::Micros>> voters;
+  for (const raft::Member& member : context_.members().members()) {
+    if (member.voter)
+      voters.emplace_back(!peers_.is_present(member.id), links_.round_trip(member.id));
+  }
+  std::ranges::sort(voters);
+  voters.resize(context_.members().quorum_size());
+  raft::Micros reach = links_.round_trip(context_.node.leader().value_or(context_.self()));
+  for (const auto& [is_silent, round_trip] : voters) reach = std::max(reach, round_trip);
+  return reach;
+}
+
+// --- Handing over --------------------------------------------------------------------------------
+
+std::optional<raft::Time> Machine::next_deadline() const {
+  return services::earliest({disk_.next_deadline(), trial_.next_deadline()});
+}
+
+void Machine::expire(raft::Time now) {
+  disk_.expire(now);
+  if (!context_.host.leads()) return trial_.follow();
+  if (!context_.node.ready_to_serve()) return;
+  // A successor might not know that no numbers may be issued.
+  if (!peers_.held_back().empty()) return;
+  for (const Trouble trouble :
+       {Trouble::kDisk, Trouble::kProcessor, Trouble::kSpace, Trouble::kDistance}) {
+    if (!has(trouble, now) || does_other_rest_after(trouble)) continue;
+    if (const auto successor = better_voter(trouble, now))
+      return hand_over(trouble, *successor, now);
+  }
+}
+
+bool Machine::has(Trouble trouble, raft::Time now) const {
+  if (trouble == Trouble::kDistance) {
+    return too_far_at_ && now >= *too_far_at_ && !context_.node.is_appointed();
+  }
+  if (now < next_handover_) return false;
+  if (trouble == Trouble::kDisk) return disk_.holds_up_requests(now);
+  if (trouble == Trouble::kProcessor) return starvation_.is_starved();
+  const store::SpaceReport space = context_.disk.space();
+  return (space.low || space.full) && majority_has_space(context_, peers_);
+}
+
+/// If so, the trouble has moved with the leadership, and would again. Only free space is a fact
+/// that does not depend on who leads.
+bool Machine::does_other_rest_after(Trouble trouble) const {
+  return trouble != Trouble::kSpace &&
+         std::ranges::any_of(context_.members().members(), [&](const raft::Member& member) {
+           const net::MemberStatus* status = peers_.book().status(member.id);
+           return status != nullptr && status->rests_after == trouble &&
+                  peers_.is_present(member.id);
+         });
+}
+
+std::optional<raft::MemberId> Machine::better_voter(Trouble trouble, raft::Time now) const {
+  std::optional<raft::MemberId> best;
+  std::uint8_t limit = trouble == Trouble::kDistance ? Ranking::kFar : Ranking::kTroubled;
+  for (const raft::FollowerStatus& follower : context_.node.followers(now)) {
+    const raft::MemberId id = follower.id;
+    const net::MemberStatus* status = peers_.book().status(id);
+    if (status == nullptr || !context_.members().is_voter(id) || !peers_.is_present(id)) continue;
+    if (!follower.is_current || ranking_.rank(id) >= limit) continue;
+    if (trouble == Trouble::kDisk && !disk_.is_outdone_by(*status, now)) continue;
+    if (trouble == Trouble::kDistance && !ranking_.is_much_nearer(id, context_.self())) continue;
+    best = id;
+    limit = ranking_.rank(id);
+  }
+  return best;
+}
+
+void Machine::hand_over(Trouble trouble, raft::MemberId successor, raft::Time now) {
+  if (!context_.node.transfer_leadership(now, successor)) return;
+  rest(trouble, now);
+  const raft::Time again =
+      now + kTimeoutsBetweenHandovers * context_.options.raft.election_timeout_max;
+  const LogEvent event("handing_over", {{"peer", successor.node.value}});
+  if (trouble == Trouble::kDistance) {
+    too_far_at_ = again;
+    return logger::info("node {} is much nearer to a majority; transferring leadership to it",
+                        successor.node.value);
+  }
+  next_handover_ = again;
+  const char* why = trouble == Trouble::kProcessor ? "is starved of processor time"
+                    : trouble == Trouble::kSpace   ? "is short of space"
+                    : context_.disk.is_busy()      ? "has a disk that writes checkpoints slowly"
+                                                   : "has a disk that reads slowly";
+  logger::warn("this node {}; transferring leadership to node {}", why, successor.node.value);
+}
+
+void Machine::rest(Trouble trouble, raft::Time now) {
+  rest_.begin(now);
+  rests_after_ = trouble;
 }
 
 }  // namespace ticketd::replica

@@ -1,48 +1,75 @@
 // Watches the machine of this member, so that its troubles do not hold up the cluster.
 #pragma once
 
+#include <functional>
 #include <optional>
 
 #include "net/wire/status.h"
 #include "replica/applier.h"
 #include "replica/context.h"
+#include "replica/machine/backoff.h"
 #include "replica/machine/clocks.h"
 #include "replica/machine/disk_watch.h"
+#include "replica/machine/link_trial.h"
+#include "replica/machine/links.h"
+#include "replica/machine/ranking.h"
 #include "replica/machine/starvation.h"
 #include "replica/members/peers.h"
 
 namespace ticketd::replica {
 
 /// A follower in trouble holds up nobody, because the others form a majority. So one rule is
-/// enough: a leader in trouble hands over to a voter that has none. If all have trouble, it stays.
-/// Slow saves are the Raft core's part (raft::DiskLag). Owned by a Replica. Use only on the event
-/// loop's thread.
+/// enough: a leader hands over to a voter that would do much better. If there is none, it stays.
+/// Afterwards it *rests*: other voters are preferred, and do not hand over for the same cause. Slow
+/// saves are the Raft core's part (raft::DiskLag), and a slow network the followers' (LinkTrial).
+/// Owned by a Replica. Use only on the event loop's thread.
 class Machine {
  public:
-  Machine(const Context& context, const Peers& peers, const Applier& applier)
-      : context_(context), peers_(peers), disk_(context, applier), clocks_(context) {}
+  /// `report` sends this member's status to the others.
+  Machine(const Context& context, const Peers& peers, const Applier& applier,
+          std::function<void()> report);
 
   /// Call this at every alarm, before the Raft core's.
   void expire(raft::Time now);
+  std::optional<raft::Time> next_deadline() const;
   /// Call this before each report to the members. `due` is the time for which it was planned.
   void measure(raft::Time due);
   void describe(net::MemberStatus& status) const;
+  void reported(raft::MemberId member, const net::MemberStatus& status);
+  /// Call this when the leader, the term or this member's role has changed.
+  void leader_changed();
 
   DiskWatch& disk() { return disk_; }
-  Clocks& clocks() { return clocks_; }
+  Links& links() { return links_; }
+  LinkTrial& trial() { return trial_; }
+  const LinkTrial& trial() const { return trial_; }
   const Clocks& clocks() const { return clocks_; }
   bool holds_nothing() const { return disk_.holds_nothing(); }
 
  private:
-  const char* trouble(raft::Time now) const;
-  std::optional<raft::MemberId> untroubled_voter(raft::Time now) const;
+  void rank_voters();
+  raft::Micros reach() const;
+  bool has(net::Trouble trouble, raft::Time now) const;
+  bool does_other_rest_after(net::Trouble trouble) const;
+  std::optional<raft::MemberId> better_voter(net::Trouble trouble, raft::Time now) const;
+  void hand_over(net::Trouble trouble, raft::MemberId successor, raft::Time now);
+  void rest(net::Trouble trouble, raft::Time now);
 
   const Context& context_;
   const Peers& peers_;
   DiskWatch disk_;
   Clocks clocks_;
   Starvation starvation_;
+  Links links_;
+  LinkTrial trial_;
+  Ranking ranking_{std::vector<Voter>()};
+  /// When this leader hands over if it stays far from a majority.
+  std::optional<raft::Time> too_far_at_;
+  /// The earliest time for another handover because of this machine.
   raft::Time next_handover_;
+  Backoff rest_;
+  net::Trouble rests_after_ = net::Trouble::kNone;
+  raft::Term deposed_in_;
 };
 
 }  // namespace ticketd::replica

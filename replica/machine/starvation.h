@@ -5,6 +5,10 @@
 
 namespace ticketd::replica {
 
+inline bool is_busy(raft::Micros processor_time, raft::Micros elapsed) {
+  return processor_time >= elapsed / 4;
+}
+
 /// A node is *starved* if a periodic timer is mostly late, although the node uses little processor
 /// time. So a node that is only busy is not, and neither is one that was stopped once.
 class Starvation {
@@ -17,7 +21,7 @@ class Starvation {
     }
     if (now > due + kLate) ++late_;
     if (timers_ < kTimers) return;
-    is_starved_ = late_ > kTimers / 2 && used - used_before_ < (now - began_) / 4;
+    is_starved_ = late_ > kTimers / 2 && !is_busy(used - used_before_, now - began_);
     timers_ = late_ = 0;
   }
   bool is_starved() const { return is_starved_; }

@@ -123,6 +123,11 @@ const net::MemberStatus* MemberBook::status(raft::MemberId member) const {
   return found == reports_.end() ? nullptr : &found->second.status;
 }
 
+void MemberBook::receiving(raft::MemberId member, raft::Time now) {
+  const auto found = reports_.find(member);
+  if (found != reports_.end()) found->second.heard = now;
+}
+
 void MemberBook::unreachable(raft::MemberId member) {
   const auto found = reports_.find(member);
   if (found != reports_.end()) found->second.reachable = false;

@@ -61,6 +61,8 @@ class MemberBook {
   std::optional<raft::MemberId> moved(const raft::Configuration& configuration) const;
 
   const net::MemberStatus* status(raft::MemberId member) const;
+  /// Keeps the member's last report fresh while the next one waits behind a long message.
+  void receiving(raft::MemberId member, raft::Time now);
   /// Call this when the connection to a member has broken, or cannot be established.
   void unreachable(raft::MemberId member);
   /// Returns the time of the member's last report, or nullopt if it has never reported.

@@ -140,7 +140,7 @@ void Membership::begin_removal(const raft::Member& member, raft::Index expected,
         remove(id, expected, respond);
         return true;
       },
-      context_.options.raft.election_timeout_max,
+      context_.node.election_timeout(),
       [this, respond, node = member.id.node] {
         respond(leader_.refusal(raft::Refusal::kNoLiveQuorum, node));
       });
@@ -161,7 +161,7 @@ void Membership::hand_over_before_removal(const net::Responder& respond) {
         ask_again();
         return true;
       },
-      context_.options.raft.election_timeout_max, ask_again);
+      context_.options.raft.election_timeout_max + 2 * context_.node.margin(*chosen), ask_again);
 }
 
 bool Membership::heard_majority_since(const raft::Configuration& next, raft::Time since) const {
@@ -201,12 +201,13 @@ void Membership::answer(const net::TransferCall& call, const net::Responder& res
     if (member == nullptr)
       return respond(leader_.refusal(raft::Refusal::kNoSuchMember, *call.target));
     if (member->id == context_.self()) {
+      context_.node.appoint();
       return respond(
           net::DoneReply{"node " + std::to_string(call.target->value) + " is already the leader"});
     }
     target = member->id;
   }
-  const auto chosen = context_.node.transfer_leadership(context_.now(), target);
+  const auto chosen = context_.node.transfer_leadership(context_.now(), target, true);
   if (!chosen && chosen.refusal() == raft::Refusal::kNoLiveQuorum) {
     const std::string whom =
         target ? "node " + std::to_string(target->node.value) : "any other voter";
@@ -224,7 +225,7 @@ void Membership::answer(const net::TransferCall& call, const net::Responder& res
             net::DoneReply{"node " + std::to_string(leader->node.value) + " is now the leader"});
         return true;
       },
-      2 * context_.options.raft.election_timeout_max,
+      2 * (context_.options.raft.election_timeout_max + context_.node.margin(*chosen)),
       [respond, node = chosen->node] {
         respond(error(Reason::kBusy, "node " + std::to_string(node.value) +
                                          " did not take over in time; check with `ticketd status` "

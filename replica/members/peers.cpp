@@ -71,6 +71,7 @@ void Peers::introduce() {
   const raft::ConfigurationAt& committed = context_.node.committed_configuration();
   hello.configuration_index = committed.index;
   hello.log_format = committed.configuration.log_format();
+  hello.activity = fence_.activity();
   context_.transport.set_self(std::move(hello));
 }
 
@@ -97,10 +98,15 @@ std::optional<net::Refused> Peers::check_hello(const net::Hello& hello) {
   if (refused && refused->reason == net::Refused::Reason::kWrongCluster) {
     const std::string why = why_other_cluster_counts(hello, self, configuration.configuration);
     if (!why.empty()) context_.end(End::kForeignCluster, why);
-    if (told_of_other_cluster(hello.cluster_id, hello.from.node, hello.addresses.peer)) {
+    if (told_of_other_cluster(hello.cluster_id, hello.from.node, hello.addresses.peer,
+                              hello.activity)) {
+      refused->served_for_us = fence_.report().served_for_us;
       refused->message =
           "this node belongs to another cluster with the same data, after a recovery or a "
-          "restore. It issues no numbers until one of the two clusters is stopped";
+          "restore";
+      if (!held_back_.empty()) {
+        refused->message += ". It issues no numbers until one of the two clusters is stopped";
+      }
     }
   }
   if (!refused && hello.log_format > context_.options.newest_format) {
@@ -127,6 +133,9 @@ void Peers::refused(raft::MemberId peer, const net::Refused& refused) {
     context_.end(End::kRemoved, "this node was removed from the cluster");
     return;
   }
+  for (const net::Peer& each : all()) {
+    if (each.id == peer) fence_.refused(each, refused);
+  }
   const bool soon = refused.reason == net::Refused::Reason::kStarting;
   if (!soon && book_.is_new_refusal(peer, refused.reason)) {
     logger::warn("member {} rejects this node: {}", peer.node.value, refused.message);
@@ -146,6 +155,7 @@ void Peers::warn_of_other_durability(raft::MemberId member, const net::MemberSta
 
 void Peers::reported(raft::MemberId member, const net::MemberStatus& status) {
   warn_of_other_durability(member, status);
+  fence_.reported(member, status);
   if (book_.reported(member, status, context_.now())) connect();
 }
 
@@ -172,7 +182,7 @@ void Peers::update_moved_addresses() {
 /// joined or moved, it may not know the leader's address, and the leader may not know this member's
 /// new address.
 void Peers::ask_for_members() {
-  const raft::Micros timeout = kElectionsAlone * context_.options.raft.election_timeout_max;
+  const raft::Micros timeout = kElectionsAlone * context_.node.election_timeout();
   if (context_.now() < context_.node.leader_heard_at() + timeout) {
     unreachable_.clear();
     if (book_.forget_told()) connect();
@@ -245,7 +255,7 @@ void Peers::take_told(raft::Index committed, const std::vector<net::Peer>& peers
 std::optional<raft::Member> Peers::other_leader() const {
   const auto leader = context_.node.leader();
   const raft::Time heard_at = context_.node.leader_heard_at();
-  const bool fresh = context_.now() < heard_at + context_.options.raft.election_timeout_max;
+  const bool fresh = context_.now() < heard_at + context_.node.election_timeout();
   if (!leader || *leader == context_.self() || !fresh) return std::nullopt;
   const raft::Member* member = context_.members().find(*leader);
   if (member == nullptr) return std::nullopt;
@@ -280,7 +290,8 @@ bool Peers::call_leader(net::Call call, raft::Micros timeout,
 bool Peers::is_present(raft::MemberId member) const {
   if (member == context_.self() || member == leader()) return true;
   const raft::Micros timeout =
-      std::max(context_.options.raft.election_timeout_max, 3 * report_interval());
+      std::max(context_.options.raft.election_timeout_max, 3 * report_interval()) +
+      context_.node.margin(member);
   const raft::Time now = context_.now();
   // Just after our start, the member may not have reported yet.
   if (now < context_.began + timeout) return true;
@@ -294,11 +305,20 @@ raft::Micros Peers::silent_for(raft::MemberId member) const {
 // --- Old members ---------------------------------------------------------------------------------
 
 bool Peers::told_of_other_cluster(std::uint64_t cluster_id, raft::NodeId node,
-                                  const std::string& address) {
-  const bool is_old = !context_.has_ended() && parse_address(address).ok() &&
-                      old_members_.heard(cluster_id, node, address, context_.now());
-  if (is_old) watch_old_members();
-  return is_old;
+                                  const std::string& address, net::Activity activity) {
+  const std::uint64_t own = context_.options.cluster_id;
+  if (context_.has_ended() || !parse_address(address) || cluster_id == own ||
+      !have_same_origin(cluster_id, own)) {
+    return false;
+  }
+  const bool can_fence = fence_.report().served_for_us && is_later(own, cluster_id);
+  if (activity == net::Activity::kFenced) {
+    old_members_.forget(address);
+  } else if (activity == net::Activity::kMayIssue || !can_fence) {
+    old_members_.heard(cluster_id, node, address, context_.now());
+  }
+  watch_old_members();
+  return true;
 }
 
 std::vector<std::string> Peers::old_member_addresses() const {

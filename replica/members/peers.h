@@ -9,6 +9,7 @@
 
 #include "net/transport.h"
 #include "replica/context.h"
+#include "replica/members/fence.h"
 #include "replica/members/member_book.h"
 #include "replica/members/old_members.h"
 
@@ -27,6 +28,7 @@ class Peers {
   std::optional<net::Refused> check_hello(const net::Hello& hello);
   void refused(raft::MemberId peer, const net::Refused& refused);
   void reported(raft::MemberId member, const net::MemberStatus& status);
+  void receiving(raft::MemberId peer) { book_.receiving(peer, context_.now()); }
   void unreachable(raft::MemberId peer) { book_.unreachable(peer); }
 
   // --- Notifications from the replica ------------------------------------------------------------
@@ -46,9 +48,10 @@ class Peers {
   void told_of(const std::vector<net::Peer>& peers);
   /// Call this when a member of another cluster answers at `address`. Returns true if that member
   /// has data of the same origin (see old_members.h). In that case, this node issues no numbers
-  /// until that member has been silent for a while.
+  /// until that member has been silent for a while, or is fenced.
   bool told_of_other_cluster(std::uint64_t cluster_id, raft::NodeId node,
-                             const std::string& address);
+                             const std::string& address,
+                             net::Activity activity = net::Activity::kMayIssue);
   /// Returns the old cluster's peer addresses, except those that members of this cluster use now.
   std::vector<std::string> old_member_addresses() const;
   /// Returns true while this node delays requests, because members of the old cluster may still be
@@ -57,6 +60,8 @@ class Peers {
   /// If this node issues no numbers because a member of the old cluster is running, returns a
   /// message that says so. Otherwise returns an empty string.
   const std::string& held_back() const { return held_back_; }
+  Fence& fence() { return fence_; }
+  const Fence& fence() const { return fence_; }
 
   // --- The leader --------------------------------------------------------------------------------
   /// Returns the leader if it is another member, and has been heard from within an election
@@ -102,6 +107,7 @@ class Peers {
   const Context& context_;
   MemberBook book_;
   OldMembers old_members_;
+  Fence fence_{context_, *this};
   std::string held_back_;
   std::string unreachable_;
 };

@@ -132,6 +132,7 @@ net::MemberStatus Report::own_status() const {
   if (status.space_low) status.disk_short = space.disk_short;
   status.last_backup_s = last_backup_s_;
   status.tls = context_.transport.tls_report();
+  status.fence = peers_.fence().report();
   for (const raft::Member& member : context_.members().members()) {
     const net::MemberStatus* other = peers_.book().status(member.id);
     if (other == nullptr) continue;

@@ -74,21 +74,32 @@ bool lacks_leader(const Answer& answer) {
   return refused != nullptr && refused->why == services::Reason::kNoLeader;
 }
 
+/// Returns how much longer the search for a leader may take than Replica::timeout() leaves for it.
+raft::Micros search_margin(const Replica& replica) {
+  const raft::Micros longest =
+      std::min(replica.node().election_timeout(), replica.request_timeout() / 2);
+  return longest - (replica.request_timeout() - replica.timeout());
+}
+
 }  // namespace
 
-/// Calls `go_on(done)` once a leader is known. If the leader is another member and `if_follower` is
-/// kRefuse, refuses the request instead.
+/// Calls `go_on(done, timeout)` once a leader is known. If the leader is another member and
+/// `if_follower` is kRefuse, refuses the request instead.
 template <class Answer, class GoOn>
 void Tickets::find_leader(ticket::IfFollower if_follower, std::function<void(Answer)> done,
                           GoOn go_on) {
+  const raft::Micros timeout = replica_.timeout();
   const bool is_known = leads() && finding_leader_ == 0;
-  if (is_known && if_follower == ticket::IfFollower::kForward) return go_on(std::move(done));
+  if (is_known && if_follower == ticket::IfFollower::kForward) {
+    return go_on(std::move(done), timeout);
+  }
   // If this member loses leadership, it searches for the new leader. That search must begin by
   // `latest` to finish before the request times out.
-  const raft::Time latest = replica_.now() + replica_.timeout();
-  if (is_known) return go_on(with_leader_address(if_follower, latest, std::move(done)));
+  const raft::Time latest = replica_.now() + timeout;
+  if (is_known) return go_on(with_leader_address(if_follower, latest, std::move(done)), timeout);
   ++finding_leader_;
-  replica_.find_leader([this, alive = lifetime_.token(), if_follower, latest,
+  replica_.find_leader([this, alive = lifetime_.token(), if_follower, latest, timeout,
+                        deadline = replica_.now() + replica_.request_timeout(),
                         done = std::move(done),
                         go_on = std::move(go_on)](const services::Leader& leader) mutable {
     if (alive) --finding_leader_;
@@ -96,7 +107,10 @@ void Tickets::find_leader(ticket::IfFollower if_follower, std::function<void(Ans
     const bool is_forwarded = std::holds_alternative<services::LeaderThere>(leader) &&
                               if_follower == ticket::IfFollower::kForward;
     if (!alive || (!is_here && !is_forwarded)) return done(no_leader(leader));
-    go_on(with_leader_address(if_follower, latest, std::move(done)));
+    // Between far members, the search may take up to half of the request's time.
+    const raft::Micros left = deadline - std::min(deadline, replica_.now());
+    go_on(with_leader_address(if_follower, latest, std::move(done)),
+          std::clamp(left, replica_.request_timeout() / 2, timeout));
   });
 }
 
@@ -109,7 +123,7 @@ std::function<void(Answer)> Tickets::with_leader_address(ticket::IfFollower if_f
                                                          std::function<void(Answer)> done) {
   if (if_follower == ticket::IfFollower::kForward) return done;
   return [this, alive = lifetime_.token(), latest, done = std::move(done)](Answer answer) {
-    if (!lacks_leader(answer) || !alive || replica_.now() > latest) {
+    if (!lacks_leader(answer) || !alive || replica_.now() + search_margin(replica_) > latest) {
       return done(std::move(answer));
     }
     replica_.find_leader([done](const services::Leader& leader) { done(no_leader(leader)); });
@@ -120,17 +134,18 @@ template <class Change, class Answer>
 void Tickets::change(Change& asked, ticket::IfFollower if_follower,
                      std::function<void(Answer)>&& done) {
   if (leads() && finding_leader_ == 0) return change_here(asked, if_follower, std::move(done));
-  find_leader(
-      if_follower, std::move(done),
-      [this, if_follower, asked = std::move(asked)](std::function<void(Answer)> then) mutable {
-        const raft::Micros timeout = replica_.timeout();
-        if (!replica_.leads()) return forwarder_.add(std::move(asked), timeout, std::move(then));
-        if (if_follower == ticket::IfFollower::kForward) {
-          return change_here(asked, if_follower, std::move(then));
-        }
-        // find_leader() has already wrapped `then`, so that a refusal names the next leader.
-        issuer_.change(replica_.now(), std::move(asked), timeout, std::move(then));
-      });
+  find_leader(if_follower, std::move(done),
+              [this, if_follower, asked = std::move(asked)](std::function<void(Answer)> then,
+                                                            raft::Micros timeout) mutable {
+                if (!replica_.leads())
+                  return forwarder_.add(std::move(asked), timeout, std::move(then));
+                if (if_follower == ticket::IfFollower::kForward && timeout == replica_.timeout()) {
+                  return change_here(asked, if_follower, std::move(then));
+                }
+                // find_leader() has already wrapped `then`, so that a refusal names the next
+                // leader.
+                issuer_.change(replica_.now(), std::move(asked), timeout, std::move(then));
+              });
 }
 
 /// Passes a change to the local Issuer, and keeps what is needed if this member loses leadership.
@@ -170,7 +185,9 @@ void Tickets::on_answer(std::size_t slot, Answer& answer) {
   // A group may be large, so do not keep its memory for the next one.
   if constexpr (!std::is_same_v<Change, ticket::Request>) pending.asked = Change();
   slots.release(slot);
-  if (forwards || !needs_leader || now > latest) return done(std::move(answer));
+  if (forwards || !needs_leader || now + search_margin(replica_) > latest) {
+    return done(std::move(answer));
+  }
   replica_.find_leader(
       [done = std::move(done)](const services::Leader& leader) { done(no_leader(leader)); });
 }
@@ -188,23 +205,23 @@ void Tickets::ask(std::vector<ticket::Request> requests, ticket::IfFollower if_f
 void Tickets::ask(ticket::Read read, ticket::IfFollower if_follower, ticket::QueryDone done) {
   if (read.at_least) return await(std::move(read), std::move(done));
   if (read.stale) return issuer_.queries().read_stale(std::move(read.query), std::move(done));
-  find_leader(if_follower, std::move(done),
-              [this, if_follower, query = std::move(read.query)](ticket::QueryDone then) mutable {
-                this->read(std::move(query), if_follower, std::move(then));
-              });
+  this->read(std::move(read.query), if_follower, std::move(done));
 }
 
 void Tickets::read(ticket::Query query, ticket::IfFollower if_follower, ticket::QueryDone done) {
-  const raft::Micros timeout = replica_.timeout();
-  if (if_follower == ticket::IfFollower::kRefuse) {
-    return issuer_.queries().read(std::move(query), timeout, std::move(done));
-  }
-  const auto* lookup = std::get_if<ticket::Lookup>(&query);
-  const auto names = lookup != nullptr ? std::optional(lookup->sequences.size()) : std::nullopt;
-  replica_.ask_leader(net::QueryCall{std::move(query), false, 0}, timeout,
-                      [names, done = std::move(done)](const net::Reply& reply) {
-                        done(to_query_answer(reply, names));
-                      });
+  auto go_on = [this, if_follower, query = std::move(query)](ticket::QueryDone then,
+                                                             raft::Micros timeout) mutable {
+    if (if_follower == ticket::IfFollower::kRefuse) {
+      return issuer_.queries().read(std::move(query), timeout, std::move(then));
+    }
+    const auto* lookup = std::get_if<ticket::Lookup>(&query);
+    const auto names = lookup != nullptr ? std::optional(lookup->sequences.size()) : std::nullopt;
+    replica_.ask_leader(net::QueryCall{std::move(query), false, 0}, timeout,
+                        [names, then = std::move(then)](const net::Reply& reply) {
+                          then(to_query_answer(reply, names));
+                        });
+  };
+  find_leader(if_follower, std::move(done), std::move(go_on));
 }
 
 /// Waits until a sequence has reached a number. Does a normal read first. If the number has not

@@ -53,6 +53,13 @@ std::string joined(const std::vector<std::string>& parts) {
   return text;
 }
 
+bool is_fenced(const net::StatusReply& node) {
+  return std::ranges::any_of(node.members, [&node](const net::MemberView& view) {
+    return view.member.id == node.self && view.status && view.status->fence &&
+           !view.status->fence->replacement.empty();
+  });
+}
+
 std::string without_leader(const net::StatusReply& node) {
   if (node.leader) {
     return "the leader, node " + std::to_string(node.leader->node.value) + ", does not respond";
@@ -80,6 +87,7 @@ std::string lacking(std::size_t voters, const std::vector<std::string>& faults) 
 
 Health health_of(const StatusView& view) {
   using Level = Health::Level;
+  if (is_fenced(view.node)) return {Level::kDown, view.node.closed};
   if (!view.leader) {
     return {view.node.leader ? Level::kAtRisk : Level::kDown, without_leader(view.node)};
   }

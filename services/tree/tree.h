@@ -154,7 +154,6 @@ class Tree final : public services::Service {
 
   static constexpr raft::Micros kTick = 200'000;
   static constexpr raft::Micros kSweepEvery = 60'000'000;
-  static constexpr raft::Micros kReportTimeout = 1'000'000;
   /// Time limit for Open and Attach. Afterwards the client tries a different member.
   static constexpr raft::Micros kOpeningTimeout = 2'000'000;
 

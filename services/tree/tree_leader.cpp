@@ -203,7 +203,7 @@ void Tree::report(raft::Time now) {
     on_activity_report(signs.view());
     return host_->confirm_read(answered);
   }
-  host_->ask_leader(machine_, kReport + signs.take(), kReportTimeout, true,
+  host_->ask_leader(machine_, kReport + signs.take(), host_->timeout(), true,
                     lifetime_.guard([this, answered](const services::LeaderReply& reply) {
                       await_index(reply, answered);
                     }));

@@ -394,6 +394,15 @@ TEST_CASE("--help and --version work with an invalid configuration") {
   CHECK(parse_with("--version", {"TICKETD_CONFIG=x"}, "").ok());
 }
 
+TEST_CASE("a timeout counts as given, unless a file only repeats its default") {
+  const auto is_given = [](const std::string& arguments, const std::string& file) {
+    return run_with("--config ticketd.conf" + arguments, {}, file).node.is_election_timeout_given;
+  };
+  CHECK(is_given(" --election-timeout 500", ""));
+  CHECK(is_given("", "election_timeout = 600"));
+  CHECK_FALSE(is_given(" --slow-request 100", "election_timeout = 500"));
+}
+
 TEST_CASE("the config command prints a valid configuration file with the source of each option") {
   const std::string line = " --config ticketd.conf --redis-port 1 -P a#b";
   const std::vector<std::string> environment{"TICKETD_HTTP_PORT=2", "TICKETD_PORT=tcp://a:1"};

@@ -313,7 +313,7 @@ TEST_CASE("dozens of large calls take turns, and other calls and heartbeats pass
   a.transport().call(b.id(), ServiceCall{'z', request, kLong}, kLong, others.callback());
   a.send(b.id(), numbered(1));
   REQUIRE(run_until(loop, [&] { return !b.messages.empty() && hasty.done(); }));
-  CHECK(hasty.failed_as(CallFailure::kNotSent));
+  CHECK(std::get<ErrorReply>(std::get<Reply>(hasty.results[0])).code == services::Reason::kBusy);
   REQUIRE(b.requests.size() == 4);
 
   b.requests[0].second(ServiceReply{"done"});

@@ -251,7 +251,7 @@ TEST_CASE("votes, heartbeats and other messages with impossible values are refus
   CHECK(fault_of(FrameType::kAppendResponse, {2, 0, 9, 9, 3}).find("conflict_term is above") !=
         std::string::npos);
   CHECK(fault_of(FrameType::kHeartbeatRequest, {0, 1, 1}).find("term is 0") != std::string::npos);
-  CHECK(fault_of(FrameType::kTimeoutNowRequest, {0}).find("term is 0") != std::string::npos);
+  CHECK(fault_of(FrameType::kTimeoutNowRequest, {0, 0}).find("term is 0") != std::string::npos);
   // The fields are the message's term, the snapshot's index and term, file_id, total_bytes, offset
   // and data.
   const auto chunk = [](int index, int term, int total, int offset) {

@@ -99,27 +99,24 @@ TEST_CASE("the handshake carries both member ids, the dialer's addresses and the
   CHECK(b.hellos[1] == expected);
 }
 
-TEST_CASE("a large entry uses the bulk lane, and does not delay heartbeats") {
+TEST_CASE("a heartbeat waits behind a large entry, whose parts are reported meanwhile") {
   asio::io_context loop;
-  BareListener listener(loop);
   TestNode a(loop, 1);
-  a.transport().set_peers({{member(2), address_of(listener.port())}});
-  const Welcome welcome{kCluster, member(2), 1, raft::Index(1)};
-  std::optional<BareSocket> control = listener.welcome(loop, welcome);
-  REQUIRE(control);
+  TestNode b(loop, 2);
+  a.connect_to(b);
   REQUIRE(run_until(loop, [&] { return a.ready(); }));
-  const raft::Message entry = large(1 << 20);
-  a.transport().send(raft::Envelope{a.id(), member(2), entry, true});
-  a.send(member(2), numbered(1));
-  control->expect(Expected::kControl);
-  std::optional<Frame> received;
-  REQUIRE(run_until(loop, [&] { return (received = control->next()).has_value(); }));
-  CHECK(*received == Frame(numbered(1)));
-  std::optional<BareSocket> bulk = listener.welcome(loop, welcome);
-  REQUIRE(bulk);
-  bulk->expect(Expected::kBulk);
-  REQUIRE(run_until(loop, [&] { return (received = bulk->next()).has_value(); }));
-  CHECK(*received == Frame(entry));
+  a.send(b.id(), numbered(1));
+  a.send(b.id(), chunk(0, 256 << 10));
+  REQUIRE(run_until(loop, [&] { return b.messages.size() == 2; }));
+  CHECK(b.streamed == 0);
+  a.send(b.id(), large(1 << 20));
+  a.send(b.id(), numbered(2));
+  REQUIRE(run_until(loop, [&] { return b.messages.size() == 4; }));
+  CHECK(b.messages.back().message == numbered(2));
+  CHECK(b.streamed > 0);
+  b.stop();
+  REQUIRE(run_until(loop, [&] { return !a.disconnected.empty(); }));
+  CHECK(a.suspected == std::vector{member(2)});
 }
 
 TEST_CASE("snapshot chunks use the bulk lane, which is connected only while it is needed") {

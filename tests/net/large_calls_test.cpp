@@ -33,10 +33,50 @@ TEST_CASE("large calls are limited by bytes and by number, also after others hav
     REQUIRE(run_until(loop, [&] { return !silent.messages.empty(); }));
     return silent.requests.size() - before;
   };
-  send(kSent, 20'000);
+  send(kSent, 200'000);
   REQUIRE(run_until(loop, [&] { return unanswered == 0; }));
   CHECK(send(kSent + PeerLink::kHeldCallsMax + 1, kPatient) == kSent);
   CHECK(unanswered == kSent + PeerLink::kHeldCallsMax);
+}
+
+TEST_CASE("a large call that was held back for too long is refused as busy, and never sent") {
+  const ServiceCall large{'s', std::string(PeerLink::kLargeBytesMax / 2, 'x')};
+  std::optional<CallResult> result;
+  TcpOptions options = TestNode::defaults();
+  options.election_timeout = 5'000'000;
+  asio::io_context loop;
+  TestNode caller(loop, 1, options);
+  TestNode silent(loop, 2, options);
+  caller.connect_to(silent);
+  REQUIRE(run_until(loop, [&] { return caller.ready(); }));
+  // The first two calls make room when the third has half of its time left.
+  for (int call = 0; call < 2; ++call) {
+    caller.transport().call(silent.id(), large, 200'000, [](const CallResult& /*result*/) {});
+  }
+  caller.transport().call(silent.id(), large, 400'000,
+                          [&result](const CallResult& its) { result = its; });
+  REQUIRE(run_until(loop, [&] { return result.has_value(); }));
+  CHECK(std::get<ErrorReply>(std::get<Reply>(*result)).code == services::Reason::kBusy);
+  CHECK(silent.requests.size() <= 2);
+}
+
+TEST_CASE("repetitions of a large call do not pile up on a link that is too slow for it") {
+  const ServiceCall large{'s', std::string(PeerLink::kLargeBytesMax / 2, 'x')};
+  TcpOptions options = TestNode::defaults();
+  options.election_timeout = 60'000'000;
+  asio::io_context loop;
+  BareListener listener(loop, 4'096);
+  TestNode caller(loop, 1, options);
+  caller.transport().set_peers({{member(2), address_of(listener.port())}});
+  const std::optional<BareSocket> never_read = listener.welcome(loop, kWelcome);
+  REQUIRE(run_until(loop, [&] { return caller.ready(); }));
+  for (const bool is_sent : {true, false, false}) {
+    std::optional<CallResult> result;
+    caller.transport().call(member(2), large, 200'000,
+                            [&result](const CallResult& its) { result = its; });
+    REQUIRE(run_until(loop, [&] { return result.has_value(); }));
+    CHECK((result == CallResult(CallFailure::kNoReply)) == is_sent);
+  }
 }
 
 }  // namespace

@@ -64,6 +64,8 @@ class TestNode : public TransportEvents {
 
   void on_message(raft::Envelope envelope) override;
   void on_status(raft::MemberId from, const MemberStatus& status) override;
+  void on_receiving(raft::MemberId /*peer*/, std::size_t bytes) override { streamed += bytes; }
+  void on_suspected(raft::MemberId peer) override { suspected.push_back(peer); }
   void on_unreachable(raft::MemberId peer) override;
   void on_answers_lost(raft::MemberId peer) override;
   void on_disconnected(raft::MemberId peer) override;
@@ -73,6 +75,8 @@ class TestNode : public TransportEvents {
 
   std::vector<raft::Envelope> messages;
   std::vector<std::pair<raft::MemberId, MemberStatus>> statuses;
+  std::size_t streamed = 0;
+  std::vector<raft::MemberId> suspected;
   std::vector<raft::MemberId> unreachable;
   std::vector<raft::MemberId> answers_lost;
   std::vector<raft::MemberId> disconnected;

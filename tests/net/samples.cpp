@@ -33,11 +33,41 @@ raft::AppendRequest append_request() {
 }
 
 MemberStatus member_status() {
-  return {Index(300), 0xd1, 4, 1 << 20, true, 1, Durability::kMedium, kAddresses, 86'400'000'000,
-          true, "0.1.0", 1'700'000'000, {3, 6'000, 7'000},
-          TlsReport{tls::Mode::kPrefer, "ticketd-0a1b2c3d", true}, {3, {40, 50, 6}}, "5d3f2a10",
-          1'800'000'000, true, 0xc0ffee, "invoices", 1'700'000'100, 86'400, 3,
-          {1'699'900'000, 1'699'990'000}, 8 << 20, 7 << 20, 1'700'000'200'123, 3'600, true, true};
+  return {Index(300),
+          0xd1,
+          4,
+          1 << 20,
+          true,
+          1,
+          Durability::kMedium,
+          kAddresses,
+          86'400'000'000,
+          true,
+          "0.1.0",
+          1'700'000'000,
+          {3, 6'000, 7'000},
+          TlsReport{tls::Mode::kPrefer, "ticketd-0a1b2c3d", true},
+          {3, {40, 50, 6}},
+          "5d3f2a10",
+          1'800'000'000,
+          true,
+          0xc0ffee,
+          "invoices",
+          1'700'000'100,
+          86'400,
+          3,
+          {1'699'900'000, 1'699'990'000},
+          8 << 20,
+          7 << 20,
+          1'700'000'200'123,
+          3'600,
+          true,
+          true,
+          9'000'000,
+          {{id_of(2, 90), 8'000'000, 120'000, 80'000, 1 << 20}},
+          40'000,
+          Trouble::kNetwork,
+          Term(7)};
 }
 
 StatusReply status_reply() {
@@ -70,6 +100,7 @@ StatusReply status_reply() {
   const raft::Member self{id_of(1, 1), true, false, {}, 0xaa, kAddresses};
   const raft::Member joiner{id_of(2, 90), false, true, id_of(2, 40), 0xbb, kAddresses};
   m.members = {{self, Index(301), {}, member_status()}, {joiner, {}, 1500, {}, "refused", true}};
+  m.members[0].status->fence = FenceReport{true, 9'000'000, 8'000'000, "c:9000", 7'000'000};
   m.members[1].behind = "is receiving a snapshot";
   m.log_format = 4;
   m.tree_nodes = 17;
@@ -90,14 +121,19 @@ StatusReply status_reply() {
 
 void add_handshake(std::vector<Sample>& all) {
   all.push_back({"Hello", Hello{kSampleCluster, id_of(1, 1), id_of(2, 90), Lane::kBulk, kAddresses,
-                                1, Index(150), 4}});
+                                1, Index(150), 4, Activity::kFenced}});
   all.push_back({"ClientHello", ClientHello{"tkt_secret"}});
   all.push_back({"Welcome", Welcome{kSampleCluster, id_of(2, 90), 1, Index(150)}});
-  all.push_back(
-      {"Refused", Refused{Refused::Reason::kRemoved, kSampleCluster, Index(150), "removed"}});
+  all.push_back({"Refused", Refused{Refused::Reason::kRemoved, kSampleCluster, Index(150),
+                                    "removed", 60'000'000}});
   all.push_back({"Probe", Probe{}});
-  all.push_back({"Probed", Probed{0xb0, Probed::State::kClosed, kSampleCluster, id_of(2, 4),
-                                  {"a:9000", "b:9000"}, "b:9000"}});
+  all.push_back({"Probed", Probed{0xb0,
+                                  Probed::State::kClosed,
+                                  kSampleCluster,
+                                  id_of(2, 4),
+                                  {"a:9000", "b:9000"},
+                                  "b:9000",
+                                  Activity::kStarting}});
 }
 
 void add_raft(std::vector<Sample>& all) {
@@ -115,7 +151,7 @@ void add_raft(std::vector<Sample>& all) {
                             {{Index(200), Term(5)}, 0xf1, 1000, 992, raft::Payload("the rest")}});
   add("SnapshotResponse",
       raft::SnapshotResponse{Term(7), {Index(200), Term(5)}, 0xf1, 1000, true, 300});
-  add("TimeoutNowRequest", raft::TimeoutNowRequest{Term(7)});
+  add("TimeoutNowRequest", raft::TimeoutNowRequest{Term(7), true});
 }
 
 void add_calls(std::vector<Sample>& all) {

@@ -36,7 +36,7 @@ TEST_CASE("if a member hangs up during the handshake, it is redialed with an old
   REQUIRE(run_until(loop, [&] { return a.ready(); }));
   const auto status = std::get<MemberStatus>(sample("MemberStatus"));
   a.transport().send(member(2), status);
-  a.transport().send(raft::Envelope{a.id(), member(2), large(1000), true});
+  a.transport().send(raft::Envelope{a.id(), member(2), large(300 << 10)});
 
   std::vector<Frame> received;
   REQUIRE(run_until(loop, [&] {
@@ -50,7 +50,8 @@ TEST_CASE("if a member hangs up during the handshake, it is redialed with an old
   CHECK(std::get<MemberStatus>(received[1]).applied_index == status.applied_index);
   CHECK_FALSE(std::get<MemberStatus>(received[1]).uptime_us);
   CHECK_FALSE(std::get<MemberStatus>(received[1]).disk_short);
-  CHECK(received[2] == Frame(large(1000)));  // version 2 has no separate lane for large entries
+  CHECK(received[2] ==
+        Frame(large(300 << 10)));  // version 2 has no separate lane for large entries
 }
 
 TEST_CASE("each round of connection attempts starts with the newest protocol version") {
@@ -117,6 +118,39 @@ TEST_CASE("a link ends up with the newest version of any release, however many h
       CHECK(a.transport().speaks(member(2), newest));
     }
   }
+}
+
+TEST_CASE("a member of an earlier release gets a large entry and later ones on the bulk lane") {
+  asio::io_context loop;
+  BareListener listener(loop);
+  TcpOptions patient = TestNode::defaults();
+  patient.election_timeout = 5'000'000;
+  TestNode a(loop, 1, patient);
+  a.transport().set_peers({{member(2), address_of(listener.port())}});
+  const auto accept_as_old_member = [&](Expected lane) {
+    std::optional<BareSocket> peer;
+    while (!peer || peer->heard_version() >= kOldestVersionOfLinkReports) {
+      peer.reset();
+      peer = accept_handshake(loop, listener);
+      REQUIRE(peer);
+    }
+    peer->speak(peer->heard_version());
+    peer->write(kWelcome);
+    peer->expect(lane);
+    return *std::move(peer);
+  };
+  const auto receives = [&loop](BareSocket& peer, const raft::Message& message) {
+    std::optional<Frame> frame;
+    return run_until(loop, [&] { return (frame = peer.next()).has_value(); }) &&
+           frame == Frame(message);
+  };
+  BareSocket control = accept_as_old_member(Expected::kControl);
+  REQUIRE(run_until(loop, [&] { return a.ready(); }));
+  const std::vector sent{large(100, 1), large(1 << 20, 2), large(100, 3), numbered(1)};
+  for (const raft::Message& message : sent) a.send(member(2), message);
+  CHECK((receives(control, sent[0]) && receives(control, sent[3])));
+  BareSocket bulk = accept_as_old_member(Expected::kBulk);
+  CHECK((receives(bulk, sent[1]) && receives(bulk, sent[2])));
 }
 
 TEST_CASE("a node does not send a call that the member's protocol version does not support") {

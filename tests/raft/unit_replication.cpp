@@ -100,73 +100,13 @@ TEST_CASE("when entries are split over several appends, none is skipped or repea
   }
 }
 
-/// Returns Envelope::bulk of each append to follower 2 since the last call.
-std::vector<bool> bulk_flags(Stage& stage) {
-  std::vector<bool> flags;
-  for (const Envelope& envelope : stage.sent) {
-    const auto* append = std::get_if<AppendRequest>(&envelope.message);
-    if (append != nullptr && !append->entries.empty() && envelope.to == member(2)) {
-      flags.push_back(envelope.bulk);
-    }
-  }
-  stage.take<AppendRequest>(2);
-  return flags;
-}
-
-TEST_CASE("a large entry is sent on the bulk connection, but does not overtake earlier entries") {
-  Start start;
-  start.options.max_append_bytes = 100;
-  Stage stage(start);
-  stage.lead({2, 3});
-  propose(stage, "small");
-  propose(stage, std::string(101, 'x'));
-  propose(stage, "small");
-  CHECK(bulk_flags(stage) == std::vector<bool>{false});
-  stage.receive(2, stored(1, 2));
-  CHECK(bulk_flags(stage) == std::vector<bool>{true, true});
-  stage.receive(2, stored(1, 3));
-  // This entry also uses the bulk connection, so that it cannot overtake the large entry.
-  propose(stage, "small");
-  CHECK(bulk_flags(stage) == std::vector<bool>{true});
-  stage.receive(2, stored(1, 5));
-  propose(stage, "small");
-  CHECK(bulk_flags(stage) == std::vector<bool>{false});
-}
-
-TEST_CASE("a large entry that was read from disk does not overtake earlier entries") {
-  Start start;
-  start.options.max_append_bytes = 100;
-  start.options.cache_bytes = 0;
-  Stage stage(start);
-  stage.lead({3});
-  propose(stage, "small");
-  propose(stage, std::string(101, 'x'));
-  stage.acknowledge({3});
-  stage.take<AppendRequest>(2);
-  stage.receive(2, stored(1, 1));
-  const auto read = [&](Index index) {
-    REQUIRE(!stage.fetch_entries.empty());
-    REQUIRE(stage.fetch_entries.back().from == index);
-    stage.node().fetched(stage.now(), stage.fetch_entries.back(), {stage.applied[index.value - 1]});
-    stage.carry_out();
-  };
-  read(Index(2));
-  read(Index(3));
-  CHECK(bulk_flags(stage) == std::vector<bool>{false});
-  const std::size_t fetches = stage.fetch_entries.size();
-  stage.receive(2, stored(1, 2));
-  CHECK(stage.fetch_entries.size() == fetches + 1);
-  read(Index(3));
-  CHECK(bulk_flags(stage) == std::vector<bool>{true});
-}
-
 TEST_CASE("the timeout for a large entry is long enough for a slow link") {
   Stage stage;
   stage.lead({2, 3});
   propose(stage, std::string(1 << 20, 'x'));
-  CHECK(bulk_flags(stage) == std::vector<bool>{true});
+  CHECK(stage.take<AppendRequest>(2).size() == 1);
   stage.pass_heard_by(100'000'000, {2, 3});  // 1 MiB takes about 100 s at 10 KB/s
-  CHECK(bulk_flags(stage).empty());
+  CHECK(stage.take<AppendRequest>(2).empty());
   stage.pass_heard_by(150'000'000, {2, 3});
   CHECK(status(stage, 2).state == ReplicationState::kProbe);
 }

@@ -25,6 +25,8 @@ void Cluster::make(Node& node) {
   options.newest_format = reads_up_to(node.durable->identity.node.value);
   options.upgrade_after = upgrade_after;
   options.list = cluster_list;
+  options.fence = node.fence;
+  options.search_time = search_time;
   options.verify_interval = verify_interval;
   options.verify_step_records = verify_step_records;
   options.verify_step_bytes = verify_step_bytes;
@@ -33,6 +35,9 @@ void Cluster::make(Node& node) {
   options.verify_after = verify_interval;
   options.wall_clock_ms = [this, &node] {
     return node.clock_origin_ms == 0 ? 0 : node.clock_origin_ms + world.now().value / 1'000;
+  };
+  options.processor_us = [this, &node] {
+    return node.uses_whole_processor ? world.now().value : 0;
   };
   ServiceOptions service_options;
   service_options.tickets = {key_limits, allow_delete};
@@ -43,6 +48,7 @@ void Cluster::make(Node& node) {
   callbacks.voting = [&node] { node.voting = true; };
   callbacks.learning = [&node] { node.learning = true; };
   callbacks.verified = [&node] { ++node.verifications; };
+  callbacks.store_fence = [&node](const store::FenceFile& file) { node.fence = file; };
   callbacks.ended = [&node](End why, const std::string& message) {
     node.ended = why;
     node.end_message = message;

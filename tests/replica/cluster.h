@@ -30,8 +30,10 @@ class Cluster {
     bool voting = false;
     bool learning = false;
     int verifications = 0;
+    store::FenceFile fence;
     /// What the node's clock showed when the world began. If this is 0, the node has no clock.
     std::uint64_t clock_origin_ms = 0;
+    bool uses_whole_processor = false;
   };
 
   Cluster();
@@ -71,6 +73,7 @@ class Cluster {
   std::map<std::uint64_t, raft::LogFormat> reads;
   std::optional<raft::Micros> upgrade_after;
   raft::Micros verify_interval = 0;
+  raft::Micros search_time = 0;
   std::size_t verify_step_records = 256;
   std::size_t verify_step_bytes = 64 << 10;
   std::size_t applied_bytes_per_turn = ReplicaOptions().applied_bytes_per_turn;

@@ -283,8 +283,10 @@ bool FakeTransport::reach(raft::MemberId to, std::function<void(FakeTransport&)>
   if (!address) return false;
   net::Hello hello = self_;
   hello.to = to;
-  network_.world().after(network_.delay, [&network = network_, from = address_, to = *address,
-                                          hello, deliver = std::move(deliver)] {
+  const raft::Micros delay =
+      network_.delay + network_.distance(self_.from.node.value, to.node.value);
+  network_.world().after(delay, [&network = network_, from = address_, to = *address, hello,
+                                 deliver = std::move(deliver)] {
     const auto sender = network.listening.find(from);
     const auto receiver = network.listening.find(to);
     if (sender == network.listening.end() || receiver == network.listening.end()) return;
@@ -326,8 +328,15 @@ void FakeTransport::call(raft::MemberId to, net::Call call, raft::Micros timeout
   const bool is_lost = to_service && network_.lost_replies > 0;
   const bool is_silent = to_service && network_.silent;
   if (is_lost) --network_.lost_replies;
-  const auto deliver = [finish, call = std::move(call), is_lost, is_silent,
-                        delay = network_.reply_delay, &world](FakeTransport& peer) {
+  raft::Micros delay =
+      network_.reply_delay + network_.distance(to.node.value, self_.from.node.value);
+  const auto* service_call = std::get_if<net::ServiceCall>(&call);
+  if (service_call != nullptr && service_call->service == LinkTrial::kService) {
+    ++network_.paddings;
+    delay += network_.padding_delay(self_.from.node.value, to.node.value);
+  }
+  const auto deliver = [finish, call = std::move(call), is_lost, is_silent, delay,
+                        &world](FakeTransport& peer) {
     peer.events_->on_request(call, [finish, is_lost, is_silent, delay, &world](net::Reply reply) {
       if (is_silent) return;
       net::CallResult result = std::move(reply);

@@ -109,6 +109,7 @@ class FakeDisk : public store::Disk {
   raft::Micros flush = 300;
   store::DiskCounters counted;
   bool busy = false, behind = false;
+  std::uint64_t checkpoint_number = 0;
 
   void save(raft::Save save, Done done) override;
   void ping(Done done) override { later(flush, std::move(done)); }
@@ -118,6 +119,7 @@ class FakeDisk : public store::Disk {
   void applied(const store::AppliedState& applied) override { applied_ = applied; }
   bool is_busy() const override { return busy; }
   bool is_behind() const override { return behind; }
+  std::uint64_t running_checkpoint() const override { return checkpoint_number; }
   void fetch(const raft::FetchEntries& request, std::function<void(raft::Entries)> done) override;
   void fetch(const raft::FetchChunk& request,
              std::function<void(std::optional<raft::SnapshotChunk>)> done) override;
@@ -185,6 +187,12 @@ class FakeNetwork {
   raft::Micros delay = 100;
   /// Time that the reply to a call takes.
   raft::Micros reply_delay = 100;
+  /// Returns how much longer messages and replies take from one node to another.
+  using ExtraDelay = std::function<raft::Micros(std::uint64_t from, std::uint64_t to)>;
+  ExtraDelay distance = [](std::uint64_t, std::uint64_t) { return raft::Micros{0}; };
+  /// The same for the padding of a LinkTrial, and the number of such calls so far.
+  ExtraDelay padding_delay = distance;
+  std::size_t paddings = 0;
   /// If set, every StatusCall gets this reply instead of the member's own.
   std::optional<net::StatusReply> status;
   /// Number of calls to services so far.

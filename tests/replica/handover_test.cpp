@@ -39,6 +39,12 @@ struct Handovers : Cluster {
     if (flaw == Flaw::kBehind || flaw == Flaw::kHungDisk) disk.hang();
     if (flaw == Flaw::kDead) crash(id);
   }
+  void stall_all_checkpoints() {
+    for (auto& [id, node] : nodes) {
+      node.disk->busy = true;
+      node.disk->checkpoint_number = 1;
+    }
+  }
   std::uint64_t leader_after(raft::Micros time) {
     world.run_for(time);
     return await_leader();
@@ -95,13 +101,38 @@ TEST_CASE_FIXTURE(Handovers, "a starved leader stays until another voter has rec
   CHECK(term() == first_term + 1);
 }
 
+TEST_CASE_FIXTURE(Handovers, "a handover that did not help is repeated more and more seldom") {
+  const auto handovers_in_two_minutes = [this] {
+    const std::uint64_t before = term();
+    for (int second = 0; second < 120; ++second) {
+      const std::uint64_t leader = leader_after(kSecond);
+      for (auto& [id, node] : nodes) node.loop->alarm_delay = 0;
+      afflict(leader, Flaw::kStarved);
+    }
+    return term() - before;
+  };
+  const std::uint64_t at_first = handovers_in_two_minutes();
+  CHECK((at_first >= 3 && at_first <= 6));
+  CHECK(handovers_in_two_minutes() < at_first);
+}
+
+TEST_CASE_FIXTURE(Handovers, "an overdue checkpoint is judged by the checkpoints of other voters") {
+  stall_all_checkpoints();
+  REQUIRE(leader_after(kSecond) == 1);
+  at(3).disk->checkpoint_number = 0;
+  CHECK(leader_after(5 * kSecond / 2) == 1);
+  CHECK(leader_after(kSecond) == 3);
+}
+
 TEST_CASE_FIXTURE(Handovers, "reads that wait for a checkpoint count as slow only after its end") {
   afflict(1, Flaw::kSlowReads);
+  stall_all_checkpoints();
   at(1).disk->behind = true;
   at(1).tickets->ask(ticket::Request{.value = 1}, ticket::IfFollower::kRefuse,
                      [](const ticket::Answer& /*answer*/) {});
   world.run_for(2 * kSecond + kSecond / 5);
   at(1).disk->behind = false;
+  at(1).disk->checkpoint_number = 0;
   CHECK(leader_after(2 * kSecond / 5) == 1);
   CHECK(leader_after(kSecond / 4) == 2);
 }

@@ -71,6 +71,21 @@ struct Batches : Cluster {
   Lines answers;
 };
 
+TEST_CASE_FIXTURE(Batches, "a batch that takes too long is not written again when it is repeated") {
+  for (auto& [id, node] : nodes) node.disk->flush = 19 * kSecond / 4;
+  for (const std::string answer : {"ab: 1 2", "cd: 3 4"}) {
+    const std::string letters = answer.substr(0, 2);
+    send_batch(1, letters);
+    CHECK(await(1) == Lines{letters + ": unknown"});
+    world.run_for(kSecond);
+    const raft::Index last = at(1).replica->node().last_index();
+    send_batch(2, letters);
+    CHECK(await(1) == Lines{answer});
+    CHECK(at(1).replica->node().last_index() == last);
+  }
+  CHECK(is_gate_empty());
+}
+
 TEST_CASE_FIXTURE(Batches, "a single take passes the batches that wait") {
   for (const char* letters : {"ab", "cd", "ef"}) send_batch(1, letters);
   world.run_for(100);

@@ -1,0 +1,34 @@
+// Keeps a remedy that did not help from being repeated at once.
+#pragma once
+
+#include <algorithm>
+
+#include "raft/types.h"
+
+namespace ticketd::replica {
+
+/// A pause that is twice as long each time, unless the last one ended long ago.
+class Backoff {
+ public:
+  explicit Backoff(raft::Micros shortest) : shortest_(shortest) {}
+
+  void begin(raft::Time now) {
+    const raft::Micros longest = kGrowthMax * shortest_;
+    length_ = now > until_ + longest ? shortest_ : std::clamp(2 * length_, shortest_, longest);
+    until_ = now + length_;
+  }
+  bool lasts(raft::Time now) const { return now < until_; }
+
+ private:
+  static constexpr raft::Micros kGrowthMax = 16;
+
+  const raft::Micros shortest_;
+  raft::Micros length_ = 0;
+  raft::Time until_;
+};
+
+/// The shortest pause between changes of leader for one cause, in election timeouts. A handover
+/// that fails holds up requests for one, or for up to nine if disks are slow.
+inline constexpr raft::Micros kTimeoutsBetweenHandovers = 30;
+
+}  // namespace ticketd::replica

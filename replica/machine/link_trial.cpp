@@ -1,0 +1,129 @@
+#include "replica/machine/link_trial.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "base/log/log_event.h"
+#include "base/log/logger.h"
+
+namespace ticketd::replica {
+namespace {
+
+/// The leader's link may be this many times slower, because all followers share it, and because
+/// TCP's speed on lossy links varies a lot.
+constexpr raft::Micros kSlowerLinkFactor = 8;
+constexpr raft::Micros kTimeoutsPerTrialMax = 10;
+
+}  // namespace
+
+LinkTrial::LinkTrial(const Context& context, const Peers& peers, const Links& links,
+                     std::function<void()> report)
+    : context_(context),
+      peers_(peers),
+      links_(links),
+      report_(std::move(report)),
+      after_run_(context.options.raft.election_timeout_min),
+      after_deposing_(kTimeoutsBetweenHandovers * context.options.raft.election_timeout_max) {}
+
+void LinkTrial::follow() {
+  const raft::Time now = context_.now();
+  if (deposed_ && now < ignores_until_ && !context_.node.leader()) return;
+  deposed_.reset();
+  if (run_ && is_over(now)) {
+    run_.reset();
+    after_run_.begin(now);
+  }
+  if (const auto leader = context_.node.leader()) {
+    const raft::Micros lateness = links_.lateness(*leader, peers_.report_interval());
+    if (lateness >= context_.node.election_timeout() / 4) begin(now);
+  }
+  if (run_ && now >= run_->next_check) {
+    run_->next_check = now + context_.options.raft.heartbeat_interval;
+    if (run_->majority_took && run_->to_leader == Run::Padding::kUnsent) send_padding(run_->leader);
+  }
+  const bool doubts = run_ && has_leader_failed(now);
+  const raft::Term doubted = doubts ? run_->term : raft::Term(0);
+  if (std::exchange(doubted_, doubted) != doubted) report_();
+  if (doubts && does_majority_doubt()) depose_leader(now);
+}
+
+std::optional<raft::Time> LinkTrial::next_deadline() const {
+  return run_ ? std::optional(run_->next_check) : std::nullopt;
+}
+
+void LinkTrial::join() { context_.host.leads() ? report_() : begin(context_.now()); }
+
+void LinkTrial::begin(raft::Time now) {
+  const auto leader = context_.node.leader();
+  const raft::Configuration& members = context_.members();
+  if (run_ || after_run_.lasts(now) || after_deposing_.lasts(now) || !leader ||
+      !links_.has_echoed(*leader, context_.began + 1) || !members.is_voter(context_.self()) ||
+      members.voter_count() == members.quorum_size()) {
+    return;
+  }
+  run_ = {*leader, context_.node.current_term(), now, now, links_.streamed_bytes(*leader)};
+  report_();  // the leader echoes it when the padding arrives, which tries the other direction
+  for (const raft::Member& member : members.members()) {
+    if (member.voter && member.id != context_.self()) send_padding(member.id);
+  }
+}
+
+void LinkTrial::send_padding(raft::MemberId member) {
+  if (member == run_->leader) run_->to_leader = Run::Padding::kSent;
+  const auto done = [this, member, began = run_->began](const net::CallResult& result) {
+    if (!run_ || run_->began != began) return;
+    const bool has_arrived = std::holds_alternative<net::Reply>(result);
+    if (member == run_->leader) {
+      run_->to_leader = has_arrived ? Run::Padding::kAnswered : Run::Padding::kUnsent;
+    } else if (has_arrived && ++run_->reached == context_.members().quorum_size()) {
+      run_->majority_took = context_.now() - began;
+    }
+  };
+  context_.transport.call(member, net::ServiceCall{kService, std::string(kPaddingBytes, '\0')},
+                          kTimeoutsPerTrialMax * context_.node.election_timeout(),
+                          context_.lifetime.guard(done));
+}
+
+bool LinkTrial::is_over(raft::Time now) const {
+  return (run_->to_leader == Run::Padding::kAnswered &&
+          links_.has_echoed(run_->leader, run_->began)) ||
+         run_->term != context_.node.current_term() ||
+         now - run_->began >= kTimeoutsPerTrialMax * context_.node.election_timeout();
+}
+
+/// The padding may wait behind other messages, so their bytes count as progress too.
+bool LinkTrial::has_leader_failed(raft::Time now) const {
+  const raft::Micros waited = now - run_->began;
+  if (!run_->majority_took || waited < context_.node.election_timeout()) return false;
+  const std::uint64_t streamed = links_.streamed_bytes(run_->leader) - run_->streamed_before;
+  const raft::Micros for_padding =
+      waited * kPaddingBytes / std::max<std::uint64_t>(streamed, kPaddingBytes);
+  return for_padding >
+         kSlowerLinkFactor * *run_->majority_took + context_.options.raft.heartbeat_interval;
+}
+
+bool LinkTrial::does_majority_doubt() const {
+  const auto doubts = [this](const raft::Member& member) {
+    if (member.id == context_.self()) return true;
+    const net::MemberStatus* status = peers_.book().status(member.id);
+    return member.voter && status != nullptr && status->doubted_term == doubted_ &&
+           peers_.is_present(member.id);
+  };
+  return std::cmp_greater_equal(std::ranges::count_if(context_.members().members(), doubts),
+                                context_.members().quorum_size());
+}
+
+void LinkTrial::depose_leader(raft::Time now) {
+  deposed_ = std::exchange(run_, std::nullopt)->leader;
+  ignores_until_ = now + 2 * context_.node.election_timeout();
+  after_deposing_.begin(now);
+  const LogEvent event("leader_slow", {{"peer", deposed_->node.value}});
+  logger::warn(
+      "data moves much more slowly to or from the leader, node {}, than between the other voters; "
+      "electing another leader. Check that node's network, and its MTU",
+      deposed_->node.value);
+  context_.node.disconnected(now, *deposed_);
+}
+
+}  // namespace ticketd::replica

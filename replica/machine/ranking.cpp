@@ -1,0 +1,75 @@
+#include "replica/machine/ranking.h"
+
+#include <algorithm>
+
+namespace ticketd::replica {
+namespace {
+
+using MaybeMicros = std::optional<raft::Micros>;
+
+/// A change of leader must save a third of the time, and more than a few milliseconds.
+bool is_much_shorter(MaybeMicros one, MaybeMicros other) {
+  constexpr raft::Micros kGainMin = 10'000;
+  return one && other && *one + std::max(*one / 2, kGainMin) < *other;
+}
+
+MaybeMicros measured_by(const Voter& from, const Voter& to) {
+  const net::LinkReport* link = from.status != nullptr ? from.status->link_with(to.id) : nullptr;
+  return link != nullptr ? link->round_trip_us : std::nullopt;
+}
+
+MaybeMicros time_to_majority(const Voter& leader, const std::vector<Voter>& voters, bool with_all) {
+  std::vector<raft::Micros> round_trips{0};
+  for (const Voter& other : voters) {
+    if (other.id == leader.id || !(other.is_present || with_all)) continue;
+    const MaybeMicros there = measured_by(leader, other);
+    const MaybeMicros back = measured_by(other, leader);
+    // Only one of the two may know that it was busy.
+    if (there && back) round_trips.push_back(std::min(*there, *back));
+    // A member of an earlier release measures nothing, and may be next door.
+    if (other.is_present && !(there && back)) return std::nullopt;
+  }
+  if (round_trips.size() <= voters.size() / 2) return std::nullopt;
+  std::ranges::sort(round_trips);
+  return round_trips[voters.size() / 2];
+}
+
+std::uint8_t flaws_of_machine(const Voter& voter) {
+  const net::MemberStatus* status = voter.status;
+  if (status == nullptr || !voter.is_present || status->is_starved || status->space_low ||
+      status->disk_hangs) {
+    return Ranking::kTroubled;
+  }
+  const bool rests =
+      status->rests_after != net::Trouble::kNone && status->rests_after != net::Trouble::kDistance;
+  return rests ? Ranking::kRests : 0;
+}
+
+}  // namespace
+
+Ranking::Ranking(const std::vector<Voter>& voters) {
+  for (const Voter& voter : voters) {
+    ranked_.push_back({voter.id, time_to_majority(voter, voters, false),
+                       time_to_majority(voter, voters, true), flaws_of_machine(voter)});
+  }
+  for (Ranked& each : ranked_) {
+    for (const Ranked& rival : ranked_) {
+      if (rival.flaws >= kRests) continue;
+      if (is_much_shorter(rival.now, each.now)) each.flaws |= kFar;
+      if (is_much_shorter(rival.once_all_run, each.once_all_run)) each.flaws |= kFarOnceAllRun;
+    }
+  }
+}
+
+Ranking::Ranked Ranking::find(raft::MemberId member) const {
+  const auto found = std::ranges::find(ranked_, member, &Ranked::id);
+  return found == ranked_.end() ? Ranked{member} : *found;
+}
+
+std::uint8_t Ranking::rank(raft::MemberId member) const { return find(member).flaws; }
+
+bool Ranking::is_much_nearer(raft::MemberId one, raft::MemberId other) const {
+  return is_much_shorter(find(one).now, find(other).now);
+}
+
+}  // namespace ticketd::replica

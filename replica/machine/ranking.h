@@ -1,0 +1,47 @@
+// Ranks the voters as leaders.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "net/wire/status.h"
+#include "raft/types.h"
+
+namespace ticketd::replica {
+
+struct Voter {
+  raft::MemberId id;
+  /// Its last report, or null.
+  const net::MemberStatus* status = nullptr;
+  bool is_present = false;
+};
+
+/// Orders the voters for handovers and elections: well before troubled, then by their time to a
+/// majority. Similar times have the same rank, so that all members arrive at the same order.
+class Ranking {
+ public:
+  /// A rank is the sum of a voter's flaws.
+  enum Flaw : std::uint8_t { kFarOnceAllRun = 1, kFar = 2, kRests = 4, kTroubled = 8 };
+
+  explicit Ranking(const std::vector<Voter>& voters);
+
+  /// Returns 0 for the best voters, and for other members.
+  std::uint8_t rank(raft::MemberId member) const;
+  /// Returns true if `one` reaches a majority of running voters much sooner than `other` does.
+  bool is_much_nearer(raft::MemberId one, raft::MemberId other) const;
+
+ private:
+  struct Ranked {
+    raft::MemberId id;
+    /// The time to a majority, with the voters that run and with all. Unset if it is unknown.
+    std::optional<raft::Micros> now{}, once_all_run{};
+    std::uint8_t flaws = 0;
+  };
+
+  Ranked find(raft::MemberId member) const;
+
+  std::vector<Ranked> ranked_;
+};
+
+}  // namespace ticketd::replica

@@ -1,0 +1,158 @@
+// How members measure their distances, and who leads as a result.
+#include <doctest/doctest.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <vector>
+
+#include "tests/replica/cluster.h"
+
+namespace ticketd::replica::testing {
+namespace {
+
+/// Node 1 leads three members.
+struct Sites : Three {
+  Sites() {
+    world.run_for(2 * kSecond);
+    REQUIRE(await_leader() == 1);
+  }
+  /// Puts the nodes on a line. The difference of two places is their round trip in milliseconds.
+  void place(const std::vector<raft::Micros>& places) {
+    network.distance = [places](std::uint64_t from, std::uint64_t to) {
+      const auto [low, high] = std::minmax(places[from - 1], places[to - 1]);
+      return (high - low) * 500;
+    };
+  }
+  std::uint64_t leader_after(raft::Micros seconds) {
+    world.run_for(seconds * kSecond);
+    return await_leader();
+  }
+  const raft::Node& node(std::uint64_t id) { return at(id).replica->node(); }
+  std::uint64_t reported_ms(std::uint64_t from, std::uint64_t to) {
+    const net::StatusReply status = at(from).replica->report().status();
+    return status.members[from - 1].status->link_with(node(to).self())->round_trip_us.value() /
+           1'000;
+  }
+};
+
+TEST_CASE_FIXTURE(Sites,
+                  "round trips follow the network, and lengthen only the timeouts of far nodes") {
+  const raft::Micros usual = node(1).options().election_timeout_max;
+  for (const raft::Micros far : {150U, 20U, 300U, 0U}) {
+    place({0, 0, far});
+    REQUIRE(leader_after(3) == 1);
+    CHECK(reported_ms(1, 3) == far);
+    CHECK(reported_ms(3, 2) == far);
+    CHECK(reported_ms(1, 2) == 0);
+    CHECK(node(1).election_timeout() == usual);
+    CHECK(node(2).election_timeout() == usual);
+    CHECK((node(3).election_timeout() - usual) / 1'000 == 2 * far);
+  }
+  place({0, 0, 100});
+  crash(2);
+  REQUIRE(leader_after(3) == 1);
+  CHECK((node(1).election_timeout() - usual) / 1'000 == 200);
+}
+
+TEST_CASE("a leader hands over only to a voter that is much nearer to a majority") {
+  const auto leader_with = [](const std::vector<raft::Micros>& places) {
+    Sites sites;
+    sites.place(places);
+    CHECK(sites.leader_after(3) == 1);
+    const std::uint64_t leader = sites.leader_after(4);
+    CHECK(sites.leader_after(20) == leader);
+    return leader;
+  };
+  CHECK(leader_with({0, 8, 8}) == 1);
+  CHECK(leader_with({0, 20, 20}) == 2);
+  CHECK(leader_with({0, 100, 180}) == 1);
+  CHECK(leader_with({0, 100, 150}) == 2);
+  CHECK(leader_with({0, 300, 300}) == 2);
+}
+
+TEST_CASE_FIXTURE(Sites, "a far leader stays while the near voters have no majority") {
+  place({0, 100, 100});
+  REQUIRE(leader_after(3) == 1);
+  crash(2);
+  CHECK(leader_after(10) == 1);
+  restart(2);
+  CHECK(leader_after(5) != 1);
+}
+
+TEST_CASE_FIXTURE(Sites, "a far leader does not hand over to a voter in trouble") {
+  at(2).disk->space_report().low = true;
+  place({0, 100, 100});
+  const raft::Term term = node(1).current_term();
+  CHECK(leader_after(8) == 3);
+  CHECK(node(1).current_term() == term + 1);
+}
+
+TEST_CASE_FIXTURE(Sites, "a deposed leader gets leadership back for its place only after a rest") {
+  REQUIRE((join(4) && join(5)));
+  network.distance = [](std::uint64_t from, std::uint64_t to) {
+    return from == 1 || to == 1 ? 25'000U : 50'000U;
+  };
+  REQUIRE(leader_after(5) == 1);
+  network.cut(raft::NodeId(1));
+  world.run_for(3 * kSecond);
+  network.heal();
+  CHECK(leader_after(10) != 1);
+  CHECK(leader_after(10) == 1);
+}
+
+TEST_CASE_FIXTURE(
+    Sites, "a near leader that stops hands over to its neighbor, and waits for the far node") {
+  place({0, 300, 0});
+  REQUIRE(leader_after(3) == 1);
+  bool has_stopped = false;
+  at(1).replica->shut_down([&has_stopped] { has_stopped = true; });
+  world.run_for(300'000);
+  CHECK_FALSE(has_stopped);
+  CHECK(leader_after(1) == 3);
+  CHECK(has_stopped);
+}
+
+TEST_CASE_FIXTURE(Sites, "an operator's choice outweighs distance, but not trouble, for one term") {
+  place({0, 100, 100});
+  SUBCASE("the far node leads already") {}
+  SUBCASE("another node leads") { REQUIRE(leader_after(8) == 2); }
+  ask(await_leader(), net::TransferCall{raft::NodeId(1)});
+  CHECK(leader_after(20) == 1);
+  at(1).disk->space_report().low = true;
+  CHECK(leader_after(1) == 2);
+  CHECK_FALSE(node(1).is_appointed());
+  CHECK_FALSE(node(2).is_appointed());
+}
+
+TEST_CASE("delays do not count as distance while the leader's links or its processor are loaded") {
+  for (const bool is_processor : {false, true}) {
+    Sites sites;
+    sites.at(1).uses_whole_processor = is_processor;
+    sites.place({0, 100, 100});
+    for (int step = 0; step < 40; ++step) {
+      for (const std::uint64_t id : {2U, 3U}) {
+        if (!is_processor) sites.at(id).replica->on_receiving(sites.node(1).self(), 10'000);
+      }
+      sites.world.run_for(kSecond / 4);
+    }
+    CHECK(sites.await_leader() == 1);
+    sites.at(1).uses_whole_processor = false;
+    CHECK(sites.leader_after(8) == 2);
+  }
+}
+
+TEST_CASE("a pause doubles up to a limit, and starts over after a long time") {
+  Backoff backoff(kSecond);
+  raft::Time now;
+  for (int round = 0; round < 2; ++round) {
+    for (const raft::Micros seconds : {1U, 2U, 4U, 8U, 16U, 16U}) {
+      backoff.begin(now);
+      now = now + seconds * kSecond;
+      CHECK((backoff.lasts(now - 1) && !backoff.lasts(now)));
+    }
+    now = now + 17 * kSecond;
+  }
+}
+
+}  // namespace
+}  // namespace ticketd::replica::testing

@@ -1,0 +1,99 @@
+// When followers replace a leader whose network is slow.
+#include <doctest/doctest.h>
+
+#include <cstdint>
+
+#include "tests/replica/cluster.h"
+
+namespace ticketd::replica::testing {
+namespace {
+
+struct Trials : Three {
+  Trials() {
+    world.run_for(2 * kSecond);
+    REQUIRE(await_leader() == 1);
+  }
+  /// On the links that `is_slow` selects, reports are late and padding takes three seconds.
+  template <class Select>
+  void slow_down(Select is_slow) {
+    network.distance = [is_slow](std::uint64_t from, std::uint64_t to) {
+      return is_slow(from, to) || is_slow(to, from) ? kSecond / 10 : 0;
+    };
+    network.padding_delay = [is_slow](std::uint64_t from, std::uint64_t to) {
+      return is_slow(from, to) || is_slow(to, from) ? 3 * kSecond : 0;
+    };
+  }
+  void slow_down_node(std::uint64_t id) {
+    slow_down([id](std::uint64_t from, std::uint64_t /*to*/) { return from == id; });
+  }
+  /// Returns true if there is an election within two seconds.
+  bool elects(const std::function<void()>& ten_times_a_second = [] {}) {
+    const raft::Term before = at(3).replica->node().current_term();
+    for (int step = 0; step < 20; ++step) {
+      ten_times_a_second();
+      world.run_for(kSecond / 10);
+    }
+    return at(3).replica->node().current_term() != before;
+  }
+};
+
+TEST_CASE_FIXTURE(Trials, "a healthy cluster sends no padding") {
+  CHECK_FALSE(elects());
+  CHECK(network.paddings == 0);
+}
+
+TEST_CASE_FIXTURE(Trials, "a leader with slow links is replaced, but the next one not at once") {
+  slow_down_node(1);
+  CHECK(elects());
+  REQUIRE(await_leader() == 2);
+  CHECK_FALSE(at(3).replica->ignores(at(1).replica->node().self()));
+  slow_down_node(2);
+  CHECK_FALSE(elects());
+  slow_down_node(0);
+  world.run_for(15 * kSecond);
+  slow_down_node(2);
+  CHECK(elects());
+}
+
+TEST_CASE_FIXTURE(Trials, "a leader stays if no majority has much faster links") {
+  SUBCASE("all links are slow") {
+    slow_down([](std::uint64_t, std::uint64_t) { return true; });
+  }
+  SUBCASE("one follower's links are slow") { slow_down_node(2); }
+  SUBCASE("one of the leader's links is slow") {
+    slow_down([](std::uint64_t from, std::uint64_t to) { return from == 1 && to == 2; });
+  }
+  SUBCASE("the other links are four times as fast") {
+    slow_down_node(1);
+    network.padding_delay = [](std::uint64_t, std::uint64_t to) {
+      return to == 1 ? kSecond : kSecond / 4;
+    };
+  }
+  SUBCASE("the other follower is down, and a learner is not") {
+    REQUIRE((upgrade() && join(4, false, true)));
+    crash(2);
+    slow_down_node(1);
+  }
+  CHECK_FALSE(elects([this] { CHECK(at(3).replica->node().leader()); }));
+  CHECK(network.paddings > 0);
+}
+
+TEST_CASE("padding may wait behind other data in either direction, if that moves fast") {
+  for (const bool is_to_leader : {false, true}) {
+    for (const bool is_fast : {false, true}) {
+      Trials cluster;
+      cluster.slow_down_node(1);
+      const auto stream = [&] {
+        for (const std::uint64_t id : {2U, 3U}) {
+          const raft::MemberId sender = cluster.at(is_to_leader ? id : 1).replica->node().self();
+          cluster.at(is_to_leader ? 1 : id)
+              .replica->on_receiving(sender, is_fast ? 1 << 20 : 10'000);
+        }
+      };
+      CHECK(cluster.elects(stream) == !is_fast);
+    }
+  }
+}
+
+}  // namespace
+}  // namespace ticketd::replica::testing
