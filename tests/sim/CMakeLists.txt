@@ -5,15 +5,15 @@ ticketd_library(sim
           checks/recovery_check.cpp checks/reference_log.cpp checks/refusal_checks.cpp
           checks/totals_checks.cpp checks/upgrade_checks.cpp
           faults/drills.cpp faults/drills_conditions.cpp faults/drills_leader.cpp
-          faults/drills_machines.cpp
+          faults/drills_machines.cpp faults/drills_networks.cpp
           faults/drills_operators.cpp faults/faults.cpp faults/faults_data_rot.cpp
-          faults/minority.cpp faults/operators.cpp faults/partition.cpp
+          faults/faults_networks.cpp faults/minority.cpp faults/operators.cpp faults/partition.cpp
           founding/founding.cpp founding/founding_world.cpp
           lock/lock_audit.cpp lock/lock_calls.cpp lock/lock_checks.cpp lock/lock_clients.cpp
           lock/lock_drills.cpp lock/lock_request_kinds.cpp lock/lock_workload.cpp
           node/disk.cpp node/durable_state.cpp node/engine.cpp node/executor.cpp node/file.cpp
-          node/network.cpp node/network_delivery.cpp node/process.cpp node/snapshots.cpp
-          node/transport.cpp
+          node/network.cpp node/network_delivery.cpp node/network_streams.cpp node/process.cpp
+          node/snapshots.cpp node/transport.cpp
           script/scenario.cpp script/scenario_expect.cpp script/scenario_messages.cpp
           script/scenario_nodes.cpp script/scenario_requests.cpp script/scenario_run.cpp
           script/scenario_script.cpp script/scenario_text.cpp

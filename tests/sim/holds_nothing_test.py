@@ -19,6 +19,7 @@ FIELD = re.compile(r"(?m)^  (?!return)(\w[^;=\n]*[\w>])\s+(\w+_)(?: =.*|\{.*)?;"
 EXEMPT = {
     "replica/applier.h:may_decode_": "a budget that refills",
     "replica/backups.h:in_use_": "expires at the next backup",
+    "replica/machine/disk_watch.h:slowest_checkpoint_": "an estimate",
     "replica/members/member_book.h:digests_": "a history of limited length",
     "replica/status/entry_latency.h:entries_": "keeps lost entries until their index is applied",
     "replica/tickets/duplicate_filter.h:askers_": "a history of limited length",

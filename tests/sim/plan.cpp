@@ -13,11 +13,11 @@ namespace ticketd::sim {
 namespace {
 
 constexpr const char* kNames[] = {
-    "loss",      "duplicates",  "reorder",    "delay",     "clogs",      "partitions",
-    "damage",    "breaks",      "crashes",    "stops",     "pauses",     "slow-disk",
-    "hung-disk", "io-errors",   "full-disk",  "wipes",     "clocks",     "membership",
-    "transfers", "tiny-limits", "compaction", "bad-files", "cold-state", "slow-loop",
-    "give-ups",  "bit-rot",     "power-cuts", "usurpers",  "upgrades",   "data-rot"};
+    "loss",      "duplicates", "reorder",   "delay",      "clogs",     "partitions",  "damage",
+    "breaks",    "crashes",    "stops",     "pauses",     "slow-disk", "hung-disk",   "io-errors",
+    "full-disk", "wipes",      "clocks",    "membership", "transfers", "tiny-limits", "compaction",
+    "bad-files", "cold-state", "slow-loop", "give-ups",   "bit-rot",   "power-cuts",  "usurpers",
+    "upgrades",  "data-rot",   "distances", "thin-links", "wrong-mtu"};
 static_assert(std::size(kNames) == kFaults);
 
 unsigned permille(Random& random, unsigned high) {
@@ -104,6 +104,10 @@ Plan draw_plan(std::uint64_t seed, const Overrides& overrides) {
   plan.clients = static_cast<unsigned>(log_uniform(random, 1, 32));
   plan.sequences = static_cast<unsigned>(random.between(1, 8));
   plan.operations = log_uniform(random, 2'000, 8'000);
+  Random links = stream(seed, "links");
+  for (const Fault fault : {Fault::kDistances, Fault::kThinLinks, Fault::kWrongMtu}) {
+    plan.faults.set(fault, links.chance(1, 4));
+  }
   Random group = stream(seed, "company");
   if (group.chance(1, 3)) plan.faults = draw_fault_group(group);
   plan.calm = overrides.calm;
@@ -208,6 +212,24 @@ void draw_network(const Plan& plan, Knobs& knobs) {
   constexpr unsigned kAbandons[] = {0, 500, 1'000};
   Random abandons = stream(plan.seed, "abandons");
   knobs.abandon_permille = kAbandons[abandons.below(std::size(kAbandons))];
+}
+
+void draw_links(const Plan& plan, Knobs& knobs) {
+  Random thin = stream(plan.seed, "thin-links");
+  if (plan.faults.has(Fault::kThinLinks)) {
+    knobs.bytes_per_second = log_uniform(thin, 10'000'000, 100'000'000) / 8;
+  }
+  if (!plan.faults.has(Fault::kDistances)) return;
+  constexpr Micros kRoundTripsMs[] = {20, 40, 80, 150, 300};
+  const Micros round_trip =
+      kMillisecond * kRoundTripsMs[stream(plan.seed, "distances").below(std::size(kRoundTripsMs))];
+  knobs.round_trip_max = round_trip;
+  // No timeout has fewer round trips than its default has at 300 ms.
+  raft::Options& raft = knobs.raft;
+  const Micros spread = raft.election_timeout_max - raft.election_timeout_min;
+  raft.election_timeout_min = std::max(raft.election_timeout_min, round_trip * 5 / 6);
+  raft.election_timeout_max = raft.election_timeout_min + std::max(spread, round_trip * 5 / 6);
+  knobs.request_timeout = std::max(knobs.request_timeout, round_trip * 50 / 3);
 }
 
 void draw_disk(const Plan& plan, Knobs& knobs) {
@@ -344,6 +366,7 @@ Knobs draw_knobs(const Plan& plan) {
   Knobs knobs;
   draw_times(plan, knobs);
   draw_network(plan, knobs);
+  draw_links(plan, knobs);
   draw_disk(plan, knobs);
   draw_limits(plan, knobs);
   draw_load(plan, knobs);

@@ -22,6 +22,8 @@ using raft::Micros;
 
 inline constexpr Micros kMillisecond = 1'000;
 inline constexpr Micros kSecond = 1'000'000;
+/// The bandwidth of a link on which bytes take no time.
+inline constexpr std::uint64_t kUnlimited = UINT64_MAX;
 
 /// Kinds of faults and disruptive requests. Each kind is on or off for a whole run.
 enum class Fault : unsigned {
@@ -55,6 +57,9 @@ enum class Fault : unsigned {
   kUsurpers,    // each new leader is isolated, while its predecessor returns
   kUpgrades,    // some nodes run an earlier release; they are upgraded, and sometimes downgraded
   kDataRot,     // the state table or a snapshot file is damaged, also while its node runs
+  kDistances,   // machines are at sites that are up to 300 ms apart
+  kThinLinks,   // links have a bandwidth, and at times one machine has very little
+  kWrongMtu,    // at times, one machine's connections pass only small messages
   kCount
 };
 inline constexpr std::size_t kFaults = static_cast<std::size_t>(Fault::kCount);
@@ -116,7 +121,8 @@ struct Overrides {
 };
 
 /// Derives a plan from the seed. A third of the runs have three to eight faults that affect the
-/// same part of the program. In the other runs, each fault is on with probability 1/2.
+/// same part of the program. In the other runs, each fault is on with probability 1/2, or
+/// 1/4 for distances, thin links and a wrong MTU.
 Plan draw_plan(std::uint64_t seed, const Overrides& overrides = {});
 /// Returns the command that repeats this plan.
 std::string command_line(const Plan& plan);
@@ -131,6 +137,10 @@ struct Knobs {
   std::uint64_t keys_max = 1'000'000;
 
   Micros delay_min = 100, delay_max = 100;
+  /// The round trip between the two farthest sites, in addition to the delays.
+  Micros round_trip_max = 0;
+  /// The usual bandwidth of each connection between nodes, in each direction.
+  std::uint64_t bytes_per_second = kUnlimited;
   unsigned loss_permille = 0, duplicate_permille = 0, long_delay_permille = 0;
   unsigned damage_permille = 0, break_permille = 0;
   /// Share of broken connections whose requests in transit still arrive. The sender may have

@@ -12,14 +12,14 @@ Usage: planted_bugs.py list
 import sys
 from pathlib import Path
 
-from bugs import (connections, elections, lock_command, locks, machines, members, overload, redis,
-                  register, repair, replication, requests, series, store, tickets, tree,
-                  verification)
+from bugs import (connections, elections, lock_command, locks, machines, members, networks,
+                  overload, redis, register, repair, replication, requests, series, store, tickets,
+                  tree, verification)
 
 ROOT = Path(__file__).resolve().parent.parent.parent
 
 SUBJECTS = (elections, replication, members, store, requests, tickets, locks, series, tree, redis,
-            connections, lock_command, verification, register, repair, machines, overload)
+            connections, lock_command, verification, register, repair, machines, overload, networks)
 BUGS = [bug for subject in SUBJECTS for bug in subject.BUGS]
 
 

@@ -146,6 +146,7 @@ void Simulation::step() {
     if (process->up()) {
       process->until_damage([&] {
         process->replica().check_invariants();
+        check_quorum(*process);
         check_leader(*process);
         for (const auto& workload : workloads) workload->check_process(*process);
       });
@@ -156,8 +157,26 @@ void Simulation::step() {
   if (steps_ % kScanEvery == 0) oracle.scan();
 }
 
-/// Checks that a leader steps down if it loses contact with its majority or if its disk hangs, so
-/// that another node can lead.
+/// Checks that a leader steps down if it loses contact with its majority. Its timeout may have
+/// shrunk just now, so it fails only if it is still overdue a little later.
+void Simulation::check_quorum(const Process& process) {
+  const raft::Node& node = process.replica().node();
+  if (node.role() != raft::Role::kLeader) return;
+  const auto is_overdue = [this, &process, &node, heard_at = node.leader_heard_at()] {
+    const Micros timeout = knobs.raft.election_timeout_max + 2 * node.distances().reach;
+    return node.role() == raft::Role::kLeader && !process.paused() &&
+           node.leader_heard_at() == heard_at && heard_at + timeout < process.local_now();
+  };
+  if (!is_overdue()) return;
+  const Micros now = events.now();
+  events.push_action(now + kLate, process.index(), process.life(), [&, is_overdue, now] {
+    require(!is_overdue() || process.resumed_at() > now, "process ", process.index(),
+            " still leads, although it has not heard from a majority for ",
+            process.local_now().value - node.leader_heard_at().value, " us");
+  });
+}
+
+/// Checks that a leader steps down if a write hangs, so that another node can lead.
 void Simulation::check_leader(const Process& process) const {
   const raft::Node& node = process.replica().node();
   const Micros now = events.now();
@@ -166,9 +185,6 @@ void Simulation::check_leader(const Process& process) const {
     return;
   }
   const Micros timeout = knobs.raft.election_timeout_max;
-  require(node.leader_heard_at() + (timeout + kLate) >= process.local_now(), "process ",
-          process.index(), " still leads, although it has not heard from a majority for ",
-          process.local_now().value - node.leader_heard_at().value, " us");
   // The check below adds limit / 16 to allow for a slow clock. Drills::one_machine_is_bad() checks
   // that a leader steps down sooner if the others can do without it.
   const Micros limit = std::max(timeout, knobs.request_timeout);
@@ -248,6 +264,7 @@ void Simulation::run() {
   clients.begin();
   for (const auto& workload : workloads) workload->begin();
   faults.begin();
+  faults.begin_bad_networks();
   operators.begin();
   liveness.begin();
   if (!run_until([this] { return clients.enough(); }, plan.time_ms * 1'000)) {

@@ -114,6 +114,7 @@ class Simulation {
   void bootstrap();
   void step();
   void dispatch(const Event& event);
+  void check_quorum(const Process& process);
   void check_leader(const Process& process) const;
   void check_hung_leader(const Process& process) const;
   void write_line(std::uint32_t process, const std::string& line) const;

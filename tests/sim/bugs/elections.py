@@ -70,7 +70,7 @@ BUGS = (
              "    if (role != Role::kFollower) {  // do not campaign with an outdated log\n"
              "      become_follower(current_term(), std::nullopt);\n    }\n", ""),)),
     Bug("elections-late", "elections begin after twenty times the election timeout", (
-        Edit("raft/election.cpp", "  election_due = now + options.election_timeout_min +\n",
+        Edit("raft/election.cpp", "  election_due = now + timeout_min() +\n",
              "  election_due = now + 20 * options.election_timeout_max +\n"),)),
     Bug("elections-back-off-forever", "the longer there is no leader, the rarer the elections", (
         Edit("raft/election.cpp", "  arm_election_timer();\n  if (fast_retry &&",
@@ -95,7 +95,7 @@ BUGS = (
              "                                                     const Message& message) {"),)),
     Bug("no-check-quorum", "a leader without contact to a majority does not step down", (
         Edit("raft/clock.cpp",
-             "if (elapsed(majority_heard_at()) >= options.election_timeout_max) {  // CheckQuorum",
+             "if (elapsed(majority_heard_at()) >= timeout_max()) {  // CheckQuorum",
              "if (false) {"),)),
     Bug("hung-disk-leads-on", "a leader does not step down when its disk hangs", (
         Edit("raft/clock.cpp", "  if (disk_hangs || disk_lags()) {\n", "  if (false) {\n"),)),
@@ -109,8 +109,8 @@ BUGS = (
         Edit("raft/ready.cpp", "      election_due = election_due + time_for_slow_votes();\n",
              ""),), ONE_BAD_MACHINE),
     Bug("former-leader-awaited", "requests wait for a former leader whose disk hangs", (
-        Edit("replica/leader_calls.cpp", "  if (!sent_.empty()) gives_up_at_",
-             "  if (false) gives_up_at_"),), ONE_BAD_MACHINE),
+        Edit("replica/leader_calls.cpp", "  if (!sent_.empty()) {\n    gives_up_at_",
+             "  if (false) {\n    gives_up_at_"),), ONE_BAD_MACHINE),
     Bug("idle-leader-needs-no-answers", "a deaf leader counts up-to-date followers as alive", (
         Edit("raft/heartbeat.cpp", "    return std::max(follower.heard_at.value_or(",
              "    if (follower.match_index == log.last_index()) return now;\n"

@@ -4,29 +4,28 @@ from .bug import Bug, Edit
 
 BUGS = (
     Bug("successor-is-behind", "a leader in trouble hands over to a voter that lacks entries", (
-        Edit("replica/machine/machine.cpp", "follower.match_index < context_.node.commit_index()",
-             "false"),
+        Edit("replica/machine/machine.cpp", "!follower.is_current", "false"),
         ), test="test_replica"),
     Bug("successor-is-absent", "a leader in trouble keeps choosing a dead voter", (
-        Edit("replica/machine/machine.cpp", "!peers_.is_present(follower.id)", "false"),
+        Edit("replica/machine/machine.cpp", "!peers_.is_present(id)", "false"),
         ), test="test_replica"),
     Bug("successor-is-a-learner", "a leader in trouble keeps choosing a learner", (
-        Edit("replica/machine/machine.cpp", "!context_.members().is_voter(follower.id)", "false"),
+        Edit("replica/machine/machine.cpp", "!context_.members().is_voter(id)", "false"),
         ), test="test_replica"),
     Bug("successor-is-starved", "a leader in trouble hands over to a starved voter", (
-        Edit("replica/machine/machine.cpp", "!status->is_starved", "true"),
+        Edit("replica/machine/ranking.cpp", "status->is_starved", "false"),
         ), test="test_replica"),
     Bug("successor-lacks-space", "a leader in trouble hands over to a voter without space", (
-        Edit("replica/machine/machine.cpp", "!status->space_low", "true"),
+        Edit("replica/machine/ranking.cpp", "status->space_low", "false"),
         ), test="test_replica"),
     Bug("successor-has-a-hung-disk", "a leader in trouble hands over to a voter whose disk hangs", (
-        Edit("replica/machine/machine.cpp", "!status->disk_hangs", "true"),
+        Edit("replica/machine/ranking.cpp", "status->disk_hangs", "false"),
         ), test="test_replica"),
     Bug("only-one-handover", "a node hands over for trouble only once in its life", (
         Edit("replica/machine/machine.cpp", "now < next_handover_", "next_handover_.value != 0"),
         ), test="test_replica"),
     Bug("checkpoint-counts-as-slow-read", "a leader under full load hands over", (
-        Edit("replica/machine/disk_watch.cpp", "behind_at_ = now;", "{}"),
+        Edit("replica/machine/disk_watch.cpp", "caught_up_at_ = now;", "{}"),
         ), test="test_replica"),
     Bug("learner-makes-up-for-space", "a learner counts toward the majority with space", (
         Edit("replica/machine/space.cpp", "!member.voter", "false"),

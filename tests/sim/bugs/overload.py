@@ -58,10 +58,10 @@ BUGS = (
              "\n    if (!body_refusal_)"),
         ), test="test_http"),
     Bug("held-calls-unlimited", "a member holds back any number of large calls", (
-        Edit("net/peer_link.cpp", "held_.size() >= kHeldCallsMax", "false"),
+        Edit("net/peer_link_calls.cpp", "held_.size() >= kHeldCallsMax", "false"),
         ), test="test_net"),
     Bug("failed-large-call-stays-counted", "large calls without a reply block the link forever", (
-        Edit("net/peer_link.cpp", "self->large_bytes_[service] -= bytes;",
+        Edit("net/peer_link_calls.cpp", "self->large_bytes_[service] -= bytes;",
              "if (result.index() == 0) self->large_bytes_[service] -= bytes;"),
         ), test="test_net"),
     Bug("large-changes-are-never-enough", "only the number of changes makes a disk busy", (

@@ -61,8 +61,9 @@ BUGS = (
         ), test=VIEWS),
     Bug("import-skips-a-reference-between-batches",
         "an import does not look up the reference after each batch", (
-            Edit("cli/series/series_client.cpp", "rest.subspan(batch.size())",
-                 "rest.subspan(std::min(batch.size() + 1, rest.size()))"),
+            Edit("cli/series/series_client.cpp",
+                 "on_document);\n    rest = rest.subspan(batch.size())",
+                 "on_document);\n    rest = rest.subspan(std::min(batch.size() + 1, rest.size()))"),
         ), test=COMMANDS),
     Bug("closing-includes-longer-labels",
         "`close` also prints the periods whose labels begin with the given one", (
@@ -85,7 +86,8 @@ BUGS = (
         ), test=COMMANDS),
     Bug("import-overlooks-a-refused-void",
         "an import succeeds although one of its voids was refused", (
-            Edit("cli/series/execution.cpp", "return found ? voided : found", "return found"),
+            Edit("cli/series/execution.cpp", "client.change_all(voids)",
+                 "(client.change_all(voids), found)"),
         ), test=COMMANDS),
     Bug("import-counts-gaps-of-one-period",
         "an import counts its gaps as if all numbers were of one period", (

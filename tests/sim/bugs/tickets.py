@@ -7,7 +7,7 @@ BUGS = (
         Edit("replica/tickets/tickets.cpp",
              "  const auto* lookup = ",
              "  if (!replica_.leads()) {\n"
-             "    return done(services::Refusal{services::Reason::kNoLeader, \"ask it\"});\n"
+             "    return then(services::Refusal{services::Reason::kNoLeader, \"ask it\"});\n"
              "  }\n  const auto* lookup = "),)),
     Bug("change-of-another-term",
         "a leader executes a change that was sent to the previous leader", (

@@ -71,7 +71,8 @@ void AvailabilityChecks::run(const Condition& condition, const std::vector<Proce
     condition.end();
     periods_.back().ended = simulation_.events.now();
     const Micros gap_min = condition.restarts ? aftermath : aftermath / 16;
-    ask_for(is_last ? 2 * aftermath : log_uniform(random_, gap_min, 2 * aftermath), false);
+    const Micros gap = is_last ? 2 * aftermath : log_uniform(random_, gap_min, 2 * aftermath);
+    ask_for(std::max(gap, condition.gap_min), false);
   }
   await_answers();
 }

@@ -40,6 +40,8 @@ struct Condition {
   /// The condition is in effect from `onset` after its beginning until `lingers` after its end.
   /// It has no effect after `recovery`.
   Micros onset = 0, lingers = 0, recovery = 0;
+  /// The condition does not return sooner than this.
+  Micros gap_min = 0;
   /// True if the beginning or the end may cause an election. Any request may fail then.
   bool disrupts = false;
   /// True if the leader may change, although no request may fail because of that.

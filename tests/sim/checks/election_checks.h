@@ -20,7 +20,7 @@ class ElectionChecks {
   explicit ElectionChecks(raft::Micros leader_timeout) : leader_timeout_(leader_timeout) {}
 
   void started(std::uint32_t process);
-  /// Call this when the process has lost its last connection to that member.
+  /// Call this when the process has lost its last connection to that member, or ignores it.
   void disconnected(std::uint32_t process, raft::MemberId member);
   /// Call this before the process handles a message. `term` is the process's current term, and
   /// `now` is the time on its clock.

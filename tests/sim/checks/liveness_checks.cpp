@@ -26,10 +26,20 @@ bool has_little_loss(const Knobs& knobs) {
          kMaxLoss;
 }
 
+/// Returns the election timeout of the farthest member.
+Micros far_timeout(const Knobs& knobs) {
+  return knobs.raft.election_timeout_max + 2 * knobs.round_trip_max;
+}
+
 }  // namespace
 
 Micros LivenessChecks::timeout(const Knobs& knobs) {
-  return (kSettleTimeouts + kAnswerTimeouts) * knobs.raft.election_timeout_max;
+  return (kSettleTimeouts + kAnswerTimeouts) * far_timeout(knobs);
+}
+
+// A bad leader may keep an attempt until it times out, and elections come on top of that.
+Micros LivenessChecks::follower_timeout(const Knobs& knobs) {
+  return 2 * (timeout(knobs) + knobs.request_timeout);
 }
 
 LivenessChecks::LivenessChecks(Simulation& simulation) : simulation_(simulation) {}
@@ -47,8 +57,12 @@ void LivenessChecks::begin() {
 }
 
 void LivenessChecks::space_is_low_until(const Process& process, Micros moment) {
-  Micros& until = low_on_space_until_[process.index()];
-  until = std::max(until, moment + kSpaceReportTimeout);
+  excuse_until(process, moment + kSpaceReportTimeout);
+}
+
+void LivenessChecks::excuse_until(const Process& process, Micros moment) {
+  Micros& until = excused_until_[process.index()];
+  until = std::max(until, moment);
 }
 
 void LivenessChecks::note_fault() { last_fault_at_ = simulation_.events.now(); }
@@ -74,7 +88,7 @@ std::optional<Micros> LivenessChecks::steady_since(const Process& process) const
   if (!majority || !there || !back) return std::nullopt;
   return std::max({*own, *majority, *there, *back, strayed_at_[process.index()],
                    strayed_at_[leader.index()], leads_since_, last_fault_at_}) +
-         kSettleTimeouts * timeout;
+         kSettleTimeouts * far_timeout(simulation_.knobs);
 }
 
 void LivenessChecks::check() {
@@ -93,16 +107,16 @@ void LivenessChecks::check() {
     if (asked_ == nullptr) return;
     ++simulation_.statistics.liveness_checks;
     asked_at_ = now;
-    probes_ = std::make_unique<Probes>(simulation_, *asked_);
+    const FaultSet& faults = simulation_.plan.faults;
+    const bool size_matters = faults.has(Fault::kThinLinks) || faults.has(Fault::kWrongMtu);
+    probes_ = std::make_unique<Probes>(simulation_, *asked_, size_matters ? 2 * kPacketBytes : 0);
   }
   if (probes_->all_done()) return probes_.reset();
-  // A bad leader may keep an attempt until it times out, and elections come on top of that.
   const Knobs& knobs = simulation_.knobs;
-  Micros deadline = asked_at_ + 2 * (timeout(knobs) + knobs.request_timeout);
+  Micros deadline = asked_at_ + follower_timeout(knobs);
   if (asked_ == leader) {
-    deadline =
-        std::min(deadline, std::max(asked_at_ + kAnswerTimeouts * knobs.raft.election_timeout_max,
-                                    leads_since_ + timeout(knobs)));
+    deadline = std::min(deadline, std::max(asked_at_ + kAnswerTimeouts * far_timeout(knobs),
+                                           leads_since_ + timeout(knobs)));
   }
   require(now <= deadline, "requests do not succeed at process ", asked_->index(),
           ", although a majority has been healthy since before ", asked_at_,
@@ -115,7 +129,7 @@ bool LivenessChecks::must_serve(const Process& process, Micros sent) const {
   // A follower cannot serve if the leader reaches a majority, but not this follower.
   const Process* leader = simulation_.leader();
   if (!healthy || (leader != nullptr && !linked_since(process, *leader))) return false;
-  return *healthy + kSettleTimeouts * simulation_.knobs.raft.election_timeout_max <= sent;
+  return *healthy + kSettleTimeouts * far_timeout(simulation_.knobs) <= sent;
 }
 
 /// Cancels the pending probes.
@@ -154,9 +168,9 @@ void LivenessChecks::note_laggards() {
 
 std::optional<Micros> LivenessChecks::healthy_since(const Process& process) const {
   if (!process.up() || process.stopping()) return std::nullopt;
-  const auto low = low_on_space_until_.find(process.index());
+  const auto excused = excused_until_.find(process.index());
   return std::max({process.resumed_at(), process.disk().hung_until(), lagged_at_[process.index()],
-                   low != low_on_space_until_.end() ? low->second : 0});
+                   excused != excused_until_.end() ? excused->second : 0});
 }
 
 std::optional<Micros> LivenessChecks::linked_since(const Process& one, const Process& other) const {

@@ -27,6 +27,8 @@ class LivenessChecks {
 
   /// Time limit for a request, counted from the last fault that affected the majority.
   static Micros timeout(const Knobs& knobs);
+  /// Time limit for a request at a follower, whose leader may have to be replaced first.
+  static Micros follower_timeout(const Knobs& knobs);
 
   explicit LivenessChecks(Simulation& simulation);
   ~LivenessChecks();
@@ -37,6 +39,8 @@ class LivenessChecks {
   /// Call this when a member's disk becomes low on space. It is not healthy until `moment`, and
   /// for a short time afterwards.
   void space_is_low_until(const Process& process, Micros moment);
+  /// Counts the machine as unhealthy until `moment`. The others must serve even if it leads.
+  void excuse_until(const Process& process, Micros moment);
   /// Call this when a fault or an operator hits any node.
   void note_fault();
   /// Returns the time since which every request at this process must succeed at its first attempt,
@@ -64,7 +68,7 @@ class LivenessChecks {
   std::optional<Leadership> leadership_;
   Micros leads_since_ = 0;
   /// By the index of the process.
-  std::map<std::uint32_t, Micros> low_on_space_until_;
+  std::map<std::uint32_t, Micros> excused_until_;
   Micros last_fault_at_ = 0;
   /// The time of the last check().
   Micros checked_at_ = 0;

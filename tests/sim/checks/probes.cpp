@@ -34,9 +34,15 @@ Probes::Probes(Simulation& simulation, const std::vector<Process*>& members, Kin
   for (Process* member : members) add(*member, kinds);
 }
 
-Probes::Probes(Simulation& simulation, Process& process) : simulation_(simulation) {
+Probes::Probes(Simulation& simulation, Process& process, std::size_t large_bytes)
+    : simulation_(simulation), together_at_(large_bytes > 0 ? &process : nullptr) {
   add(process, "ticket", ticket::Request{});
   add(process, "read", ticket::Lookup{{"probe"}}, false);
+  for (std::size_t i = 0; i < large_bytes / ticket::kMaxNameBytes; ++i) {
+    std::string name = "probe-" + std::to_string(i);
+    name.resize(ticket::kMaxNameBytes, 'x');
+    add(process, "part of a large request", {ticket::Kind::kTake, name, 1, ""});
+  }
 }
 
 void Probes::add(Process& process, Kinds kinds) {
@@ -86,7 +92,11 @@ std::string Probes::refusals() const {
 }
 
 bool Probes::all_done() {
-  for (Probe& probe : probes_) go_on(probe);
+  const auto go_on_with_all = [this] {
+    for (Probe& probe : probes_) go_on(probe);
+  };
+  const bool is_together = together_at_ != nullptr && together_at_->up() && !together_at_->paused();
+  is_together ? together_at_->in_one_turn(go_on_with_all) : go_on_with_all();
   return std::all_of(probes_.begin(), probes_.end(), [](const Probe& each) { return each.done; });
 }
 

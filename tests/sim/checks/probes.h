@@ -23,8 +23,8 @@ class Probes {
  public:
   explicit Probes(Simulation& simulation);
   /// Sends only a change and a read, and only to this process. Destroy the probes before the
-  /// process ends.
-  Probes(Simulation& simulation, Process& process);
+  /// process ends. Adds changes that make a message and an entry of about `large_bytes`.
+  Probes(Simulation& simulation, Process& process, std::size_t large_bytes = 0);
   enum class Kinds { kAll, kOnlyReads };
   /// Sends requests only to these members.
   Probes(Simulation& simulation, const std::vector<Process*>& members, Kinds kinds);
@@ -62,6 +62,8 @@ class Probes {
 
   Simulation& simulation_;
   std::vector<Probe> probes_;
+  /// If set, this process gets all requests in one turn, so that they travel together.
+  Process* together_at_ = nullptr;
 };
 
 }  // namespace ticketd::sim

@@ -41,6 +41,10 @@ void RefusalChecks::check_part(const Process& process, std::string_view what, Re
   const bool has_newest_format = simulation_.knobs.first_log_format == raft::kNewestLogFormat;
   if (is(kBusy) && (traits.may_be_busy || !has_newest_format)) return;
   if (refusal == nullptr && traits.may_be_unknown) return;
+  // At a far member, the last attempt may have less time left than a round trip.
+  const Knobs& knobs = simulation_.knobs;
+  const bool is_time_up = simulation_.events.now() - sent >= knobs.request_timeout * 7 / 8;
+  if (traits.may_conflict && knobs.round_trip_max > 0 && is_time_up) return;
   require_that(!is_steady(process, sent), "no fault has affected it");
 }
 

@@ -21,6 +21,8 @@ struct RequestTraits {
   bool may_be_busy = false;
   /// True if the outcome may be unknown even in a healthy cluster.
   bool may_be_unknown = false;
+  /// True for a transaction that starts over after each conflict, until its time is up.
+  bool may_conflict = false;
 };
 
 /// The audits accept any refusal that has no effect. This class also checks that the documentation

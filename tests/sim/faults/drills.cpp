@@ -46,6 +46,13 @@ void Drills::run() {
                              can_survive(Fault::kFullDisk);
   drill(has_bad_disks && has_room(), [this] { one_machine_is_bad(); });
   drill(plan.faults.has(Fault::kSlowDisk) && has_room(), [this] { all_disks_are_slow(); });
+  network_drill(can_survive(Fault::kDistances), &Drills::leader_is_far);
+  // At a shorter distance, the load of this drill would cost too many entries.
+  network_drill(can_survive(Fault::kDistances) && knobs.round_trip_max >= 100 * kMillisecond,
+                &Drills::learner_is_far);
+  network_drill(plan.faults.has(Fault::kThinLinks), &Drills::all_links_are_thin);
+  network_drill(can_survive(Fault::kThinLinks) || can_survive(Fault::kWrongMtu),
+                &Drills::one_network_is_bad);
   drill(plan.faults.has(Fault::kMembership), [this] { request_impossible_join(); });
   // Run this drill last, because it may leave behind nodes that the cluster refused to admit.
   drill(plan.faults.has(Fault::kMembership), [this] { request_conflicting_changes(); });

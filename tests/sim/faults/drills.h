@@ -116,9 +116,21 @@ class Drills {
 
   // Defined in drills_machines.cpp.
   Micros longest_wait(const std::vector<Process*>& asked, Micros span);
+  void readmit(Process& process);
   void begin_repair(Process& process);
   void one_machine_is_bad();
   void all_disks_are_slow();
+
+  // Defined in drills_networks.cpp.
+  void network_drill(bool is_enabled, void (Drills::*action)());
+  void require_no_election(std::string_view cause, const std::function<void()>& action);
+  void send_large_request(Process& asked, std::size_t bytes);
+  void require_large_request(Process& asked);
+  Process& random_follower();
+  void all_links_are_thin();
+  void one_network_is_bad();
+  void leader_is_far();
+  void learner_is_far();
 
   // Defined in drills_operators.cpp.
   void request_impossible_join();

@@ -276,14 +276,18 @@ Condition Drills::all_is_slow() {
   // A member of the tree must confirm its contact with the leader within a second.
   const Micros step = std::min(knobs.raft.election_timeout_min / 5,
                                std::min(knobs.request_timeout / 2, kSecond) / steps);
-  const auto set = [&knobs](Micros longest_step) {
+  const auto set = [this, &knobs, step](Micros longest_step) {
+    // A drift of 5% distorts round trips so much that one voter would seem to be nearer.
+    for (Process* each : running()) each->set_drifting(longest_step != step);
     knobs.delay_min = knobs.write_min = longest_step / 2;
     knobs.delay_max = knobs.write_max = longest_step;
   };
   return {.name = "the network and the disks are slow",
           .expected = always_served,
           .begin = [set, step] { set(step); },
-          .end = [set, usual = knobs.delay_max] { set(usual); }};
+          .end = [set, usual = knobs.delay_max] { set(usual); },
+          // Three reports. In a shorter gap, only some links would be measured as short.
+          .gap_min = 15 * knobs.raft.heartbeat_interval};
 }
 
 void Drills::while_slow(const std::function<void()>& action) {

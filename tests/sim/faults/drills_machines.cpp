@@ -27,13 +27,18 @@ Micros Drills::longest_wait(const std::vector<Process*>& asked, Micros span) {
   return longest_so_far;
 }
 
-/// Replaces the disk. Returns when the leader has begun a random step of the node's return.
-void Drills::begin_repair(Process& process) {
+/// Replaces the disk, and waits until the node runs again as a learner.
+void Drills::readmit(Process& process) {
   process.crash();
   simulation_.operators.mark_lost(process.durable().member());
   process.replace_disk();
   simulation_.operators.join(process, true, simulation_.operators.stays_learner(process.node_id()));
   await("a node is readmitted", {0, kDefaultTimeout}, [&process] { return process.up(); });
+}
+
+/// Replaces the disk. Returns when the leader has begun a random step of the node's return.
+void Drills::begin_repair(Process& process) {
+  readmit(process);
   const raft::MemberId member = process.durable().member();
   const raft::Node& leader = simulation_.leader()->replica().node();
   for (std::uint64_t steps = random_.below(3); steps > 0; --steps) {

@@ -9,7 +9,9 @@
 namespace ticketd::sim {
 
 Faults::Faults(Simulation& simulation)
-    : simulation_(simulation), random_(simulation.fault_random) {}
+    : simulation_(simulation),
+      random_(simulation.fault_random),
+      networks_random_(stream(simulation.plan.seed, "bad networks")) {}
 
 void Faults::begin() {
   const Micros interval = simulation_.knobs.fault_interval;

@@ -13,6 +13,10 @@ namespace ticketd::sim {
 class Process;
 class Simulation;
 
+/// Returns the bytes per second of a link that has room for heartbeats and reports, and little
+/// more.
+std::uint64_t draw_thin_link(Random& random, const Knobs& knobs);
+
 class Faults {
  public:
   explicit Faults(Simulation& simulation);
@@ -22,6 +26,8 @@ class Faults {
   static Micros longest(const Plan& plan, const Knobs& knobs);
   /// Injects random faults until Simulation::heal() is called.
   void begin();
+  /// Gives one machine after the other a bad network, until the network calms down.
+  void begin_bad_networks();
   /// Crashes the process and restarts it later.
   void crash_for_a_while(Process& process);
   /// Crashes the process in the middle of a write. With medium or low durability, sometimes cuts
@@ -80,9 +86,12 @@ class Faults {
   void rot_table(Process& victim, const RecordStore& earlier);
   void rot_snapshots(Process& victim);
   void jump();
+  void spoil_network_later(Micros length);
+  void spoil_network(Micros length);
 
   Simulation& simulation_;
   Random& random_;
+  Random networks_random_;
 };
 
 }  // namespace ticketd::sim

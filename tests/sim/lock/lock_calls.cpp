@@ -33,7 +33,7 @@ Micros LockCalls::timeout(const Knobs& knobs, Micros wait) {
 /// Holders can renew and release at every limit. Other clients may keep a transaction from ending.
 /// A wait fails if its client leaves, or gets the lock and loses it before the member can tell.
 RequestTraits LockCalls::traits_of(const LockCall& call) const {
-  if (call.attempt) return {Need::kSpace, true};
+  if (call.attempt) return {.may_be_busy = true, .may_conflict = true};
   if (std::holds_alternative<lock::Take>(call.request)) {
     return {Need::kSpace, has_small_limits, wait_of(call) != 0};
   }

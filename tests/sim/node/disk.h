@@ -76,6 +76,7 @@ class SimulatedDisk : public store::Disk {
   void applied(const store::AppliedState& applied) override;
   bool is_busy() const override { return disk_.is_busy(); }
   bool is_behind() const override { return disk_.is_behind(); }
+  std::uint64_t running_checkpoint() const override { return disk_.running_checkpoint(); }
   void fetch(const raft::FetchEntries& request, std::function<void(raft::Entries)> done) override;
   void fetch(const raft::FetchChunk& request,
              std::function<void(std::optional<raft::SnapshotChunk>)> done) override {

@@ -20,7 +20,10 @@ constexpr Micros kClientDelay = 200;
 Network::Network(Simulation& simulation)
     : simulation_(simulation),
       random_(simulation.network_random),
-      paths_(kMaxProcesses * kMaxProcesses) {}
+      paths_(kMaxProcesses * kMaxProcesses),
+      uplinks_(kMaxProcesses) {
+  place_machines();
+}
 
 Network::Path& Network::path(std::uint32_t from, std::uint32_t to) {
   return paths_[from * kMaxProcesses + to];
@@ -72,6 +75,7 @@ void Network::notify_closed(SessionId id, bool to_dialer, Micros at) {
   const Session& session = *sessions_[id];
   const std::uint32_t end = to_dialer ? session.dialer : session.listener;
   const std::uint32_t life = to_dialer ? session.dialer_life : session.listener_life;
+  at += distance(session.dialer, session.listener);
   simulation_.events.push_action(at, end, life, [this, id, to_dialer, end] {
     Process& process = simulation_.process(end);
     process.on_loop([this, &process, id, to_dialer] {
@@ -207,8 +211,7 @@ void Network::dispatch(std::uint32_t slot, bool may_repeat) {
   if (session.dialer == kNoProcess) return launch(slot, kClientDelay);
   const Knobs& knobs = simulation_.knobs;
   const bool back = flights_[slot].lane == Lane::kAnswers;
-  const std::uint32_t from = back ? session.listener : session.dialer;
-  const std::uint32_t to = back ? session.dialer : session.listener;
+  const auto [from, to] = session.ends(flights_[slot].lane);
   const bool cut = is_cut(from, to);
   const bool taken = simulation_.observer != nullptr &&
                      simulation_.observer->intercept(slot, from, to, flights_[slot].lane,
@@ -237,14 +240,14 @@ void Network::dispatch(std::uint32_t slot, bool may_repeat) {
       record_fault(Fault::kDamage, from);
       damage(flights_[slot].bytes);
     }
-    while (may_repeat && knobs.duplicate_permille > 0 &&
+    while (may_repeat && can_pass(flights_[slot]) && knobs.duplicate_permille > 0 &&
            random_.chance(knobs.duplicate_permille, 1'000)) {
       ++simulation_.statistics.duplicated;
       record_fault(Fault::kDuplicates, from);
       launch(copy(slot), draw_delay(from) + log_uniform(random_, 1, 1'000'000), true);
     }
   }
-  launch(slot, draw_delay(from));
+  must_queue(flights_[slot]) ? enqueue(slot) : launch(slot, draw_delay(from));
 }
 
 void Network::release(std::uint32_t slot) {
@@ -263,10 +266,11 @@ void Network::launch(std::uint32_t slot, Micros delay, bool repeated) {
   const Flight& flight = flights_[slot];
   Session& session = *sessions_[flight.session];
   const bool back = flight.lane == Lane::kAnswers;
-  const std::uint32_t from = back ? session.listener : session.dialer;
-  const std::uint32_t to = back ? session.dialer : session.listener;
+  const auto [from, to] = session.ends(flight.lane);
   Micros at = simulation_.events.now() + delay;
-  if (from != kNoProcess && to != kNoProcess) at = std::max(at, path(from, to).clogged_until);
+  if (from != kNoProcess && to != kNoProcess) {
+    at = std::max(at + distance(from, to), path(from, to).clogged_until);
+  }
   if (simulation_.knobs.ordered || calm_) {
     Micros& last = back                            ? session.last_answer
                    : flight.lane == Lane::kControl ? session.last_control

@@ -3,10 +3,13 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/random.h"
@@ -21,6 +24,8 @@ class Process;
 class Simulation;
 
 using SessionId = std::uint32_t;
+
+enum class Lane : std::uint8_t { kControl, kBulk, kAnswers };
 
 /// A connection from a client or a node to another node, with its control lane and its bulk lane.
 struct Session {
@@ -48,6 +53,10 @@ struct Session {
   /// Called with the reply to a client.
   std::function<void(std::optional<net::Reply>)> reply;
 
+  /// Returns the process that sends on this lane, and the one that receives.
+  std::pair<std::uint32_t, std::uint32_t> ends(Lane lane) const {
+    return lane == Lane::kAnswers ? std::pair(listener, dialer) : std::pair(dialer, listener);
+  }
   /// Ignores all further frames, and frees the buffers.
   void end() {
     open = false;
@@ -57,7 +66,17 @@ struct Session {
   }
 };
 
-enum class Lane : std::uint8_t { kControl, kBulk, kAnswers };
+/// The largest frame that fits into one packet.
+inline constexpr std::size_t kPacketBytes = 1'400;
+
+/// A machine's access to the other machines. Clients are not affected.
+struct Uplink {
+  /// Sites lie on a line. The difference between two positions is the delay in one direction.
+  Micros position = 0;
+  std::uint64_t bytes_per_second = kUnlimited;
+  /// If true, a frame of more than kPacketBytes blocks its lane until the connection breaks.
+  bool has_wrong_mtu = false;
+};
 
 class Network {
  public:
@@ -120,7 +139,16 @@ class Network {
   std::optional<Micros> free_since(std::uint32_t from, std::uint32_t to) const;
   /// Returns when the last clog of any link ends. Healing does not release the delayed frames.
   Micros clogged_until() const { return clogged_until_; }
-  void calm_down() { calm_ = true; }
+  Uplink& uplink(std::uint32_t process) { return uplinks_[process]; }
+  /// Moves all machines to one site, and lifts the limits of their links.
+  void reset_uplinks();
+  /// Returns the delay in one direction that is due to distance.
+  Micros distance(std::uint32_t from, std::uint32_t to) const;
+  void calm_down() {
+    calm_ = true;
+    reset_uplinks();
+  }
+  bool is_calm() const { return calm_; }
 
  private:
   struct Flight {
@@ -132,6 +160,13 @@ class Network {
     std::uint32_t cuts = 0;
     Micros healed_at = 0;
     Micros clogged_until = 0;
+  };
+  using StreamId = std::pair<SessionId, Lane>;
+  /// The frames that wait for their link. They leave in order, piece by piece.
+  struct Queue {
+    std::deque<std::uint32_t> slots;
+    std::size_t unsent_bytes = 0, sent_of_first = 0;
+    Micros moved_at = 0;
   };
 
   Path& path(std::uint32_t from, std::uint32_t to);
@@ -150,6 +185,18 @@ class Network {
   void greet(SessionId id, Session& session, const net::Hello& hello);
   void request(SessionId id, Session& session, net::Request request);
 
+  // Defined in network_streams.cpp.
+  void place_machines();
+  std::uint64_t bytes_per_second(const Session& session) const;
+  bool can_pass(const Flight& flight) const;
+  bool must_queue(const Flight& flight) const;
+  void enqueue(std::uint32_t slot);
+  void begin_piece(StreamId id);
+  void end_piece(StreamId id, std::size_t bytes);
+  void send_piece(StreamId id, std::size_t bytes);
+  void notify_receiving(SessionId id, std::size_t bytes);
+  void break_if_stalled(StreamId id);
+
   SessionId add(std::unique_ptr<Session> session);
   void forget_closed();
 
@@ -160,6 +207,8 @@ class Network {
   std::vector<Flight> flights_;
   std::vector<std::uint32_t> free_;
   std::vector<Path> paths_;
+  std::vector<Uplink> uplinks_;
+  std::map<StreamId, Queue> queues_;  // none is empty
   std::uint32_t cut_paths_ = 0;
   Micros clogged_until_ = 0;
   bool calm_ = false;

@@ -99,10 +99,10 @@ void Process::start() {
   Random& random = simulation_.node_random;
   const bool random_clock = simulation_.plan.faults.has(Fault::kClocks);
   const std::uint64_t origin = random_clock ? draw_origin(random) : simulation_.knobs.clock_origin;
-  const auto rate = random_clock && !simulation_.healed()
-                        ? static_cast<std::int64_t>(random.below(100'000)) - 50'000
-                        : 0;
-  clock_.start(origin, simulation_.events.now(), rate);
+  drift_ppm_ = random_clock && !simulation_.healed()
+                   ? static_cast<std::int64_t>(random.below(100'000)) - 50'000
+                   : 0;
+  clock_.start(origin, simulation_.events.now(), drift_ppm_);
   life_began_ = local_now();
   paused_until_ = 0;
   resumed_at_ = simulation_.events.now();
@@ -319,6 +319,11 @@ void Process::jump_clock(Micros ahead) {
   // Treat the clock jump like a pause. Timeouts that were due during the jump fire late, and the
   // checks must not blame the node for that.
   resumed_at_ = std::max(resumed_at_, simulation_.events.now());
+  if (armed_) arm(clock_.moment_of(wanted_, simulation_.events.now()));
+}
+
+void Process::set_drifting(bool drifts) {
+  clock_.start(local_now().value, simulation_.events.now(), drifts ? drift_ppm_ : 0);
   if (armed_) arm(clock_.moment_of(wanted_, simulation_.events.now()));
 }
 

@@ -131,6 +131,8 @@ class Process : public replica::Loop {
   /// Returns when the process's last pause or clock jump ended.
   Micros resumed_at() const { return resumed_at_; }
   void jump_clock(Micros ahead);
+  /// Lets the clock run at its own rate, or exactly.
+  void set_drifting(bool drifts);
   /// Returns the moment at which the node's clock will have advanced by `span`.
   Micros moment_after(Micros span) const;
   raft::Time local_now() const;
@@ -204,6 +206,7 @@ class Process : public replica::Loop {
   std::string end_message_;
 
   Clock clock_;
+  std::int64_t drift_ppm_ = 0;
   /// Sum of all jumps of the clock.
   Micros jumped_ = 0;
   raft::Time life_began_;      // on the node's clock

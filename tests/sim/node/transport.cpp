@@ -89,16 +89,29 @@ Micros SimulatedTransport::dial_timeout() const {
   return simulation_.knobs.dial_timeout.value_or(simulation_.knobs.raft.election_timeout_max);
 }
 
+Micros SimulatedTransport::stall_limit(raft::MemberId peer) const {
+  return simulation_.knobs.raft.election_timeout_max + 4 * events_->margin(peer);
+}
+
+Micros SimulatedTransport::round_trip_to(const std::string& address) const {
+  for (const auto& other : simulation_.processes()) {
+    if (other->address() != address) continue;
+    return 2 * simulation_.network.distance(process_.index(), other->index());
+  }
+  return 0;
+}
+
 void SimulatedTransport::dial(Link& link) {
   const auto session = simulation_.network.dial(process_, link.peer.address, link.peer.id);
   if (!session) {
-    // Nothing listens at the address, so the peer counts as dead from now on.
-    if (link.lost_at) link.lost_at = simulation_.events.now();
+    // Nothing listens at the address, so the peer counts as dead once its machine has said so.
+    const Micros refused_at = simulation_.events.now() + round_trip_to(link.peer.address);
+    if (link.lost_at > refused_at) lose_at(link, refused_at);
     return attempt_failed(link);
   }
   link.state = Link::State::kGreeting;
   link.session = *session;
-  link.until = simulation_.events.now() + dial_timeout();
+  link.until = simulation_.events.now() + dial_timeout() + events_->margin(link.peer.id);
   watch(link);
   net::Hello hello = *self_;
   hello.to = link.peer.id;
@@ -176,7 +189,11 @@ void SimulatedTransport::broke(SessionId session) {
 }
 
 void SimulatedTransport::received(raft::Envelope envelope) {
-  if (envelope.to == process_.durable().member()) {
+  for (const Link& link : links_) {
+    if (!process_.replica().ignores(link.peer.id)) continue;
+    simulation_.election_checks.disconnected(process_.index(), link.peer.id);
+  }
+  if (envelope.to == process_.durable().member() && !process_.replica().ignores(envelope.from)) {
     simulation_.election_checks.received(process_.index(), envelope,
                                          process_.replica().node().current_term(), process_.now());
   }
@@ -201,9 +218,17 @@ void SimulatedTransport::ended(raft::MemberId peer) {
   if (closed_ || !simulation_.knobs.reports_disconnects || is_connected(peer)) return;
   Link* link = find(peer);
   if (link == nullptr) return lost(peer);
-  const Micros lost_at = simulation_.events.now() + dial_timeout() / 8;
-  link->lost_at = lost_at;
+  const Micros margin = events_->margin(peer);
+  lose_at(*link, simulation_.events.now() + dial_timeout() / 8 + 2 * margin);
   if (link->state == Link::State::kWaiting) dial(*link);
+  // Only the followers of a far leader may vote before they know whether it has died.
+  if (margin > 0) simulation_.election_checks.disconnected(process_.index(), peer);
+  events_->on_suspected(peer);
+}
+
+void SimulatedTransport::lose_at(Link& link, Micros lost_at) {
+  const raft::MemberId peer = link.peer.id;
+  link.lost_at = lost_at;
   simulation_.events.push_action(lost_at, process_.index(), process_.life(), [this, peer, lost_at] {
     process_.on_loop([this, peer, lost_at] {
       Link* silent = find(peer);
@@ -226,8 +251,7 @@ void SimulatedTransport::send(const raft::Envelope& envelope) {
   simulation_.oracle.sent(process_.index(), envelope);
   simulation_.election_checks.sent(process_.index(), envelope,
                                    process_.replica().node().configuration().configuration);
-  const bool bulk =
-      envelope.bulk || std::holds_alternative<raft::SnapshotRequest>(envelope.message);
+  const bool bulk = std::holds_alternative<raft::SnapshotRequest>(envelope.message);
   send(envelope.to, bulk ? Lane::kBulk : Lane::kControl, envelope.message);
 }
 
@@ -264,7 +288,7 @@ bool SimulatedTransport::is_stalled(Link& link) {
     link.stalled_since.reset();
   } else if (!link.stalled_since) {
     link.stalled_since = now;
-  } else if (now - *link.stalled_since >= simulation_.knobs.raft.election_timeout_max) {
+  } else if (now - *link.stalled_since >= stall_limit(link.peer.id)) {
     const SessionId id = link.session;
     later([this, id] { broke(id); });
   }

@@ -22,6 +22,8 @@ class SimulatedTransport : public net::Transport {
   void start(net::TransportEvents& events) { events_ = &events; }
   net::TransportEvents& events() { return *events_; }
   const std::optional<net::Hello>& self() const { return self_; }
+  /// Returns how long a connection with the peer may make no progress before it breaks.
+  Micros stall_limit(raft::MemberId peer) const;
 
   // --- Callbacks of Network ----------------------------------------------------------------------
   void welcomed(SessionId session, const net::Welcome& welcome);
@@ -78,7 +80,9 @@ class SimulatedTransport : public net::Transport {
   Link* find_session(SessionId session);
   bool is_connected(raft::MemberId peer);
   raft::Micros dial_timeout() const;
+  raft::Micros round_trip_to(const std::string& address) const;
   void dial(Link& link);
+  void lose_at(Link& link, Micros lost_at);
   void watch(const Link& link);
   void attempt_failed(Link& link);
   bool is_stalled(Link& link);

@@ -10,6 +10,7 @@
 
 #include "replica/replica.h"
 #include "services/ticket/records.h"
+#include "tests/sim/checks/probes.h"
 #include "tests/sim/checks/recovery_check.h"
 #include "tests/sim/events.h"
 #include "tests/sim/shrink.h"
@@ -170,6 +171,28 @@ TEST_CASE("a leader with a healthy majority must serve requests") {
       CHECK_THROWS_AS(simulation.run(), Violation);
     }
   }
+}
+
+TEST_CASE("a cluster that serves only small requests fails the liveness checks") {
+  Plan plan = calm_plan(3, 60);
+  plan.faults.set(Fault::kWrongMtu, true);
+  Simulation simulation(plan);
+  for (const auto& each : simulation.processes()) {
+    simulation.network.uplink(each->index()).has_wrong_mtu = true;
+  }
+  simulation.liveness.begin();
+  CHECK_THROWS_WITH_AS(simulation.run_for(60 * kSecond), doctest::Contains("a large request"),
+                       Violation);
+}
+
+TEST_CASE("a large request takes one round trip, and the time for its bytes") {
+  Simulation simulation(calm_plan(2, 1));
+  simulation.network.uplink(1) = {.position = 100 * kMillisecond, .bytes_per_second = 100'000};
+  simulation.run_for(10 * kSecond);
+  Probes probes(simulation, *simulation.leader(), 100'000);
+  REQUIRE(simulation.run_until([&probes] { return probes.all_done(); }, 2 * kSecond, 1));
+  CHECK(simulation.events.now() > 11'200 * kMillisecond);
+  CHECK(simulation.events.now() < 11'400 * kMillisecond);
 }
 
 TEST_CASE("a member without a running process is a violation") {

@@ -1,0 +1,35 @@
+"""Bugs that show only between far sites, or over bad links."""
+
+from .bug import Bug, Edit
+from .options import SHORT
+
+FAR = (*SHORT, "--faults", "distances")
+THIN = (*SHORT, "--faults", "thin-links")
+WRONG_MTU = (*SHORT, "--faults", "wrong-mtu")
+
+BUGS = (
+    Bug("only-whole-messages-are-contact", "a large entry on thin links causes an election", (
+        Edit("raft/node.cpp", "state_->receiving(from);", ""),
+        ), THIN),
+    Bug("slow-leader-is-never-doubted", "a leader with a thin link stays", (
+        Edit("replica/machine/link_trial.cpp", "run_ && has_leader_failed(now)", "false"),
+        ), THIN),
+    Bug("doubts-depose-nobody", "a leader that gets no large requests stays", (
+        Edit("replica/machine/link_trial.cpp", "doubts && does_majority_doubt()", "false"),
+        ), WRONG_MTU),
+    Bug("links-are-not-compared", "a leader is deposed although all links are as thin", (
+        Edit("replica/machine/link_trial.cpp", "kSlowerLinkFactor * *run_->majority_took", "0"),
+        ), THIN),
+    Bug("far-leader-stays", "a leader never hands over to a nearer voter", (
+        Edit("replica/machine/machine.cpp", "now >= *too_far_at_", "false"),
+        ), FAR),
+    Bug("appointment-is-forgotten", "a far leader hands over although an operator chose it", (
+        Edit("raft/transfer.cpp", "request.by_operator", "false"),
+        ), FAR),
+    Bug("suspicion-is-enough", "a broken connection to a far leader causes an election", (
+        Edit("raft/election.cpp", "!suspected && election_won()", "election_won()"),
+        ), FAR),
+    Bug("entries-on-their-way-count-as-lag", "a far learner is not promoted under load", (
+        Edit("raft/membership.cpp", "due_index(*follower)", "log.last_index()"),
+        ), FAR),
+)
