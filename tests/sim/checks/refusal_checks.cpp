@@ -1,5 +1,6 @@
 #include "tests/sim/checks/refusal_checks.h"
 
+#include <algorithm>
 #include <variant>
 
 #include "tests/sim/simulation.h"
@@ -43,7 +44,9 @@ void RefusalChecks::check_part(const Process& process, std::string_view what, Re
   if (refusal == nullptr && traits.may_be_unknown) return;
   // At a far member, the last attempt may have less time left than a round trip.
   const Knobs& knobs = simulation_.knobs;
-  const bool is_time_up = simulation_.events.now() - sent >= knobs.request_timeout * 7 / 8;
+  const Micros for_search = std::min(knobs.raft.election_timeout_max, knobs.request_timeout / 2);
+  const Micros for_attempts = knobs.request_timeout - for_search;
+  const bool is_time_up = simulation_.events.now() - sent >= for_attempts * 7 / 8;
   if (traits.may_conflict && knobs.round_trip_max > 0 && is_time_up) return;
   require_that(!is_steady(process, sent), "no fault has affected it");
 }
