@@ -58,8 +58,10 @@ class SeriesWorkload final : public Workload {
     options.series.wall_clock_ms = [&process] {
       return kAfterAllDatesMs + process.wall_clock_ms();
     };
-    // Two batches with a few takes then fill the gate.
-    if (seed % 2 == 0) options.series.take_weight = services::BulkGate::kAdmittedWeightMax / 8;
+    // Two batches with a few takes then fill the gate. Between far sites, that would be overload.
+    if (seed % 2 == 0 && simulation_.knobs.round_trip_max == 0) {
+      options.series.take_weight = services::BulkGate::kAdmittedWeightMax / 8;
+    }
   }
   /// The pause comes from a log entry or, in an older log format, from --forward.
   void check_recovery(services::StateStore& state,
