@@ -18,7 +18,7 @@ BUGS = (
         Edit("replica/machine/link_trial.cpp", "doubts && does_majority_doubt()", "false"),
         ), WRONG_MTU),
     Bug("links-are-not-compared", "a leader is deposed although all links are as thin", (
-        Edit("replica/machine/link_trial.cpp", "kSlowerLinkFactor * *run_->majority_took", "0"),
+        Edit("replica/machine/link_trial.cpp", "kSlowerLinkFactor * ", "0 * "),
         ), THIN),
     Bug("far-leader-stays", "a leader never hands over to a nearer voter", (
         Edit("replica/machine/machine.cpp", "now >= *too_far_at_", "false"),
