@@ -223,6 +223,7 @@ void Connection::sweep(Clock::time_point now) {
     return;
   }
   const std::size_t due = unacknowledged_bytes(socket_.descriptor()).value_or(0);
+  outstanding_ = due + unsent();
   const std::uint64_t acknowledged = written_ - std::min<std::uint64_t>(due, written_);
   const bool progress = acknowledged > acknowledged_ || (due == 0 && unsent() == 0);
   acknowledged_ = std::max(acknowledged_, acknowledged);
@@ -231,7 +232,7 @@ void Connection::sweep(Clock::time_point now) {
   } else if (now - progress_at_ > stall_limit_) {
     const auto limit_ms = std::chrono::duration_cast<std::chrono::milliseconds>(stall_limit_);
     fail("no byte was acknowledged for " + std::to_string(limit_ms.count()) + " ms, with " +
-         std::to_string(due + unsent()) + " bytes outstanding");
+         std::to_string(outstanding_) + " bytes outstanding");
   }
 }
 

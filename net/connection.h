@@ -107,6 +107,8 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   std::size_t unsent() const {
     return gathering_.size() + sealed_.size() + sending_.size() - sent_;
   }
+  /// Number of bytes that were queued or unacknowledged at the last sweep().
+  std::size_t outstanding() const { return outstanding_; }
   /// Number of bytes that were passed to the kernel.
   std::uint64_t written() const { return written_; }
   Clock::time_point last_heard() const { return last_heard_; }
@@ -163,6 +165,7 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   /// the peer had acknowledged at the last sweep().
   std::uint64_t written_ = 0;
   std::uint64_t acknowledged_ = 0;
+  std::size_t outstanding_ = 0;
   Clock::time_point progress_at_;
   Clock::time_point swept_at_;
 

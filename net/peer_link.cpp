@@ -75,6 +75,7 @@ void PeerLink::dial() {
   hello_.to = peer_.id;
   hello_.lane = lane_;
   state_ = State::kResolving;
+  dialed_at_ = Clock::now();
   deadline_ = Clock::now() + core_->election_timeout();
   resolve();
 }
@@ -285,6 +286,7 @@ void PeerLink::wait() {
   const Clock::duration full = std::min<Clock::duration>(backoff_, longest);
   const auto half = static_cast<std::uint64_t>(full.count() / 2);
   state_ = State::kWaiting;
+  failed_dial_at_ = dialed_at_;
   retry_at_ = Clock::now() + full / 2 +
               Clock::duration(static_cast<Clock::rep>(core_->random().between(0, half)));
   backoff_ = std::min<Clock::duration>(backoff_ * 2, longest);

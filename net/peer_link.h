@@ -39,6 +39,10 @@ class PeerLink : public ConnectionHandler, public std::enable_shared_from_this<P
   bool speaks(std::uint8_t version) const { return is_ready() && version_ >= version; }
   /// Returns true if the link is connected, or has messages that wait for a connection.
   bool is_in_use() const { return is_ready() || !backlog_.empty(); }
+  /// Returns true if a new message would wait behind much data.
+  bool is_congested() const { return is_ready() && connection_->outstanding() > kLargeCallBytes; }
+  /// Returns true if an attempt that began at `time` or later has failed.
+  bool has_failed_since(Clock::time_point time) const { return failed_dial_at_ >= time; }
   /// Returns the reason for the last failure. Cleared when the link becomes ready.
   const std::string& fault() const { return told_; }
   /// Returns true if the last attempt failed and the next one is not due yet.
@@ -167,6 +171,8 @@ class PeerLink : public ConnectionHandler, public std::enable_shared_from_this<P
   Clock::time_point deadline_;
   /// Number of the current attempt. Late callbacks of earlier attempts are ignored.
   std::uint64_t attempt_ = 0;
+  /// When the current attempt began, and the last one that failed.
+  std::optional<Clock::time_point> dialed_at_, failed_dial_at_;
   Clock::time_point retry_at_;
   Clock::duration backoff_;
   /// Set by check_peer(). If the peer has not answered by this time, it counts as lost.

@@ -225,7 +225,9 @@ void Session::refuse_unauthenticated(const std::string& reason, const std::strin
 
 void Session::take(raft::Message message) {
   if (member_) {  // unset if a newer connection has replaced this one
-    core_->events()->on_message({member_->id, member_->to, std::move(message)});
+    const bool has_overtaken =
+        member_->lane == Lane::kBulk && std::holds_alternative<raft::HeartbeatRequest>(message);
+    core_->events()->on_message({member_->id, member_->to, std::move(message), has_overtaken});
   }
 }
 

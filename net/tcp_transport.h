@@ -66,7 +66,7 @@ struct PeerCounters {
 };
 
 /// Keeps two outgoing connections to each peer: one for the control lane, and one for the bulk lane
-/// if there are snapshots to send. Receives Raft messages on accepted
+/// while there is much data to send. Receives Raft messages on accepted
 /// connections, and AppendResponses on outgoing ones too. Neither dials nor accepts peers before
 /// set_self(). Use only on the event loop's thread.
 class TcpTransport : public Transport {

@@ -67,8 +67,9 @@ class TransportEvents {
 };
 
 /// Sends messages to the other members. Messages may be lost, because queues are limited and
-/// connections break, but they are never changed or duplicated. Messages to one peer on the same
-/// lane arrive in order, except for AppendResponses, which may take another connection.
+/// connections break, but they are never changed. Only heartbeats may be duplicated. Messages to
+/// one peer on the same lane arrive in order, except for AppendResponses, which may take another
+/// connection.
 class Transport {
  public:
   virtual ~Transport() = default;
@@ -92,6 +93,10 @@ class Transport {
   /// Returns the reason why that peer cannot be reached, or an empty string if it can be reached or
   /// was not tried yet.
   virtual std::string unreachable(raft::MemberId /*peer*/) const { return {}; }
+  /// Returns true if an attempt to connect has both begun and failed within this time.
+  virtual bool has_failed_to_dial(raft::MemberId /*peer*/, raft::Micros /*within*/) const {
+    return false;
+  }
 
   /// Returns the TLS settings for status reports, or nullopt if the transport does not support TLS.
   virtual std::optional<TlsReport> tls_report() const { return {}; }

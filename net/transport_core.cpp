@@ -181,6 +181,10 @@ void TransportCore::send(const raft::Envelope& envelope) {
   const bool bulk = takes_bulk_lane(envelope.message, *links.control, *links.bulk);
   PeerLink& link = bulk ? *links.bulk : *links.control;
   link.send(envelope.message, is_small(envelope.message));
+  if (std::holds_alternative<raft::HeartbeatRequest>(envelope.message) && link.is_congested() &&
+      link.speaks(kOldestVersionOfLinkReports)) {
+    links.bulk->send(envelope.message, true);  // see raft::Envelope::has_overtaken
+  }
 }
 
 void TransportCore::send(raft::MemberId to, const MemberStatus& status) {
@@ -210,6 +214,12 @@ void TransportCore::call(raft::MemberId to, Call call, raft::Micros timeout,
 std::string TransportCore::unreachable(raft::MemberId peer) const {
   const auto found = links_.find(peer);
   return found == links_.end() ? std::string() : found->second.control->fault();
+}
+
+bool TransportCore::has_failed_to_dial(raft::MemberId peer, raft::Micros within) const {
+  const auto found = links_.find(peer);
+  return found != links_.end() &&
+         found->second.control->has_failed_since(Clock::now() - to_duration(within));
 }
 
 // --- Lost peers ----------------------------------------------------------------------------------

@@ -59,6 +59,7 @@ class TransportCore final : public TcpTransport,
   void call(raft::MemberId to, Call call, raft::Micros timeout,
             std::function<void(CallResult)> done) override;
   std::string unreachable(raft::MemberId peer) const override;
+  bool has_failed_to_dial(raft::MemberId peer, raft::Micros within) const override;
   void set_security(Security security) override;
   std::optional<TlsReport> tls_report() const override;
   void close() override;

@@ -10,8 +10,8 @@
 
 namespace ticketd::raft {
 
-/// Distances only decide how long a node waits, and who campaigns first. Safety does not depend on
-/// them, so they may be outdated, and members may disagree.
+/// Distances only decide how long a node waits, and the order of candidates. Safety does not depend
+/// on them, so they may be outdated, and members may disagree.
 struct Distances {
   struct To {
     MemberId member;

@@ -46,7 +46,7 @@ void Node::State::count_refusal() {
   }
 }
 
-// It takes a round trip to find out whether a far leader has died. The pre-vote fits into that
+// The check whether a far leader has died takes a round trip. The pre-vote fits into that
 // time.
 void Node::State::suspect(MemberId member) {
   if (leader != member || distances.to(member).round_trip == 0) return;

@@ -44,8 +44,8 @@ void Node::State::broadcast_heartbeat() {
   }
 }
 
-/// Heartbeats and their responses wait behind long messages, so the bytes of those stand in for
-/// them.
+/// Heartbeats and their responses wait behind long messages, so any arriving bytes count as
+/// contact.
 void Node::State::receiving(MemberId from) {
   if (Progress* follower = leading ? find_follower(from) : nullptr) {
     if (follower->heard_at) follower->heard_at = now;
@@ -59,6 +59,10 @@ void Node::State::receiving(MemberId from) {
 
 void Node::State::handle(MemberId from, const HeartbeatRequest& request) {
   note_leader(from);
+  answer_heartbeat(from, request);
+}
+
+void Node::State::answer_heartbeat(MemberId from, const HeartbeatRequest& request) {
   if (reception.install == SnapshotReception::Install::kNone) {
     // The leader's heartbeat only commits entries that we have acknowledged as durable, so they
     // must be in our log.

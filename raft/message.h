@@ -125,6 +125,9 @@ struct Envelope {
   MemberId from;
   MemberId to;
   Message message;
+  /// True for the copy of a heartbeat that has passed long messages on another connection. It
+  /// confirms reads and commits entries, but does not show that the leader makes progress.
+  bool has_overtaken = false;
 
   bool operator==(const Envelope&) const = default;
 };

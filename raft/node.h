@@ -77,7 +77,7 @@ struct FollowerStatus {
   ReplicationState state = ReplicationState::kProbe;
   /// Microseconds since the follower's last message. Unset if this leader has not received any.
   std::optional<Micros> last_heard;
-  /// True if the follower lacks no committed entry, except those that are on their way.
+  /// True if the follower has every committed entry that could have arrived by now.
   bool is_current = false;
 };
 

@@ -274,6 +274,7 @@ struct Node::State {
   void receiving(MemberId from);
   Micros answer_timeout(const Progress& follower) const;
   void handle(MemberId from, const HeartbeatRequest& request);
+  void answer_heartbeat(MemberId from, const HeartbeatRequest& request);
   void handle(MemberId from, const HeartbeatResponse& response);
   /// Returns the time at which this leader last heard from a majority of voters. Winning the
   /// election counts as hearing from every voter.

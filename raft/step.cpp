@@ -32,6 +32,10 @@ void Node::State::step(const Envelope& envelope) {
     answer_older_term(from, message);
     return;
   }
+  if (envelope.has_overtaken) {
+    if (term == current_term()) answer_heartbeat(from, std::get<HeartbeatRequest>(message));
+    return;
+  }
   if (term > current_term() && !meet_newer_term(from, message)) {
     return;
   }

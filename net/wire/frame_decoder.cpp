@@ -32,7 +32,8 @@ bool may_come(Expected expected, FrameType type) {
               type != FrameType::kSnapshotRequest) ||
              type == FrameType::kMemberStatus || type == FrameType::kRequest;
     case Expected::kBulk:
-      return type == FrameType::kSnapshotRequest || type == FrameType::kAppendRequest;
+      return type == FrameType::kSnapshotRequest || type == FrameType::kAppendRequest ||
+             type == FrameType::kHeartbeatRequest;
     case Expected::kRequests:
       return type == FrameType::kRequest;
     case Expected::kResponses:

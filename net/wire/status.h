@@ -31,7 +31,7 @@ struct TlsReport {
   bool operator==(const TlsReport&) const = default;
 };
 
-/// What a member has measured on its link with another one.
+/// The sender's measurements of its link with one member.
 struct LinkReport {
   raft::MemberId member;
   /// MemberStatus::sent_us of that member's last report, and the time since it arrived.

@@ -99,16 +99,20 @@ bool LinkTrial::has_leader_failed(raft::Time now) const {
   const std::uint64_t streamed = links_.streamed_bytes(run_->leader) - run_->streamed_before;
   const raft::Micros for_padding =
       waited * kPaddingBytes / std::max<std::uint64_t>(streamed, kPaddingBytes);
-  return for_padding >
-         kSlowerLinkFactor * *run_->majority_took + context_.options.raft.heartbeat_interval;
+  // Distance has its own rule, which an operator can suspend. TCP's slow start needs these trips.
+  constexpr raft::Micros kRoundTrips = 3;
+  const raft::Micros usual =
+      std::max(*run_->majority_took, kRoundTrips * links_.distance(run_->leader));
+  return for_padding > kSlowerLinkFactor * usual + context_.options.raft.heartbeat_interval;
 }
 
 bool LinkTrial::does_majority_doubt() const {
   const auto doubts = [this](const raft::Member& member) {
     if (member.id == context_.self()) return true;
     const net::MemberStatus* status = peers_.book().status(member.id);
-    return member.voter && status != nullptr && status->doubted_term == doubted_ &&
-           peers_.is_present(member.id);
+    if (!member.voter || status == nullptr || !peers_.is_present(member.id)) return false;
+    // A voter of an earlier release has its say in the pre-vote.
+    return status->doubted_term == doubted_ || status->sent_us == 0;
   };
   return std::cmp_greater_equal(std::ranges::count_if(context_.members().members(), doubts),
                                 context_.members().quorum_size());
@@ -116,7 +120,7 @@ bool LinkTrial::does_majority_doubt() const {
 
 void LinkTrial::depose_leader(raft::Time now) {
   deposed_ = std::exchange(run_, std::nullopt)->leader;
-  ignores_until_ = now + 2 * context_.node.election_timeout();
+  ignores_until_ = now + kTimeoutsPerTrialMax * context_.node.election_timeout();
   after_deposing_.begin(now);
   const LogEvent event("leader_slow", {{"peer", deposed_->node.value}});
   logger::warn(

@@ -41,7 +41,7 @@ void Links::add_sample(Link& link, raft::Micros round_trip) const {
   link.recent = std::min(link.recent.value_or(round_trip), round_trip);
   link.ours.round_trip_us = std::min(link.ours.round_trip_us.value_or(round_trip), round_trip);
   if (++period.samples < kSamplesPerPeriodMin || now - period.began < kPeriodMin) return;
-  // Any leader would have the same queues, so they must not make this one look far away.
+  // Any leader would have the same queues, so they must not count as distance.
   const bool was_loaded =
       link.streamed_bytes() - period.streamed_bytes >= kLoadedLinkBytes ||
       is_busy(context_.options.processor_us() - period.processor_us, now - period.began);

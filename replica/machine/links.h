@@ -26,6 +26,10 @@ class Links {
   /// Returns the round trip that timeouts must allow for: 0 on a local network, or if it is
   /// unknown.
   raft::Micros round_trip(raft::MemberId member) const;
+  /// See net::LinkReport::round_trip_us. Returns 0 if it is unknown.
+  raft::Micros distance(raft::MemberId member) const {
+    return link_with(member).ours.round_trip_us.value_or(0);
+  }
   /// Returns how much later than usual reports arrive, in either direction.
   raft::Micros lateness(raft::MemberId member, raft::Micros report_interval) const;
   /// Returns true if a report that was sent at `time` or later has been echoed.

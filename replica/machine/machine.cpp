@@ -16,6 +16,7 @@ namespace {
 
 /// Long enough for all members to have measured a change of the network.
 constexpr raft::Micros kFarForAtLeast = 3'000'000, kFarForReportsMin = 12;
+constexpr raft::Micros kTimeoutsOfShortRest = 6;
 
 }  // namespace
 
@@ -27,7 +28,8 @@ Machine::Machine(const Context& context, const Peers& peers, const Applier& appl
       clocks_(context),
       links_(context),
       trial_(context, peers, links_, std::move(report)),
-      rest_(kTimeoutsBetweenHandovers * context.options.raft.election_timeout_max) {}
+      rest_(kTimeoutsBetweenHandovers * context.options.raft.election_timeout_max),
+      short_rest_(kTimeoutsOfShortRest * context.options.raft.election_timeout_max) {}
 
 // --- Measuring -----------------------------------------------------------------------------------
 
@@ -45,7 +47,7 @@ void Machine::describe(net::MemberStatus& status) const {
   status.disk_hangs = disk_.hangs();
   status.is_starved = starvation_.is_starved();
   status.checkpoint_us = disk_.slowest_checkpoint(now);
-  status.rests_after = rest_.lasts(now) ? rests_after_ : Trouble::kNone;
+  status.rests_after = rest_.lasts(now) || short_rest_.lasts(now) ? rests_after_ : Trouble::kNone;
   status.doubted_term = trial_.doubted_term();
   links_.describe(status);
 }
@@ -181,7 +183,7 @@ void Machine::hand_over(Trouble trouble, raft::MemberId successor, raft::Time no
 }
 
 void Machine::rest(Trouble trouble, raft::Time now) {
-  rest_.begin(now);
+  (trouble == Trouble::kNetwork ? short_rest_ : rest_).begin(now);
   rests_after_ = trouble;
 }
 

@@ -67,7 +67,8 @@ class Machine {
   std::optional<raft::Time> too_far_at_;
   /// The earliest time for another handover because of this machine.
   raft::Time next_handover_;
-  Backoff rest_;
+  /// A lost contact is often a single stall, so the rest after it is shorter.
+  Backoff rest_, short_rest_;
   net::Trouble rests_after_ = net::Trouble::kNone;
   raft::Term deposed_in_;
 };

@@ -26,7 +26,7 @@ MaybeMicros time_to_majority(const Voter& leader, const std::vector<Voter>& vote
     const MaybeMicros back = measured_by(other, leader);
     // Only one of the two may know that it was busy.
     if (there && back) round_trips.push_back(std::min(*there, *back));
-    // A member of an earlier release measures nothing, and may be next door.
+    // A member of an earlier release measures nothing, and may be very near.
     if (other.is_present && !(there && back)) return std::nullopt;
   }
   if (round_trips.size() <= voters.size() / 2) return std::nullopt;

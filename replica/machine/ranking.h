@@ -12,7 +12,7 @@ namespace ticketd::replica {
 
 struct Voter {
   raft::MemberId id;
-  /// Its last report, or null.
+  /// Null if the voter has not reported yet.
   const net::MemberStatus* status = nullptr;
   bool is_present = false;
 };

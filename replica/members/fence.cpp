@@ -19,7 +19,7 @@ constexpr raft::Micros kFenceAgeMax = raft::Micros{1} << 52;
 }  // namespace
 
 Fence::Fence(const Context& context, const Peers& peers)
-    : context_(context), peers_(peers), led_at_(context.began) {}
+    : context_(context), peers_(peers), led_at_(context.began), search_began_(context.began) {}
 
 Fence::Moment Fence::ago(raft::Micros age) const {
   return static_cast<Moment>(context_.now().value) -
@@ -71,7 +71,7 @@ void Fence::applied(const services::Command& command) {
 }
 
 void Fence::refused(const net::Peer& peer, const net::Refused& refused) {
-  if (is_searching_) refusing_.insert(peer.id);
+  if (is_searching_ && search_began_) refusing_.insert(peer.id);
   if (refused.served_for_us && is_later(refused.cluster_id, context_.options.cluster_id)) {
     note_replacement({peer.address, ago(*refused.served_for_us)});
   }
@@ -94,7 +94,12 @@ void Fence::reported(raft::MemberId member, const net::MemberStatus& status) {
 void Fence::watch_service() {
   const raft::Micros gap_max =
       kServiceGapMax + context_.options.raft.election_timeout_max + peers_.report_interval();
-  if (context_.now() > led_at_ + gap_max) in_service_since_.reset();
+  if (context_.now() > led_at_ + gap_max && (in_service_since_ || !is_majority_present())) {
+    in_service_since_.reset();
+    is_searching_ = true;
+    search_began_.reset();
+    refusing_.clear();
+  }
   if (peers_.leader()) led_at_ = context_.now();
 }
 
@@ -146,9 +151,19 @@ bool Fence::is_connected(raft::MemberId member) const {
          context_.transport.speaks(member, net::kOldestProtocolVersion);
 }
 
+bool Fence::is_majority_present() const {
+  const auto present = std::ranges::count_if(
+      context_.members().members(),
+      [this](const raft::Member& member) { return member.voter && peers_.is_present(member.id); });
+  return std::cmp_greater_equal(present, context_.members().quorum_size());
+}
+
 bool Fence::has_tried(raft::MemberId member) const {
-  return member == context_.self() || is_connected(member) || refusing_.contains(member) ||
-         !context_.transport.unreachable(member).empty();
+  // A connection from before an outage may lead nowhere.
+  const bool answers =
+      is_connected(member) && (search_began_ == context_.began || peers_.is_present(member));
+  return member == context_.self() || answers || refusing_.contains(member) ||
+         context_.transport.has_failed_to_dial(member, context_.now() - *search_began_);
 }
 
 bool Fence::may_be_searching(raft::MemberId member) const {
@@ -172,8 +187,10 @@ bool Fence::advance() {
   // The leader waits for our report, and the last one may have been sent before we were connected.
   const std::ptrdiff_t connected = count(&Fence::is_connected);
   bool has_progress = std::exchange(connected_, connected) < connected;
-  if (is_searching_ && (count(&Fence::has_tried) == std::ssize(context_.members().members()) ||
-                        now >= context_.began + search_time)) {
+  if (!search_began_ && (peers_.leader() || is_majority_present())) search_began_ = now;
+  if (is_searching_ && search_began_ &&
+      (count(&Fence::has_tried) == std::ssize(context_.members().members()) ||
+       now >= *search_began_ + search_time)) {
     is_searching_ = false;
     has_progress = true;
   }
@@ -206,7 +223,8 @@ net::Activity Fence::activity() const {
     }
   }
   if (replacement_) return net::Activity::kFenced;
-  const bool is_new = context_.now() < context_.began + context_.options.search_time;
+  const bool is_new =
+      search_began_ && context_.now() < *search_began_ + context_.options.search_time;
   return is_new && !in_service_since_ ? net::Activity::kStarting : net::Activity::kMayIssue;
 }
 

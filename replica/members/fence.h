@@ -56,6 +56,7 @@ class Fence {
   Moment ago(raft::Micros age) const;
   raft::Micros age_of(Moment moment) const;
   bool is_connected(raft::MemberId member) const;
+  bool is_majority_present() const;
   bool has_tried(raft::MemberId member) const;
   bool may_be_searching(raft::MemberId member) const;
   void note_served(Moment at);
@@ -73,8 +74,10 @@ class Fence {
   std::optional<Moment> in_service_since_;
   /// The last time at which this node knew a leader.
   raft::Time led_at_;
-  /// True from the start until this node has tried each member.
+  /// True from the start, and from each end of service, until this node has tried each member.
   bool is_searching_ = true;
+  /// Unset while the search waits for a majority, because the network may be down until then.
+  std::optional<raft::Time> search_began_;
   /// The members that have refused this node during its search.
   std::set<raft::MemberId> refusing_;
   /// Set while this node leads, and waits for the searches of the others.

@@ -119,6 +119,41 @@ TEST_CASE("a heartbeat waits behind a large entry, whose parts are reported mean
   CHECK(a.suspected == std::vector{member(2)});
 }
 
+TEST_CASE("a far member gets time to answer, and copies of heartbeats while entries are queued") {
+  asio::io_context loop;
+  BareListener listener(loop, 4'096);
+  TestNode a(loop, 1);
+  a.peers_margin = 60'000'000;
+  a.transport().set_peers({{member(2), address_of(listener.port())}});
+  const std::chrono::microseconds too_long(2 * kElectionTimeout);
+  run_for(loop, too_long);
+  const std::optional<BareSocket> never_read = listener.welcome(loop, kWelcome);
+  REQUIRE(run_until(loop, [&] { return a.ready(); }));
+  a.send(member(2), numbered(1));
+  a.send(member(2), large(1 << 20));
+  run_for(loop, too_long);
+  CHECK(a.unreachable.empty());
+  std::optional<BareSocket> bulk;
+  REQUIRE(run_until(loop, [&] {
+    a.send(member(2), numbered(2));
+    return (bulk = listener.accept()).has_value();
+  }));
+  std::optional<Frame> frame;
+  const auto has_next = [&] { return (frame = bulk->next()).has_value(); };
+  REQUIRE(run_until(loop, has_next));
+  const Hello hello = std::get<Hello>(*frame);
+  bulk->write(kWelcome);
+  bulk->expect(Expected::kBulk);
+  REQUIRE(run_until(loop, has_next));
+  CHECK(frame == Frame(numbered(2)));
+
+  TestNode b(loop, 2);
+  BareSocket relay = BareSocket::dial(loop, b.port());
+  relay.write(hello);
+  relay.write(*frame);
+  CHECK(run_until(loop, [&] { return b.overtakers.size() == 1; }));
+}
+
 TEST_CASE("snapshot chunks use the bulk lane, which is connected only while it is needed") {
   asio::io_context loop;
   TcpOptions options = TestNode::defaults();

@@ -57,7 +57,7 @@ TEST_CASE("each state of a connection accepts only certain messages") {
       {Expected::kHelloAnswer, {"Welcome", "Refused"}},
       {Expected::kProbeAnswer, {"Refused", "Probed"}},
       {Expected::kControl, control},
-      {Expected::kBulk, {"SnapshotRequest", "AppendRequest"}},
+      {Expected::kBulk, {"SnapshotRequest", "AppendRequest", "HeartbeatRequest"}},
       {Expected::kRequests, requests},
       {Expected::kResponses, responses},
       {Expected::kControlResponses, control_responses}};

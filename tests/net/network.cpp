@@ -88,7 +88,7 @@ Hello TestNode::hello() const {
 }
 
 void TestNode::on_message(raft::Envelope envelope) {
-  messages.push_back(std::move(envelope));
+  (envelope.has_overtaken ? overtakers : messages).push_back(std::move(envelope));
   on_event();
 }
 void TestNode::on_status(raft::MemberId from, const MemberStatus& status) {

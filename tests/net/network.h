@@ -72,8 +72,10 @@ class TestNode : public TransportEvents {
   void on_request(Call call, Responder respond) override;
   std::optional<Refused> check_hello(const Hello& hello) override;
   void on_refused(raft::MemberId peer, const Refused& refused) override;
+  raft::Micros margin(raft::MemberId /*peer*/) const override { return peers_margin; }
 
-  std::vector<raft::Envelope> messages;
+  std::vector<raft::Envelope> messages, overtakers;
+  raft::Micros peers_margin = 0;
   std::vector<std::pair<raft::MemberId, MemberStatus>> statuses;
   std::size_t streamed = 0;
   std::vector<raft::MemberId> suspected;

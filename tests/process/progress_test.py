@@ -32,6 +32,15 @@ class SlowLinksEverywhere(SitesTest):
     def test_batches_on_thin_links_with_loss_cause_no_election(self):
         self.assert_batches_cause_no_election(round_trip_ms=40, mbit=4, loss=0.01)
 
+    def test_reads_do_not_wait_behind_a_batch(self):
+        self.sites.begin()
+        leader = self.sites.leader()
+        insist(leader, Sites.take())
+        self.network.link_all(mbit=0.4)  # the batch needs 20 s
+        self.assertNotEqual("done", outcome(leader, Sites.batch(LARGE), timeout_s=1))
+        for node in self.sites.nodes:
+            insist(node, request_bytes("GET", "/series/bills"), timeout_s=8)
+
 
 class WrongMtu(SitesTest):
     def test_the_others_take_over_from_a_leader_that_cannot_send_a_batch(self):

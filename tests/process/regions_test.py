@@ -4,10 +4,11 @@
 import json
 
 import releases
+from support import troubles
 from support.harness import main, wait_until
 from support.node import spawn
 from support.pace import assert_holds
-from support.sites import FAR, NEAR, Sites, insist
+from support.sites import FAR, NEAR, Sites, insist, outcome
 from support.sites_case import SitesTest
 
 ROUND_TRIP_MS = 150
@@ -76,6 +77,15 @@ class ThreeRegions(SitesTest):
             self.cluster.wait_equal()
         first = int(numbers[0])
         self.assertEqual(list(range(first, first + len(numbers))), list(map(int, numbers)))
+
+    def test_a_leader_with_a_thin_link_is_replaced_beside_the_last_release(self):
+        old, new, leader = self.sites.nodes
+        old.program = releases.unpack_program(releases.NAMES[-1], self.cluster.directory)
+        self.sites.begin()
+        self.cluster.lead(leader)
+        with troubles.bad_network(self.network, leader.id, mbit=0.1):
+            self.assertNotEqual("done", outcome(leader, Sites.batch(4800), timeout_s=0.5))
+            insist(new, Sites.take(), timeout_s=15)
 
 
 if __name__ == "__main__":

@@ -46,6 +46,21 @@ TEST_CASE("a leader stays while a follower sends parts of messages, but they con
   CHECK(stage.node().deposed_in() == Term(1));
 }
 
+TEST_CASE("a heartbeat that has overtaken entries is answered in its term, but is no contact") {
+  Stage stage;
+  stage.receive(2, append(2, 0, 0, entries(1, {2})));
+  const Time deadline = stage.node().next_deadline();
+  stage.pass(kDefaults.heartbeat_interval);
+  for (const std::uint64_t term : {3U, 2U}) {
+    const HeartbeatRequest heartbeat{Term(term), Index(1), 7};
+    stage.node().step(stage.now(), {member(2), member(1), heartbeat, true});
+    stage.carry_out();
+    CHECK(stage.applied.size() == (term == 2 ? 1 : 0));
+  }
+  CHECK(stage.take_one<HeartbeatResponse>() == HeartbeatResponse{Term(2), 7});
+  CHECK(stage.node().next_deadline() == deadline);
+}
+
 TEST_CASE("an append is not repeated while it is being received, or can still be on its way") {
   Stage stage;
   stage.lead({2, 3});

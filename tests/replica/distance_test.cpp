@@ -93,11 +93,22 @@ TEST_CASE_FIXTURE(Sites, "a deposed leader gets leadership back for its place on
     return from == 1 || to == 1 ? 25'000U : 50'000U;
   };
   REQUIRE(leader_after(5) == 1);
-  network.cut(raft::NodeId(1));
-  world.run_for(3 * kSecond);
-  network.heal();
-  CHECK(leader_after(10) != 1);
-  CHECK(leader_after(10) == 1);
+  for (const raft::Micros rest : {3U, 6U, 12U}) {
+    network.cut(raft::NodeId(1));
+    world.run_for(2 * kSecond);
+    network.heal();
+    CHECK(leader_after(rest) != 1);
+    REQUIRE(leader_after(4) == 1);
+  }
+}
+
+TEST_CASE_FIXTURE(Sites, "the nearest voter sets no standard while it is in trouble") {
+  REQUIRE((join(4) && join(5)));
+  at(2).disk->space_report().low = true;
+  network.distance = [](std::uint64_t from, std::uint64_t to) {
+    return from == 1 || to == 1 ? 100'000U : from == 2 || to == 2 ? 1'000U : 20'000U;
+  };
+  CHECK(leader_after(8) == 3);
 }
 
 TEST_CASE_FIXTURE(

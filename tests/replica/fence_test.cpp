@@ -87,9 +87,25 @@ TEST_CASE_FIXTURE(TwoSites, "a site whose link returns late is fenced then, whic
   reboot_old_site();
   CHECK(issues(old_leader()));
   world.run_for(3 * kSecond);
+  SUBCASE("the replacement runs throughout") {}
+  SUBCASE("the replacement restarts") { reboot(kNew); }
   network.heal();
   CHECK(fenced() == 3);
   CHECK(issues(kNew));
+}
+
+TEST_CASE_FIXTURE(TwoSites,
+                  "voters that had no network issue nothing before a far member answers") {
+  for (const std::uint64_t id : kVoters) network.cut(raft::NodeId(id));
+  SUBCASE("their processes have survived") {}
+  SUBCASE("they have started before their network") { reboot_old_site(); }
+  network.listening.erase(at(kNew).address);
+  world.run_for(9 * kSecond);
+  REQUIRE(issues(kNew));
+  network.heal();
+  world.after(3 * kSecond / 2, [this] { reboot(kNew); });
+  CHECK_FALSE(issues(old_leader()));
+  CHECK(fenced() == 3);
 }
 
 TEST_CASE_FIXTURE(TwoSites, "a later generation that has not served pauses, and fences nobody") {

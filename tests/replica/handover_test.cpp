@@ -101,6 +101,13 @@ TEST_CASE_FIXTURE(Handovers, "a starved leader stays until another voter has rec
   CHECK(term() == first_term + 1);
 }
 
+TEST_CASE_FIXTURE(Handovers, "two leaders in a row hand over for lack of space") {
+  for (const std::uint64_t leader : {1U, 2U}) {
+    afflict(leader, Flaw::kLowSpace);
+    CHECK(leader_after(kSecond) == leader + 1);
+  }
+}
+
 TEST_CASE_FIXTURE(Handovers, "a handover that did not help is repeated more and more seldom") {
   const auto handovers_in_two_minutes = [this] {
     const std::uint64_t before = term();

@@ -43,6 +43,10 @@ TEST_CASE_FIXTURE(Trials, "a healthy cluster sends no padding") {
 }
 
 TEST_CASE_FIXTURE(Trials, "a leader with slow links is replaced, but the next one not at once") {
+  // Earlier traffic says nothing about the links now.
+  for (const std::uint64_t id : {2U, 3U}) {
+    at(id).replica->on_receiving(at(1).replica->node().self(), 1 << 30);
+  }
   slow_down_node(1);
   CHECK(elects());
   REQUIRE(await_leader() == 2);
@@ -75,6 +79,22 @@ TEST_CASE_FIXTURE(Trials, "a leader stays if no majority has much faster links")
     slow_down_node(1);
   }
   CHECK_FALSE(elects([this] { CHECK(at(3).replica->node().leader()); }));
+  CHECK(network.paddings > 0);
+}
+
+TEST_CASE_FIXTURE(Trials, "a far leader may take longer than near followers") {
+  ask(1, net::TransferCall{raft::NodeId(1)});
+  const auto move_leader = [this](raft::Micros one_way) {
+    network.distance = [one_way](std::uint64_t from, std::uint64_t to) {
+      return from == 1 || to == 1 ? one_way : 0;
+    };
+  };
+  move_leader(kSecond / 10);
+  world.run_for(10 * kSecond);
+  network.paddings = 0;
+  slow_down_node(1);
+  move_leader(kSecond / 4);
+  CHECK_FALSE(elects());
   CHECK(network.paddings > 0);
 }
 

@@ -79,7 +79,8 @@ void check_expected(Expected expected, const Frame& frame) {
              (std::holds_alternative<raft::Message>(frame) && type != FrameType::kSnapshotRequest));
       return;
     case Expected::kBulk:
-      ENSURE(type == FrameType::kSnapshotRequest);
+      ENSURE(type == FrameType::kSnapshotRequest || type == FrameType::kAppendRequest ||
+             type == FrameType::kHeartbeatRequest);
       return;
     case Expected::kRequests:
       ENSURE(type == FrameType::kRequest);
