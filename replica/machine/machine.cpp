@@ -60,6 +60,10 @@ void Machine::reported(raft::MemberId member, const net::MemberStatus& status) {
 }
 
 void Machine::leader_changed() {
+  // If the near successor has lost its leadership, the next leader may really be far.
+  if (rests_after_ == Trouble::kDistance && context_.node.current_term() > handed_over_in_ + 1) {
+    rests_after_ = Trouble::kNone;
+  }
   const raft::Term deposed_in = context_.node.deposed_in();
   if (std::exchange(deposed_in_, deposed_in) != deposed_in) {
     rest(context_.node.left_for_disk() ? Trouble::kDisk : Trouble::kNetwork, context_.now());
@@ -166,6 +170,7 @@ std::optional<raft::MemberId> Machine::better_voter(Trouble trouble, raft::Time 
 void Machine::hand_over(Trouble trouble, raft::MemberId successor, raft::Time now) {
   if (!context_.node.transfer_leadership(now, successor)) return;
   rest(trouble, now);
+  handed_over_in_ = context_.node.current_term();
   const raft::Time again =
       now + kTimeoutsBetweenHandovers * context_.options.raft.election_timeout_max;
   const LogEvent event("handing_over", {{"peer", successor.node.value}});

@@ -70,7 +70,7 @@ class Machine {
   /// A lost contact is often a single stall, so the rest after it is shorter.
   Backoff rest_, short_rest_;
   net::Trouble rests_after_ = net::Trouble::kNone;
-  raft::Term deposed_in_;
+  raft::Term deposed_in_, handed_over_in_;
 };
 
 }  // namespace ticketd::replica
