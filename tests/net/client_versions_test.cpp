@@ -67,7 +67,9 @@ TEST_CASE("a probe tries an older protocol version if the node closes the connec
   old_node.join();
   const Result<Probed>& probed = answers.value().at(0).node;
   REQUIRE_MESSAGE(probed.ok(), probed.error().message);
-  CHECK(*probed == std::get<Probed>(sample("Probed")));
+  Probed expected = std::get<Probed>(sample("Probed"));
+  expected.activity = Activity::kMayIssue;  // older versions do not carry it
+  CHECK(*probed == expected);
   CHECK(versions == std::vector<int>{8, 7, 6, 5, 4, 3});
 }
 
