@@ -141,8 +141,9 @@ class Search {
       return;
     }
     if (next_ == 0 || hinted) {
-      std::this_thread::sleep_for(std::min<Clock::duration>(
-          kPause, std::max<Clock::duration>(deadline_ - Clock::now(), Clock::duration(0))));
+      // An attempt just before the deadline would only turn a refusal into an unknown outcome.
+      const Clock::time_point next = Clock::now() + kPause;
+      std::this_thread::sleep_until(next + kPause < deadline_ ? next : deadline_);
     }
   }
 

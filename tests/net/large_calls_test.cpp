@@ -33,8 +33,9 @@ TEST_CASE("large calls are limited by bytes and by number, also after others hav
     REQUIRE(run_until(loop, [&] { return !silent.messages.empty(); }));
     return silent.requests.size() - before;
   };
-  send(kSent, 200'000);
+  send(kSent, 20'000);
   REQUIRE(run_until(loop, [&] { return unanswered == 0; }));
+  send(0, kPatient);  // empties the queue
   CHECK(send(kSent + PeerLink::kHeldCallsMax + 1, kPatient) == kSent);
   CHECK(unanswered == kSent + PeerLink::kHeldCallsMax);
 }
@@ -49,11 +50,11 @@ TEST_CASE("a large call that was held back for too long is refused as busy, and 
   TestNode silent(loop, 2, options);
   caller.connect_to(silent);
   REQUIRE(run_until(loop, [&] { return caller.ready(); }));
-  // The first two calls make room when the third has half of its time left.
   for (int call = 0; call < 2; ++call) {
-    caller.transport().call(silent.id(), large, 200'000, [](const CallResult& /*result*/) {});
+    caller.transport().call(silent.id(), large, 60'000'000, [](const CallResult& /*result*/) {});
   }
-  caller.transport().call(silent.id(), large, 400'000,
+  // The refusal must come well before the deadline, which is beyond the patience of run_until().
+  caller.transport().call(silent.id(), large, 11'000'000,
                           [&result](const CallResult& its) { result = its; });
   REQUIRE(run_until(loop, [&] { return result.has_value(); }));
   CHECK(std::get<ErrorReply>(std::get<Reply>(*result)).code == services::Reason::kBusy);

@@ -54,7 +54,8 @@ TEST_CASE_FIXTURE(Sites,
   CHECK((node(1).election_timeout() - usual) / 1'000 == 200);
 }
 
-TEST_CASE("a leader hands over only to a voter that is much nearer to a majority") {
+TEST_CASE("a leader hands over only to a voter that is much nearer to a majority" *
+          doctest::test_suite("slow")) {
   const auto leader_with = [](const std::vector<raft::Micros>& places) {
     Sites sites;
     sites.place(places);
@@ -87,7 +88,8 @@ TEST_CASE_FIXTURE(Sites, "a far leader does not hand over to a voter in trouble"
   CHECK(node(1).current_term() == term + 1);
 }
 
-TEST_CASE_FIXTURE(Sites, "a deposed leader gets leadership back for its place only after a rest") {
+TEST_CASE_FIXTURE(Sites, "a deposed leader gets leadership back for its place only after a rest" *
+                             doctest::test_suite("slow")) {
   REQUIRE((join(4) && join(5)));
   network.distance = [](std::uint64_t from, std::uint64_t to) {
     return from == 1 || to == 1 ? 25'000U : 50'000U;

@@ -52,7 +52,8 @@ struct Handovers : Cluster {
   std::uint64_t term() { return at(1).replica->node().current_term().value; }
 };
 
-TEST_CASE("a leader in any trouble passes over a first candidate with any flaw") {
+TEST_CASE("a leader in any trouble passes over a first candidate with any flaw" *
+          doctest::test_suite("slow")) {
   using enum Flaw;
   for (const Flaw trouble : {kLowSpace, kFullDisk, kStarved, kSlowReads}) {
     for (const Flaw flaw :
@@ -108,7 +109,8 @@ TEST_CASE_FIXTURE(Handovers, "two leaders in a row hand over for lack of space")
   }
 }
 
-TEST_CASE_FIXTURE(Handovers, "a handover that did not help is repeated more and more seldom") {
+TEST_CASE_FIXTURE(Handovers, "a handover that did not help is repeated more and more seldom" *
+                                 doctest::test_suite("slow")) {
   const auto handovers_in_two_minutes = [this] {
     const std::uint64_t before = term();
     for (int second = 0; second < 120; ++second) {
