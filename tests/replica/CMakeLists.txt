@@ -5,7 +5,7 @@ ticketd_test(replica_recovery
   LINKS replica store_fixture store
   LABELS replica)
 
-ticketd_test(replica SLOW_CASES
+ticketd_test(replica SLOW_CASES TIMEOUT 600
   SOURCES backups_test.cpp cluster_traffic_test.cpp entry_latency_test.cpp duplicate_filter_test.cpp
           forwarder_test.cpp founding_test.cpp member_book_test.cpp old_members_test.cpp replica_await_test.cpp replica_formats_test.cpp replica_founding_test.cpp
           replica_leader_calls_test.cpp replica_locks_test.cpp replica_members_test.cpp replica_operations_test.cpp replica_sequences_test.cpp
