@@ -134,6 +134,7 @@ TEST_CASE_FIXTURE(Admission,
     pass(1);
     REQUIRE(series.holds_nothing());
     obstacle = why_full = "";
+    pass(services::BulkGate::kRepeatedFor);  // until then, the next batch would be looked up first
   }
 }
 
