@@ -1,4 +1,4 @@
-// Far members and long messages: what counts as contact, how long a node waits, and who goes first.
+// Contact, timeouts and the order of candidates, with far members and long messages.
 #include "tests/raft/fixture.h"
 
 namespace ticketd::raft::testing {
@@ -46,7 +46,7 @@ TEST_CASE("a leader stays while a follower sends parts of messages, but they con
   CHECK(stage.node().deposed_in() == Term(1));
 }
 
-TEST_CASE("a heartbeat that has overtaken entries is answered in its term, but is no contact") {
+TEST_CASE("a heartbeat that has overtaken entries is answered, but delays no election") {
   Stage stage;
   stage.receive(2, append(2, 0, 0, entries(1, {2})));
   const Time deadline = stage.node().next_deadline();

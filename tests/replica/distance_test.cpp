@@ -1,4 +1,4 @@
-// How members measure their distances, and who leads as a result.
+// Members measure their distances, and prefer a leader that is near a majority.
 #include <doctest/doctest.h>
 
 #include <algorithm>

@@ -190,7 +190,7 @@ class FakeNetwork {
   /// Returns how much longer messages and replies take from one node to another.
   using ExtraDelay = std::function<raft::Micros(std::uint64_t from, std::uint64_t to)>;
   ExtraDelay distance = [](std::uint64_t, std::uint64_t) { return raft::Micros{0}; };
-  /// The same for the padding of a LinkTrial, and the number of such calls so far.
+  /// Extra delay for the padding of a LinkTrial. `paddings` counts these calls.
   ExtraDelay padding_delay = distance;
   std::size_t paddings = 0;
   /// If set, every StatusCall gets this reply instead of the member's own.
