@@ -28,10 +28,11 @@ import uuid
 from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "clients/python"))  # if not installed
-import ticketd  # pylint: disable=wrong-import-position
+import ticketd.guard  # pylint: disable=wrong-import-position
 
 SERIES = ticketd.Client().series("invoices")
 REASON = "abandoned"  # of every void
+OF_THE_SERIES = ("max-reached", "no-series", "register-behind", "series-closed")  # refusals
 
 
 def connect(path: str = "invoices.db") -> sqlite3.Connection:
@@ -50,6 +51,7 @@ def init(sql: sqlite3.Connection) -> None:
                      number    TEXT UNIQUE,
                      created   REAL NOT NULL DEFAULT (julianday()),
                      restores  INTEGER NOT NULL DEFAULT 0)""")
+    ticketd.guard.install(sql.cursor(), "invoices")
     ticketd.Client().series(SERIES.name, format="INV-{year}-{number:5}").create()
 
 
@@ -123,7 +125,10 @@ def tell_ticketd(reference: str, state: str, date: str, customer: str,
 
 def job(sql: sqlite3.Connection, days: float = 30) -> list[str]:
     """Abandons old drafts, and finishes what other processes left. Run this every minute.
-    Returns a message for each invoice that was refused. The next run tries those again."""
+    Returns a message for each invoice that was refused. The next run tries those again, but only
+    prints a final refusal that it has returned before."""
+    if not ticketd.guard.is_installed(sql.cursor(), "invoices"):
+        print("warning: the table has no guard. Run: invoices.py init", file=sys.stderr)
     sql.execute("""UPDATE invoices SET state = 'abandoned'
                    WHERE state = 'draft' AND created <= julianday() - ?""", (days,))
     unfinished = sql.execute("SELECT id FROM invoices WHERE state IN ('final', 'abandoned')")
@@ -134,8 +139,20 @@ def job(sql: sqlite3.Connection, days: float = 30) -> list[str]:
         except ticketd.Refusal as refusal:
             if refusal.status in (502, 503, 504):  # each further invoice would wait as long
                 raise
-            refusals.append(f"order {order}: {refusal}")
+            if must_report(sql, order, refusal):
+                refusals.append(f"order {order}: {refusal}")
+            else:
+                print(f"order {order} is still refused: {refusal}")
     return refusals
+
+
+def must_report(sql: sqlite3.Connection, order: int, refusal: ticketd.Refusal) -> bool:
+    """One invoice that waits for a person must not fail each run, which would hide other faults."""
+    if refusal.retry or not refusal.is_from_cluster or refusal.name in OF_THE_SERIES:
+        return True
+    sql.execute("CREATE TABLE IF NOT EXISTS reported (refusal TEXT PRIMARY KEY)")
+    return sql.execute("""INSERT OR IGNORE INTO reported SELECT reference || state || date || ?
+                          FROM invoices WHERE id = ?""", (str(refusal.name), order)).rowcount > 0
 
 
 def export(sql: sqlite3.Connection) -> str:

@@ -6,59 +6,13 @@ import importlib.util
 import re
 import subprocess
 import sys
-import unittest
 from contextlib import closing
 from unittest import mock
 
-from support import claiming
 from support.claiming import DATE, SERIES, Job, claims, listed, ticketd
-from support.harness import ProcessTest, absent, main, wait_until
+from support.claims_case import Claims
+from support.harness import absent, main, wait_until
 from support.node import ROOT
-from support.postgres import Postgres
-
-
-class Claims(ProcessTest):
-    server: Postgres
-
-    def setUp(self):
-        self.cluster = self.new_cluster(1)
-        self.client = self.enterContext(ticketd.Client(self.cluster[1].url))
-        self.series = self.client.series(SERIES, format="{number}")
-        self.server.sql("postgres", "CREATE DATABASE shop")
-        self.addCleanup(self.server.sql, "postgres", "DROP DATABASE shop WITH (FORCE)")
-        self.sql(claims.schema())
-        self.environment = claiming.environment_for(self.cluster, self.server.url("shop"))
-
-    def sql(self, statements):
-        return self.server.sql("shop", statements)
-
-    def begin(self, database="shop", driver="psycopg2"):
-        return self.enterContext(claiming.connect(self.server.url(database), driver)).cursor()
-
-    def take(self, cursor, **arguments):
-        return claims.take(cursor, self.series, **arguments).number
-
-    def post(self, outcome, database="shop", **arguments):
-        with claiming.connect(self.server.url(database)) as connection:
-            number = self.take(connection.cursor(), **arguments)
-            connection.cursor().execute(outcome)
-        return number
-
-    def command(self, code, *arguments, error=None):
-        return self.assert_exit(code, claiming.command(self.environment, *arguments), error)
-
-    def assert_settles(self, voided=(), doubtful=(), waiting=0, sign="None", **options):
-        with claiming.connect(self.server.url("shop")) as connection:
-            report = Job(connection, self.client).settle([SERIES], **{"wait_seconds": 0, **options})
-        self.assertEqual((list(voided), list(doubtful), waiting, []),
-                         ([each.number for _, each in report.voided],
-                          [each.number for _, each in report.doubtful],
-                          report.waiting, report.refusals))
-        self.assertRegex(str(report.sign_of_restore), sign)
-
-
-def setUpModule():  # pylint: disable=invalid-name
-    Claims.server = unittest.enterModuleContext(Postgres())
 
 
 class Transactions(Claims):
@@ -332,13 +286,30 @@ class Command(Claims):
                 stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
             self.assertEqual(without_chance(expected), without_chance(done.stdout), line)
 
-    def test_a_number_of_a_closed_period_is_left_to_a_person(self):
+    def test_a_number_of_a_closed_period_fails_the_job_once_and_is_listed_until_it_is_kept(self):
         self.post("ROLLBACK")
-        self.assert_exit(0, self.cluster[1].ticketd("series", "close", SERIES, "--last=1", "--yes"))
-        self.command(2, "settle", SERIES, "--wait", 0, error="closed.*`keep`")
+        self.post("COMMIT")
+        self.take(slow := self.begin())
+        self.assert_exit(0, self.cluster[1].ticketd("series", "close", SERIES, "--last=3", "--yes"))
+        for numbers in (["1"], ["1", "3"]):
+            for code, error in ((2, f"^invoices: {numbers[-1]}: .*closed.*`keep`"), (0, " keep ")):
+                answer = self.command(code, "settle", "--wait", 0, error=error)
+                self.assertEqual(numbers, listed(answer, "refused"))
+            slow.connection.rollback()
+        self.command(2, "void", SERIES, 1, error="closed.*`keep`")
+        self.assertEqual(["3"], listed(self.command(0, "keep", SERIES, 1), "refused"))
+        self.sql("ALTER TABLE ticketd.claims DROP is_refused")  # as in format 1
         self.command(2, "settle", error="closed.*`keep`")
-        self.command(0, "keep", SERIES, 1)
+        self.command(0, "keep", SERIES, 3)
         self.assert_settles()
+
+    def test_a_missing_permission_fails_each_run(self):
+        self.post("ROLLBACK")
+        job = Job(self.begin().connection, self.client)
+        with mock.patch.object(ticketd.Series, "void",
+                               side_effect=ticketd.errors.Forbidden({"status": 403})):
+            self.assertEqual([1, 1], [len(job.settle([SERIES], 0).refusals) for _ in range(2)])
+        self.assert_settles(voided=[1])
 
     def test_each_failure_is_explained_and_loses_no_work(self):
         self.post("COMMIT")

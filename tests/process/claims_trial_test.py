@@ -26,7 +26,7 @@ class Application:
         (self.directory / "events").touch()
         self.use(test.enterContext(Postgres()))
         self.server.sql("postgres", f"CREATE DATABASE {name}")
-        self.sql(claiming.TABLES + claiming.claims.schema())
+        self.sql(claiming.TABLES + claiming.claims.schema() + claiming.GUARD)
         self.workers = [subprocess.Popen(  # pylint: disable=consider-using-with
             ["setpriv", "--pdeathsig", "KILL", sys.executable, "-m", "support.claiming", role,
              self.directory, f"{seed} {index}"], env=claiming.environment_for(cluster))
@@ -111,7 +111,8 @@ class Trial(ProcessTest):
         numbers = {number for number, _, _ in lost}
         self.assertTrue(lost, "the restore or the failover has lost nothing")
         self.assertLessEqual(numbers, set(doubtful))
-        application.sql(f"INSERT INTO invoices VALUES {', '.join(map(repr, lost))}")
+        application.sql("SET ticketd.entering = on;"
+                        f"INSERT INTO invoices VALUES {', '.join(map(repr, lost))}")
         self.assert_exit(0, application.command("keep", SERIES, *numbers))
         if others := set(doubtful) - numbers:
             self.assert_exit(0, application.command("void", SERIES, *others))

@@ -21,6 +21,7 @@ PIP, NPM, INSTALL_CLAIMS, CREATE_TS, CREATE_PY = "".join(
     re.findall(r"```sh\n(?!#)(.*?)```", PAGE, re.DOTALL)).splitlines()
 FILES = dict(re.findall(r"```\w+\n(?:#|//|--) (\S+)\n(.*?)```",
                         PAGE + (ROOT / "docs/guides/testing.md").read_text("utf-8"), re.DOTALL))
+GUARD = (ROOT / "clients/python/ticketd/guard.sql").read_text("utf-8")
 # The recipes replace the invoice of an earlier run, roll back drafts 3 and 4, and post draft 3.
 RESET = "TRUNCATE invoices; INSERT INTO invoices (id) VALUES (3), (4)"
 MORE_FILES = {
@@ -123,7 +124,7 @@ class Manual(ProcessTest):
         for name in ("first", "refused", "batch", "report"):
             shown = re.search(r" (?:#|//) (.*\n)", FILES[name + suffix])[1]
             self.assertEqual(shown, self.shell(command.format(name)))
-        self.postgres.sql(self.database, FILES["invoices.sql"] +
+        self.postgres.sql(self.database, GUARD + FILES["invoices.sql"] +
                           "INSERT INTO invoices (number) VALUES ('INV-2020-00009')")
         self.shell(f"{INSTALL_CLAIMS} && {create} && ticketd-claims settle invoices")
         self.shell(command.format("recipes"))
@@ -134,7 +135,7 @@ class Manual(ProcessTest):
 
     def check_the_recipe_after_the_commit(self):
         self.node = self.new_cluster(1)[1]
-        self.postgres.sql(self.database, "TRUNCATE invoices")
+        self.postgres.sql(self.database, "TRUNCATE invoices; SELECT ticketd.guard('invoices')")
         self.shell("node job.js && sh nightly.sh && node caller.js")
         self.postgres.sql(self.database, """INSERT INTO invoices (date, state)
             VALUES ('2020-01-03', 'pending'), (NULL, 'canceled'), (NULL, 'draft')""")

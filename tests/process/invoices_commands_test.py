@@ -54,6 +54,27 @@ class Commands(ProcessTest):
         self.assertEqual([("final", None), ("issued", "INV-2026-00001"), ("void", None)],
                          sql.execute("SELECT state, number FROM invoices").fetchall())
 
+    def test_a_final_refusal_fails_the_job_once_and_is_listed_until_a_person_settles_it(self):
+        node = self.cluster.begin(1)[1]
+        self.settings.update(NODES=f"http://{node.http}")
+        self.assert_exit(0, self.run_example("init"))
+        use_cluster(self, self.cluster)
+        sql = self.save("abandoned", "draft")
+        invoices.tell_ticketd(reference_of(sql, 1), "final", str(DATE), "Ada")
+        self.assert_exit(0, node.ticketd("series", "close", "invoices", "--period", DATE.year,
+                                         "--last=1", "--yes"))
+        self.assert_exit(1, self.run_example("job"), "^order 1: 409 .*\n$")
+        sql.execute("UPDATE invoices SET state = 'final' WHERE id = 2")
+        self.assert_exit(1, self.run_example("job"), "^order 2: 409 .*\n$")
+        self.assertRegex(self.assert_exit(0, self.run_example("job")).out,
+                         "^order 1 is still refused: .*\norder 2 is still refused: .*\n$")
+        self.assert_exit(0, self.run_example("cancel", 2))
+        sql.execute("UPDATE invoices SET state = 'final' WHERE id = 1")
+        self.assertEqual(Answer(0, "", ""), self.run_example("job"))
+        self.assertRaisesRegex(Exception, "never change", sql.execute, "DELETE FROM invoices")
+        invoices.ticketd.guard.remove(sql.cursor(), "invoices")
+        self.assert_exit(0, self.run_example("job"), "^warning: the table has no guard")
+
     def test_a_lost_invoice_that_is_entered_again_gets_its_old_number(self):
         node = self.cluster.begin(1)[1]
         self.settings.update(NODES=f"http://{node.http}")

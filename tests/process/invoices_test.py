@@ -142,7 +142,8 @@ class Races(InvoicesTest):
         self.sql.execute("UPDATE invoices SET state = 'issued', number = 'INV-2025-00007' "
                          "WHERE id = 2")
         self.sql.execute("UPDATE invoices SET state = 'final' WHERE id = 3")
-        self.assertRegex("".join(invoices.job(self.sql)), "^order 3: 409 .*'INV-2025-00007'")
+        for _ in range(2):
+            self.assertRegex("".join(invoices.job(self.sql)), "^order 3: 409 .*'INV-2025-00007'")
         curl("-X", "PUT", self.cluster[1].url + "series/invoices/periods/2025?last=7")
         self.assertEqual([], invoices.job(self.sql))
         self.assertEqual(1, self.count("number = 'INV-2025-00008'"))

@@ -198,6 +198,14 @@ class Posting(TrytonTest):
         self.assertEqual(self.numbers(2), self.clerk.post(copy))
         self.assertEqual(["issued", "issued"], self.audit())
 
+    def test_the_table_refuses_a_number_without_a_claim_and_keeps_a_posted_one(self):
+        write = f"""UPDATE account_invoice SET number = 'by hand', sequence = (
+                        SELECT min(id) FROM ir_sequence_strict) WHERE id = {self.invoice}"""
+        self.assertRaisesRegex(AssertionError, "its claim", self.postgres.sql, "tryton", write)
+        self.clerk.post(self.invoice)
+        self.assertRaisesRegex(AssertionError, "never change", self.postgres.sql, "tryton", write)
+        self.assertEqual(["issued"], self.audit())
+
     def test_a_supplier_invoice_gets_its_number_from_tryton(self):
         self.assertEqual(["SUP-2024-00001"], self.clerk.post(self.company.draft(self.date, "in")))
         self.assertEqual([], self.audit())

@@ -28,9 +28,10 @@ class Invoice(metaclass=PoolMeta):  # type: ignore[misc]
     def get_next_number(self: Any, pattern: Any = None) -> tuple[str, int]:
         # Tryton still chooses and locks its sequence, because its check of dates needs both.
         own_number, sequence = super().get_next_number(pattern)  # type: ignore[misc]
-        if self.type != "out":
-            return own_number, sequence
         cursor = Transaction().connection.cursor()
+        if self.type != "out":
+            cursor.execute("SET LOCAL ticketd.entering = on")  # its number has no claim
+            return own_number, sequence
         cursor.execute(NAME_AND_HIGHEST, (sequence,))
         name, highest = cursor.fetchone()
         try:

@@ -14,7 +14,7 @@ import json
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any, NamedTuple, TypeVar
 
-from ticketd import errors
+from ticketd import errors, guard
 from ticketd.client import Date, Document, Series, Take
 
 Result = TypeVar("Result")
@@ -34,7 +34,8 @@ class Draft(NamedTuple):
 
 def schema() -> str:
     """Returns the statements that install claims, for a migration."""
-    return importlib.resources.files(__name__).joinpath("claims.sql").read_text("utf-8")
+    own = importlib.resources.files(__name__).joinpath("claims.sql").read_text("utf-8")
+    return f"{guard.schema()}\n{own}"
 
 
 def take(cursor: Any, series: Series, *, draft: object = None, date: Date | None = None,

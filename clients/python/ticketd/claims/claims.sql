@@ -12,8 +12,13 @@
 --   DRAFT        is a hash, so that a second attempt gets the number that the first one left.
 --   ATTEMPT      counts up once an earlier reference of the draft is used or void.
 
-CREATE SCHEMA IF NOT EXISTS ticketd;
-COMMENT ON SCHEMA ticketd IS 'claims, format 1';
+-- CREATE SCHEMA IF NOT EXISTS needs CREATE on the database, even if the schema exists.
+DO $$ BEGIN
+    IF to_regnamespace('ticketd') IS NULL THEN
+        CREATE SCHEMA ticketd;
+    END IF;
+END $$;
+COMMENT ON SCHEMA ticketd IS 'claims, format 2';
 
 -- The job counts the days, so a clock that jumps costs only one of them.
 CREATE TABLE IF NOT EXISTS ticketd.application (
@@ -47,6 +52,20 @@ CREATE TABLE IF NOT EXISTS ticketd.unsettled (
     place     bigint NOT NULL,  -- among the application's numbers of the period
     number    text NOT NULL,
     taken     timestamptz NOT NULL);
+
+-- Format 2 only adds to format 1, because 1.1.0 may install its functions and its comment again.
+-- No row is written, so the life goes on. ALTER waits for open transactions, so it runs only once.
+DO $$ BEGIN
+    PERFORM FROM pg_attribute
+    WHERE attrelid = 'ticketd.claims'::regclass AND attname = 'claimed_by';
+    IF NOT FOUND THEN
+        ALTER TABLE ticketd.claims
+            ADD IF NOT EXISTS claimed_by xid8,
+            ADD IF NOT EXISTS taken_as text,  -- the number, if the application has recorded it
+            ADD IF NOT EXISTS is_refused boolean;  -- the job has reported the refusal of its void
+        ALTER TABLE ticketd.claims ALTER claimed_by SET DEFAULT pg_current_xact_id();
+    END IF;
+END $$;
 
 INSERT INTO ticketd.application (name)
 VALUES (regexp_replace(current_database(), '[^A-Za-z0-9_]', '-', 'g')

@@ -1,26 +1,41 @@
 """Settles the numbers that an application takes inside its PostgreSQL transactions.
 
-It finds ticketd with NODES, TICKETD_TOKEN and TICKETD_TLS_CA, and needs the permissions `read` and
-`take`. It exits with 1 if numbers need a person, and with 2 if it could not do its work."""
+It finds ticketd with TICKETD_NODES, TICKETD_TOKEN and TICKETD_TLS_CA, and needs the permissions
+`read` and `take`. It exits with 1 if numbers are doubtful, and with 2 if it could not do its work.
+"""
 
 import argparse
 import contextlib
-import importlib
 import logging
 import os
+import re
 import sys
-from typing import Any
+from typing import Any, NoReturn
 
 from ticketd.claims import schema
+from ticketd.claims.database import connect, find_driver
 from ticketd.claims.job import IN_A_ROW, WAIT_SECONDS, Job, Report
 from ticketd.client import Client
 from ticketd.errors import Error
 
-NOT_INSTALLED = ("3F000", "42P01")  # PostgreSQL's codes for a missing schema or table
+NOT_INSTALLED = ("3F000", "42P01", "42883")  # PostgreSQL lacks a schema, a table or a function
 ADVICE = """\
 The database may have lost the documents with the doubtful numbers. Look for them in what you sent.
   If there is one, enter it again with its number, and run: {program} keep SERIES NUMBER...
   If there is none, as after an ordinary restart, run:      {program} void SERIES NUMBER..."""
+REFUSED = """\
+The refused numbers are unused, but their periods are closed.
+  Tell your auditor, and run: {program} keep SERIES NUMBER..."""
+UNGUARDED = """\
+warning: no table checks its claims, so a bug can store a number that this job voids.
+  Run `ticketd-claims install`, and then in SQL: SELECT ticketd.guard('TABLE', claims => true)"""
+MISPLACED_URL = "wrong arguments. Put --database URL before the action, and the URL in quotes"
+
+
+class _Parser(argparse.ArgumentParser):
+    def error(self, message: str) -> NoReturn:
+        """argparse quotes the arguments that it does not understand."""
+        super().error(MISPLACED_URL if re.search("(?i)://|@|password", message) else message)
 
 
 def add_options_of_settle(parser: argparse.ArgumentParser) -> None:
@@ -49,33 +64,38 @@ def run(job: Job, given: argparse.Namespace, program: str) -> int:
 
 
 def _print(report: Report, program: str) -> None:
-    for state, documents in (("void", report.voided), ("doubtful", report.doubtful)):
+    for state, documents in (("void", report.voided), ("doubtful", report.doubtful),
+                             ("refused", report.refused)):
         for series, document in documents:
             print(state, series, document.text, document.time, document.reference, sep="\t")
     print(f"voided: {len(report.voided)}, doubtful: {len(report.doubtful)}, "
           f"waiting: {report.waiting}", flush=True)
     for refusal in report.refusals:
         print(refusal, file=sys.stderr)
+    if report.refused and not report.refusals:
+        print(REFUSED.format(program=program), file=sys.stderr)
     if report.doubtful:
         print(ADVICE.format(program=program), file=sys.stderr)
 
 
-def _driver() -> Any:
-    for name in ("psycopg", "psycopg2"):
-        with contextlib.suppress(ImportError):
-            return importlib.import_module(name)
-    raise Error("a driver for PostgreSQL is missing. Run: pip install 'psycopg[binary]'")
+def _warn_unless_guarded(cursor: Any) -> None:
+    cursor.execute("""SELECT 1 FROM pg_trigger WHERE tgname = 'ticketd_guard'
+                      AND tgenabled IN ('O', 'A') AND position('true' IN tgargs) = 1""")
+    if not cursor.fetchall():
+        print(UNGUARDED, file=sys.stderr)
 
 
 def _connect_and_run(given: argparse.Namespace, program: str) -> int:
-    driver = _driver()
+    driver = find_driver()
     try:
-        with contextlib.closing(driver.connect(given.database)) as connection, Client() as client:
-            connection.autocommit = True  # so that a frozen job holds no lock
-            if given.action != "install":
-                return run(Job(connection, client), given, program)
-            connection.cursor().execute(schema())
-            return 0
+        with contextlib.closing(connect(driver, given.database)) as connection, Client() as client:
+            if given.action == "install":
+                connection.cursor().execute(schema())
+                return 0
+            code = run(Job(connection, client), given, program)
+            if given.action == "settle":
+                _warn_unless_guarded(connection.cursor())
+            return code
     except driver.Error as error:
         if error.diag.sqlstate in NOT_INSTALLED:
             raise Error(f"this database has no claims. Run: {program} install") from error
@@ -84,7 +104,7 @@ def _connect_and_run(given: argparse.Namespace, program: str) -> int:
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(prog="ticketd-claims", description=__doc__)
+    parser = _Parser(prog="ticketd-claims", description=__doc__)
     parser.add_argument("--database", default=os.environ.get("DATABASE_URL", ""), metavar="URL",
                         help="the application's database [DATABASE_URL, or PGDATABASE and so on]")
     actions = parser.add_subparsers(dest="action", required=True)
@@ -100,6 +120,8 @@ def main() -> int:
     actions.add_parser("install", help="create or update the schema ticketd in the database")
     actions.add_parser("sql", help="print the statements of `install`, for a migration")
     given = parser.parse_args()
+    if re.search(r"postgres\S*://", str(getattr(given, "series", ""))):
+        parser.error(MISPLACED_URL)
     if given.action == "sql":
         print(schema(), end="")
         return 0

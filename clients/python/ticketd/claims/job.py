@@ -6,7 +6,7 @@ import dataclasses
 import itertools
 import json
 import logging
-from collections.abc import Iterable
+from collections.abc import Container, Iterable
 from typing import Any
 
 from ticketd.client import PAGE_SIZE, Client, Document, Series
@@ -28,6 +28,8 @@ class Report:
     waiting: int = 0
     sign_of_restore: str | None = None
     refusals: list[str] = dataclasses.field(default_factory=list)
+    # Unused numbers that ticketd will never void. Each is in `refusals` of only one run.
+    refused: list[tuple[str, Document]] = dataclasses.field(default_factory=list)
 
 
 class Job:
@@ -68,7 +70,7 @@ class Job:
     def _decide(self, series: str, numbers: Iterable[str], decision: str) -> Report:
         listed = [numbers] if isinstance(numbers, str) else list(numbers)  # "12" is not 1 and 2
         self._sql("SELECT ticketd.decide(%s, %s, %s)", series, listed, decision)
-        return self._carry_out(Report())
+        return self._carry_out(Report(), {(series, number) for number in listed})
 
     def _read(self, names: list[str]) -> list[str]:
         """Returns a message for each series that ticketd refuses to show."""
@@ -118,15 +120,18 @@ class Job:
                 log.info("%s: read up to %s", series.name, previous["text"])
         return True
 
-    def _carry_out(self, report: Report) -> Report:
-        for name, reference, number, state, reason in self._sql("""
-                SELECT unsettled.series, reference, number, state, ticketd.void_reason()
+    def _carry_out(self, report: Report, asked: Container[tuple[str, str]] = ()) -> Report:
+        """`asked` has the series and numbers that a person has just decided."""
+        for name, reference, number, state, reason, can_mark in self._sql("""
+                SELECT unsettled.series, reference, number, state, ticketd.void_reason(),
+                       to_jsonb(claims) ? 'is_refused'  -- format 1 lacks the column
                 FROM ticketd.unsettled LEFT JOIN ticketd.claims USING (reference)
                 WHERE state IS DISTINCT FROM 'used' ORDER BY 1, period, place"""):
             if state is None:
                 report.waiting += 1
                 continue
             series = self._client.series(name)
+            document = None
             try:
                 document = series.lookup(reference)
                 if document and document.state == "issued":
@@ -139,10 +144,20 @@ class Job:
             except Refusal as refusal:
                 if refusal.retry:
                     raise
-                report.refusals.append(f"{name}: {number}: {refusal}")
-                if refusal.status == 409:  # its period is closed
-                    report.refusals[-1] += ". Tell your auditor that it is unused, and `keep` it"
+                message = f"{name}: {number}: {refusal}"
+                if document and refusal.status == 409:  # its period is closed
+                    report.refused.append((name, document))
+                    if can_mark and not self._mark(reference) and (name, number) not in asked:
+                        continue
+                    message += ". Tell your auditor that it is unused, and `keep` it"
+                report.refusals.append(message)
         return report
+
+    def _mark(self, reference: str) -> bool:
+        """Marks the claim as refused. Returns false if an earlier run has done that."""
+        return bool(self._sql("""UPDATE ticketd.claims SET is_refused = true
+                                 WHERE reference = %s AND is_refused IS NULL RETURNING 1""",
+                              reference))
 
     def _sql(self, statement: str, *values: object) -> list[Any]:
         """Commits at once, because a void may be sent only after its decision is durable."""

@@ -1,0 +1,168 @@
+#!/usr/bin/python3
+"""A new number needs its claim: accidents, restores, and databases and workers of 1.1.0."""
+
+import re
+import sys
+
+from support import claiming
+from support.claiming import DATE, SERIES, claims, guard, listed
+from support.claims_case import Claims
+from support.harness import main
+from support.libraries import output_of
+from support.node import ROOT
+
+GRANTS = """GRANT USAGE ON SCHEMA ticketd TO clerk; GRANT SELECT ON ticketd.application TO clerk;
+            GRANT SELECT, INSERT ON ticketd.claims, invoices TO clerk"""
+WORKER = """if True:
+    import os, sys, psycopg2, ticketd.claims
+    cursor = psycopg2.connect(os.environ["DATABASE_URL"], user="clerk").cursor()
+    series = ticketd.Client().series("invoices", format="{number}")
+    for draft, outcome in map(str.split, sys.argv[1:]):
+        document = ticketd.claims.take(cursor, series, draft=draft)
+        cursor.execute("INSERT INTO invoices VALUES (%s, %s)", (document.text, document.reference))
+        getattr(cursor.connection, outcome)()"""
+
+
+class Guard(Claims):
+    def setUp(self):
+        super().setUp()
+        self.sql(claiming.TABLES + claiming.GUARD)
+        self.cursor = self.begin()
+
+    def claim(self, cursor=None, **arguments):
+        document = claims.take(cursor or self.cursor, self.series, **arguments)
+        return document.text, document.reference
+
+    def store(self, number, reference):
+        self.cursor.execute("INSERT INTO invoices VALUES (%s, %s)", (number, reference))
+
+    def assert_refused(self, *row):
+        for statement in ("INSERT INTO invoices VALUES (%s, %s)",
+                          """INSERT INTO invoices VALUES ('');
+                             UPDATE invoices SET number = %s, reference = %s WHERE number = ''"""):
+            self.cursor.execute("SAVEPOINT refused")
+            self.assertRaisesRegex(self.cursor.connection.IntegrityError, "needs its claim",
+                                   self.cursor.execute, statement, row)
+            self.cursor.execute("ROLLBACK TO refused")
+
+    def assert_commits(self, *numbers):
+        self.cursor.connection.commit()
+        self.assertCountEqual(map(str, numbers), self.sql("SELECT number FROM invoices"))
+
+    def test_a_claim_of_another_connection_is_refused_however_it_ends(self):
+        other = self.begin()
+        for end in (other.connection.rollback, other.connection.commit):
+            row = self.claim(other)
+            self.assert_refused(*row)
+            end()
+            self.assert_refused(*row)
+
+    def test_a_number_that_was_kept_through_a_rollback_needs_the_same_claim_again(self):
+        self.cursor.execute("SAVEPOINT posting")
+        kept = self.claim(draft=1)
+        self.cursor.execute("ROLLBACK TO posting")
+        self.assert_refused(*kept)
+        self.claim(draft=1)
+        self.store(*kept)
+        self.assert_commits(1)
+
+        kept = self.claim(draft=2)
+        self.cursor.connection.rollback()
+        self.assert_refused(kept[0], self.claim(draft=2, date=DATE)[1])
+        self.cursor.connection.rollback()
+        self.assert_settles(voided=[2, 3])
+        fresh = self.claim(draft=2)
+        for row in (kept, (kept[0], fresh[1]), (fresh[0], kept[1])):
+            self.assert_refused(*row)
+        self.store(*fresh)
+        self.assert_commits(1, 4)
+        self.assert_settles()
+
+    def test_a_number_of_a_batch_needs_its_own_reference_which_may_be_stored_first(self):
+        (first, _), (second, _) = claims.take_many(self.cursor, self.series, [claims.Draft()] * 2)
+        for reference in (None, "", "a default", second):
+            self.assert_refused("1", reference)
+        self.store("", first)
+        self.cursor.execute("UPDATE invoices SET number = '1'")
+        self.store("2", second)
+        self.assert_commits(1, 2)
+        self.sql("UPDATE invoices SET content = 'paid'")
+
+    def test_the_manual_enters_an_old_invoice_and_lifts_nothing_else(self):
+        page = (ROOT / "docs/guard.md").read_text("utf-8")
+        self.cursor.execute("".join(re.findall(r"(?s)```sql\n(.*?)```", page)))
+        self.assert_commits("INV-2019-00007")
+        for half_of_a_dump in ("SET check_function_bodies = off",
+                               "SELECT set_config('search_path', '', false)"):
+            self.assertRaisesRegex(Exception, "needs its claim", self.cursor.execute,
+                                   f"{half_of_a_dump}; INSERT INTO public.invoices VALUES ('8')")
+            self.cursor.connection.rollback()
+        self.assertRaisesRegex(Exception, "never change", self.cursor.execute,
+                               "SET LOCAL ticketd.entering = on; UPDATE invoices SET number = '8'")
+
+    def test_each_kind_of_dump_is_restored_with_its_guard(self):
+        self.store(*self.claim())
+        self.assert_commits(1)
+        file = self.server.directory / "dump"
+        self.server.run("pg_dump", "--format=custom", "--no-sync", "--file", file, "shop")
+        restores = [("psql", "--set=ON_ERROR_STOP=1", self.server.run("pg_dump", *options, "shop"))
+                    for options in (["--clean"], ["--data-only"], ["--data-only", "--inserts"])]
+        restores += [("pg_restore", option, file, "") for option in ("--clean", "--data-only")]
+        for *command, text in restores:
+            lost = self.claim()
+            self.cursor.execute("TRUNCATE invoices, ticketd.claims, ticketd.application")
+            self.cursor.connection.commit()
+            self.server.run(*command, "--dbname=shop", text=text)
+            self.assert_refused(*lost)
+            self.assert_commits(1)
+
+    def test_the_job_warns_unless_a_table_checks_its_claims(self):
+        self.assertEqual("", self.command(0, "settle").err)
+        guard.install(self.cursor, "invoices")
+        self.cursor.connection.commit()
+        advice = self.command(0, "settle", error="^warning: no table").err.partition("SQL: ")[2]
+        self.sql(advice.replace("TABLE", "invoices"))
+        self.assert_refused("1", "unclaimed")
+
+    def test_claims_of_format_1_are_migrated_and_both_releases_work_on_both_formats(self):
+        def work(environment, *postings):
+            output_of(sys.executable, "-c", WORKER, *postings, **environment)
+
+        def run(environment, *arguments):
+            return self.assert_exit(0, claiming.command(environment, *arguments))
+
+        def contents():
+            return self.sql("""SELECT ticketd.life(); TABLE ticketd.application;
+                               SELECT reference, series, state FROM ticketd.claims ORDER BY 1;
+                               TABLE ticketd.progress; TABLE ticketd.unsettled""")
+        new = self.environment
+        old = {**new, "PYTHONPATH": str(claiming.released_library(self.cluster.directory))}
+        self.sql("DROP SCHEMA ticketd CASCADE")
+        run(old, "install")
+        self.sql(f"CREATE ROLE clerk LOGIN; {GRANTS}")
+        work(old, "1 commit", "2 rollback")
+        self.assert_settles(voided=[2])
+        work(new, "3 commit", "4 rollback", "5 rollback")
+        self.assertIn("waiting: 2", run(old, "settle").out)
+
+        before = contents()
+        run(new, "install")
+        self.assertEqual(before, contents())
+        self.assertEqual(["claims, format 2"],
+                         self.sql("SELECT obj_description('ticketd'::regnamespace)"))
+        self.sql(claiming.GUARD)
+        work(old, "4 commit")
+        self.assertEqual(["5"], listed(run(old, "settle", "--wait", 0), "void"))
+
+        run(old, "install")
+        work(old, "6 commit", "7 rollback")
+        work(new, "8 commit")
+        self.assert_refused("7", self.claim()[1])
+        self.cursor.connection.rollback()
+        self.assertEqual(["7", "9"], listed(run(old, "settle", SERIES, "--wait", 0), "void"))
+        self.assert_commits(1, 3, 4, 6, 8)
+        self.assert_settles()
+
+
+if __name__ == "__main__":
+    main()
