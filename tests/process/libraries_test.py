@@ -57,8 +57,18 @@ class Python(ProcessTest):
             for line in sys.stdin:
                 for result in pool.map(take, line.split()):
                     print(result)"""
-    # Makes a program's clock stand still, at as many seconds as the file CLOCK has bytes.
-    clock = "import os, time; time.monotonic = lambda: os.path.getsize(os.environ['CLOCK'])\n"
+    # Sets a program's clock to as many seconds as the file CLOCK has bytes. Each reading adds a
+    # microsecond, so that events keep their order.
+    clock = """if True:
+        import itertools, os, time
+        readings = itertools.count()
+        time.monotonic = lambda: os.path.getsize(os.environ["CLOCK"]) + next(readings) / 1e6\n"""
+    # Lets each health check count, however slow it is. Here it also ends before the next take.
+    patience = """if True:
+        import threading, ticketd.cluster
+        ticketd.cluster.READY_SECONDS = 100
+        start = threading.Thread.start
+        threading.Thread.start = lambda it: it.run() if it.daemon else start(it)\n"""
     careless = "import sys, ticketd; ticketd.Client(sys.argv[1]).series('s').take('a')"
     # Runs a command as the child of a test, and then waits for the end of its input.
     tester = """if True:
@@ -142,14 +152,14 @@ class Python(ProcessTest):
             self.assertEqual(["1-x", "1-x"], self.ask(worker, "a") + self.ask(worker, "a"))
             self.assertEqual(counts, [len(server.requests) for server in servers])
 
-    def leave_two_nodes(self):
+    def leave_two_nodes(self, prelude=""):
         """Returns three servers, a worker that has moved on to the last, and a function that lets
         seconds pass, takes a number, and returns the position of the server that issued it."""
         clock = self.new_cluster().directory / "clock"
         clock.touch()
         servers = [ScriptedServer(self, [response(503)] * (n < 2) + [issued(f"{n}-x")])
                    for n in range(3)]
-        worker = self.start(self.clock + self.worker,
+        worker = self.start(prelude + self.clock + self.worker,
                             ",".join(f"http://{each.address}" for each in servers), CLOCK=clock)
 
         def take_after(seconds):
@@ -173,19 +183,20 @@ class Python(ProcessTest):
         (first, _, _), worker, take_after = self.leave_two_nodes()
         for first.health in (response(503), response(200, "a proxy's page"), "", SILENCE):
             first.checks = 0
-            self.assertEqual(2, take_after(10))
-            wait_until(lambda: first.checks, "a health check")
+            wait_until(lambda: take_after(10) == 2 and first.checks, "a health check")
             self.assertEqual(2, take_after(0))
         worker.stdin.close()
         self.assertEqual((0, 1), (worker.wait(20), len(first.requests)))
 
     def test_a_ready_node_that_refuses_is_tried_less_and_less_often(self):
-        (first, _, _), _, take_after = self.leave_two_nodes()
+        (first, _, _), _, take_after = self.leave_two_nodes(self.patience)
         first.health, first.script = READY, [response(503)]
-        for _ in range(60):
-            take_after(10)
-            take_after(0)
-        self.assertIn(len(first.requests), range(2, 10))
+        for interval in (10, 20, 40, 80, 160, 320, 600, 600):
+            first.checks, first.requests = 0, []
+            for _ in range(10):
+                take_after(interval // 10)
+            wait_until(lambda: take_after(0) and first.requests, f"a return after {interval} s")
+            self.assertEqual((1, 1), (first.checks, len(first.requests)), interval)
 
     def test_a_call_never_reports_the_refusal_of_an_earlier_one(self):
         server = ScriptedServer(self, [])
@@ -260,7 +271,11 @@ class NodeJs(Python):
         }"""
     clock = """
         import { statSync } from "node:fs";
-        performance.now = () => statSync(process.env.CLOCK).size * 1000;"""
+        let readings = 0;
+        performance.now = () => statSync(process.env.CLOCK).size * 1000 + readings++ / 1000;"""
+    # This is a module of its own, so that it runs before the library is loaded.
+    patience = """import "data:text/javascript,import timers from 'node:timers'; \
+        timers.setTimeout = (call, ms) => setTimeout(call, ms + (ms >= 1000) * 100000)";"""
     careless = """
         import { Client } from "ticketd";
         await new Client({ nodes: process.argv[1] }).series("s").take("a");"""

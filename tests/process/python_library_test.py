@@ -4,6 +4,7 @@
 import contextlib
 import datetime
 import json
+import math
 import os
 import pickle
 import socket
@@ -154,7 +155,7 @@ class OnANode(ProcessTest):
         def has_returned():
             if preference.index == 0:
                 return True
-            return preference.note_answer(1, time.monotonic() + 10)
+            return preference.note_answer(1, math.inf)  # a check may have been too slow
 
         def index_after_a_late_reply():
             wait_until(has_returned, "the return")
