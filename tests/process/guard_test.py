@@ -40,7 +40,7 @@ WRITES = {
     f"INSERT {INTO} (1, 'a', NULL, 'r5', 5) ON CONFLICT (id) DO UPDATE SET note = 'paid'": None}
 
 
-class Both:
+class Both:  # pylint: disable=too-few-public-methods
     """Hides the base class from the loader of tests."""
 
     class Tests(unittest.TestCase):

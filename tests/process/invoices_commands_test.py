@@ -70,7 +70,7 @@ class Commands(ProcessTest):
                          "^order 1 is still refused: .*\norder 2 is still refused: .*\n$")
         self.assert_exit(0, self.run_example("cancel", 2))
         sql.execute("UPDATE invoices SET state = 'final' WHERE id = 1")
-        self.assertEqual(Answer(0, "", ""), self.run_example("job"))
+        self.assertEqual("", self.assert_exit(0, self.run_example("job"), r"\A\Z").out)
         self.assertRaisesRegex(Exception, "never change", sql.execute, "DELETE FROM invoices")
         invoices.ticketd.guard.remove(sql.cursor(), "invoices")
         self.assert_exit(0, self.run_example("job"), "^warning: the table has no guard")

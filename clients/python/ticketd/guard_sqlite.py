@@ -128,7 +128,7 @@ class Table:
                 LEFT JOIN sqlite_master USING (name) WHERE "unique" ORDER BY name""", self._name):
             columns = self._sql("SELECT name, coll FROM pragma_index_xinfo(?) WHERE key", index)
             if all(name for name, _ in columns):
-                yield Key({name: collation for name, collation in columns},
+                yield Key(dict(columns),
                           re.sub(r"(?is)\A.*?\)\s*WHERE\b", "", statement) if is_partial else "1")
 
     def _sql(self, statement: str, *values: object) -> list[Any]:
