@@ -22,7 +22,7 @@ const client = new Client();
 const ordered = client.sequence("ordered");
 const cached = client.sequence("cached", { cache: CACHE_SIZE });
 const agent = new http.Agent({ keepAlive: true });
-const url = `${process.env.NODES}/seq/bare`;
+const url = `${process.env.TICKETD_NODES}/seq/bare`;
 
 function bare() {
   return new Promise((resolve, reject) => {

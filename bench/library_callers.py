@@ -84,7 +84,8 @@ def ways(threads: ThreadPoolExecutor) -> dict[str, Callable[[float], int]]:
         connection.request("POST", "/seq/bare")
         return int(connection.getresponse().read())
 
-    connection = http.client.HTTPConnection(os.environ["NODES"].removeprefix("http://"), timeout=60)
+    connection = http.client.HTTPConnection(os.environ["TICKETD_NODES"].removeprefix("http://"),
+                                            timeout=60)
     client, pool = ticketd.Client(), Pool()
     ordered, cached = client.sequence("ordered"), client.sequence("cached", cache=CACHE_SIZE)
     merged = Supply(pool.many, 0)

@@ -29,6 +29,13 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
 public class Take {
+  private static final String DEFAULT_URL = "http://127.0.0.1:8000";
+  private static final String NOT_TICKETD = " (port 8000 does not answer like ticketd: give ticketd"
+      + " another --http-port, and set TICKETD_NODES)";
+  /** How programs print a value that was never set, including the nil UUID. */
+  private static final Pattern UNSET =
+      Pattern.compile("[0-]{24,}|None|null|NULL|undefined|<nil>|\\[object \\w+]");
+
   /** A refusal, or says that no node has answered in time. */
   public static final class Failure extends IOException {
     private static final long serialVersionUID = 1;
@@ -53,13 +60,27 @@ public class Take {
 
     /** Returns true if the same call may succeed later. This one may have taken effect. */
     public boolean retry() {
+      if (getCause() != null) return true;
       if (name().isEmpty()) return List.of(0, 408, 429, 507).contains(status);
       return Pattern.compile("\"retry\":\\s*true").matcher(body).find();
     }
 
     /** Returns a value of the refusal, such as "earliest_date", or "". */
     public String detail(String name) {
-      return field(body, name);
+      return getCause() != null && name.equals("done") ? "unknown" : field(body, name);
+    }
+
+    /** Other refusals may come from one node's access file, disk, version or proxy. */
+    private boolean isFromCluster() {
+      return List.of(409, 410, 422).contains(status)
+          || List.of(400, 404, 413).contains(status) && !List.of("", "no-route").contains(name());
+    }
+
+    /** Adds to a refusal that another attempt, if there is one, may have taken effect. */
+    private Failure after(Failure doubt) {
+      if (doubt == null) return this;
+      String note = "; another attempt may have taken effect: " + doubt.getMessage();
+      return (Failure) new Failure(getMessage() + note, status, body).initCause(doubt);
     }
   }
 
@@ -69,13 +90,15 @@ public class Take {
     private final String token;
     private final Duration retryFor;
     private final HttpClient http;
+    private String source = ""; // names the variable that has the nodes, for messages
     private volatile int preferred; // the index of the node to ask first
 
     /** Reads its settings from the environment. */
     public Client() {
-      this(List.of(either(System.getenv("NODES"), "http://127.0.0.1:8000").split(",")),
-          System.getenv("TICKETD_TOKEN"), System.getenv("TICKETD_TLS_CA"),
-          Duration.ofSeconds(Long.parseLong(either(System.getenv("RETRY_SECONDS"), "15"))));
+      this(List.of(either(System.getenv(variable("NODES")), DEFAULT_URL).split(",")),
+          System.getenv("TICKETD_TOKEN"), System.getenv("TICKETD_TLS_CA"), retryTime());
+      source = isSet(variable("NODES")) ? " (the nodes come from " + variable("NODES") + ")"
+          : " (TICKETD_NODES is not set)";
     }
 
     /** The token and the file with the certificate authorities may be null. */
@@ -101,6 +124,7 @@ public class Take {
      */
     public String take(String series, String reference, Map<String, String> options)
         throws Failure, InterruptedException {
+      refuseUnset(reference, options.get("period"));
       String document = put(target(options, series, "refs", reference),
           reply -> isDocument(reply, reference, "issued") && !field(reply, "text").isEmpty());
       return field(document, "text");
@@ -109,44 +133,105 @@ public class Take {
     /** Voids the reference and its number. Pass the fingerprint of its take, or null. */
     public void voidReference(String series, String reference, String reason, String fingerprint)
         throws Failure, InterruptedException {
+      refuseUnset(reference);
       var parameters = Map.of("reason", reason, "fingerprint", either(fingerprint, ""));
       put(target(parameters, series, "refs", reference, "void"),
           reply -> isDocument(reply, reference, "void"));
     }
 
-    /** Asks one node after the other until one refuses, or sends the expected reply. */
+    /**
+     * Asks one node after the other until one decides. After a refusal, another round needs a node
+     * that has asked for patience, so that a dead one does not delay the news of a wrong token.
+     */
     private String put(String target, Predicate<String> isExpected)
         throws Failure, InterruptedException {
       long deadline = System.nanoTime() + retryFor.toNanos();
-      Failure named = null; // says more than the silence of another node
-      for (int index = preferred; ; ) {
-        String node = nodes.get(index);
-        var request = HttpRequest.newBuilder(URI.create(node + target));
-        request.PUT(BodyPublishers.noBody());
-        request.header("Accept", "application/json, application/problem+json");
-        if (!token.isEmpty()) request.header("Authorization", "Bearer " + token);
-        var pending = http.sendAsync(request.build(), BodyHandlers.ofString());
-        String cause;
+      Failure refused = null, temporary = null, doubt = null;
+      for (int index = preferred, count = 1, temporaryAt = 0; ; count++) {
+        Failure failure;
         try {
-          var response = pending.get(3, SECONDS); // a request's own timeout does not cover the body
-          int status = response.statusCode();
-          String body = response.body();
-          if (status == 200 && isExpected.test(body)) return body;
-          cause = status + " " + either(field(body, "detail"), body);
-          if (status != 200) {
-            var refusal = new Failure(cause, status, body);
-            if (status < 502 || status > 504) throw refusal;
-            if (!refusal.name().isEmpty()) named = refusal;
+          return send(nodes.get(index), target, isExpected);
+        } catch (Failure error) {
+          if (error.isFromCluster()) throw error;
+          failure = error;
+        }
+        boolean isUnavailable = failure.status == 0 || isRetried(failure.status);
+        if (isUnavailable) {
+          doubt = new Failure(nodes.get(index) + ": " + failure.getMessage() + source, 0, "");
+          if (!failure.name().isEmpty()) {
+            temporary = failure;
+            temporaryAt = count;
           }
-        } catch (ExecutionException | TimeoutException error) {
-          pending.cancel(true);
-          cause = error.toString();
+        } else if (refused == null) {
+          refused = failure;
+        } else if (failure.status >= 500 && failure.status != refused.status) {
+          doubt = failure;
         }
         preferred = index = (index + 1) % nodes.size();
-        if (System.nanoTime() - deadline > 0) {
-          throw named != null ? named : new Failure(node + ": " + cause, 0, "");
+        boolean endsRound = count % nodes.size() == 0;
+        if (refused != null && endsRound && count - temporaryAt >= nodes.size()) {
+          throw refused.after(doubt);
         }
-        Thread.sleep(100);
+        if (System.nanoTime() - deadline > 0 && (isUnavailable || endsRound)) {
+          if (temporary != null) throw temporary; // says more than the silence of another node
+          throw refused != null ? refused.after(doubt) : doubt;
+        }
+        if (isUnavailable) Thread.sleep(100);
+      }
+    }
+
+    private String send(String node, String target, Predicate<String> isExpected)
+        throws Failure, InterruptedException {
+      if (!node.matches("(?i)https?://\\S+")) {
+        throw new IllegalArgumentException("a node's URL must look like " + DEFAULT_URL + source);
+      }
+      var request = HttpRequest.newBuilder(URI.create(node + target));
+      request.PUT(BodyPublishers.noBody());
+      request.header("Accept", "application/json, application/problem+json");
+      if (!token.isEmpty()) request.header("Authorization", "Bearer " + token);
+      var pending = http.sendAsync(request.build(), BodyHandlers.ofString());
+      try {
+        var response = pending.get(3, SECONDS); // a request's own timeout does not cover the body
+        int status = response.statusCode();
+        String body = response.body();
+        if (status == 200 && isExpected.test(body)) return body;
+        String cause = status + " " + either(field(body, "detail"), body);
+        boolean isDefault = node.replace("localhost", "127.0.0.1").equals(DEFAULT_URL);
+        if (isDefault && field(body, "name").isEmpty() && !isRetried(status)) cause += NOT_TICKETD;
+        throw status == 200 ? new Failure(cause, 0, "") : new Failure(cause, status, body);
+      } catch (ExecutionException | TimeoutException error) {
+        pending.cancel(true);
+        throw new Failure(error.toString(), 0, "");
+      }
+    }
+  }
+
+  private static boolean isRetried(int status) {
+    return 502 <= status && status <= 504;
+  }
+
+  private static Duration retryTime() {
+    String name = variable("RETRY_SECONDS");
+    try {
+      return Duration.ofSeconds(Long.parseLong(either(System.getenv(name), "15")));
+    } catch (NumberFormatException error) {
+      throw new NumberFormatException(name + " must be a number of seconds, such as 15");
+    }
+  }
+
+  /** Returns the name that counts. Other programs use the short name too. */
+  private static String variable(String name) {
+    return isSet("TICKETD_" + name) ? "TICKETD_" + name : name;
+  }
+
+  private static boolean isSet(String variable) {
+    return !either(System.getenv(variable), "").isEmpty();
+  }
+
+  private static void refuseUnset(String... values) {
+    for (String value : values) {
+      if (value != null && UNSET.matcher(value).matches()) {
+        throw new IllegalArgumentException(value + " comes from a variable that was never set");
       }
     }
   }

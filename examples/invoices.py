@@ -113,7 +113,7 @@ def tell_ticketd(reference: str, state: str, date: str, customer: str,
     digest = fingerprint(reference, date, customer)
     if state == "abandoned":
         # A take may have succeeded or still be on its way, so void even without a stored number.
-        return "void", SERIES.void(reference, REASON, fingerprint=digest).text
+        return "void", SERIES.void(reference, REASON, fingerprint=digest, highest=highest).text
     try:
         # The date comes from the invoice, not from the clock, so a retry after midnight agrees.
         return "issued", SERIES.take(reference, date=date, fingerprint=digest, highest=highest).text

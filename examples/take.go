@@ -15,10 +15,18 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"regexp"
 	"strings"
 	"sync/atomic"
 	"time"
 )
+
+const defaultURL = "http://127.0.0.1:8000"
+const notTicketd = " (port 8000 does not answer like ticketd: give ticketd another --http-port," +
+	" and set TICKETD_NODES)"
+
+// unset matches how programs print a value that was never set, including the nil UUID.
+var unset = regexp.MustCompile(`^([0-]{24,}|None|null|NULL|undefined|<nil>|\[object \w+])$`)
 
 // Error is a refusal, or says that no node has answered in time.
 type Error struct {
@@ -31,12 +39,33 @@ type Error struct {
 
 func (e *Error) Error() string { return e.Message }
 
+// isFromCluster reports whether each node would say the same. Other refusals may come from one
+// node's access file, disk, version or proxy.
+func (e *Error) isFromCluster() bool {
+	if e.Status == 400 || e.Status == 404 || e.Status == 413 {
+		return e.Name != "" && e.Name != "no-route"
+	}
+	return e.Status == 409 || e.Status == 410 || e.Status == 422
+}
+
+// after adds to a refusal that another attempt, if there is one, may have taken effect.
+func (e *Error) after(doubt *Error) *Error {
+	if doubt != nil {
+		e.Retry = true
+		e.Message += "; another attempt may have taken effect: " + doubt.Message
+		if e.Details != nil {
+			e.Details["retry"], e.Details["done"] = true, "unknown"
+		}
+	}
+	return e
+}
+
 // Config says how to reach a cluster. NewClient reads empty fields from the environment.
 type Config struct {
-	Nodes    []string      // NODES
+	Nodes    []string      // TICKETD_NODES
 	Token    string        // TICKETD_TOKEN
 	CAFile   string        // TICKETD_TLS_CA
-	RetryFor time.Duration // RETRY_SECONDS
+	RetryFor time.Duration // TICKETD_RETRY_SECONDS
 }
 
 // TakeOptions has the optional parameters of a take.
@@ -50,6 +79,7 @@ type TakeOptions struct {
 // Client talks to one cluster. Create it once: goroutines can share it.
 type Client struct {
 	config    Config
+	source    string // Names the variable that has the nodes, for messages.
 	http      http.Client
 	preferred atomic.Int32 // The index of the node to ask first.
 }
@@ -58,14 +88,21 @@ type fields = map[string]string
 
 // NewClient returns a client, which connects on first use.
 func NewClient(config Config) (*Client, error) {
+	source := ""
 	if len(config.Nodes) == 0 {
-		config.Nodes = strings.Split(either(os.Getenv("NODES"), "http://127.0.0.1:8000"), ",")
+		name, text := variable("NODES")
+		source = " (the nodes come from " + name + ")"
+		if text == "" {
+			text, source = defaultURL, " (TICKETD_NODES is not set)"
+		}
+		config.Nodes = strings.Split(text, ",")
 	}
 	config.Token = strings.TrimSpace(either(config.Token, os.Getenv("TICKETD_TOKEN")))
 	if config.RetryFor == 0 {
-		retryFor, err := time.ParseDuration(either(os.Getenv("RETRY_SECONDS"), "15") + "s")
+		name, text := variable("RETRY_SECONDS")
+		retryFor, err := time.ParseDuration(either(text, "15") + "s")
 		if err != nil {
-			return nil, fmt.Errorf("RETRY_SECONDS: %w", err)
+			return nil, fmt.Errorf("%s must be a number of seconds: %w", name, err)
 		}
 		config.RetryFor = retryFor
 	}
@@ -79,7 +116,7 @@ func NewClient(config Config) (*Client, error) {
 		trust.RootCAs.AppendCertsFromPEM(certificates)
 	}
 	// The token goes only to the nodes: this client uses no proxy, and follows no redirect.
-	return &Client{config: config, http: http.Client{
+	return &Client{config: config, source: source, http: http.Client{
 		Timeout: 3 * time.Second,
 		Transport: &http.Transport{
 			TLSClientConfig: trust, MaxIdleConnsPerHost: 64, IdleConnTimeout: time.Minute},
@@ -111,35 +148,59 @@ func (c *Client) Void(ctx context.Context, series, reference, reason, fingerprin
 	return err
 }
 
-// put asks one node after the other until one decides.
+// put asks one node after the other until one decides. After a refusal, another round needs a node
+// that has asked for patience, so that a dead one does not delay the news of a wrong token.
 func (c *Client) put(ctx context.Context, segments []string,
 	parameters, expected fields) (map[string]any, error) {
+	if unset.MatchString(expected["reference"]) || unset.MatchString(parameters["period"]) {
+		return nil, errors.New("the reference or the period comes from a variable that was never set")
+	}
 	target, err := targetOf(segments, parameters)
 	if err != nil {
 		return nil, err
 	}
 	deadline := time.Now().Add(c.config.RetryFor)
-	last := &Error{}
-	for index := int(c.preferred.Load()); ; {
+	var refused, temporary, doubt *Error
+	size, temporaryAt := len(c.config.Nodes), 0
+	for index, count := int(c.preferred.Load()), 1; ; count++ {
 		node := strings.Trim(c.config.Nodes[index], " /")
 		request, err := http.NewRequestWithContext(ctx, http.MethodPut, node+target, nil)
 		if err != nil {
-			return nil, err
+			return nil, fmt.Errorf("%w%s", err, c.source)
 		}
 		reply, err := c.send(request, expected)
 		var refusal *Error
-		switch {
-		case err == nil || errors.As(err, &refusal) && (refusal.Status < 502 || refusal.Status > 504):
+		if err == nil || errors.As(err, &refusal) && refusal.isFromCluster() {
 			return reply, err
-		case refusal != nil && refusal.Name != "":
-			last = refusal
-		case last.Name == "": // A named refusal says more than the silence of another node.
-			last = &Error{Retry: true, Message: node + ": " + err.Error()}
 		}
-		index = (index + 1) % len(c.config.Nodes)
+		isUnavailable := refusal == nil || isRetried(refusal.Status)
+		switch {
+		case isUnavailable:
+			doubt = &Error{Retry: true, Message: node + ": " + err.Error() + c.source}
+			if refusal != nil && refusal.Name != "" {
+				temporary, temporaryAt = refusal, count
+			}
+		case refused == nil:
+			refused = refusal
+		case refusal.Status >= 500 && refusal.Status != refused.Status:
+			doubt = refusal
+		}
+		index = (index + 1) % size
 		c.preferred.Store(int32(index))
-		if ctx.Err() == nil && time.Now().After(deadline) {
-			return nil, last
+		isLate := time.Now().After(deadline) && (isUnavailable || count%size == 0)
+		switch {
+		case ctx.Err() != nil:
+			return nil, ctx.Err()
+		case refused != nil && count%size == 0 && count-temporaryAt >= size:
+			return nil, refused.after(doubt)
+		case isLate && temporary != nil: // It says more than the silence of another node.
+			return nil, temporary
+		case isLate && refused != nil:
+			return nil, refused.after(doubt)
+		case isLate:
+			return nil, doubt
+		case !isUnavailable:
+			continue
 		}
 		select {
 		case <-ctx.Done():
@@ -167,17 +228,22 @@ func (c *Client) send(request *http.Request, expected fields) (map[string]any, e
 	}
 	var reply map[string]any
 	_ = json.Unmarshal(body, &reply) // Any other body has no fields.
+	node := strings.Replace(request.URL.Scheme+"://"+request.URL.Host, "localhost", "127.0.0.1", 1)
+	hint := ""
+	if node == defaultURL && reply["name"] == nil && !isRetried(response.StatusCode) {
+		hint = notTicketd
+	}
 	if status := response.StatusCode; status != http.StatusOK {
 		name, _ := reply["name"].(string)
 		detail, _ := reply["detail"].(string)
 		// A proxy's refusal has only its status.
 		retry := reply["retry"] == true || name == "" && (status == 408 || status == 429 || status == 507)
 		return nil, &Error{Name: name, Status: status, Retry: retry, Details: reply,
-			Message: fmt.Sprintf("%d %s", status, either(detail, string(body)))}
+			Message: fmt.Sprintf("%d %s%s", status, either(detail, string(body)), hint)}
 	}
 	for name, value := range expected {
 		if found, _ := reply[name].(string); found == "" || value != "" && found != value {
-			return nil, fmt.Errorf("unexpected response: %s", body)
+			return nil, fmt.Errorf("unexpected response: %s%s", body, hint)
 		}
 	}
 	return reply, nil
@@ -198,6 +264,16 @@ func targetOf(segments []string, parameters fields) (string, error) {
 		}
 	}
 	return strings.TrimSuffix(path+"?"+query.Encode(), "?"), nil
+}
+
+func isRetried(status int) bool { return 502 <= status && status <= 504 }
+
+// variable returns the name that counts, and its value. Other programs use the short name too.
+func variable(name string) (string, string) {
+	if os.Getenv("TICKETD_"+name) != "" {
+		name = "TICKETD_" + name
+	}
+	return name, os.Getenv(name)
 }
 
 func either(value, fallback string) string {

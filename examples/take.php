@@ -21,12 +21,38 @@ final class TicketdException extends RuntimeException
         $this->name = is_string($details['name'] ?? null) ? $details['name'] : null;
         $this->retry = ($details['retry'] ?? in_array($status, [0, 408, 429, 507])) === true;
     }
+
+    /** Other refusals may come from one node's access file, disk, version or proxy. */
+    public function isFromCluster(): bool
+    {
+        return in_array($this->status, [409, 410, 422])
+            || in_array($this->status, [400, 404, 413]) && $this->name && $this->name != 'no-route';
+    }
+
+    /** Adds to a refusal that another attempt, if there is one, may have taken effect. */
+    public function after(?self $doubt): self
+    {
+        return $doubt === null ? $this : new self(
+            "$this->message; another attempt may have taken effect: $doubt->message",
+            $this->status,
+            ['retry' => true, 'done' => 'unknown'] + $this->details,
+        );
+    }
 }
 
 /** Talks to one cluster. Create it once, so that it reuses its connections. */
 final class TicketdClient
 {
+    private const DEFAULT_URL = 'http://127.0.0.1:8000';
+    private const NOT_TICKETD = ' (port 8000 does not answer like ticketd: give ticketd another'
+        . ' --http-port, and set TICKETD_NODES)';
+    private const RETRIED_STATUSES = [502, 503, 504];
+    /** How programs print a value that was never set, including the nil UUID. */
+    private const NEVER_SET = '/^([0-]{24,}|None|null|NULL|undefined|<nil>|\[object \w+])$/';
+
     private CurlHandle $curl;
+    /** Names the variable that has the nodes, for messages. */
+    private string $source = '';
 
     /** Reads missing arguments from the environment. */
     public function __construct(
@@ -35,8 +61,15 @@ final class TicketdClient
         ?string $caFile = null,
         private ?float $retrySeconds = null,
     ) {
-        $this->nodes = $nodes ?: explode(',', getenv('NODES') ?: 'http://127.0.0.1:8000');
-        $seconds = getenv('RETRY_SECONDS');
+        if (!$nodes) {
+            [$name, $urls] = self::variable('NODES');
+            $this->nodes = explode(',', $urls ?: self::DEFAULT_URL);
+            $this->source = $urls ? " (the nodes come from $name)" : ' (TICKETD_NODES is not set)';
+        }
+        [$name, $seconds] = self::variable('RETRY_SECONDS');
+        if ($retrySeconds === null && $name !== 'RETRY_SECONDS' && !is_numeric($seconds)) {
+            throw new InvalidArgumentException("$name must be a number of seconds");
+        }
         $this->retrySeconds ??= is_numeric($seconds) ? (float) $seconds : 15;
         $headers = ['Accept: application/json, application/problem+json'];
         if ($token = trim($token ?? (string) getenv('TICKETD_TOKEN'))) {
@@ -93,39 +126,85 @@ final class TicketdClient
         );
     }
 
-    /** Asks one node after the other until one refuses, or sends the expected reply. */
+    /**
+     * Asks one node after the other until one decides. After a refusal, another round needs a node
+     * that has asked for patience, so that a dead one does not delay the news of a wrong token.
+     */
     private function put(array $segments, array $parameters, callable $isExpected): array
+    {
+        $target = self::target($segments, $parameters);
+        $deadline = hrtime(true) + $this->retrySeconds * 1e9;
+        $refused = $temporary = $doubt = null;
+        for ($count = 1, $temporaryAt = 0; ; $count++) {
+            $node = trim(reset($this->nodes), ' /');
+            try {
+                return $this->send($node, $target, $isExpected);
+            } catch (TicketdException $failure) {
+                if ($failure->isFromCluster()) {
+                    throw $failure;
+                }
+            }
+            $isUnavailable = in_array($failure->status, [0, ...self::RETRIED_STATUSES]);
+            if ($isUnavailable) {
+                $doubt = new TicketdException("$node: {$failure->getMessage()}$this->source");
+                if ($failure->name) { // says more than the silence of another node
+                    [$temporary, $temporaryAt] = [$failure, $count];
+                }
+            } elseif (!$refused) {
+                $refused = $failure;
+            } elseif ($failure->status >= 500 && $failure->status !== $refused->status) {
+                $doubt = $failure;
+            }
+            array_push($this->nodes, array_shift($this->nodes));
+            $endsRound = $count % count($this->nodes) === 0;
+            if ($refused && $endsRound && $count - $temporaryAt >= count($this->nodes)) {
+                throw $refused->after($doubt);
+            }
+            if (hrtime(true) > $deadline && ($isUnavailable || $endsRound)) {
+                throw $temporary ?? $refused?->after($doubt) ?? $doubt;
+            }
+            usleep($isUnavailable ? 100_000 : 0);
+        }
+    }
+
+    private function send(string $node, string $target, callable $isExpected): array
+    {
+        curl_setopt($this->curl, CURLOPT_URL, $node . $target);
+        if (($body = curl_exec($this->curl)) === false) {
+            throw new TicketdException(curl_error($this->curl));
+        }
+        $status = curl_getinfo($this->curl, CURLINFO_RESPONSE_CODE);
+        $reply = (array) json_decode($body, true);
+        if ($status === 200 && $isExpected($reply)) {
+            return $reply;
+        }
+        $cause = "$status " . ($reply['detail'] ?? $body);
+        $isDefault = str_replace('localhost', '127.0.0.1', $node) === self::DEFAULT_URL;
+        if ($isDefault && !isset($reply['name']) && !in_array($status, self::RETRIED_STATUSES)) {
+            $cause .= self::NOT_TICKETD;
+        }
+        throw $status === 200
+            ? new TicketdException($cause) : new TicketdException($cause, $status, $reply);
+    }
+
+    private static function target(array $segments, array $parameters): string
     {
         if (in_array('', $segments, true)) {
             throw new InvalidArgumentException('the series or the reference is missing');
         }
-        $path = '/series/' . implode('/', array_map('rawurlencode', $segments));
-        $query = http_build_query(array_diff($parameters, ['']), '', '&');
-        $deadline = hrtime(true) + $this->retrySeconds * 1e9;
-        $named = null; // says more than the silence of another node
-        while (true) {
-            $node = trim(reset($this->nodes), ' /');
-            curl_setopt($this->curl, CURLOPT_URL, rtrim("$node$path?$query", '?'));
-            $body = curl_exec($this->curl);
-            $status = $body === false ? 0 : curl_getinfo($this->curl, CURLINFO_RESPONSE_CODE);
-            $reply = (array) json_decode((string) $body, true);
-            if ($status === 200 && $isExpected($reply)) {
-                return $reply;
-            }
-            $cause = curl_error($this->curl) ?: "$status " . ($reply['detail'] ?? $body);
-            if ($status !== 0 && $status !== 200) {
-                $refusal = new TicketdException($cause, $status, $reply);
-                if ($status < 502 || $status > 504) {
-                    throw $refusal;
-                }
-                $named = $refusal->name ? $refusal : $named;
-            }
-            array_push($this->nodes, array_shift($this->nodes));
-            if (hrtime(true) > $deadline) {
-                throw $named ?? new TicketdException("$node: $cause");
-            }
-            usleep(100_000);
+        if (preg_grep(self::NEVER_SET, [$segments[2] ?? '', $parameters['period'] ?? ''])) {
+            throw new InvalidArgumentException(
+                'the reference or the period comes from a variable that was never set');
         }
+        $path = '/series/' . implode('/', array_map('rawurlencode', $segments));
+        return rtrim("$path?" . http_build_query(array_diff($parameters, ['']), '', '&'), '?');
+    }
+
+    /** Returns the name that counts, and its value. Other programs use the short name too. */
+    private static function variable(string $short): array
+    {
+        $name = (string) getenv("TICKETD_$short") === '' ? $short : "TICKETD_$short";
+        return [$name, getenv($name)];
     }
 
     private static function isDocument(array $reply, string $reference, string $state): bool

@@ -1,7 +1,10 @@
 // The register keeps what it gets forever, so nothing is converted or ignored silently.
 "use strict";
 
-const { inspect, types } = require("node:util");
+const { inspect, types } = require("./builtins.js").util;
+
+// How programs print a value that was never set, including the nil UUID.
+const UNSET = /^([0-]{24,}|None|null|NULL|undefined|<nil>|\[object \w+])$/;
 
 /** Returns the options, if they are an object that has no other names than these. */
 function only(options, ...names) {
@@ -17,6 +20,14 @@ function only(options, ...names) {
 function required(name, value) {
   if (typeof value === "string" && value) return value;
   throw new TypeError(`${name} must be a string that is not empty, but is ${inspect(value)}`);
+}
+
+function refuseUnset({ reference, period }) {
+  for (const [name, text] of [["reference", reference], ["period", period]]) {
+    if (text && UNSET.test(text)) {
+      throw new TypeError(`the ${name} '${text}' comes from a variable that was never set`);
+    }
+  }
 }
 
 /** Returns the values as strings, without those that are null or undefined. */
@@ -57,4 +68,4 @@ async function highestOf(option) {
   return highest;
 }
 
-module.exports = { highestOf, integer, milliseconds, only, required, strings };
+module.exports = { highestOf, integer, milliseconds, only, refuseUnset, required, strings };

@@ -1,15 +1,18 @@
 // Sends a request to one node after the other, until one of them decides.
 "use strict";
 
-const { readFileSync } = require("node:fs");
-const http = require("node:http");
-const https = require("node:https");
+const { readFileSync } = require("./builtins.js").fs;
+const http = require("./builtins.js").http;
+const https = require("./builtins.js").https;
 // Not the global ones, which the tests of an application may replace with fake timers.
-const { performance } = require("node:perf_hooks");
-const { clearTimeout, setTimeout } = require("node:timers");
-const { urlToHttpOptions } = require("node:url");
+const { performance } = require("./builtins.js").perfHooks;
+const { clearTimeout, setTimeout } = require("./builtins.js").timers;
+const { urlToHttpOptions } = require("./builtins.js").url;
 const errors = require("./errors.js");
 
+const DEFAULT_URL = "http://127.0.0.1:8000";
+const NOT_TICKETD = " (port 8000 does not answer like ticketd. Django's server uses it too: give " +
+  "ticketd another --http-port, and set TICKETD_NODES)";
 const PAUSE_MS = 100;
 const RETRIED_STATUSES = [502, 503, 504];
 const REDIRECTS = [301, 307, 308];
@@ -21,7 +24,7 @@ const MAX_RETURN_MS = 600_000;
 const READY_MS = 1000;
 
 /** Keeps idle connections to one URL. It uses no proxy and follows no redirect, so the token goes
- * nowhere else. */
+ * nowhere else. Messages end with `source`, which names the variable that has the URL. */
 class Node {
   #token;
   #transport;
@@ -30,13 +33,14 @@ class Node {
   #prefix;
   #headers;
 
-  constructor(url, token, caFile) {
+  constructor(url, token, caFile, source) {
     // These messages omit the values, which may be secret.
     if (!/^https?:\/\/[^\s@?#]+$/.test(url)) {
-      throw new TypeError("the URL of a node must look like http://127.0.0.1:8000");
+      throw new TypeError(`the URL of a node must look like ${DEFAULT_URL}${source}`);
     }
     if (/[^ -~]/.test(token)) throw new TypeError("the token must be one line of ASCII");
     this.url = new URL(url);
+    this.source = source;
     this.#token = token;
     this.#transport = this.url.protocol === "https:" ? https : http;
     const ca = this.#transport === https && caFile ? readFileSync(caFile) : undefined;
@@ -57,7 +61,9 @@ class Node {
       return { json, sent, isReplayed: headers["idempotency-replayed"] === "true" };
     }
     // A proxy's page may quote the request.
-    const detail = (this.#token ? text.replaceAll(this.#token, "...") : text).slice(0, 500).trim();
+    let detail = (this.#token ? text.replaceAll(this.#token, "...") : text).slice(0, 500).trim();
+    const isDefault = this.url.href.replace("localhost", "127.0.0.1") === `${DEFAULT_URL}/`;
+    if (isDefault && !RETRIED_STATUSES.includes(status)) detail += NOT_TICKETD;
     if (status === 200) throw new Error(`unexpected response: ${detail}`);
     throw refusalOf({ detail, ...(json.name && json), status });
   }
@@ -146,6 +152,53 @@ class Preference {
   }
 }
 
+/** The failed attempts of one request. Each may concern only its node. */
+class Failures {
+  count = 0;
+  #nodes;
+  #refusal; // the first one
+  #doubt; // a failure that may have had an effect
+  #temporary; // says more than the silence of another node
+  #temporaryAt = 0;
+
+  constructor(nodes) {
+    this.#nodes = nodes;
+  }
+
+  add(error) {
+    this.count++;
+    if (error instanceof errors.Refusal) {
+      this.#refusal ??= error;
+      if (error.status >= 500 && error.status !== this.#refusal.status) this.#doubt = error;
+      return;
+    }
+    this.#doubt = error;
+    if (error.cause instanceof errors.Refusal && error.cause.code) {
+      this.#temporary = error.cause;
+      this.#temporaryAt = this.count;
+    }
+  }
+
+  /** After a refusal, the other nodes get their turn. Another round needs a node that has asked for
+   * patience, so that a dead one does not delay the news of a wrong token. */
+  throwIfFinal(last, isLate) {
+    const endsRound = this.count % this.#nodes === 0;
+    if (this.#refusal && endsRound && this.count - this.#temporaryAt >= this.#nodes) {
+      throw this.#withDoubt(this.#refusal);
+    }
+    if (isLate && (endsRound || last instanceof errors.Unavailable)) {
+      throw this.#temporary ?? (this.#refusal ? this.#withDoubt(this.#refusal) : last);
+    }
+  }
+
+  #withDoubt(refusal) {
+    if (!this.#doubt) return refusal;
+    const detail =
+      `${refusal.details.detail}; another attempt may have taken effect: ${this.#doubt.message}`;
+    return refusalOf({ ...refusal.details, retry: true, done: "unknown", detail });
+  }
+}
+
 /** The nodes of one cluster. */
 class Cluster {
   #nodes;
@@ -153,12 +206,14 @@ class Cluster {
   #timeoutSeconds;
   #preferred;
 
-  constructor(urls, { token = "", caFile, retrySeconds = 15, timeoutSeconds = 3 } = {}) {
+  constructor(urls,
+              { source = "", token = "", caFile, retrySeconds = 15, timeoutSeconds = 3 } = {}) {
     if (urls.length === 0) throw new TypeError("the list of nodes is empty");
     if (!(retrySeconds >= 0 && timeoutSeconds > 0)) {
       throw new RangeError(`cannot retry for ${retrySeconds} s, with ${timeoutSeconds} s per node`);
     }
-    this.#nodes = urls.map((url) => new Node(String(url).trim(), token.trim(), caFile));
+    this.#nodes = urls.map((url) => new Node(String(url).trim(), token.trim(), caFile, source));
+    this.size = urls.length;
     this.#preferred = new Preference(this.#nodes);
     this.#retrySeconds = retrySeconds;
     this.#timeoutSeconds = timeoutSeconds;
@@ -171,32 +226,33 @@ class Cluster {
    * counts, or a silent one could use up that time. */
   async ask(request, { timeoutMs, retryMs = Infinity } = {}) {
     const began = performance.now();
-    let named; // says more than the silence of another node
+    let failures;
     let index = this.#preferred.index;
-    for (let attempts = 1; ; attempts++) {
+    for (;;) {
       request.signal?.throwIfAborted();
       try {
         return await this.askNode(index, request, timeoutMs);
       } catch (error) {
-        if (error instanceof errors.Refusal) throw error;
-        if (error.cause instanceof errors.Refusal) {
-          if (error.cause.code) named = error.cause;
-        } else {
+        if (error.isFromCluster) throw error;
+        if (!((error.cause ?? error) instanceof errors.Refusal)) {
           this.#nodes[index].close(); // a firewall may have dropped the idle connections too
         }
         // Also after an abort, or callers with short timeouts would never leave a silent node.
-        index = (index + 1) % this.#nodes.length;
+        index = (index + 1) % this.size;
         this.#preferred.moveTo(index);
         request.signal?.throwIfAborted();
-        const limitMs = Math.min(attempts >= this.#nodes.length ? retryMs : Infinity,
+        failures ??= new Failures(this.size);
+        failures.add(error);
+        const limitMs = Math.min(failures.count >= this.size ? retryMs : Infinity,
                                  this.#retrySeconds * 1000);
-        if (performance.now() - began >= limitMs) throw named ?? error;
+        failures.throwIfFinal(error, performance.now() - began >= limitMs);
+        if (error instanceof errors.Refusal) continue;
       }
       await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
     }
   }
 
-  /** Makes one attempt. Throws Unavailable if another node may do better. */
+  /** Makes one attempt. Throws Unavailable if the same node may soon do better. */
   async askNode(index, request, timeoutMs = Infinity) {
     const node = this.#nodes[index];
     try {
@@ -208,13 +264,14 @@ class Cluster {
       const isRetried = RETRIED_STATUSES.includes(cause.status) ||
         (request.mayBeRedirected && REDIRECTS.includes(cause.status));
       if (cause instanceof errors.Refusal && !isRetried) throw cause;
-      throw new errors.Unavailable(`${node.url.origin}: ${cause.message || cause.code}`, { cause });
+      throw new errors.Unavailable(
+        `${node.url.origin}: ${cause.message || cause.code}${node.source}`, { cause });
     }
   }
 
   /** Yields the indexes of the nodes in turn, without end. */
   *rotation() {
-    for (let index = this.#preferred.index; ; index++) yield index % this.#nodes.length;
+    for (let index = this.#preferred.index; ; index++) yield index % this.size;
   }
 
   close() {
@@ -249,7 +306,12 @@ function refusalOf(details) {
   return new (Named?.prototype instanceof errors.Refusal ? Named : errors.Refusal)(details);
 }
 
+/** Returns a refusal that the library has found by itself. */
+function conflict(name, detail, values) {
+  return refusalOf({ status: 409, name, detail, manual: `docs/errors.md#${name}`, ...values });
+}
+
 /** Promises of the clusters that ticketd/testing runs. All clients use the last one. */
 const replacements = [];
 
-module.exports = { Cluster, PAUSE_MS, RETRIED_STATUSES, refusalOf, replacements };
+module.exports = { Cluster, DEFAULT_URL, PAUSE_MS, RETRIED_STATUSES, conflict, replacements };

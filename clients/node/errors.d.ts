@@ -32,6 +32,9 @@ export class Refusal extends TicketdError {
   readonly code: string | undefined;
   readonly status: number;
   readonly details: Details;
+  /** True if each node would say the same. Other refusals may come from one node's access file,
+   * disk, version or proxy. */
+  readonly isFromCluster: boolean;
 }
 
 /** The request is malformed, or beyond a limit. */

@@ -22,6 +22,11 @@ class Refusal extends TicketdError {
     this.retry = (details.retry ?? TEMPORARY_STATUSES.includes(details.status)) === true;
     this.details = details;
   }
+
+  get isFromCluster() {
+    return [409, 410, 422].includes(this.status) ||
+      ([400, 404, 413].includes(this.status) && ![undefined, "no-route"].includes(this.code));
+  }
 }
 
 module.exports = {

@@ -6,20 +6,20 @@ export type Counter = number | bigint | string;
 export type Highest = string | null | undefined;
 
 export interface ClientOptions {
-  /** URLs, as a list or with commas. Default: $NODES, or http://127.0.0.1:8000. */
+  /** URLs, as a list or with commas. Default: $TICKETD_NODES, or http://127.0.0.1:8000. */
   nodes?: string | readonly string[];
   /** Default: $TICKETD_TOKEN. */
   token?: string;
   /** A PEM file with the authorities of the nodes' certificates. Default: $TICKETD_TLS_CA. */
   caFile?: string;
-  /** How long a request is repeated. Default: $RETRY_SECONDS, or 15. */
+  /** How long a request is repeated. Default: $TICKETD_RETRY_SECONDS, or 15. */
   retrySeconds?: number;
   /** How long one node may take to answer. Default: 3. */
   timeoutSeconds?: number;
 }
 
 export interface SeriesOptions {
-  /** Sent with each take, until the series has got a newer number. */
+  /** The newest number that you have stored. A function is called before each take. */
   highest?: Highest | (() => string | null | PromiseLike<string | null>);
   /** Such as "INV-{year}-{number:5}". */
   format?: string;
@@ -68,7 +68,7 @@ export interface Holder {
 }
 
 export interface TakeOptions extends CallOptions {
-  /** Replaces the remembered number for this call. */
+  /** Replaces the remembered number for this call, unless it is empty. */
   highest?: Highest;
 }
 
@@ -154,9 +154,12 @@ export class Series {
   take(reference: string, options?: Omit<Take, "reference"> & TakeOptions): Promise<Document>;
   /** Takes up to 10,000 numbers, all or none. Returns their texts in the order of the takes. */
   takeMany(takes: Iterable<Take>, options?: TakeOptions): Promise<string[]>;
-  /** Voids the reference and its number. Repeat the fingerprint of its take. */
+  /** Voids the reference and its number. Repeat the fingerprint of its take. Pass the `number`
+   * that you have stored for it, if any: a register that has lost it throws RegisterBehind. A void
+   * that finds no number checks `highest`, like a take. */
   void(reference: string, reason: string,
-       options?: Pick<Take, "fingerprint"> & CallOptions): Promise<Document>;
+       options?: Pick<Take, "fingerprint"> & { number?: string | null } & TakeOptions):
+    Promise<Document>;
   /** Returns the document of the reference, which may be void. */
   lookup(reference: string, options?: CallOptions): Promise<Document | null>;
   /** Returns the line of the register that has this number. */
@@ -183,6 +186,6 @@ export class Table {
    * a failure or two seconds, it logs a warning, and leaves the row to the job. */
   finish(id: string | number | bigint): Promise<string | null>;
   /** The job. It goes on after a refused row, and stops at an outage. Then it throws an
-   * AggregateError if any row has failed. */
+   * AggregateError if any row has failed. Later runs only log the same refusal of the same row. */
   finishAll(): Promise<void>;
 }

@@ -1,12 +1,14 @@
 // Clients, series and documents. index.d.ts explains each call.
 "use strict";
 
-const { highestOf, only, required, strings } = require("./arguments.js");
-const { Cluster, replacements } = require("./cluster.js");
+const { highestOf, only, refuseUnset, required, strings } = require("./arguments.js");
+const { conflict, replacements } = require("./cluster.js");
 const errors = require("./errors.js");
 const { Lock, acquire, holderOf, holdersOf } = require("./lock.js");
 const { Sequence } = require("./sequence.js");
+const { clusterOf } = require("./settings.js");
 const { Table } = require("./table.js");
+const { continues, predates } = require("./texts.js");
 
 const PAGE_SIZE = 1000;
 
@@ -16,16 +18,7 @@ class Client {
 
   constructor(options = {}) {
     only(options, "nodes", "token", "caFile", "retrySeconds", "timeoutSeconds");
-    const { env } = process;
-    const nodes = options.nodes ?? (env.NODES || "http://127.0.0.1:8000");
-    this.#cluster = env.THROWAWAY_TICKETD
-      ? new Cluster([env.THROWAWAY_TICKETD])
-      : new Cluster(typeof nodes === "string" ? nodes.split(",") : nodes, {
-        token: options.token ?? env.TICKETD_TOKEN,
-        caFile: options.caFile ?? env.TICKETD_TLS_CA,
-        retrySeconds: options.retrySeconds ?? Number(env.RETRY_SECONDS || 15),
-        timeoutSeconds: options.timeoutSeconds,
-      });
+    this.#cluster = clusterOf(options);
   }
 
   series(name, options = {}) {
@@ -56,8 +49,10 @@ class Client {
 class Series {
   #currentCluster;
   #definition;
-  #firstHighest;
-  #newest = new WeakMap(); // by cluster, because each throwaway node begins empty
+  #stored;
+  // The newest `document`, and a `stored` number that it follows. By cluster, because each
+  // throwaway node begins empty.
+  #newest = new WeakMap();
 
   constructor(currentCluster, name, options) {
     const { highest, ...definition } =
@@ -65,7 +60,7 @@ class Series {
     this.name = required("name", name);
     this.#currentCluster = currentCluster;
     this.#definition = strings(definition);
-    this.#firstHighest = highest;
+    this.#stored = highest;
   }
 
   async create(options = {}) {
@@ -75,10 +70,11 @@ class Series {
   async take(reference, options = {}) {
     const path = ["refs", required("reference", reference)];
     const call = await this.#begin(options, "date", "fingerprint", "period", "highest");
+    refuseUnset({ reference, period: call.given.period });
     const before = await this.#highest(call);
     const { json, isReplayed } = await this.#change(call, {
       method: "PUT",
-      target: this.#target(path, { ...call.given, highest: before.text || null }),
+      target: this.#target(path, { ...call.given, highest: before.document.text || null }),
       isExpected: (it) => it.reference === reference && it.state === "issued" && it.text,
     });
     this.#remember(call, before, json, isReplayed);
@@ -90,13 +86,14 @@ class Series {
       ...strings(only(take, "reference", "date", "fingerprint", "period")),
       reference: required("reference", take.reference),
     }));
+    listed.forEach(refuseUnset);
     const call = await this.#begin(options, "highest");
     if (listed.length === 0) return [];
     const before = await this.#highest(call);
     const { json, isReplayed } = await this.#change(call, {
       method: "POST",
       target: this.#target(["takes"]),
-      body: JSON.stringify({ takes: listed, highest: before.text || null }),
+      body: JSON.stringify({ takes: listed, highest: before.document.text || null }),
       isExpected: (it) => Array.isArray(it.numbers) && it.numbers.length === listed.length,
     });
     const text = json.numbers.reduce((most, each) => (sortsAfter(each, most) ? each : most));
@@ -106,21 +103,34 @@ class Series {
 
   async void(reference, reason, options = {}) {
     const path = ["refs", required("reference", reference), "void"];
-    const call = await this.#begin(options, "fingerprint");
-    const { json } = await this.#change(call, {
+    refuseUnset({ reference });
+    const call = await this.#begin(options, "fingerprint", "number", "highest");
+    const { fingerprint, number } = call.given;
+    const request = {
       method: "PUT",
-      target: this.#target(path, { reason: required("reason", reason), ...call.given }),
+      target: this.#target(path, { reason: required("reason", reason), fingerprint }),
       isExpected: (it) => it.reference === reference && it.state === "void",
-    });
-    return documentOf(json);
+    };
+    if (!number) {
+      const { json } = await this.#change(call, request);
+      // An empty cluster says of every reference that it has no number.
+      if (!json.text) await this.#confirm(call, (await this.#highest(call)).document.text);
+      return documentOf(json);
+    }
+    await this.#confirm(call, number, reference);
+    const { json } = await call.ask(request);
+    if (json.text && json.text !== number) {
+      throw this.#behind(number, `its reference has the number ${json.text}`);
+    }
+    return documentOf({ ...json, text: number });
   }
 
-  lookup(reference, options = {}) {
-    return this.#find("refs", "reference", reference, options);
+  async lookup(reference, options = {}) {
+    return this.#find(await this.#begin(options), "refs", "reference", reference);
   }
 
-  lookupNumber(text, options = {}) {
-    return this.#find("numbers", "text", text, options);
+  async lookupNumber(text, options = {}) {
+    return this.#find(await this.#begin(options), "numbers", "text", text);
   }
 
   async periods(options = {}) {
@@ -144,20 +154,52 @@ class Series {
     return { cluster, ask, given: strings(given) };
   }
 
+  /** Another process may have stored a newer number. Texts do not always show which of two is
+   * newer, so the stored one counts unless the remembered one is known to follow it. */
   async #highest({ cluster, given }) {
-    if (given.highest !== undefined) return { text: given.highest };
-    if (this.#newest.has(cluster)) return this.#newest.get(cluster);
-    const highest = await highestOf(this.#firstHighest);
-    return { text: strings({ highest }).highest ?? "" };
+    const known = this.#newest.get(cluster);
+    if (given.highest) return { document: { text: given.highest }, stored: known?.stored };
+    if (known && typeof this.#stored !== "function") return known;
+    const stored = strings({ highest: await highestOf(this.#stored) }).highest ?? "";
+    const follows = known &&
+      (["", known.stored].includes(stored) || continues(known.document.text, stored));
+    return { document: follows ? known.document : { text: stored }, stored };
   }
 
-  /** A new number is later than the one that its request has sent. Other cases need a comparison,
-   * because replies overtake each other, and a repeated take may return a very old number. */
+  /** A new number is later than those that were known before its request. Other cases need a
+   * comparison: replies overtake each other, and a repeated take may return a very old number. */
   #remember({ cluster }, before, document, isReplayed) {
-    const known = this.#newest.get(cluster) ?? before;
-    if ((known.text === before.text && !isReplayed) || isLater(document, known)) {
-      this.#newest.set(cluster, document);
+    const known = (this.#newest.get(cluster) ?? before).document;
+    if ((known.text === before.document.text && !isReplayed) || isLater(document, known)) {
+      this.#newest.set(cluster, { document, stored: isReplayed ? "" : before.stored });
     }
+  }
+
+  /** Throws if the register has lost a stored number. Only a user who may read finds out. */
+  async #confirm(call, number, reference) {
+    if (!number) return;
+    try {
+      const line = await this.#find(call, "numbers", "text", number);
+      if (!line && !predates(number, await this.#shown(call))) {
+        throw this.#behind(number, "the register lacks that number");
+      }
+      if (reference && line?.reference && line.reference !== reference && !line.imported) {
+        throw this.#behind(number, `that number belongs to '${line.reference}'`);
+      }
+    } catch (error) {
+      if (!(error instanceof errors.Forbidden || error instanceof errors.NoToken)) throw error;
+    }
+  }
+
+  async #shown(call) {
+    const target = this.#target([], { limit: 1 });
+    const isExpected = (it) => it.name === this.name;
+    return (await call.ask({ method: "GET", target, isExpected })).json;
+  }
+
+  #behind(number, finding) {
+    return conflict("register-behind", `the register of series '${this.name}' is behind the ` +
+      `application, which has '${number}': ${finding}`, { highest: number });
   }
 
   #create(call) {
@@ -175,10 +217,9 @@ class Series {
     return call.ask(request);
   }
 
-  async #find(kind, field, value, options) {
+  async #find(call, kind, field, value) {
     const target = this.#target([kind, required(field, value)]);
     const isExpected = (it) => it[field] === value;
-    const call = await this.#begin(options);
     try {
       return documentOf((await call.ask({ method: "GET", target, isExpected })).json);
     } catch (error) {

@@ -1,12 +1,12 @@
 // Takes, renews and watches locks. index.d.ts explains each call.
 "use strict";
 
-const { randomUUID } = require("node:crypto");
-const { setMaxListeners } = require("node:events");
-const { hostname } = require("node:os");
-const { performance } = require("node:perf_hooks");
-const { clearTimeout, setTimeout } = require("node:timers");
-const { setTimeout: sleep } = require("node:timers/promises");
+const { randomUUID } = require("./builtins.js").crypto;
+const { setMaxListeners } = require("./builtins.js").events;
+const { hostname } = require("./builtins.js").os;
+const { performance } = require("./builtins.js").perfHooks;
+const { clearTimeout, setTimeout } = require("./builtins.js").timers;
+const { setTimeout: sleep } = require("./builtins.js").timersPromises;
 const { milliseconds, only, required, strings } = require("./arguments.js");
 const { PAUSE_MS } = require("./cluster.js");
 const errors = require("./errors.js");
@@ -171,15 +171,17 @@ class Owner {
       hasGotIt = true;
       wake();
     };
-    const failed = (error) => {
-      if (!error.retry) refusal = error;
+    const refusing = new Set(); // the nodes that have refused their last poll
+    const failed = (node) => (error) => {
+      if (!error.retry && refusing.add(node).size === this.#cluster.size) refusal = error;
       if (!(error instanceof errors.LockHeld)) setTimeout(wake, PAUSE_MS).unref();
     };
     for (const node of this.#cluster.rotation()) {
       if (refusal) throw refusal;
       const left = deadline - performance.now();
       if (hasGotIt || signal.aborted || left <= 0) return;
-      this.#cluster.askNode(node, this.#takeRequest(signal, PLACE_MS)).then(granted, failed);
+      refusing.delete(node);
+      this.#cluster.askNode(node, this.#takeRequest(signal, PLACE_MS)).then(granted, failed(node));
       await new Promise((resolve) => {
         wake = resolve;
         timer = setTimeout(wake, Math.min(left + 2, POLL_MS)); // a timer may be 2 ms early

@@ -2,7 +2,7 @@
 "use strict";
 
 const { highestOf, integer, only, required } = require("./arguments.js");
-const { refusalOf } = require("./cluster.js");
+const { conflict } = require("./cluster.js");
 const { MAX_COUNT, Supply } = require("./supply.js");
 
 const MAX_ID = 2n ** 64n - 1n;
@@ -52,8 +52,8 @@ class Sequence {
 
   #allowed(id) {
     if (id <= this.#max) return id;
-    throw refusal("sequence-used-up", `sequence '${this.name}' has reached ${id}, which is above ` +
-      `your max of ${this.#max}. Widen the column, and raise max`);
+    throw conflict("sequence-used-up", `sequence '${this.name}' has reached ${id}, which is ` +
+      `above your max of ${this.#max}. Widen the column, and raise max`);
   }
 
   async #fetch(cluster, count) {
@@ -80,7 +80,7 @@ class Sequence {
     });
     const first = BigInt(json.first);
     if (highest && first <= highest) { // ticketd 1.1 ignores the parameter
-      throw refusal("sequence-behind", `sequence '${this.name}' is behind the application, ` +
+      throw conflict("sequence-behind", `sequence '${this.name}' is behind the application, ` +
         `which has ${highest}: it has issued ${first}`, { highest: `${highest}` });
     }
     this.#highest.set(cluster, first + BigInt(count - 1));
@@ -107,10 +107,6 @@ function signalOf(options) {
 
 function storedId(value) {
   return integer("highest", value ?? 0, 0, MAX_ID);
-}
-
-function refusal(name, detail, values) {
-  return refusalOf({ status: 409, name, detail, manual: `docs/errors.md#${name}`, ...values });
 }
 
 module.exports = { Sequence };

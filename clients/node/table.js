@@ -1,18 +1,25 @@
 // Numbers the rows of a table in PostgreSQL after their commit. index.d.ts explains the states.
 "use strict";
 
-const { once } = require("node:events");
+const { once } = require("./builtins.js").events;
 const { required } = require("./arguments.js");
 const { RETRIED_STATUSES } = require("./cluster.js");
 const { Unavailable } = require("./errors.js");
 
 const FINISH_MS = 2000; // a customer is waiting
 const UNFINISHED = ["pending", "canceled"];
+// Any other failure may concern the whole series, or the cluster.
+const OF_ONE_DOCUMENT = [
+  "date-closed", "date-in-future", "date-missing", "date-out-of-order", "invalid-period",
+  "invalid-request", "number-as-reference", "other-document", "period-before-migration",
+  "period-closed", "void"];
+const REPORTED = "ticketd_reported_refusals";
 
 class Table {
   #pool;
   #name;
   #series;
+  #isChecked = false;
 
   constructor(pool, name, series) {
     // A connection would see its own uncommitted rows, and a rollback cannot undo a take or a void.
@@ -36,6 +43,7 @@ class Table {
   }
 
   async finishAll() {
+    await this.#warnUnlessGuarded();
     const { rows } = await this.#pool.query(
       `SELECT id FROM ${this.#name} WHERE state = ANY($1) ORDER BY date, id`, [UNFINISHED]);
     const failures = new Map();
@@ -43,12 +51,45 @@ class Table {
       try {
         await this.#takeOrVoid(id);
       } catch (error) {
-        failures.set(`row ${id} of ${this.#name}: ${error.message}`, error);
+        const message = `row ${id} of ${this.#name}: ${error.message}`;
+        if (await this.#wasReported(id, error)) console.warn(`ticketd: still refused: ${message}`);
+        else failures.set(message, error);
         // In an outage, each further row would wait as long.
         if (error instanceof Unavailable || RETRIED_STATUSES.includes(error.status)) break;
       }
     }
     if (failures.size) throw new AggregateError(failures.values(), [...failures.keys()].join("\n"));
+  }
+
+  /** Records a final refusal. A row that waits for a person must not fail each run, which would
+   * hide other faults. */
+  async #wasReported(id, error) {
+    if (!(error.isFromCluster && OF_ONE_DOCUMENT.includes(error.code))) return false;
+    try {
+      // Even with IF NOT EXISTS, the role would need the right to create tables.
+      await this.#pool.query(`DO $$ BEGIN IF to_regclass('${REPORTED}') IS NULL THEN
+        CREATE TABLE ${REPORTED} (document text, refusal text, PRIMARY KEY (document, refusal));
+        END IF; END $$`);
+      const { rowCount } = await this.#pool.query(
+        `INSERT INTO ${REPORTED}
+         SELECT md5(concat_ws(' ', $1::text, reference, state, to_char(date, 'YYYY-MM-DD'))), $2
+         FROM ${this.#name} WHERE id = $3 ON CONFLICT DO NOTHING`, [this.#name, error.code, id]);
+      return rowCount === 0;
+    } catch (failure) {
+      console.warn(`ticketd: cannot note the refusal in the table ${REPORTED}: ${failure.message}`);
+      return false;
+    }
+  }
+
+  async #warnUnlessGuarded() {
+    if (this.#isChecked) return;
+    const { rowCount } = await this.#pool.query(
+      `SELECT FROM pg_trigger WHERE tgrelid = $1::regclass AND tgname = 'ticketd_guard'
+       AND tgenabled IN ('O', 'A')`, [this.#name]);
+    this.#isChecked = true;
+    if (rowCount) return;
+    process.emitWarning(`ticketd: the table ${this.#name} has no guard, so any statement can ` +
+      "change its numbers. See docs/guard.md");
   }
 
   async #takeOrVoid(id, signal) {
@@ -59,7 +100,7 @@ class Table {
     if (!UNFINISHED.includes(row.state)) return row.state === "issued" ? row.number : null;
     const { state, text } = await (row.state === "pending"
       ? this.#series.take(row.reference, { date: row.date, signal })
-      : this.#series.void(row.reference, "canceled", { signal }));
+      : this.#series.void(row.reference, "canceled", { number: row.number, signal }));
     // The job may have stored the same meanwhile. A cancellation must not be undone.
     const { rowCount } = await this.#pool.query(
       `UPDATE ${this.#name} SET state = $1, number = coalesce($2, number)

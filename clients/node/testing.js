@@ -1,8 +1,8 @@
 // A throwaway ticketd for the tests of an application.
 "use strict";
 
-const { spawn } = require("node:child_process");
-const { join } = require("node:path");
+const { spawn } = require("./builtins.js").childProcess;
+const { join } = require("./builtins.js").path;
 const { only } = require("./arguments.js");
 const { Cluster, replacements } = require("./cluster.js");
 const { TicketdError } = require("./errors.js");
@@ -60,7 +60,7 @@ async function urlInLog(stream) {
 }
 
 function updateEnvironment() {
-  for (const name of ["NODES", "THROWAWAY_TICKETD"]) {
+  for (const name of ["TICKETD_NODES", "NODES", "THROWAWAY_TICKETD"]) {
     const value = urls.at(-1) ?? original[name];
     if (value === undefined) delete process.env[name];
     else process.env[name] = value;

@@ -26,6 +26,7 @@ from support.packages import require
 from support.scripted_server import SILENCE, ScriptedServer, response
 from support.users import Users
 
+NO_PRIVATE_NETWORK = isolation.enter_namespaces(network=True)
 EXAMPLES = ROOT / "examples"
 DRIVERS = ROOT / "tests/process/drivers"
 REFERENCE = "0b9f3a52-6c1e-4d78-9a40-e5d2c7b8f613"
@@ -53,12 +54,13 @@ def refusal(status, name, retry):
 
 
 NUMBER = document("INV-00041", REFERENCE)
+DENIED = refusal(401, "wrong-token", False)
 
 
 def environment(servers, seconds=60, scheme="http", **variables):
     """Returns the environment of a client that has these addresses as its nodes."""
-    return {**os.environ, "NODES": ",".join(f"{scheme}://{each}" for each in servers),
-            "RETRY_SECONDS": str(seconds), "LC_ALL": "C.UTF-8", "PYTHONPATH": "",
+    return {**os.environ, "TICKETD_NODES": ",".join(f"{scheme}://{each}" for each in servers),
+            "TICKETD_RETRY_SECONDS": str(seconds), "LC_ALL": "C.UTF-8", "PYTHONPATH": "",
             "TICKETD_TOKEN": "", "TICKETD_TLS_CA": "", **variables}
 
 
@@ -245,6 +247,61 @@ class Python(ProcessTest):
                               f"{expected[1]} the reason")
             self.assertEqual(count, len(server.requests))
 
+    def test_only_a_refusal_of_the_cluster_spares_the_other_nodes(self):
+        servers = [ScriptedServer(self, []) for _ in range(3)]
+        client = self.client([each.address for each in servers])
+
+        def take(*script):
+            """The servers share the script. Returns the result, and how often each was asked."""
+            script = list(script)
+            for server in servers:
+                server.script, server.requests = script, []
+            result = client.take("invoices", REFERENCE)
+            return result[:3], sorted(len(server.requests) for server in servers)
+        for status, name in ((400, "date-missing"), (404, "no-series"), (409, ""), (410, "void"),
+                             (413, "invalid-request"), (422, "other-document")):
+            self.assertEqual(((name, status, False), [0, 0, 1]), take(refusal(status, name, False)))
+        for status, name in ((401, "wrong-token"), (403, "forbidden"), (404, "no-route"),
+                             (507, "no-space"), *((it, "") for it in (302, 400, 404, 429, 500))):
+            retry = status in (429, 507)
+            failure = refusal(status, name, retry)
+            self.assertEqual(((name, status, retry), [1, 1, 1]), take(failure))
+            self.assertEqual(("INV", [1, 1, 1]), take(failure, failure, NUMBER))
+        self.assertEqual((("wrong-token", 401, False), [1, 1, 1]), take(DENIED, response(403)))
+        for script in ((response(504), DENIED), (DENIED, response(500)), (DENIED, NUMBER[:-4])):
+            self.assertEqual((("wrong-token", 401, True), [1, 1, 1]), take(*script))
+        election = refusal(503, "no-leader", True)
+        self.assertEqual(("INV", [1, 1, 2]), take(election, DENIED, response(502), NUMBER))
+        self.assertEqual((("wrong-token", 401, True), [2, 2, 2]), take(election, DENIED))
+
+    def test_a_client_leaves_a_node_that_refuses_even_without_time_for_retries(self):
+        servers = [ScriptedServer(self, [each]) for each in (DENIED, NUMBER)]
+        client = self.client([each.address for each in servers], seconds=0)
+        self.assertEqual(["INV-00041"] * 2, [client.take("invoices", REFERENCE) for _ in range(2)])
+        self.assertEqual(1, len(servers[0].requests))
+
+    @unittest.skipIf(NO_PRIVATE_NETWORK, NO_PRIVATE_NETWORK)
+    def test_the_long_names_of_variables_win_and_errors_name_the_variable(self):
+        server = ScriptedServer(self, [response(503)])
+        for message, variables in {
+                "503.*from TICKETD_NODES": {"NODES": "4", "RETRY_SECONDS": "soon"},
+                "503.*from NODES": {"TICKETD_NODES": "", "NODES": f"http://{server.address}",
+                                    "TICKETD_RETRY_SECONDS": "", "RETRY_SECONDS": "0"},
+                "from NODES": {"TICKETD_NODES": "", "NODES": "no URL"},
+                "TICKETD_RETRY_SECONDS must be": {"TICKETD_RETRY_SECONDS": "soon"}}.items():
+            self.assert_exit(1, run(server, *self.command, "s", "a", seconds=0, **variables),
+                             message)
+        self.assertEqual(2, len(server.requests))
+
+    @unittest.skipIf(NO_PRIVATE_NETWORK, NO_PRIVATE_NETWORK)
+    def test_another_program_on_the_default_port_is_reported(self):
+        client = self.client([], seconds=0, NODES="")
+        self.assert_fails(UNAVAILABLE, client.take("s", "a"), "TICKETD_NODES is not set")
+        server = ScriptedServer(self, [], port=8000)
+        for reply in (response(404, "<html>"), response(200, "<html>"), DENIED):
+            server.script = [reply]
+            self.assertEqual(reply != DENIED, "not answer like" in client.take("s", "a").message)
+
     def test_a_refusal_that_lasts_keeps_its_name_and_the_next_call_asks_the_next_node(self):
         servers = [ScriptedServer(self, [each]) for each in (refusal(503, "paused", True), NUMBER)]
         client = self.client([each.address for each in servers], seconds=0)
@@ -259,10 +316,16 @@ class Python(ProcessTest):
     def test_nothing_is_sent_without_a_reference(self):
         server = ScriptedServer(self, [NUMBER])
         client = self.client([server.address])
-        self.assertEqual("invalid argument", client.take("invoices", ""))
-        self.assertEqual("invalid argument", client.void("invoices", "", "why"))
+        for unset in ("", re.sub(r"\w", "0", REFERENCE), "0" * 32, "None", "null", "NULL",
+                      "undefined", "<nil>", "[object Promise]"):
+            self.assertEqual("invalid argument", client.take("invoices", unset))
+            self.assertEqual("invalid argument", client.void("invoices", unset, "why"))
+        self.assertEqual("invalid argument", client.take("invoices", REFERENCE, period="null"))
         self.assertNotEqual(0, run(server, *self.command, "invoices").code)
         self.assertEqual([], server.requests)
+        for similar in ("0", "0" * 31 + "1", "annulled"):
+            server.script = [document("7", similar)]
+            self.assertEqual("7", client.take("invoices", similar))
 
     def test_the_command_line_prints_the_number_or_exits_with_1(self):
         server = ScriptedServer(self, [NUMBER, refusal(410, "void", False)])

@@ -207,6 +207,14 @@ class WithScriptedServers(ProcessTest):
                 ("number" in it, it["ttl_ms"]) for it in map(parameters_of, requests)])
         in_both_languages(wait)
 
+    def test_a_waiter_passes_over_a_node_that_refuses_it(self):
+        def wait(language):
+            scripts = ([refused(401, "wrong-token")],
+                       [refused(409, "lock-held", True), refused(503, "busy", True), granted])
+            urls = [f"http://{ScriptedServer(self, it).address}" for it in scripts]
+            self.assertEqual(2**62 + 1, User(self, language, urls, "hold", 600).number())
+        in_both_languages(wait)
+
     def test_late_replies_and_final_refusals_end_the_wait(self):
         def fail(language):
             self.holder(language, 1, lambda request: granted(request, 0.4))[0].says("^Unavailable")

@@ -73,6 +73,9 @@ class OnANode(ProcessTest):
         self.assertEqual(("void", 410, False, "b"),
                          (error.name, error.status, error.retry, error.details["reference"]))
         self.assertRaises(ValueError, self.take, None)
+        self.assertRaises(ValueError, self.client.series, None, start=1)
+        for unset in (Take(uuid.UUID(int=0), period="x"), Take("a", period="None")):
+            self.assertRaises(ValueError, self.series.take_many, [unset])
         self.assertRaises(TypeError, self.series.take, "a", date=datetime.datetime(2020, 1, 2))
         self.assertRaises(TypeError, self.series.take, "a", fingerprint=b"digest")
         self.assertEqual([], self.series.take_many([]))
@@ -181,6 +184,7 @@ class OnANode(ProcessTest):
             with throwaway(TICKETD) as url:
                 first.close()
                 self.assertEqual(("x-1", url), (self.take("c"), os.environ["NODES"]))
+                self.assertEqual(url, os.environ["TICKETD_NODES"])
         self.assertEqual(before, dict(os.environ))
         self.assertEqual("x-2", self.take("d"))
         with self.assertRaisesRegex(errors.Error, "(?s)did not start.*/missing"):

@@ -1,8 +1,10 @@
 """Clients, series and documents."""
 
+import contextlib
 import datetime
 import json
 import os
+import re
 import threading
 import uuid
 import weakref
@@ -11,11 +13,15 @@ from typing import Any, ClassVar, NamedTuple
 from urllib.parse import quote, urlencode
 
 from ticketd import errors, locks, sequences
-from ticketd.cluster import Cluster, Node, Reply, Request
+from ticketd.cluster import Cluster, Reply, Request
+from ticketd.settings import cluster_of
+from ticketd.texts import continues, predates
 
 PAGE_SIZE = 1000
 Reference = str | uuid.UUID
 Date = datetime.date | str
+# How programs print a value that was never set, including the nil UUID.
+_UNSET = re.compile(r"[0-]{24,}|None|null|NULL|undefined|<nil>|\[object \w+]")
 
 # Guards the newest numbers of all series. A fork must not copy it while another thread holds it.
 _lock = threading.Lock()
@@ -53,9 +59,15 @@ class Document(NamedTuple):
     recovered: bool = False
 
 
+class _Newest(NamedTuple):
+    document: Document
+    # A number that the application had stored before the document was issued, or "".
+    stored: str
+
+
 class Client:
     """Talks to one cluster. Create it once: threads can share it, and it connects on first use.
-    Arguments default to NODES, TICKETD_TOKEN, TICKETD_TLS_CA and RETRY_SECONDS in the environment.
+    Arguments default to $TICKETD_NODES, $TICKETD_TOKEN, $TICKETD_TLS_CA and $TICKETD_RETRY_SECONDS.
     `timeout` is how many seconds one node may take to answer."""
 
     # While ticketd.testing runs a node, all clients use that one.
@@ -64,16 +76,7 @@ class Client:
     def __init__(self, nodes: str | Sequence[str] | None = None, *, token: str | None = None,
                  ca_file: str | None = None, retry_seconds: float | None = None,
                  timeout: float = 3) -> None:
-        if throwaway := os.environ.get("THROWAWAY_TICKETD"):  # also set in a test's child processes
-            nodes, token = throwaway, ""
-        elif nodes is None:
-            nodes = os.environ.get("NODES") or "http://127.0.0.1:8000"
-        token = (os.environ.get("TICKETD_TOKEN", "") if token is None else token).strip()
-        ca_file = ca_file or os.environ.get("TICKETD_TLS_CA")
-        if retry_seconds is None:
-            retry_seconds = float(os.environ.get("RETRY_SECONDS") or 15)
-        urls = nodes.split(",") if isinstance(nodes, str) else nodes
-        self._cluster = Cluster([Node(url, token, ca_file) for url in urls], retry_seconds, timeout)
+        self._cluster = cluster_of(nodes, token, ca_file, retry_seconds, timeout)
         weakref.finalize(self, self._cluster.close)
 
     @property
@@ -106,8 +109,8 @@ class Client:
     def series(self, name: str, *, highest: str | Callable[[], str | None] | None = None,
                **definition: str | int) -> "Series":
         """Returns a series, without a request. `highest` is the newest number that you have stored,
-        or a function that finds it. With a definition, such as `format`, a take creates the
-        series if it is missing."""
+        or a function that finds it before each take. With a definition, such as `format`, a take
+        creates the series if it is missing."""
         return Series(self, name, highest, definition)
 
     def close(self) -> None:
@@ -127,12 +130,14 @@ class Series:
 
     def __init__(self, client: Client, name: str, highest: str | Callable[[], str | None] | None,
                  definition: dict[str, str | int]) -> None:
+        if name in (None, ""):
+            raise ValueError(f"a series needs a name, not {name!r}")
         self.name = name
         self._client = client
         self._definition = definition
-        self._first_highest = highest
+        self._stored = highest
         # By cluster, because each throwaway node begins empty.
-        self._newest: weakref.WeakKeyDictionary[Cluster, Document] = weakref.WeakKeyDictionary()
+        self._newest: weakref.WeakKeyDictionary[Cluster, _Newest] = weakref.WeakKeyDictionary()
 
     def create(self) -> None:
         """Creates the series. Raises OtherDefinition if it has issued numbers of another kind."""
@@ -142,14 +147,15 @@ class Series:
              fingerprint: str | None = None, period: str | None = None,
              highest: str | None = None) -> Document:
         """Gives the reference the next number, or returns the one that it has. `highest` replaces
-        the remembered number for this take."""
+        the remembered number for this take, unless it is empty."""
         reference = _checked(reference)
+        _refuse_unset(reference=reference, period=period)
         is_issued = _has(reference=reference, state="issued")
         cluster = self._client.cluster
         before = self._highest(cluster, highest)
         reply = self._change(cluster, Request(
             "PUT", self._path(["refs", reference], date=date, fingerprint=fingerprint,
-                              period=period, highest=before.text or None),
+                              period=period, highest=before.document.text or None),
             lambda it: is_issued(it) and bool(it.get("text"))))
         document = _document_of(reply.json)
         self._remember(cluster, before, document, reply.is_replayed)
@@ -159,6 +165,8 @@ class Series:
         """Takes up to 10,000 numbers, all or none. Returns their texts in the same order."""
         listed = [_given({**take._asdict(), "reference": _checked(take.reference)})
                   for take in takes]
+        for take in listed:
+            _refuse_unset(reference=take["reference"], period=take.get("period"))
         if not listed:
             return []
         cluster = self._client.cluster
@@ -166,18 +174,31 @@ class Series:
         reply = self._change(cluster, Request(
             "POST", self._path(["takes"]),
             lambda it: isinstance(it.get("numbers"), list) and len(it["numbers"]) == len(listed),
-            json.dumps({"takes": listed, "highest": before.text or None}).encode()))
+            json.dumps({"takes": listed, "highest": before.document.text or None}).encode()))
         texts: list[str] = reply.json["numbers"]
         self._remember(cluster, before, Document(max(texts, key=_order)), reply.is_replayed)
         return texts
 
-    def void(self, reference: Reference, reason: str, *,
-             fingerprint: str | None = None) -> Document:
-        """Voids the reference and its number. Repeat the fingerprint of its take."""
-        reference = _checked(reference)
+    def void(self, reference: Reference, reason: str, *, fingerprint: str | None = None,
+             number: str | None = None, highest: str | None = None) -> Document:
+        """Voids the reference and its number. Repeat the fingerprint of its take. Pass the `number`
+        that you have stored for it, if any: a register that has lost it raises RegisterBehind.
+        A void that finds no number checks `highest`, like a take."""
+        reference, number = _checked(reference), str(number or "")
+        _refuse_unset(reference=reference)
+        cluster = self._client.cluster
         target = self._path(["refs", reference, "void"], reason=reason, fingerprint=fingerprint)
         request = Request("PUT", target, _has(reference=reference, state="void"))
-        return _document_of(self._change(self._client.cluster, request).json)
+        if not number:
+            document = _document_of(self._change(cluster, request).json)
+            if not document.text:  # an empty cluster says that of every reference
+                self._confirm(self._highest(cluster, highest).document.text)
+            return document
+        self._confirm(number, reference)
+        document = _document_of(cluster.ask(request).json)
+        if document.text not in ("", number):
+            raise self._behind(number, f"its reference has the number {document.text}")
+        return document._replace(text=number)
 
     def lookup(self, reference: Reference) -> Document | None:
         """Returns the document of the reference, which may be void, or None."""
@@ -199,22 +220,48 @@ class Series:
             yield from map(_document_of,
                            self._pages(["numbers"], "numbers", period=each or None, after=after))
 
-    def _highest(self, cluster: Cluster, given: str | None) -> Document:
-        if given is not None:
-            return Document(str(given))
-        if newest := self._newest.get(cluster):
-            return newest
-        first = self._first_highest
-        return Document(str((first() if callable(first) else first) or ""))
+    def _highest(self, cluster: Cluster, given: str | None) -> _Newest:
+        """Another process may have stored a newer number. Texts do not always show which of two is
+        newer, so the stored one counts unless the remembered one is known to follow it."""
+        known = self._newest.get(cluster)
+        if given:
+            return _Newest(Document(str(given)), known.stored if known else "")
+        if known and not callable(self._stored):
+            return known
+        stored = str((self._stored() if callable(self._stored) else self._stored) or "")
+        if known and (stored in ("", known.stored) or continues(known.document.text, stored)):
+            return _Newest(known.document, stored)
+        return _Newest(Document(stored), stored)
 
-    def _remember(self, cluster: Cluster, before: Document, document: Document,
+    def _remember(self, cluster: Cluster, before: _Newest, document: Document,
                   is_replayed: bool) -> None:
-        """A new number is later than the one that its request has sent. Other cases need a
+        """A new number is later than those that were known before its request. Other cases need a
         comparison: replies overtake each other, and a repeated take may return an old number."""
         with _lock:
-            known = self._newest.get(cluster, before)
-            if (known.text == before.text and not is_replayed) or _is_later(document, known):
-                self._newest[cluster] = document
+            known = self._newest.get(cluster, before).document
+            is_next = known.text == before.document.text and not is_replayed
+            if is_next or _is_later(document, known):
+                self._newest[cluster] = _Newest(document, "" if is_replayed else before.stored)
+
+    def _confirm(self, number: str, reference: str = "") -> None:
+        """Raises if the register has lost a stored number. Only a user who may read finds out."""
+        if not number:
+            return
+        with contextlib.suppress(errors.Forbidden, errors.NoToken):
+            line = self.lookup_number(number)
+            if not line and not predates(number, self._shown()):
+                raise self._behind(number, "the register lacks that number")
+            if line and reference and line.reference not in ("", reference) and not line.imported:
+                raise self._behind(number, f"that number belongs to {line.reference!r}")
+
+    def _shown(self) -> dict[str, Any]:
+        request = Request("GET", self._path([], limit=1), _has(name=self.name))
+        return self._client.cluster.ask(request).json
+
+    def _behind(self, number: str, finding: str) -> errors.Refusal:
+        return errors.conflict(
+            "register-behind", f"the register of series {self.name!r} is behind the application, "
+            f"which has {number!r}: {finding}", highest=number)
 
     def _creation(self) -> Request:
         return Request("PUT", self._path([], **self._definition), _has(name=self.name))
@@ -272,6 +319,12 @@ def _checked(reference: object) -> str:
     if not isinstance(reference, (str, uuid.UUID)) or not reference:
         raise ValueError(f"a reference must be a UUID or a text, not {reference!r}")
     return str(reference)
+
+
+def _refuse_unset(**values: object) -> None:
+    for name, value in values.items():
+        if value and _UNSET.fullmatch(str(value)):
+            raise ValueError(f"the {name} {value!r} comes from a variable that was never set")
 
 
 def _given(values: dict[str, Any]) -> dict[str, str]:

@@ -18,6 +18,9 @@ from ticketd.errors import Error, Refusal, Unavailable, refusal_of
 from ticketd.exchange import Response, exchange, response_on
 from ticketd.forks import Process, this_process
 
+DEFAULT_URL = "http://127.0.0.1:8000"
+NOT_TICKETD = (" (port 8000 does not answer like ticketd. Django's server uses it too: give ticketd"
+               " another --http-port, and set TICKETD_NODES)")
 PAUSE_SECONDS = 0.1
 RETRIED_STATUSES = (502, 503, 504)
 REDIRECTS = (301, 307, 308)
@@ -50,15 +53,17 @@ class Reply(NamedTuple):
 
 class Node:
     """Keeps idle connections to one URL. It uses no proxy and follows no redirect, so the token
-    goes nowhere else."""
+    goes nowhere else. Messages end with `source`, which names the variable that has the URL."""
 
-    def __init__(self, url: str, token: str = "", ca_file: str | None = None) -> None:
+    def __init__(self, url: str, token: str = "", ca_file: str | None = None,
+                 source: str = "") -> None:
         # These messages omit the values, which may be secret.
         if not re.fullmatch(r"https?://(?!/)[^\s@?#]+", url.strip()):
-            raise ValueError("the URL of a node must look like http://127.0.0.1:8000")
+            raise ValueError(f"the URL of a node must look like {DEFAULT_URL}{source}")
         if re.search("[^ -~]", token):
             raise ValueError("the token must be one line of ASCII")
         self.url = urlsplit(url.strip().rstrip("/"))
+        self.source = source
         self._token = token
         is_secure = self.url.scheme == "https"
         self._tls = ssl.create_default_context(cafile=ca_file) if is_secure else None
@@ -102,7 +107,7 @@ class Node:
             text = response.body.decode(errors="replace")
             body = _object_of(text)
             if response.status == 200 and not request.is_expected(body):
-                raise HTTPException(f"unexpected response: {self._excerpt(text)}")
+                raise HTTPException(f"unexpected response: {self._excerpt(text, 200)}")
         except BaseException:
             connection.close()
             self.close()  # a firewall may have dropped the idle connections too
@@ -113,7 +118,8 @@ class Node:
             self._idle[this_process()].append(connection)
         if response.status != 200:
             details = body if body.get("name") else {}
-            raise refusal_of({"detail": self._excerpt(text), **details, "status": response.status})
+            raise refusal_of({"detail": self._excerpt(text, response.status), **details,
+                              "status": response.status})
         return Reply(body, response.is_replayed, sent)
 
     def _send(self, connection: HTTPConnection, request: Request, timeout: float) -> Response:
@@ -133,9 +139,11 @@ class Node:
         return (f"{request.method} {self.url.path}{request.target} HTTP/1.1\r\n"
                 f"{self._header_lines}{length}\r\n").encode("ascii") + body
 
-    def _excerpt(self, text: str) -> str:
-        """A proxy's page may quote the request."""
-        return (text.replace(self._token, "...") if self._token else text)[:500].strip()
+    def _excerpt(self, text: str, status: int) -> str:
+        """Describes a response that is not ticketd's. A proxy's page may quote the request."""
+        text = (text.replace(self._token, "...") if self._token else text)[:500].strip()
+        is_default = self.url.geturl().replace("localhost", "127.0.0.1") == DEFAULT_URL
+        return text + NOT_TICKETD if is_default and status not in RETRIED_STATUSES else text
 
 
 class Preference:
@@ -178,6 +186,45 @@ class Preference:
                 return
 
 
+class _Failures:
+    """The failed attempts of one request. Each may concern only its node."""
+
+    def __init__(self, nodes: int) -> None:
+        self.count = 0
+        self._nodes = nodes
+        self._refusal: Refusal | None = None  # the first one
+        self._doubt: Error | None = None  # a failure that may have had an effect
+        self._temporary: Refusal | None = None  # says more than the silence of another node
+        self._temporary_at = 0
+
+    def add(self, error: Refusal | Unavailable) -> None:
+        self.count += 1
+        if isinstance(error, Refusal):
+            self._refusal = self._refusal or error
+            if error.status >= 500 and error.status != self._refusal.status:
+                self._doubt = error
+            return
+        self._doubt = error
+        if isinstance(cause := error.__cause__, Refusal) and cause.name:
+            self._temporary, self._temporary_at = cause, self.count
+
+    def raise_if_final(self, last: Error, is_late: bool) -> None:
+        """After a refusal, the other nodes get their turn. Another round needs a node that has
+        asked for patience, so that a dead one does not delay the news of a wrong token."""
+        ends_round = self.count % self._nodes == 0
+        if self._refusal and ends_round and self.count - self._temporary_at >= self._nodes:
+            raise self._with_doubt(self._refusal)
+        if is_late and (ends_round or isinstance(last, Unavailable)):
+            raise self._temporary or (self._with_doubt(self._refusal) if self._refusal else last)
+
+    def _with_doubt(self, refusal: Refusal) -> Refusal:
+        if not self._doubt:
+            return refusal
+        detail = f"{refusal.details['detail']}; another attempt may have taken effect: "
+        return refusal_of({**refusal.details, "retry": True, "done": "unknown",
+                           "detail": detail + str(self._doubt)})
+
+
 class Cluster:
     """The nodes of one cluster."""
 
@@ -186,6 +233,7 @@ class Cluster:
             raise ValueError("the list of nodes is empty")
         if not (retry_seconds >= 0 and timeout > 0):  # pylint: disable=chained-comparison
             raise ValueError(f"cannot retry for {retry_seconds} s, with {timeout} s per node")
+        self.size = len(nodes)
         self._nodes = nodes
         self._retry_seconds = retry_seconds
         self._timeout = timeout
@@ -195,28 +243,27 @@ class Cluster:
             retry_seconds: float = math.inf) -> Reply:
         """The two limits can only shorten those of the client. Each node is asked once before
         `retry_seconds` counts, or a silent one could use up that time."""
-        began, failures = time.monotonic(), 0
-        named: Error | None = None  # says more than the silence of another node
+        began, failures = time.monotonic(), None
         index = self._preferred.index
         while True:
             try:
                 return self.ask_node(index, request, timeout)
-            except Unavailable as error:
-                cause = error.__cause__
-                if isinstance(cause, Refusal) and cause.name:  # pylint: disable=no-member
-                    named = cause
-                index = (index + 1) % len(self._nodes)
-                self._preferred.move_to(index)
-                failures += 1
-                limit = retry_seconds if failures >= len(self._nodes) else math.inf
-                if time.monotonic() - began >= min(limit, self._retry_seconds):
-                    if named:
-                        raise named from None
+            except (Refusal, Unavailable) as error:
+                if isinstance(error, Refusal) and error.is_from_cluster:
                     raise
-            time.sleep(PAUSE_SECONDS)
+                last = error
+            index = (index + 1) % self.size
+            self._preferred.move_to(index)
+            failures = failures or _Failures(self.size)
+            failures.add(last)
+            limit = retry_seconds if failures.count >= self.size else math.inf
+            is_late = time.monotonic() - began >= min(limit, self._retry_seconds)
+            failures.raise_if_final(last, is_late)
+            if isinstance(last, Unavailable):
+                time.sleep(PAUSE_SECONDS)
 
     def ask_node(self, index: int, request: Request, timeout: float = math.inf) -> Reply:
-        """Makes one attempt. Raises Unavailable if another node may do better."""
+        """Makes one attempt. Raises Unavailable if the same node may soon do better."""
         node = self._nodes[index]
         try:
             reply = node.ask(request, min(timeout, self._timeout) + request.wait)
@@ -224,13 +271,13 @@ class Cluster:
             if isinstance(error, Refusal) and error.status not in RETRIED_STATUSES and not (
                     request.may_be_redirected and error.status in REDIRECTS):
                 raise
-            raise Unavailable(f"{node.url.geturl()}: {error}") from error
+            raise Unavailable(f"{node.url.geturl()}: {error}{node.source}") from error
         self._preferred.note_answer(index, reply.sent)
         return reply
 
     def rotation(self) -> Iterator[int]:
         """Yields the indexes of the nodes in turn, without end."""
-        return (index % len(self._nodes) for index in itertools.count(self._preferred.index))
+        return (index % self.size for index in itertools.count(self._preferred.index))
 
     def close(self) -> None:
         for node in self._nodes:

@@ -29,6 +29,13 @@ class Refusal(Error):
         self.name: str | None = details.get("name")
         self.retry = details.get("retry", self.status in _TEMPORARY_STATUSES) is True
 
+    @property
+    def is_from_cluster(self) -> bool:
+        """True if each node would say the same. Other refusals may come from one node's access
+        file, disk, version or proxy."""
+        return self.status in (409, 410, 422) or (
+            self.status in (400, 404, 413) and self.name not in (None, "no-route"))
+
     def __str__(self) -> str:
         see = f" (see {self.details['manual']})" if "manual" in self.details else ""
         return f"{self.status} {self.details.get('detail', '')}{see}"
@@ -38,6 +45,12 @@ def refusal_of(details: dict[str, Any]) -> Refusal:
     """Returns a plain Refusal if the name is newer than this library."""
     name = str(details.get("name")).title().replace("-", "")
     return _CLASSES.get(name, Refusal)(details)
+
+
+def conflict(name: str, detail: str, **values: str) -> Refusal:
+    """Returns a refusal that the library has found by itself."""
+    return refusal_of({"status": 409, "name": name, "detail": detail,
+                       "manual": f"docs/errors.md#{name}", **values})
 
 
 class InvalidRequest(Refusal):

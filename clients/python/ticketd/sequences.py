@@ -56,8 +56,9 @@ class Sequence:
 
     def _allowed(self, taken: int) -> int:
         if taken > self._maximum:
-            raise _refusal("sequence-used-up", f"sequence {self.name!r} has reached {taken}, which "
-                           f"is above your max of {self._maximum}. Widen the column, and raise max")
+            raise errors.conflict(
+                "sequence-used-up", f"sequence {self.name!r} has reached {taken}, which "
+                f"is above your max of {self._maximum}. Widen the column, and raise max")
         return taken
 
 
@@ -90,8 +91,9 @@ class _Requests:  # pylint: disable=too-few-public-methods
                                     bypasses_http_client=True))
         first = int(reply.json["first"])
         if highest and first <= highest:  # ticketd 1.1 ignores the parameter
-            raise _refusal("sequence-behind", f"sequence {self._name!r} is behind the application, "
-                           f"which has {highest}: it has issued {first}", highest=str(highest))
+            raise errors.conflict(
+                "sequence-behind", f"sequence {self._name!r} is behind the application, "
+                f"which has {highest}: it has issued {first}", highest=str(highest))
         self._highest[cluster] = first + count - 1
         return first
 
@@ -105,8 +107,3 @@ def _integer(name: str, value: object, least: int, most: int) -> int:
     if not (re.fullmatch("[0-9]{1,20}", str(value)) and least <= int(str(value)) <= most):
         raise ValueError(f"{name} must be an integer from {least} to {most}, but is {value!r}")
     return int(str(value))
-
-
-def _refusal(name: str, detail: str, **values: str) -> errors.Refusal:
-    return errors.refusal_of({"status": 409, "name": name, "detail": detail,
-                              "manual": f"docs/errors.md#{name}", **values})

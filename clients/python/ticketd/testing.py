@@ -16,6 +16,7 @@ from ticketd.client import Client
 from ticketd.cluster import Cluster, Node
 from ticketd.errors import Error
 
+_VARIABLES = ("TICKETD_NODES", "NODES", "THROWAWAY_TICKETD")
 _running: dict[str, Cluster] = {}  # by URL; they may stop in any order
 _original: dict[str, str | None] = {}  # the variables before the first of them
 
@@ -27,7 +28,7 @@ def throwaway(program: str | None = None) -> Iterator[str]:
     The program is $TICKETD, or `ticketd` on the PATH."""
     with _node(program or os.environ.get("TICKETD") or "ticketd") as url:
         if not _running:
-            _original.update({it: os.environ.get(it) for it in ("NODES", "THROWAWAY_TICKETD")})
+            _original.update({it: os.environ.get(it) for it in _VARIABLES})
         _running[url] = Cluster([Node(url)], 15, 3)
         _redirect_clients()
         try:

@@ -3,12 +3,22 @@ import { createInterface } from "node:readline";
 import { Client } from "../../../clients/node/index.js";
 
 const client = new Client();
+const stored = {};
+const kept = {};
 
 async function call(action, name, ...args) {
   const { reference, reason, ...given } = Object.fromEntries(args.map((it) => it.split(/=(.*)/s)));
-  if (action === "create") await client.series(name, given).create();
-  else if (action === "void") await client.series(name).void(reference, reason, given);
-  else return (await client.series(name).take(reference, given)).text;
+  const series = kept[name] ?? client.series(name);
+  if (action === "take") return (await series.take(reference, given)).text;
+  if (action === "create") {
+    await client.series(name, given).create();
+  } else if (action === "store") {
+    stored[name] = given.number;
+    kept[name] ??= client.series(name, { highest: () => stored[name] });
+  } else {
+    const { text } = await series.void(reference, reason, given);
+    if (given.number) return text;
+  }
   return "";
 }
 

@@ -4,15 +4,22 @@ import sys
 
 import ticketd
 
+stored, kept = {}, {}
+
 
 def call(client, action, name, *arguments):
     given = dict(each.split("=", 1) for each in arguments)
+    series = kept.get(name) or client.series(name)
     if action == "create":
         client.series(name, **given).create()
+    elif action == "store":
+        stored[name] = given["number"]
+        kept.setdefault(name, client.series(name, highest=lambda: stored[name]))
     elif action == "void":
-        client.series(name).void(**given)
+        text = series.void(**given).text
+        return text if "number" in given else ""
     else:
-        return client.series(name).take(**given).text
+        return series.take(**given).text
     return ""
 
 

@@ -66,6 +66,7 @@ test("refused batches and wrong arguments take nothing", async (t) => {
     await assert.rejects(series.take("a", options), TypeError);
   }
   await assert.rejects(series.take(undefined, x), TypeError);
+  await assert.rejects(series.takeMany(takesOf(["undefined"])), /never set/);
   await assert.rejects(series.takeMany([{ reference: "a", date: new Date() }]), /time zone/);
   await assert.rejects(series.take("a", { signal: AbortSignal.abort(), ...x }), /abort/);
   assert.deepEqual(await series.takeMany([]), []);
@@ -193,6 +194,7 @@ test("throwaway nodes replace the cluster, and stop in any order", async (t) => 
   await first.stop();
   await first.stop();
   assert.equal(process.env.NODES, second.url);
+  assert.equal(process.env.TICKETD_NODES, second.url);
   assert.equal((await series.take("c")).text, "1");
   await second.stop();
   assert.deepEqual({ ...process.env }, before);

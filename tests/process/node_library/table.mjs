@@ -76,12 +76,45 @@ test("a cancellation during the take wins", async (t) => {
   assert.equal((await series.lookupNumber("1")).state, "void");
 });
 
+test("a cancellation waits while the register lacks the row's number", async (t) => {
+  const { table, series, set, stored } = await prepare(t);
+  await series.create();
+  await set(1, "state = 'canceled', number = '7'");
+  for (let run = 0; run < 2; run++) await assert.rejects(table.finishAll(), /row 1 .* is behind/);
+  assert.match(await stored(), /^canceled 7,/);
+});
+
+test("the job warns once of a table without a guard", async (t) => {
+  const { table, pool, series } = await prepare(t);
+  const { mock } = t.mock.method(process, "emitWarning", () => {});
+  await table.finishAll();
+  await table.finishAll();
+  await pool.query(`SELECT ticketd.guard('"Bills"')`);
+  await new Table(pool, "Bills", series).finishAll();
+  assert.equal(mock.calls.length, 1);
+  assert.match(mock.calls[0].arguments[0], /"public"."Bills" has no guard/);
+});
+
 test("the job goes by date, and reports a refused row at its end", async (t) => {
   const { table, set, stored } = await prepare(t);
   await set(1, "date = '1800-01-01'");
   await set(3, "date = '2020-01-01'");
   await assert.rejects(table.finishAll(), /AggregateError: row 1 of /);
   assert.equal(await stored(), "pending null, issued 2, issued 1, draft null");
+});
+
+test("a refused row fails the job once, and is listed until it is settled", async (t) => {
+  const { table, series, pool, set, stored, warnings } = await prepare(t);
+  for (const date of ["1800-01-01", "1801-01-01"]) {
+    await set(1, `date = '${date}'`);
+    await assert.rejects(table.finishAll(), /row 1 of /);
+    await new Table(pool, "public.Bills", series).finishAll();
+    assert.match(warnings.calls.at(-1).arguments[0], /still refused: row 1 of /);
+  }
+  await set(1, "date = '2020-01-02'");
+  await table.finishAll();
+  assert.equal(warnings.calls.length, 2);
+  assert.match(await stored(), /^issued 3,/);
 });
 
 test("in an outage, the job fails at its first row, and finish only warns", async (t) => {

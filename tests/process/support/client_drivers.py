@@ -29,6 +29,11 @@ class Driver:
     def void(self, series, reference, reason, **options):
         return self._call("void", series, reference=reference, reason=reason, **options)
 
+    def store(self, series, number):
+        """Only for the libraries. From now on the driver keeps one object for the series, whose
+        function for `highest` returns this number."""
+        return self._call("store", series, number=number)
+
     def _call(self, function, series, **arguments):
         print(function, series, *map("=".join, arguments.items()), sep="|",
               file=self._process.stdin, flush=True)

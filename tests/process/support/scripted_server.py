@@ -20,8 +20,8 @@ class ScriptedServer(http.server.ThreadingHTTPServer):
     text is repeated. A function in `script` gets the request and returns the text. GET is a
     health check: it gets `health`, and counts in `checks`. Serves until the end of `test`."""
 
-    def __init__(self, test, script, tls=None):
-        super().__init__(("127.0.0.1", 0), _Handler)
+    def __init__(self, test, script, tls=None, port=0):
+        super().__init__(("127.0.0.1", port), _Handler)
         if tls:
             self.socket = tls.wrap_socket(self.socket, server_side=True)
         self.script = list(script)
