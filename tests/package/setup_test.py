@@ -114,6 +114,20 @@ class Scripts(InDirectory):
         self.assertNotIn("ccache", added)
         self.assertLessEqual(len(added), 60, sorted(added))
 
+    def test_old_or_unfinished_installations_of_conda_and_npm_are_repeated_once(self) -> None:
+        self.add_apt(has_llhttp=True)
+        for old in ("conda/bin/helm", "newest", "newest-postgresql", "npm/node_modules/ioredis",
+                    "npm/node_modules/typescript"):
+            (self.directory / "build" / old).mkdir(parents=True)
+        (self.directory / "build/npm/wanted").write_text("pg@8.0.0\n", "ascii")
+        self.add_programs({"micromamba": "exit 1", "npm": 'echo ran npm "$@"'})
+        self.assertIn("see the messages of micromamba", self.run_script("setup"))
+        self.add_programs({"micromamba": 'echo ran micromamba "$@" >&2'})
+        self.assertNotIn("ran ", self.run_script("test"))
+        self.assertRegex(self.run_script("test", "--all"),
+                         "(?s)ran micromamba.*helm.*ran micromamba.*django.*ran npm.*knex")
+        self.assertNotIn("ran ", self.run_script("test", "--all"))
+
     def test_only_the_usual_tests_may_be_skipped_and_only_for_an_optional_package(self) -> None:
         self.add_apt(has_llhttp=True)
         self.add_programs({"cmake": "echo 3.25.0", "npm": "", "ctest": f"""

@@ -7,6 +7,12 @@ import os
 import shutil
 import sys
 import unittest
+from pathlib import Path
+
+# The newest Python, Django and PostgreSQL, with SQLAlchemy and drivers. See scripts/setup.
+NEWEST = (Path(__file__).resolve().parents[3] / "build/newest").resolve()
+NEWEST_POSTGRESQL = NEWEST.with_name("newest-postgresql")
+RUNS_IN_NEWEST = Path(sys.prefix).resolve() == NEWEST
 
 
 def skip_message(reason):
@@ -27,3 +33,17 @@ def require(program, *packages):
     """Skips or fails the current test if `program`, which these packages provide, is missing."""
     if not shutil.which(program):
         raise unittest.SkipTest(absent(*packages))
+
+
+def newest(program):
+    """Returns the path of the newest "python" or "postgres", or skips or fails the current test."""
+    path = {"python": NEWEST, "postgres": NEWEST_POSTGRESQL}[program] / "bin" / program
+    require(path, "micromamba")
+    return path
+
+
+def restart_in_newest():
+    """Runs this test file with the newest Python and PostgreSQL instead, if they are installed."""
+    python = NEWEST / "bin/python"
+    if python.exists() and not RUNS_IN_NEWEST:
+        os.execv(python, [python, *sys.orig_argv[1:]])

@@ -15,21 +15,27 @@ from pathlib import Path
 from support import isolation
 from support.node import ROOT
 from support.pace import wait_until
-from support.packages import absent
+from support.packages import RUNS_IN_NEWEST, absent, newest
 
 sys.path.append(str(ROOT / "bench"))
 PROGRAMS = importlib.import_module("postgresql").programs()
 # PostgreSQL refuses to run as root.
 AS_OWNER = ["setpriv", *(["--reuid=65534", "--regid=65534", "--clear-groups"]
                          if os.getuid() == 0 else []), "--pdeathsig", "QUIT"]
+# The newest programs are in the clone, which may be in a directory that only root can enter.
+INTO_THE_CLONE = ["--securebits=+no_setuid_fixup", "--inh-caps=+dac_override",
+                  "--ambient-caps=+dac_override"] if os.getuid() == 0 else []
 
 
 class Postgres:
     """A context manager. The server listens only on a socket in its temporary directory.
-    With `standby_of`, it begins as a standby of that server."""
+    With `standby_of`, it begins as a standby of that server. `is_newest` selects the newest
+    version instead of Debian's."""
 
-    def __init__(self, standby_of=None):
-        if not PROGRAMS or not importlib.util.find_spec("psycopg2"):
+    def __init__(self, standby_of=None, is_newest=RUNS_IN_NEWEST):
+        self.is_newest = standby_of.is_newest if standby_of else is_newest
+        self.programs = newest("postgres").parent if self.is_newest else PROGRAMS
+        if not self.programs or not importlib.util.find_spec("psycopg2"):
             raise unittest.SkipTest(absent("postgresql", "python3-psycopg2"))
         self.directory = Path(tempfile.mkdtemp(prefix="ticketd-test-"))
         self.environment = {"PGHOST": str(self.directory), "PGPORT": "5432", "PGUSER": "postgres"}
@@ -59,9 +65,12 @@ class Postgres:
     def url(self, database):
         return f"postgresql://postgres@/{database}?host={self.directory}&port=5432"
 
+    def _command(self, program):
+        return [*AS_OWNER, *(INTO_THE_CLONE if self.is_newest else []), self.programs / program]
+
     def run(self, program, *arguments, text=""):
         """Runs one of PostgreSQL's programs with this input, and returns its output."""
-        done = subprocess.run([*AS_OWNER, PROGRAMS / program, *arguments], input=text, text=True,
+        done = subprocess.run([*self._command(program), *arguments], input=text, text=True,
                               env={"PATH": os.defpath, **self.environment}, cwd="/",
                               capture_output=True, check=False)
         assert done.returncode == 0, done
@@ -81,7 +90,7 @@ class Postgres:
         with log.open("w") as output:
             # Killed processes lose nothing that they have written, so they need no flushes.
             self._process = subprocess.Popen(  # pylint: disable=consider-using-with
-                [*AS_OWNER, PROGRAMS / "postgres", "-D", self._data, "-h", "", "-p", "5432", "-k",
+                [*self._command("postgres"), "-D", self._data, "-h", "", "-p", "5432", "-k",
                  self.directory, "-c", "fsync=off", "-c", "max_prepared_transactions=2",
                  "-c", "dynamic_shared_memory_type=mmap"],  # a kill leaves nothing in /dev/shm
                 cwd="/", stdout=output, stderr=output)
