@@ -1,8 +1,8 @@
 // Supplies concurrent callers with ids, with one request at a time.
 "use strict";
 
-const { performance } = require("node:perf_hooks");
-const { nextTick } = require("node:process");
+const { performance } = require("./builtins.js").perfHooks;
+const { nextTick } = require("./builtins.js").process;
 
 const MAX_COUNT = 1_000_000;
 const PREFETCH_PAUSE_MS = 1000;

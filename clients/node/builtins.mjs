@@ -1,0 +1,15 @@
+// The modules of builtins.js, for ESM bundles.
+export { default as childProcess } from "node:child_process";
+export { default as crypto } from "node:crypto";
+export { default as events } from "node:events";
+export { default as fs } from "node:fs";
+export { default as http } from "node:http";
+export { default as https } from "node:https";
+export { default as os } from "node:os";
+export { default as path } from "node:path";
+export { default as perfHooks } from "node:perf_hooks";
+export { default as process } from "node:process";
+export { default as timers } from "node:timers";
+export { default as timersPromises } from "node:timers/promises";
+export { default as url } from "node:url";
+export { default as util } from "node:util";
