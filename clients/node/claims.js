@@ -1,82 +1,122 @@
 // Takes numbers inside a transaction of PostgreSQL. `ticketd-claims sql` prints the rules.
+//
+// The steps are: reserve, take, claim. The claim comes last, so a failed take has nothing to undo.
+// A savepoint could not undo it safely: it would also undo all that the application sent meanwhile.
 "use strict";
 
 const { only, strings } = require("./arguments.js");
+const { randomUUID } = require("./builtins.js").crypto;
 const errors = require("./errors.js");
+const statements = require("./statements.js");
 
-// By the error code of PostgreSQL.
-const ADVICE = {
-  "25P01": "a claim needs a transaction. Pass the connection that has sent BEGIN, and not a pool",
-  "3F000": "this database has no schema ticketd. Run: ticketd-claims install",
-};
-
-const running = new WeakMap(); // by connection
+const NO_TRANSACTION =
+  "a claim needs a transaction. Pass the connection that has sent BEGIN, and not a pool";
+const USAGE = "pass a function that runs one statement in your transaction, and returns its rows";
+const NOT_INSTALLED = ["3F000", "42883"]; // PostgreSQL's codes for a missing schema and function
 
 async function take(connection, series, options = {}) {
   const { draft, ...others } = only(options, "draft", "date", "period", "highest", "signal");
-  const { date, period } = others;
-  return alone(connection, () => withClaims(connection, series, [strings({ draft, date, period })],
-    ([{ reference }]) => series.take(reference, others)));
+  const drafts = [strings({ draft, date: others.date, period: others.period })];
+  const [document] = await new Transaction(connection).take(series.name, drafts,
+    async ([{ reference }]) => [await series.take(reference, others)]);
+  return document;
 }
 
 async function takeMany(connection, series, drafts, options = {}) {
   const listed = [...drafts].map((draft) => strings(only(draft, "draft", "date", "period")));
-  return alone(connection, () => withClaims(connection, series, listed, async (takes) => {
+  return new Transaction(connection).take(series.name, listed, async (takes) => {
     const texts = await series.takeMany(takes, options);
     return takes.map(({ reference }, index) => ({ reference, text: texts[index] }));
-  }));
+  });
 }
 
-/** Takes that overlap would roll back each other's claims. The second one fails only after the
- * first has ended, or the caller's ROLLBACK could come between the first one's statements. */
-async function alone(connection, work) {
-  if (running.has(connection)) {
-    await running.get(connection);
-    throw new TypeError("takes on one connection must not overlap: await each, or use takeMany");
+/** Carries out one take. */
+class Transaction {
+  #run;
+  #hasQuery;
+  #id = `ticketd_${randomUUID().replaceAll("-", "")}`;
+  #numbers = {}; // by reserved reference; empty if it has none to use
+  #reserved; // the first result of statements.reserve()
+
+  constructor(connection) {
+    this.#hasQuery = typeof connection?.query === "function";
+    if (!this.#hasQuery && typeof connection !== "function") throw new TypeError(USAGE);
+    this.#run = async (text, ...values) =>
+      (this.#hasQuery ? connection.query(text, ...values) : connection(text));
   }
-  running.set(connection, work().catch(explain).finally(() => running.delete(connection)));
-  return running.get(connection);
-}
 
-function explain(cause) {
-  throw ADVICE[cause?.code] ? new errors.TicketdError(ADVICE[cause.code], { cause }) : cause;
-}
-
-async function withClaims(connection, series, drafts, send) {
-  // The caller may catch an error and commit. The claim of a failed take must not commit then,
-  // because it would keep the job from voiding the number. This also refuses a pool and autocommit.
-  await connection.query("SAVEPOINT ticketd");
-  let result;
-  try {
-    const takes = await claim(connection, series, drafts);
-    while (!result) {
-      result = await send(takes).catch(async (error) => {
-        if (!(error instanceof errors.Void)) throw error;
-        // A person has voided the number of an earlier attempt.
-        const index = Number(error.details.index ?? 0);
-        [takes[index]] = await claim(connection, series, [drafts[index]]);
-      });
+  async take(series, drafts, send) {
+    const takes = await this.#reserve(series, drafts);
+    const { transaction, has_numbers: hasNumbers } = this.#reserved;
+    const claimed = new Set();
+    let mayHaveClaims = false;
+    try {
+      for (;;) {
+        let lost;
+        const documents = await send(takes).catch((error) => {
+          if (!(error instanceof errors.Void)) throw error;
+          // A person has voided the number of an earlier attempt.
+          lost = [Number(error.details.index ?? 0)];
+        });
+        if (documents) {
+          for (const { reference, text } of documents) this.#numbers[reference] = text;
+          mayHaveClaims = true;
+          const claim = statements.claim(transaction, series, this.#numbers, hasNumbers);
+          for (const reference of await this.#result(claim)) claimed.add(reference);
+          mayHaveClaims = claimed.size > 0;
+          // The job, or another take for the same draft, may have been faster.
+          lost = [...takes.keys()].filter((index) => !claimed.has(takes[index].reference));
+          if (lost.length === 0) return documents;
+        }
+        const others = await this.#reserve(series, lost.map((index) => drafts[index]));
+        for (const [position, index] of lost.entries()) takes[index] = others[position];
+      }
+    } catch (error) {
+      if (mayHaveClaims) { // the caller could catch the error, and commit them
+        await this.#cleanUp(statements.abortIfClaimed(transaction, Object.keys(this.#numbers)));
+      }
+      throw error;
     }
-  } catch (error) {
-    await connection.query("ROLLBACK TO ticketd")
-      .then(() => connection.query("RELEASE ticketd"))
-      .catch(() => {}); // the transaction cannot commit if this fails
-    throw error;
   }
-  await connection.query("RELEASE ticketd");
-  return result;
-}
 
-async function claim(connection, series, drafts) {
-  // A take with another period needs another reference, so the period is part of the key.
-  const keys = drafts.map(({ draft, period }) =>
-    (draft == null ? null : JSON.stringify([draft, period])));
-  const { rows } = await connection.query(
-    `SELECT ticketd.claim($1, draft, date::date)
-     FROM unnest($2::text[], $3::text[]) WITH ORDINALITY AS given (draft, date)
-     ORDER BY ordinality`,
-    [series.name, keys, drafts.map(({ date }) => date ?? null)]);
-  return drafts.map(({ date, period }, index) => ({ reference: rows[index].claim, date, period }));
+  async #reserve(series, drafts) {
+    // A take with another period needs another reference, so the period is part of the key.
+    const keys = drafts.map(({ draft, date, period }) =>
+      [draft == null ? null : JSON.stringify([draft, period]), date]);
+    await this.#run(statements.reserve(this.#id, series, keys, Object.keys(this.#numbers)));
+    const result = await this.#result(statements.fetch(this.#id));
+    if (result.code) await this.#fail(result);
+    this.#reserved ??= result;
+    for (const reference of result.references) this.#numbers[reference] = "";
+    return drafts.map(({ date, period }, index) =>
+      ({ reference: result.references[index], date, period }));
+  }
+
+  async #result(statement) {
+    const reply = await this.#run(statement, []);
+    const text = (reply?.rows ?? reply)?.[0]?.result;
+    if (text === undefined) throw new TypeError(USAGE);
+    if (text === null) throw new errors.TicketdError(NO_TRANSACTION);
+    return JSON.parse(text);
+  }
+
+  async #cleanUp(statement) {
+    await this.#run(statement).catch(() => {});
+  }
+
+  async #fail({ code, message }) {
+    if (NOT_INSTALLED.includes(code)) {
+      throw new errors.TicketdError(
+        "this database has no schema ticketd with claims. Run: ticketd-claims install");
+    }
+    // Callers with a connection expect the driver's own error, and a transaction that goes on.
+    // No other statement can succeed between this savepoint and its rollback.
+    if (this.#hasQuery) {
+      await this.#run(`SAVEPOINT ${this.#id}; ${statements.fail(code, message)}`)
+        .finally(() => this.#cleanUp(`ROLLBACK TO ${this.#id}; RELEASE ${this.#id}`));
+    }
+    throw new errors.TicketdError(`PostgreSQL has refused the claim: ${message} (${code})`);
+  }
 }
 
 module.exports = { take, takeMany };

@@ -63,6 +63,9 @@ MORE_FILES = {
           await series.take("a", { date: new Date() });
           // @ts-expect-error
           all.push(await series.lookup("a"));
+          await takeMany((text) => db.query(text), series, []);
+          // @ts-expect-error
+          await takeMany((text) => { db.query(text); }, series, []);
           return (await takeMany(db, series, [{ draft: 1 }]))[0].text;
         }
         export async function numbers(client: Client, signal: AbortSignal): Promise<bigint[]> {

@@ -79,15 +79,25 @@ test("a take sends highest, and says what is missing", async (t) => {
   const [db, series] = await begin(t);
   await assert.rejects(take(db, series, { highest: "7" }), errors.RegisterBehind);
   await assert.rejects(take(db, series, { draft: {} }), /draft must be/);
-  await assert.rejects(take(new pg.Pool(), series), /not a pool/);
+  await assert.rejects(take(new pg.Pool({ allowExitOnIdle: true }), series), /not a pool/);
   await db.query("DROP SCHEMA ticketd CASCADE");
   await assert.rejects(take(db, series), /ticketd-claims install/);
 });
 
-test("takes that overlap, or have no transaction, leave no claim", async (t) => {
+test("takes that are rolled back, or have no transaction, leave no claim", async (t) => {
   const [db, series] = await begin(t);
-  await assert.rejects(Promise.all([take(db, series), take(db, series)]), /overlap/);
+  await Promise.all([take(db, series), take(db, series)]);
   await db.query("ROLLBACK");
   await assert.rejects(take(db, series), /sent BEGIN/);
+  assert.deepEqual(await commit(db, series), []);
+});
+
+test("a take that the driver fails after its claim aborts the transaction", async (t) => {
+  const [db, series] = await begin(t);
+  await assert.rejects(take(async (text) => {
+    const reply = await db.query(text);
+    if (text.includes("INSERT")) throw new Error("the driver has timed out");
+    return reply;
+  }, series), /timed out/);
   assert.deepEqual(await commit(db, series), []);
 });

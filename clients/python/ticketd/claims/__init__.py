@@ -4,32 +4,19 @@
         document = claims.take(cursor, invoices, draft=order_id, date=date)
         cursor.execute("UPDATE ...", (document.text, document.reference))
 
-The cursor is that of psycopg, psycopg2 or Django. `ticketd-claims settle` voids the numbers of
-transactions that were rolled back.
+In place of a cursor, pass a function that runs one statement in the transaction, and returns its
+rows. `ticketd-claims settle` voids the numbers of transactions that were rolled back.
 """
 
-import contextlib
 import importlib.resources
-import json
-from collections.abc import Callable, Iterable, Iterator
-from typing import Any, NamedTuple, TypeVar
+from collections.abc import Awaitable, Callable, Iterable
+from typing import Any
 
-from ticketd import errors, guard
-from ticketd.client import Date, Document, Series, Take
+from ticketd import guard
+from ticketd.claims.transaction import AsyncTransaction, Draft, Send, take_blocking
+from ticketd.client import Date, Document, Series
 
-Result = TypeVar("Result")
-
-# By the error code of PostgreSQL.
-_ADVICE = {"25P01": "a claim needs a transaction. Begin one, or turn autocommit off",
-           "3F000": "this database has no schema ticketd. Run: ticketd-claims install"}
-
-
-class Draft(NamedTuple):
-    """One document of a batch. See take()."""
-
-    draft: object = None
-    date: Date | None = None
-    period: str | None = None
+__all__ = ["Draft", "schema", "take", "take_async", "take_many", "take_many_async"]
 
 
 def schema() -> str:
@@ -42,60 +29,40 @@ def take(cursor: Any, series: Series, *, draft: object = None, date: Date | None
          period: str | None = None, highest: str | None = None) -> Document:
     """Takes a number that is used if the cursor's transaction commits. `draft` is the id of what
     is numbered: after a rollback, the same draft and date normally get the same number."""
-    return _with_claims(cursor, series, [Draft(draft, date, period)], lambda takes: series.take(
-        takes[0].reference, date=date, period=period, highest=highest))
+    [document] = take_blocking(cursor, series.name, [Draft(draft, date, period)],
+                               _single(series, highest))
+    return document
 
 
 def take_many(cursor: Any, series: Series, drafts: Iterable[Draft], *,
               highest: str | None = None) -> list[tuple[str, str]]:
     """Like take(), for a batch. Returns the reference and the number of each draft."""
-    return _with_claims(cursor, series, list(drafts), lambda takes: list(
-        zip((str(each.reference) for each in takes), series.take_many(takes, highest=highest))))
+    taken = take_blocking(cursor, series.name, list(drafts), _batch(series, highest))
+    return [(each.reference, each.text) for each in taken]
 
 
-@contextlib.contextmanager
-def _explained() -> Iterator[None]:
-    try:
-        yield
-    except Exception as error:
-        details = getattr(error.__cause__ or error, "diag", None)  # Django wraps the driver's error
-        if details and details.sqlstate in _ADVICE:
-            raise errors.Error(_ADVICE[details.sqlstate]) from error
-        raise
+async def take_async(execute: Callable[[str], Awaitable[Any]], series: Series, *,
+                     draft: object = None, date: Date | None = None, period: str | None = None,
+                     highest: str | None = None) -> Document:
+    """Like take(), for asyncio. A canceled take commits no claim."""
+    [document] = await AsyncTransaction(execute).take(series.name, [Draft(draft, date, period)],
+                                                      _single(series, highest))
+    return document
 
 
-@_explained()
-def _with_claims(cursor: Any, series: Series, drafts: list[Draft],
-                 send: Callable[[list[Take]], Result]) -> Result:
-    if not hasattr(cursor, "fetchall"):
-        raise TypeError("pass a cursor of your transaction, and not a connection or a pool")
-    # The caller may catch an error and commit. The claim of a failed take must not commit then,
-    # because it would keep the job from voiding the number. This also refuses autocommit.
-    cursor.execute("SAVEPOINT ticketd")
-    try:
-        takes = _claim(cursor, series, drafts)
-        while True:
-            try:
-                result = send(takes)
-                break
-            except errors.Void as void:  # a person has voided the number of an earlier attempt
-                index = int(void.details.get("index", 0))
-                [takes[index]] = _claim(cursor, series, [drafts[index]])
-    except BaseException:
-        with contextlib.suppress(Exception):  # the transaction cannot commit if this fails
-            cursor.execute("ROLLBACK TO ticketd; RELEASE ticketd")
-        raise
-    cursor.execute("RELEASE ticketd")
-    return result
+async def take_many_async(execute: Callable[[str], Awaitable[Any]], series: Series,
+                          drafts: Iterable[Draft], *,
+                          highest: str | None = None) -> list[tuple[str, str]]:
+    """Like take_many(), for asyncio."""
+    taken = await AsyncTransaction(execute).take(series.name, list(drafts), _batch(series, highest))
+    return [(each.reference, each.text) for each in taken]
 
 
-def _claim(cursor: Any, series: Series, drafts: list[Draft]) -> list[Take]:
-    # A take with another period needs another reference, so the period is part of the key.
-    keys = [None if each.draft is None else json.dumps([str(each.draft), each.period])
-            for each in drafts]
-    cursor.execute("""SELECT ticketd.claim(%s, draft, date::date)
-                      FROM unnest(%s::text[], %s::text[]) WITH ORDINALITY AS given (draft, date)
-                      ORDER BY ordinality""",
-                   (series.name, keys, [each.date and str(each.date) for each in drafts]))
-    return [Take(row["claim"] if isinstance(row, dict) else row[0], each.date, period=each.period)
-            for row, each in zip(cursor.fetchall(), drafts)]
+def _single(series: Series, highest: str | None) -> Send:
+    return lambda takes: [series.take(takes[0].reference, date=takes[0].date,
+                                      period=takes[0].period, highest=highest)]
+
+
+def _batch(series: Series, highest: str | None) -> Send:
+    return lambda takes: [Document(text, reference=str(each.reference))
+                          for each, text in zip(takes, series.take_many(takes, highest=highest))]

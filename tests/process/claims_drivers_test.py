@@ -1,0 +1,299 @@
+#!/usr/bin/python3
+"""Each driver and ORM of docs/claims.md plays one table of cases, on the newest PostgreSQL."""
+
+import asyncio
+import contextlib
+import itertools
+import json
+import os
+import re
+import subprocess
+import threading
+import unittest
+import uuid
+from importlib import import_module
+from typing import NamedTuple
+from unittest import mock
+
+from support import claim_drivers, claiming, isolation
+from support.claim_drivers import MANUAL, PYTHON
+from support.claiming import DATE, Job, claims, ticketd
+from support.harness import ProcessTest, main
+from support.libraries import environment, output_of, require_node_modules
+from support.node import ROOT
+from support.packages import restart_in_newest
+from support.postgres import Postgres
+
+FORMAT = "{number}"
+FUTURE = "2204-03-01"
+NOTE = "INSERT INTO notes DEFAULT VALUES"
+ODD_TEXT = "it's \\' \"100%\" %s %(a)s :a ? $1 $$ {a}; -- ü 🧾 \0"
+
+
+def take(*drafts, date=DATE, meanwhile=(), is_lost=False):
+    """Returns a step that takes numbers and stores them. `meanwhile` has steps that run while
+    ticketd's reply is on its way."""
+    return {"drafts": [{"draft": draft, "date": date} for draft in drafts],
+            "meanwhile": meanwhile, "is_lost": is_lost}
+
+
+class Case(NamedTuple):
+    steps: list
+    outcomes: str  # a pattern for the sorted outcomes of the takes
+    stored: str = ""
+    void: str = ""
+    has_transaction: bool = True
+
+
+CASES = {
+    "takes and batches": Case([take(1), take(), take(2, 2, None)], ", 1, 2 3 4", "1 2 3 4"),
+    "after a rollback, only the same text gets its number again": Case(
+        ["SAVEPOINT mine", take(ODD_TEXT), take(ODD_TEXT + "a"), "ROLLBACK TO mine",
+         take(ODD_TEXT + "b"), take(ODD_TEXT)], "1, 1, 2, 3", "1 3", "2"),
+    "a pool or autocommit": Case([take(1)], ".*needs a transaction.*", has_transaction=False),
+    "failures are caught": Case(
+        [take(1), NOTE, take(2, date=FUTURE), take(3, 4, is_lost=True),
+         take(5, date="it's 100% :a ?"), take(6)],
+        r"1, 4, Date(?=.*is lost)(?=.*type date: \"it's 100% :a \?\").*", "1 4", "2 3"),
+    "work during a failing take": Case(
+        [take(1, is_lost=True, meanwhile=[NOTE, take(2)])], "2, .*is lost", "2", "1"),
+    "all at once": Case([[take(1), take(2, date=FUTURE), NOTE, take(3), take(3)]],
+                        "1, 2, 3, Date.*", "1 2 3"),
+    "another take for a draft of a batch is faster": Case(
+        [take(1, 2, meanwhile=[take(2)])], "1 3, 2", "1 2 3"),
+    "a claim makes the commit durable": Case(
+        ["SET LOCAL synchronous_commit = off", take(1),
+         "DO $$ BEGIN ASSERT current_setting('synchronous_commit') = 'local'; END $$"], "1", "1"),
+    "the transaction ends during the take": Case(
+        [take(1, meanwhile=["COMMIT AND CHAIN"]), NOTE], ".*needs a transaction.*", void="1"),
+}
+
+
+class Shop(ProcessTest):
+    server: Postgres
+
+    def setUp(self):
+        self.node = self.new_cluster(1)[1]
+        self.client = self.enterContext(ticketd.Client(self.node.url))
+        self.variables = {**self.server.environment, "PGDATABASE": "postgres"}
+        self.enterContext(mock.patch.dict(os.environ, environment(**self.variables), clear=True))
+        self.owner = self.enterContext(claiming.connect(""))
+        self.owner.autocommit = True
+        self.sql("""DROP SCHEMA IF EXISTS ticketd CASCADE; DROP TABLE IF EXISTS invoices, notes;
+                    CREATE TABLE invoices (number text UNIQUE, reference text UNIQUE);
+                    CREATE TABLE notes ();""" + claims.schema())
+        self.job = Job(self.enterContext(claiming.connect("")), self.client)
+        self.begin_again()
+
+    def sql(self, statements):
+        with self.owner.cursor() as cursor:
+            cursor.execute(statements)
+            return sorted(row[0] for row in cursor) if cursor.description else None
+
+    def begin_again(self):
+        self.sql("""TRUNCATE invoices, notes; DELETE FROM ticketd.progress;
+                    DELETE FROM ticketd.claims WHERE reference <> ''""")
+        self.series = self.client.series(uuid.uuid4().hex, format=FORMAT)
+        self.series.create()
+
+    def settle(self):
+        self.assertEqual([], self.job.settle([self.series.name], 0).refusals)
+
+    def assert_settles(self, stored="", void=""):
+        """Table, claims and register must have the same documents."""
+        self.settle()
+        lines = list(self.series.register())
+        issued = [line for line in lines if line.state == "issued"]
+        self.assertEqual((stored.split(), void.split()),
+                         ([line.text for line in issued],
+                          [line.text for line in lines if line.state == "void"]))
+        self.assertEqual([line.text + line.reference for line in issued],
+                         self.sql("SELECT number || reference FROM invoices"))
+        self.assertEqual(self.sql("SELECT reference FROM invoices"),
+                         self.sql("SELECT reference FROM ticketd.claims WHERE state = 'used'"))
+
+
+def setUpModule():  # pylint: disable=invalid-name
+    Shop.server = unittest.enterModuleContext(Postgres(is_newest=True))
+
+
+class Drivers(Shop):
+    def play_in_node(self, process, given):
+        print(json.dumps(given), file=process.stdin, flush=True)
+        while (reply := json.loads(process.stdout.readline())) == "job":
+            self.settle()
+            print(file=process.stdin, flush=True)
+        return reply
+
+    def play_all(self, cases):
+        require_node_modules("pg", "knex", "drizzle-orm", "postgres")
+        self.assertLess(set(PYTHON), set(MANUAL))
+        process = self.enterContext(subprocess.Popen(  # pylint: disable=consider-using-with
+            ["node", ROOT / "tests/process/drivers/claims_driver.mjs"], text=True,
+            env={**os.environ, "TICKETD_NODES": self.node.url},
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE))
+        isolation.started.add(process.pid)
+        self.addCleanup(process.kill)
+        drivers = [*((driver, argument) for driver, (_, argument) in MANUAL.items()),
+                   ("pg", "{ query: (text, values) => client.query(text, values) }")]
+        for (driver, argument), (title, case) in itertools.product(drivers, cases.items()):
+            with self.subTest(title, driver=driver):
+                self.begin_again()
+                given = {"driver": driver, "argument": argument, "name": self.series.name,
+                         "format": FORMAT, **case._asdict()}
+                outcomes = (asyncio.run(claim_drivers.play(given, self.client, self.settle))
+                            if driver in PYTHON else self.play_in_node(process, given))
+                self.assertRegex(", ".join(sorted(outcomes)), f"(?s)^{case.outcomes}$")
+                self.assertEqual([str(case.steps).count(NOTE)],
+                                 self.sql("SELECT count(*) FROM notes"))
+                self.assert_settles(case.stored, case.void)
+
+    def test_each_driver_serves_the_owner_of_a_guarded_table(self):
+        self.sql("SELECT ticketd.guard('invoices', claims => true)")
+        self.play_all({**CASES, "the job waits": Case([take(1, meanwhile=["job"])], "1", "1")})
+
+    def test_each_driver_serves_a_role_with_few_rights_on_claims_1_without_a_guard(self):
+        old = claiming.released_library(self.new_cluster().directory) / "ticketd/claims/claims.sql"
+        self.sql("DROP SCHEMA ticketd CASCADE;" + old.read_text("utf-8") + """
+            CREATE ROLE clerk LOGIN; GRANT USAGE ON SCHEMA ticketd TO clerk;
+            GRANT SELECT ON ticketd.application TO clerk;
+            GRANT SELECT, INSERT ON ticketd.claims, invoices, notes TO clerk""")
+        os.environ["PGUSER"] = "clerk"
+        self.play_all({**CASES, "the job is faster": Case(
+            [take(1, 2, meanwhile=["job"]), "job"], "3 4", "3 4", "1 2")})
+
+    def test_both_libraries_send_the_same_statements(self):
+        require_node_modules("pg")
+        calls = {"reserve": ["id", "s", [["a", None]], ["b"]], "fetch": ["id"],
+                 "claim": ["7", "s", {"a": "1"}, True], "abortIfClaimed": ["7", ["a"]],
+                 "fail": ["22007", "why"]}
+        printed = output_of("node", "-p", f"""Object.entries({json.dumps(calls)}).map(
+            ([name, given]) => require("./statements.js")[name](...given)).join(" ")""",
+                            cwd=ROOT / "clients/node")
+        self.assertEqual(printed.split(), " ".join(
+            getattr(claims.statements, re.sub("(?=[A-Z])", "_", name).lower())(*given)
+            for name, given in calls.items()).split())
+
+
+class Cancellation(Shop):
+    async def cancel_at(self, driver, moment):
+        """Cancels a take before or after one of its statements, and again at each later moment.
+        Then commits."""
+        moments = itertools.count()
+
+        async def pass_a_moment():
+            if next(moments) >= moment:
+                task.cancel()
+            await asyncio.sleep(0)
+
+        async def execute(statement):
+            await pass_a_moment()
+            rows = await adapter()(statement)
+            await pass_a_moment()
+            return rows
+        async with claim_drivers.transaction(driver) as adapter:
+            await adapter()(NOTE)
+            task = asyncio.create_task(claims.take_async(execute, self.series))
+            await asyncio.wait([task])
+        self.assertTrue(task.cancelled())
+
+    def test_a_canceled_take_commits_no_claim_and_aborts_only_after_its_claim(self):
+        drivers = [driver for driver, (call, _) in MANUAL.items() if call == "take_async"]
+        for driver, moment in itertools.product(drivers, range(6)):
+            with self.subTest(driver=driver, moment=moment):
+                self.begin_again()
+                asyncio.run(self.cancel_at(driver, moment))
+                self.assert_settles(void="1" if moment >= 4 else "")
+                self.assertEqual([int(moment < 5)], self.sql("SELECT count(*) FROM notes"))
+
+    def test_a_canceled_take_does_not_wait_for_ticketd_and_its_late_number_is_voided(self):
+        async def cancel_and_commit():
+            loop, committed = asyncio.get_running_loop(), threading.Event()
+
+            def highest():
+                loop.call_soon_threadsafe(task.cancel)
+                self.assertTrue(committed.wait(60))
+            async with claim_drivers.transaction("asyncpg") as adapter:
+                task = asyncio.create_task(claims.take_async(
+                    adapter(), self.client.series(self.series.name, highest=highest)))
+                await asyncio.wait([task])
+                await adapter()(NOTE)
+            committed.set()
+        asyncio.run(cancel_and_commit())
+        self.assert_settles(void="1")
+
+    def test_takes_that_the_driver_refuses_to_overlap_leave_no_claim(self):
+        async def overlap():
+            async with claim_drivers.transaction("asyncpg") as adapter:
+                taken, refused = await asyncio.gather(
+                    *(claims.take_async(adapter(), self.series) for _ in range(2)),
+                    return_exceptions=True)
+                self.assertIn("in progress", str(refused))
+                await adapter()("INSERT INTO invoices VALUES ($1, $2)", taken.text, taken.reference)
+        asyncio.run(overlap())
+        self.assert_settles("1")
+
+
+class SqlAlchemy(Shop):
+    def setUp(self):
+        super().setUp()
+        self.sql("SELECT ticketd.guard('invoices', claims => true)")
+        self.alchemy, self.orm = import_module("sqlalchemy"), import_module("sqlalchemy.orm")
+        self.engine = self.alchemy.create_engine("postgresql+psycopg://")
+        self.addCleanup(self.engine.dispose)
+        self.model = type("Invoice", (self.orm.declarative_base(),), {
+            "__tablename__": "invoices", "number": self.alchemy.Column(self.alchemy.Text),
+            "reference": self.alchemy.Column(self.alchemy.Text, primary_key=True)})
+        self.session = self.enterContext(self.orm.Session(self.engine))
+
+    def assert_refused(self, invoice):
+        self.session.add(invoice)
+        self.assertRaisesRegex(self.alchemy.exc.IntegrityError, "needs its claim",
+                               self.session.commit)
+        self.session.rollback()
+
+    def test_the_example_of_the_manual_stores_an_invoice(self):
+        page = (ROOT / "docs/claims.md").read_text("utf-8").partition("## Drivers and ORMs")[2]
+        exec(re.search("(?s)```python(.*?)```", page)[1], {  # pylint: disable=exec-used
+            "Session": self.orm.Session, "engine": self.engine, "text": self.alchemy.text,
+            "claims": claims, "invoices": self.series, "Invoice": self.model})
+        self.assert_settles("1")
+
+    def test_a_wrong_first_argument_takes_no_number(self):
+        def in_its_own_transaction(statement):
+            with self.engine.begin() as connection:
+                return connection.exec_driver_sql(statement)
+        for wrong, advice in ((self.engine, "pass a function"), (self.session, "pass a function"),
+                              (lambda _: None, "must return the rows"),
+                              (in_its_own_transaction, "needs a transaction")):
+            self.assertRaisesRegex(Exception, advice, claims.take, wrong, self.series)
+        self.assert_settles()
+
+    def test_the_guard_refuses_a_claim_on_another_connection(self):
+        with contextlib.closing(self.engine.raw_connection()) as other:
+            taken = claims.take(other.cursor(), self.series)
+            self.assert_refused(self.model(number=taken.text, reference=taken.reference))
+        self.assert_settles(void="1")
+
+    def test_the_guard_refuses_a_number_that_a_listener_kept_through_a_rollback(self):
+        def give_a_number(_, connection, invoice):
+            if not invoice.reference:
+                taken = claims.take(connection.exec_driver_sql, self.series)
+                invoice.number, invoice.reference = invoice.number or taken.text, taken.reference
+        self.alchemy.event.listen(self.model, "before_insert", give_a_number)
+        invoice = self.model()
+        self.session.add(invoice)
+        self.session.flush()
+        self.session.rollback()
+        self.assert_refused(invoice)
+        invoice.reference = None  # so it gets a new claim, and keeps the old number
+        self.assert_refused(invoice)
+        invoice.number = invoice.reference = None
+        self.session.add(invoice)
+        self.session.commit()
+        self.assert_settles("3", "1 2")
+
+
+if __name__ == "__main__":
+    restart_in_newest()
+    main()
