@@ -8,6 +8,7 @@ from ticketd.django.models import NumberedAfterCommit, Series
 
 class Invoice(NumberedAfterCommit):
     series = Series("shop", format="SHOP-{year}-{number:5}")
+    guard = True
     # This shop has no drafts: each saved invoice has a date, and gets a number.
     date = models.DateField(default=timezone.localdate)
     state = models.CharField(max_length=8, default="pending", db_index=True)

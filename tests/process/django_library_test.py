@@ -1,29 +1,14 @@
 #!/usr/bin/python3
-"""The code of docs/django.md works in a new project, and so do the cases in django_programs/.
-TICKETD_TEST_DJANGO may name the Python of another Django."""
+"""The code of docs/django.md works in a new project, and so do the cases in django_programs/."""
 
-import os
 import re
 import shlex
-import subprocess
-import sys
-from pathlib import Path
 
-from support.harness import TICKETD, ProcessTest, main
+from support.django_project import PROGRAMS, DjangoProject
+from support.harness import main
 from support.node import ROOT
-from support.packages import require
-from support.postgres import Postgres
 
 PAGE = (ROOT / "docs/django.md").read_text("utf-8")
-PROGRAMS = Path(__file__).resolve().parent / "django_programs"
-PYTHON = Path(os.environ.get("TICKETD_TEST_DJANGO", sys.executable))
-SETTINGS = """
-SECRET_KEY = "test"
-USE_TZ = True
-INSTALLED_APPS = ["shop"]
-DEFAULT_AUTO_FIELD = "django.db.models.BigAutoField"
-DATABASES = {"default": {"ENGINE": "django.db.backends.postgresql", "NAME": "postgres"}}
-"""
 MORE_SETTINGS = """
 DATABASES["second"] = {"ENGINE": "django.db.backends.postgresql", "NAME": "second"}
 DATABASES["small"] = {"ENGINE": "django.db.backends.sqlite3", "NAME": "small"}
@@ -44,37 +29,11 @@ def blocks(language):
     return re.findall(rf"^```{language}\n(.*?)^```$", PAGE, re.M | re.S)
 
 
-class Project(ProcessTest):
+class Project(DjangoProject):
     def setUp(self):
-        require("django-admin", "python3-django")
-        self.postgres = self.enterContext(Postgres())
-        cluster = self.new_cluster()
-        self.directory = cluster.directory
-        self.node = cluster.add(1, directory=self.directory / "store")
-        (self.directory / "shop").mkdir()
-        self.append("shop/__init__.py", "")
-        self.append("manage.py", "from django.core import management\n"
-                                 "if __name__ == '__main__':\n"
-                                 "    management.execute_from_command_line()\n")
-        self.append("settings.py", SETTINGS)
+        super().setUp()
         for block in blocks("python"):
             self.append(block.split()[1], block)
-        self.append("settings.py", "TICKETD = {'WORKER_SECONDS': 60}  # the machine may be busy\n")
-
-    def append(self, name, text):
-        with (self.directory / name).open("a", encoding="utf-8") as file:
-            file.write(text)
-
-    def shell(self, command):
-        done = subprocess.run(
-            ["bash", "-o", "pipefail", "-c", command], cwd=self.directory, capture_output=True,
-            env={**os.environ, **self.postgres.environment, "DJANGO_SETTINGS_MODULE": "settings",
-                 "PYTHONPATH": str(ROOT / "clients/python"), "TICKETD": str(TICKETD),
-                 "NODES": f"http://{self.node.http}",
-                 "PATH": f"{TICKETD.parent}:{PYTHON.parent}:{os.environ['PATH']}"},
-            text=True, check=False)
-        self.assertEqual(0, done.returncode, f"{command}\n{done.stdout}{done.stderr}")
-        return done
 
     def assert_prints(self, command, expected):
         self.assertEqual(expected, self.shell(command).stdout)

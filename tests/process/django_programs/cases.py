@@ -20,7 +20,7 @@ from shop.models import Invoice, Note, NoteProxy, Receipt, Refund
 
 from ticketd import errors, testing
 from ticketd.django.conf import client
-from ticketd.django.models import Series
+from ticketd.django.models import Series, entering
 from ticketd.django.testing import throwaway
 
 DATE = datetime.date(2024, 3, 31)
@@ -28,6 +28,11 @@ DATE = datetime.date(2024, 3, 31)
 
 def draft(model, using="default"):
     return model.objects.using(using).create(cents=1, date=DATE)
+
+
+def enter_receipt(**fields):
+    with entering():
+        Receipt.objects.create(cents=1, date=DATE, state="issued", **fields)
 
 
 def stored(model, using="default"):
@@ -111,7 +116,7 @@ class Cases(TransactionTestCase):
             self.assertEqual("", command("job", "invoices"))
 
     def test_old_numbers_block_nothing_and_the_job_reports_an_edited_format(self):
-        Receipt.objects.create(cents=1, date=DATE, state="issued", reference="old", number="X0077")
+        enter_receipt(reference="old", number="X0077")
         draft(Receipt).issue()
         with mock.patch.object(Receipt, "series", Series("receipts", format="Q-{year}-{number}")):
             self.assertRaisesRegex(CommandError, "^receipts: 409", command, "job")
@@ -169,8 +174,7 @@ class Cases(TransactionTestCase):
                 (lost := draft(Receipt)).issue()
         with self.assertRaisesRegex(CommandError, "not settled"):
             command("settle", "--wait=0", "--in-a-row=2")
-        Receipt.objects.create(cents=1, state="issued", reference=lost.reference, date=DATE,
-                               number=lost.number)
+        enter_receipt(reference=lost.reference, number=lost.number)
         command("keep", "receipts", "R-2024-0002")
         with self.assertRaisesRegex(CommandError, "not a doubtful number"):
             command("void", "receipts", "R-2024-0002")
@@ -180,7 +184,7 @@ class Cases(TransactionTestCase):
         self.assertIn(f"{lost.reference},R-2024-0002,", command("export", "receipts"))
 
     def test_a_register_that_is_behind_any_model_of_the_series_refuses(self):
-        Receipt.objects.create(cents=1, date=DATE, state="issued", number="R-2024-0007")
+        enter_receipt(number="R-2024-0007")
         with transaction.atomic(), self.assertRaises(errors.RegisterBehind):
             draft(Receipt).issue()
         self.assertEqual([("issued", 7), ("draft", None)], stored(Receipt))

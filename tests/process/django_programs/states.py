@@ -9,7 +9,7 @@ import itertools
 import logging
 from unittest import mock
 
-from django.core.management import CommandError
+from django.core.management import CommandError, call_command
 from django.db import connection, router, transaction
 from django.db.models import ProtectedError
 from django.test import TransactionTestCase
@@ -17,7 +17,6 @@ from shop.models import Invoice, Note, Receipt, Refund, Voucher
 from shop.test_cases import DATE, command, draft, register, rolled_back, stored
 
 import ticketd
-from ticketd import claims
 from ticketd.django import conf
 from ticketd.django.models import Series
 from ticketd.django.testing import throwaway
@@ -56,7 +55,7 @@ def perform(step, document):
 
     def troubled(request):
         reply = None if step.endswith("-unsent") else ask(request)
-        if not step.isalpha():
+        if reply is None or (not step.isalpha() and request.method != "GET"):
             raise ticketd.Unavailable("lost")
         return reply
     with mock.patch.object(cluster, "ask", troubled), contextlib.suppress(ProtectedError):
@@ -83,7 +82,8 @@ class States(TransactionTestCase):
     def setUp(self):
         self.enterContext(throwaway())
         with connection.cursor() as cursor:  # Django empties only the tables of models
-            cursor.execute("DROP SCHEMA ticketd CASCADE;" + claims.schema())
+            cursor.execute("DROP SCHEMA ticketd CASCADE")
+        call_command("migrate", verbosity=0)
         self.enterContext(mock.patch.object(logging.getLogger("ticketd.django"), "disabled", True))
 
     def assert_state(self, state, row):

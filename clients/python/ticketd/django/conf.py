@@ -6,8 +6,9 @@ import sys
 from typing import Any
 
 from django.conf import settings
-from django.core import checks
+from django.core import checks, mail
 from django.core.exceptions import ImproperlyConfigured
+from django.template import Context, Engine
 
 from ticketd.client import Client
 
@@ -18,14 +19,27 @@ WORKER_SECONDS = 2
 
 def client(*, for_worker: bool = False) -> Client:
     """Returns the job's client, or that for requests, which gives up sooner."""
-    # Every runner calls setup_test_environment(), which sets this. The public mail.outbox would
-    # also exist on a server that keeps its mail in memory.
-    test_state = getattr(sys.modules.get("django.test.utils"), "_TestState", None)
-    if hasattr(test_state, "saved_data") and not uses_throwaway():
+    if not uses_throwaway() and is_in_test():
         raise ImproperlyConfigured(
             'a test must not use real numbers. Set TEST_RUNNER = "ticketd.django.testing.Runner", '
             "or run the tests inside ticketd.django.testing.throwaway()")
     return _configured_client(for_worker)
+
+
+def is_in_test() -> bool:
+    """Django documents two things that exist only in tests: mail.outbox, and the signal
+    template_rendered. Either alone may come from a mail backend, or from a debugging tool."""
+    signals = sys.modules.get("django.test.signals")
+    if not signals or not hasattr(mail, "outbox"):
+        return False
+    rendered = []
+
+    def receive(sender: Any, **_: Any) -> None:
+        rendered.append(sender)
+    signals.template_rendered.connect(receive)
+    Engine().from_string("").render(Context())
+    signals.template_rendered.disconnect(receive)
+    return bool(rendered)
 
 
 def uses_throwaway() -> bool:

@@ -11,6 +11,7 @@ An instance may be stale, copied, or left from a rollback. So each decision is m
 # Django's _meta and _state are public.
 # pylint: disable=protected-access,no-member,too-few-public-methods
 
+import contextlib
 import datetime
 import logging
 import uuid
@@ -19,18 +20,23 @@ from typing import Any, ClassVar
 from django.apps import apps
 from django.conf import settings
 from django.core import checks
-from django.db import NotSupportedError, connections, models, router, transaction
+from django.core.exceptions import ImproperlyConfigured
+from django.db import IntegrityError, NotSupportedError, connections, models, router, transaction
 from django.utils import timezone
 
 from ticketd import claims
 from ticketd.client import Client
+from ticketd.django import signals, uniqueness
 from ticketd.django.conf import client, uses_throwaway
+from ticketd.django.guard import entering
 from ticketd.django.series import Series
 
-__all__ = ["NumberedAfterCommit", "NumberedInTransaction", "Series"]
+__all__ = ["NumberedAfterCommit", "NumberedInTransaction", "Series", "entering"]
 
 NUMBERING = ("reference", "state", "number")
 UNFINISHED = ("pending", "canceled")
+# Any other state, such as "paid", is the application's word for an issued document.
+STATES = ("draft", "pending", "issued", "canceled", "void")
 REASON = "canceled"  # of every void
 
 log = logging.getLogger("ticketd.django")
@@ -40,6 +46,8 @@ class Numbered(models.Model):
     """What both recipes share."""
 
     series: ClassVar[Series]
+    # `migrate` installs the guard if this is true, and removes it if this is false.
+    guard: ClassVar[bool | None] = None
     reference: Any
     # The date is stored, so that a retry after midnight is the same request.
     date = models.DateField(null=True, blank=True)
@@ -61,18 +69,22 @@ class Numbered(models.Model):
 
     def newest_number(self) -> str:
         """Returns `highest` for this document's take."""
-        using, own = self._state.db, self._meta.get_field("number").model
-        tables = [each.all_documents(using) for each in numbered_models()
-                  if each.series.name == self.series.name and
-                  (each is own or router.db_for_write(each, instance=self) == using)]
-        return self.series.newest_number(tables, self.date, self.number_period())
+        using, series = self._state.db, series_of(self)
+        tables = [documents_of(each, series.name, using) for each in numbered_models()
+                  if has_series(each, series.name) and
+                  (each is owner_of(self) or router.db_for_write(each, instance=self) == using)]
+        newest = series.newest_number(tables, self.date, self.number_period())
+        if newest or series.has_format():
+            return newest
+        return series.completed().newest_number(tables, self.date, self.number_period())
 
     def issue(self, using: str | None = None) -> bool:
         """Saves a new document or a draft, and has it numbered. Returns false, and saves nothing,
         if it was issued or canceled before."""
+        self._require_unique_references()
         using = self._database(using)
         with transaction.atomic(using):
-            is_new = not self._lock_and_reload(using) or self.state == "draft"
+            is_new = not self._lock_and_reload(using) or is_draft(self)
             if is_new:
                 self.date = self._meta.get_field("date").to_python(self.date or _today())
                 self.save(using=using)
@@ -83,6 +95,7 @@ class Numbered(models.Model):
 
     def cancel(self, using: str | None = None) -> None:
         """Voids the document after the commit, even without a number: a take may be on its way."""
+        self._require_unique_references()
         using = self._database(using)
         with transaction.atomic(using):
             if self._lock_and_reload(using) and self.state != "void":
@@ -93,12 +106,11 @@ class Numbered(models.Model):
     issue.alters_data = cancel.alters_data = True  # type: ignore[attr-defined]
 
     def save(self, *arguments: Any, **options: Any) -> None:
-        """Keeps the row's reference, state and number, and its date unless it is a draft."""
+        """Reloads the numbering early, so that mixins and receivers of pre_save see it."""
         using = self._database(options.get("using"))
         with transaction.atomic(using, savepoint=False):
             self._lock_and_reload(using)
             super().save(*arguments, **options)
-        self._had_row = True
 
     save.alters_data = True  # type: ignore[attr-defined]
 
@@ -111,7 +123,7 @@ class Numbered(models.Model):
     @classmethod
     def all_documents(cls, using: str) -> Any:
         """Returns all documents, including those that the default manager hides."""
-        return models.QuerySet(cls._meta.get_field("number").model, using=using)
+        return models.QuerySet(owner_of(cls), using=using)
 
     @classmethod
     def take_or_void(cls, key: object, using: str, sender: Client) -> dict[str, Any]:
@@ -123,23 +135,38 @@ class Numbered(models.Model):
         row = cls.all_documents(using).filter(pk=key, state__in=UNFINISHED).first()
         if row is None:
             return {}
-        series = sender.series(cls.series.name)
+        cls._require_unique_references()
+        series = row._remote_series(sender, may_create=bool(cls.series.fields))
         if row.state == "pending":
             answer = series.take(row.reference, date=row.date, period=row.number_period(),
-                                 fingerprint=row.fingerprint(), highest=row.newest_number())
+                                 fingerprint=row.fingerprint())
         else:
-            answer = series.void(row.reference, REASON, fingerprint=row.fingerprint())
+            fingerprint = row.fingerprint()
+            row.date = row.date or _today()  # for newest_number()
+            answer = series.void(row.reference, REASON, fingerprint=fingerprint, number=row.number)
+        if row.number and answer.text != row.number:
+            raise IntegrityError(f"the row has {row.number}, but its reference has {answer.text}")
         fields = {"state": answer.state, "number": answer.text or row.number}
-        # This cannot undo a cancel() that has committed meanwhile.
-        unchanged = cls.all_documents(using).filter(pk=key, state=row.state)
-        return fields if unchanged.update(**fields) else {}
+        with transaction.atomic(using):
+            # This cannot undo a cancel() or a correction that has committed meanwhile.
+            unchanged = {name: row.serializable_value(name)
+                         for name in ("state", "reference", *cls.series.fields)}
+            if not cls.all_documents(using).filter(pk=key, **unchanged).update(**fields):
+                return {}
+            if row.state == "pending" and not row.number:
+                row._announce_number(using)
+        return fields
 
     @classmethod
     def check(cls, **options: Any) -> list[Any]:
-        owner = cls._meta.get_field("number").model
+        owner = owner_of(cls)
         faults = []
         if not isinstance(getattr(cls, "series", None), Series):
             faults.append((1, 'The series is missing. Add: series = Series("NAME", format="...")'))
+        elif cls is owner:
+            faults += uniqueness.faults(cls)
+        if cls.guard is True and owner.guard is not True:
+            faults.append((2, f"Define guard in {owner.__name__}, whose table has the numbers."))
         for name in ("series", "fingerprint", "number_period", "newest_number"):
             if getattr(cls, name, None) is not getattr(owner, name, None):
                 faults.append((2, f"Define {name} in {owner.__name__}, which the job reads."))
@@ -148,6 +175,49 @@ class Numbered(models.Model):
         return [*super().check(**options),
                 *(checks.Error(text, obj=cls, id=f"ticketd.E{code:03}") for code, text in faults)]
 
+    @classmethod
+    def _require_unique_references(cls) -> None:
+        """A server such as gunicorn runs no system checks."""
+        for _, text in uniqueness.faults(owner_of(cls)):
+            raise ImproperlyConfigured(f"{cls._meta.label}: {text}")
+
+    def _save_table(self, raw: bool = False, cls: Any = None, force_insert: Any = False,
+                    force_update: bool = False, using: Any = None, update_fields: Any = None) -> Any:
+        """Every save of Django writes a table through this method, after all mixins and signals.
+        The row keeps its numbering. Only a fixture can move that forward."""
+        with contextlib.ExitStack() as stack:
+            if cls is owner_of(self):
+                stack.enter_context(transaction.atomic(using, savepoint=False))
+                if raw and not self._had_row:
+                    stack.enter_context(entering(using))
+                    self._refuse_to_undo(self._lock_numbering(using))
+                else:
+                    self._lock_and_reload(using)
+            result = super()._save_table(raw, cls, force_insert, force_update, using, update_fields)
+        self._had_row |= cls is owner_of(self)
+        return result
+
+    def _refuse_to_undo(self, stored: dict[str, Any]) -> None:
+        if not stored or (stored["state"] == "draft" and not stored["number"]):
+            return
+        for name, old in stored.items():
+            new = self._meta.get_field(name).to_python(getattr(self, name))
+            if _progress(new) < _progress(old) if name == "state" else old not in (None, "", new):
+                raise IntegrityError(f"ticketd: a fixture cannot change the {name} of "
+                                     f"{self._meta.model_name} {self.pk} from {old} to {new}")
+
+    def _remote_series(self, sender: Client, *, may_create: bool) -> Any:
+        series = series_of(self)
+        creates = may_create and series.can_be_created(
+            documents_of(type(self), series.name, self._state.db))
+        return sender.series(series.name, highest=self.newest_number,
+                             **(series.definition if creates else {}))
+
+    def _announce_number(self, using: str) -> None:
+        if signals.numbered.has_listeners(owner_of(self)):
+            signals.numbered.send(owner_of(self), using=using,
+                                  instance=self.all_documents(using).get(pk=self._row_key()))
+
     def _number(self, using: str) -> None:
         """Numbers the saved and locked row, now or after the commit."""
         raise NotImplementedError
@@ -155,38 +225,56 @@ class Numbered(models.Model):
     def _database(self, using: str | None) -> str:
         return using or str(router.db_for_write(type(self), instance=self))
 
+    def _row_key(self) -> Any:
+        """Returns the key of the row that has the number. A child model may have another one."""
+        owner = owner_of(self)
+        key = getattr(self, owner._meta.pk.attname)
+        link = self._meta.get_ancestor_link(owner)
+        return getattr(self, link.attname) if key is None and link else key
+
+    def _lock_numbering(self, using: str) -> dict[str, Any]:
+        """Returns the fields that a save must keep, or nothing if there is no row."""
+        if (key := self._row_key()) is None:
+            return {}
+        row = self.all_documents(using).filter(pk=key)
+        features = connections[using].features
+        if not features.has_select_for_update:  # SQLite locks only for a write
+            row.update(state=models.F("state"))
+        of_take = [self._meta.get_field(name).attname for name in ("date", *self.series.fields)]
+        stored = (row.select_for_update(no_key=features.has_select_for_no_key_update)
+                  .order_by("pk").values(*NUMBERING, *of_take).first()) or {}
+        return {name: stored[name] for name in stored
+                if name in NUMBERING or stored["state"] != "draft"}
+
     def _lock_and_reload(self, using: str) -> bool:
         """Returns false if there is no row. If the instance once had one, it is a copy or was
         rolled back, and becomes a new document."""
-        stored = None
-        if self.pk is not None:
-            row = self.all_documents(using).filter(pk=self.pk)
-            features = connections[using].features
-            if not features.has_select_for_update:  # SQLite locks only for a write
-                row.update(state=models.F("state"))
-            stored = (row.select_for_update(no_key=features.has_select_for_no_key_update)
-                      .order_by("pk").values("date", *NUMBERING).first())
-        if stored:
-            if stored["state"] == "draft":
-                del stored["date"]
-            self.__dict__.update(stored)
-        elif self._had_row:
+        if self._had_row and self.pk is None:  # a copy still has the keys of its parents' rows
+            for model in (self, *self._meta.get_parent_list()):
+                for key in filter(None, (model._meta.pk, *model._meta.parents.values())):
+                    setattr(self, key.attname, None)
+        stored = self._lock_numbering(using)
+        for name in stored.keys() - NUMBERING:
+            setattr(self, name, stored[name])  # this also drops a cached related object
+        self.__dict__.update(stored)
+        if not stored and self._had_row:
+            self._had_row = False
             for name in NUMBERING:
                 setattr(self, name, self._meta.get_field(name).get_default())
         return bool(stored)
 
     def _store(self, using: str, **fields: object) -> None:
-        self.all_documents(using).filter(pk=self.pk).update(**fields)
+        self.all_documents(using).filter(pk=self._row_key()).update(**fields)
         self.__dict__.update(fields)
 
     def _finish_on_commit(self, using: str) -> None:
-        key = self.pk  # by the time of the commit, this instance may have become a copy
+        key, own_key = self._row_key(), self.pk  # before the commit, this instance may become a copy
         sender = client(for_worker=True)  # a wrong setup must fail now, and not just be logged
 
         def try_to_finish() -> None:
             try:
                 fields = self.take_or_void(key, using, sender)
-                if self.pk == key:
+                if self.pk == own_key:
                     self.__dict__.update(fields)
             except Exception as error:  # pylint: disable=broad-except
                 # The request has committed. An exception would turn it into a 500, and the
@@ -221,26 +309,67 @@ class NumberedInTransaction(Numbered):
         if connections[using].vendor != "postgresql":
             raise NotSupportedError(f"the database {using!r} is not PostgreSQL, which "
                                     "NumberedInTransaction needs. Use NumberedAfterCommit")
-        series = client(for_worker=True).series(self.series.name, highest=self.newest_number(),
-                                                **self.series.definition)
+        series = self._remote_series(client(for_worker=True), may_create=True)
         with connections[using].cursor() as cursor:
             taken = claims.take(cursor, series, draft=f"{self._meta.db_table} {self.pk}",
                                 date=self.date, period=self.number_period())
         self._store(using, state="issued", reference=taken.reference, number=taken.text)
+        self._announce_number(using)
+
+
+def owner_of(document: Any) -> Any:
+    """Returns the model whose table has the number of this document or model."""
+    return document._meta.get_field("number").model
+
+
+def series_of(document: Numbered) -> Series:
+    if not document.series.fields:
+        return document.series
+    field = document._meta.get_field(*document.series.fields)
+    return document.series.of(field.to_python(field.value_from_object(document)))
+
+
+def has_series(model: type[Numbered], name: str) -> bool:
+    own = model.series
+    return name.startswith(f"{own.name}:") if own.fields else name == own.name
+
+
+def documents_of(model: type[Numbered], series: str | None, using: str) -> Any:
+    """Returns the model's documents in one of its series, or in all."""
+    if not series or series == model.series.name:
+        return model.all_documents(using)
+    return model.all_documents(using).filter(
+        **dict.fromkeys(model.series.fields, series.removeprefix(f"{model.series.name}:")))
+
+
+def is_draft(document: Numbered) -> bool:
+    """With a guard, a number counts even if an update has reset the state."""
+    return document.state == "draft" and not (document.guard is True and document.number)
 
 
 def numbered_models() -> list[type[Numbered]]:
     """Returns one model for each table that has numbers, so no proxies and no children."""
     return [model for model in apps.get_models()
-            if issubclass(model, Numbered) and model._meta.get_field("number").model is model]
+            if issubclass(model, Numbered) and owner_of(model) is model]
+
+
+def check_guards(**_: Any) -> list[Any]:
+    return [checks.Warning("The table has no guard, so an update can change or erase its numbers.",
+                           hint="Add `guard = True` to the model, and run `migrate`.",
+                           obj=model, id="ticketd.W001")
+            for model in numbered_models() if model.guard is None]
 
 
 def protect_unless_draft(instance: Numbered, using: str, **_: Any) -> None:
     """Receives pre_delete, because querysets and cascades do not call a model's delete()."""
-    if instance._lock_and_reload(using) and instance.state != "draft":
+    if instance._lock_and_reload(using) and not is_draft(instance):
         raise models.ProtectedError(
             f"cannot delete {instance._meta.model_name} {instance.pk}, which is {instance.state}. "
             "Only drafts can be deleted: cancel() the others, and keep them", {instance})
+
+
+def _progress(state: str) -> int:
+    return STATES.index(state if state in STATES else "issued")
 
 
 def _today() -> datetime.date:

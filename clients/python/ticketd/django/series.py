@@ -1,12 +1,16 @@
 """The series of a model, and the search for its newest stored number."""
 
+import contextlib
 import datetime
 import re
 from collections.abc import Sequence
 from typing import Any
+from urllib.parse import quote, urlencode
 
 from django.db.models.functions import Length, Substr
 
+from ticketd import errors
+from ticketd.cluster import Request
 from ticketd.django.conf import client
 
 # The parts of a format that all numbers of a period share, by the value of `restart`.
@@ -15,11 +19,18 @@ SHARED_PARTS = {"yearly": ("{year}", "{yy}"), "monthly": ("{year}", "{yy}", "{mo
 
 
 class Series:
-    """A name and a definition: Series("invoices", format="INV-{year}-{number:5}")."""
+    """A name and a definition: Series("invoices", format="INV-{year}-{number:5}").
 
-    def __init__(self, name: str, **definition: Any) -> None:
+    With per="tenant", each value of that field has its own series, such as "invoices:7". A part of
+    the definition may then be a function of that value."""
+
+    def __init__(self, name: str, *, per: str | None = None, **definition: Any) -> None:
         self.name = name
+        self.fields = (per,) if per else ()
         self.definition = {"format": "{number}", **definition}
+        self._given = definition
+        if per and callable(self.definition["format"]):
+            return  # only the results of of() have a format
         text = re.sub(r"\{number:\d+\}", "{number}", self.definition["format"])
         self._parts = re.split(r"(\{\w+\})", text)
         if "{number}" not in self._parts:
@@ -27,8 +38,54 @@ class Series:
         restart = definition.get("restart", "never" if "{period}" in text else "yearly")
         self._shared = ("{period}", *SHARED_PARTS.get(restart, ()))
 
+    def of(self, value: object) -> "Series":
+        """Returns the series for one value of the field `per`."""
+        return Series(f"{self.name}:{value}", **{key: part(value) if callable(part) else part
+                                                 for key, part in self._given.items()})
+
+    def names(self) -> list[str]:
+        """Asks ticketd, because a rollback may have left the only number of a series."""
+        if not self.fields:
+            return [self.name]
+        names = []
+        query = {"prefix": f"{self.name}:"}
+        while True:
+            page = client().cluster.ask(Request("GET", f"/series?{urlencode(query)}",
+                                                lambda it: "series" in it)).json
+            names += [each["name"] for each in page["series"]]
+            if page["next"] is None:
+                return names
+            query["after"] = page["next"]
+
     def create(self) -> None:
-        client().series(self.name, **self.definition).create()
+        """Sends only the parts that the model names. With `per`, takes create the series."""
+        try:
+            if not self.fields:
+                client().series(self.name, **self._given).create()
+        except errors.OtherDefinition:
+            if self._given:  # ticketd reads a request without any part as the default definition
+                raise
+
+    def has_format(self) -> bool:
+        return "format" in self._given
+
+    def completed(self) -> "Series":
+        """Returns the series with the format that ticketd has, if the model names none."""
+        if not self.has_format():
+            with contextlib.suppress(errors.NoSeries, errors.Forbidden, errors.NoToken):
+                shown = client(for_worker=True).cluster.ask(Request(
+                    "GET", f"/series/{quote(self.name, safe='')}?limit=1",
+                    lambda it: "format" in it)).json
+                return Series(self.name, format=shown["format"],
+                              restart=shown.get("restart", "never"))
+        return self
+
+    def can_be_created(self, documents: Any) -> bool:
+        """The default format is only a guess if the last stored number has another one."""
+        if self.has_format():
+            return True
+        numbers = documents.filter(number__gt="").values_list("number", flat=True)
+        return str(numbers.order_by("pk").last() or 0).isdigit()
 
     def newest_number(self, tables: Sequence[Any], date: datetime.date, period: str | None) -> str:
         """Returns the number with the highest counter that these querysets have in a document's

@@ -4,9 +4,11 @@ import contextlib
 from collections.abc import Iterator
 from typing import Any
 
+from django.core.exceptions import ImproperlyConfigured
 from django.test.runner import DiscoverRunner
 
 from ticketd import testing
+from ticketd.django.conf import is_in_test
 from ticketd.django.models import numbered_models
 
 
@@ -20,6 +22,12 @@ def throwaway() -> Iterator[str]:
 
 
 class Runner(DiscoverRunner):
+    def setup_test_environment(self, **options: Any) -> None:
+        super().setup_test_environment(**options)
+        if not is_in_test():
+            raise ImproperlyConfigured("ticketd cannot recognize tests in this Django, so another "
+                                       "runner could take real numbers. Upgrade the library")
+
     def run_tests(self, *arguments: Any, **options: Any) -> Any:
         with throwaway():
             return super().run_tests(*arguments, **options)

@@ -1,0 +1,13 @@
+#!/usr/bin/python3
+"""django_library_test.py also passes with the newest Python, Django, psycopg and PostgreSQL."""
+
+import django_library_test
+from support.harness import main
+
+
+class Project(django_library_test.Project):
+    is_newest = True
+
+
+if __name__ == "__main__":
+    main()

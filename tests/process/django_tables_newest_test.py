@@ -1,0 +1,13 @@
+#!/usr/bin/python3
+"""django_tables_test.py also passes with the newest Python, Django, psycopg and PostgreSQL."""
+
+import django_tables_test
+from support.harness import main
+
+
+class Tables(django_tables_test.Tables):
+    is_newest = True
+
+
+if __name__ == "__main__":
+    main()

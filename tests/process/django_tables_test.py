@@ -1,0 +1,82 @@
+#!/usr/bin/python3
+"""The tables of Django's models keep their numbers on PostgreSQL and SQLite: whatever writes a row,
+and after migrations."""
+
+from support.django_project import PROGRAMS, DjangoProject
+from support.harness import main
+
+SQLITE = '{"ENGINE": "django.db.backends.sqlite3", "NAME": "small"}'
+WITH_ADMIN = """
+INSTALLED_APPS += ["ticketd.django"] + [
+    f"django.contrib.{name}" for name in ("admin", "auth", "contenttypes", "messages")]
+MIGRATION_MODULES = dict.fromkeys(["shop", "admin", "auth", "contenttypes"])
+ROOT_URLCONF = "shop.test_writes"
+STATIC_URL = "/static/"
+SILENCED_SYSTEM_CHECKS = [f"admin.E{code}" for code in range(402, 411)] + ["admin.W411"]
+TEMPLATES = [{"BACKEND": "django.template.backends.django.DjangoTemplates", "APP_DIRS": True}]
+TEST_RUNNER = "ticketd.django.testing.Runner"
+"""
+MODEL = """
+from django.db import models
+from ticketd.django.models import NumberedAfterCommit, Series
+
+class Invoice(NumberedAfterCommit):
+    series = Series("invoices", format="I-{number}")
+"""
+MIGRATE = """
+from django.core.management import call_command
+from django.db import IntegrityError
+from shop.models import Invoice
+
+call_command("makemigrations", "shop", verbosity=0)
+for using in ("default", "small"):
+    call_command("migrate", database=using, verbosity=0)
+    rows = Invoice.objects.using(using)
+    rows.get_or_create(number="I-1")
+    try:
+        rows.update(number=None)
+        print("erased")
+    except IntegrityError as error:
+        print(str(error).split(":")[0])
+"""
+GUARD = "    guard = True\n"
+UNIQUE_CODE = """\
+    code = models.IntegerField(null=True)
+    class Meta:
+        unique_together = [("code", "date")]
+"""
+OTHER_TYPE = "    number = models.TextField(null=True, unique=True)\n"
+OTHER_NAMES = """\
+    number = models.TextField(null=True, unique=True, db_column="Text")
+    class Meta:
+        db_table = "Bills"
+"""
+
+
+class Tables(DjangoProject):
+    def test_each_write_is_right_or_refused_in_both_databases(self):
+        self.append("shop/models.py", (PROGRAMS / "guarded_models.py").read_text("utf-8"))
+        for name in ("writes.py", "rules.py"):
+            self.append(f"shop/test_{name}", (PROGRAMS / name).read_text("utf-8"))
+        for setting in (WITH_ADMIN, f'DATABASES["default"] = {SQLITE}\n'):
+            self.append("settings.py", setting)
+            with self.subTest(is_sqlite=SQLITE in setting):
+                self.assertRegex(self.shell("python3 manage.py test").stderr, r"Ran \d\d tests")
+
+    def test_the_guard_needs_no_migration_and_outlasts_all(self):
+        def migrate(body):
+            (self.directory / "shop/models.py").write_text(MODEL + body, "utf-8")
+            return self.shell("python3 -B migrate.py").stdout.split()
+        self.append("settings.py",
+                    f'INSTALLED_APPS += ["ticketd.django"]\nDATABASES["small"] = {SQLITE}\n')
+        self.append("migrate.py", f"import django\ndjango.setup()\n{MIGRATE}")
+        self.assertEqual(["erased"] * 2, migrate(""))
+        for count, change in enumerate(("", UNIQUE_CODE, "", OTHER_TYPE, OTHER_NAMES), 1):
+            self.assertEqual(["ticketd"] * 2, migrate(GUARD + change), change)
+            self.assertEqual(count, len(list(self.directory.glob("shop/migrations/0*.py"))))
+        for using in ("default", "small"):
+            self.shell(f"python3 manage.py migrate shop zero --database {using}")
+
+
+if __name__ == "__main__":
+    main()
