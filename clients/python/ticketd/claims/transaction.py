@@ -5,6 +5,8 @@ it would also undo all that the application has sent meanwhile. The steps are wr
 coroutine that never suspends with a blocking driver.
 """
 
+# pylint: disable=too-few-public-methods
+
 import asyncio
 import contextlib
 import json
