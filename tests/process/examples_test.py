@@ -78,7 +78,7 @@ def register(node, series, period="", fields=("reference", "text")):
     return [tuple(map(each.get, fields)) for each in json.loads(page.body)["numbers"]]
 
 
-class Python(ProcessTest):
+class Python(ProcessTest):  # pylint: disable=too-many-public-methods
     command = (sys.executable, EXAMPLES / "take.py")
     driver = ("env", f"PYTHONPATH={ROOT}/clients/python", sys.executable,
               DRIVERS / "python_driver.py")

@@ -169,7 +169,6 @@ class _Owner:
         self._text = text
         self._id = f"{socket.gethostname()}:{os.getpid()}:{uuid.uuid4().hex}"
         self._polled: queue.SimpleQueue[errors.Error | None] = queue.SimpleQueue()
-        self._refusing: set[int] = set()  # the nodes that have refused their last poll
 
     def take(self, deadline: float) -> Reply:
         """A wait has used an unknown part of the time to live. So only the reply to a take that
@@ -246,12 +245,14 @@ class _Owner:
 
     def _wait_in_queue(self, deadline: float) -> None:
         """Returns when it is worth trying to take the lock again."""
+        refusing: set[int] = set()  # the nodes that have refused their last poll
         for node in self._cluster.rotation():
-            _start(self._poll, node)
+            refusing.discard(node)
+            _start(self._poll, node, refusing)
             due = min(time.monotonic() + POLL_SECONDS, deadline)
             with contextlib.suppress(queue.Empty):
                 while error := self._polled.get(timeout=max(0, due - time.monotonic())):
-                    if not error.retry and len(self._refusing) == self._cluster.size:
+                    if not error.retry and len(refusing) == self._cluster.size:
                         raise error
                     if not isinstance(error, errors.LockHeld):
                         due = min(due, time.monotonic() + PAUSE_SECONDS)
@@ -259,13 +260,12 @@ class _Owner:
             if time.monotonic() >= deadline:
                 return
 
-    def _poll(self, node: int) -> None:
-        self._refusing.discard(node)
+    def _poll(self, node: int, refusing: set[int]) -> None:
         try:
             reply = self._cluster.ask_node(node, self._take_request(PLACE_SECONDS))
         except errors.Error as error:
             if not error.retry:
-                self._refusing.add(node)
+                refusing.add(node)
             self._polled.put(error)
             return
         self._polled.put(None)
