@@ -282,7 +282,8 @@ class Command(Claims):
         for line, expected in steps:
             script = line.replace("ticketd-claims", f"{sys.executable} -m ticketd.claims")
             done = subprocess.run(
-                ["bash", "-c", script], env=self.environment, cwd=self.cluster.directory,
+                ["bash", "-c", script], cwd=self.cluster.directory,
+                env={**self.environment, "TICKETD_NODES": self.environment["NODES"]},
                 stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
             self.assertEqual(without_chance(expected), without_chance(done.stdout), line)
 
