@@ -208,8 +208,7 @@ class Django(ProcessTest):
         self.sql("UPDATE billing_invoice SET cents = 1 WHERE id = 1")
         self.assertRegex(self.assert_exit(1, self.shell(CHECK)).out,
                          r"(?s)^changed: \S+-00001 .*differences: 1\n")
-        self.assert_exit(1, self.shell("psql billing -c 'UPDATE billing_invoice SET number = NULL'"),
-                         "ticketd: ")
+        self.assert_exit(1, self.shell("psql billing -c 'DELETE FROM billing_invoice'"), "ticketd:")
         self.sql("DROP TRIGGER ticketd_guard ON billing_invoice")
         # Other invoices have the references of 2 and 3. Invoice 4 has only lost its number.
         self.sql("""UPDATE billing_invoice SET state = 'pending', number = NULL WHERE id > 1;

@@ -1,5 +1,5 @@
 """Guards, refusals, tenants and the signal. django_tables_test.py runs this next to writes.py."""
-# pylint: disable=import-error,no-name-in-module,too-few-public-methods
+# pylint: disable=import-error,no-name-in-module,too-few-public-methods,invalid-name
 
 import contextlib
 import io
@@ -154,11 +154,31 @@ class Guesses(Case):
             command("job", name)
             self.assertEqual([("void", document.number)], stored(model))
 
+    def test_a_cancellation_notices_an_empty_cluster_without_the_permission_to_read(self):
+        document = issued(Invoice)
+        with testing.throwaway(), mock.patch("ticketd.Series.lookup_number",
+                                             side_effect=errors.Forbidden({"status": 403})):
+            document.cancel()
+            self.assertRaisesRegex(CommandError, "is behind", command, "job", "invoices")
+        self.assertEqual([("canceled", "I-2024-0001")], stored(Invoice))
+
+    def test_a_cancellation_without_a_number_checks_the_newest_unless_the_draft_is_incomplete(self):
+        issued(Invoice)
+        pending = Ways(Invoice, "pending").stale
+        with testing.throwaway():
+            Invoice.series.create()
+            pending.cancel()
+        with mock.patch.object(Invoice, "number_period", lambda row: row.customer.pk):
+            Invoice.objects.create(date=DATE).cancel()
+        Invoice.objects.create().cancel()
+        self.assertEqual([("canceled", None), ("void", None), ("void", None)], stored(Invoice)[1:])
+
     def test_an_invoice_from_before_ticketd_can_be_canceled(self):
         put("invoices/periods/2023?last=9")
         for number in ("X-7", "I-2023-0007"):
             Invoice.objects.create(state="issued", number=number).cancel()
             self.assertEqual(("void", number), stored(Invoice)[-1])
+        self.assertEqual({"2023": 9}, conf.client().series("invoices").periods())
 
     def test_a_server_with_mail_in_memory_is_no_test_and_the_runner_tries_the_detection(self):
         with mock.patch.dict(os.environ, THROWAWAY_TICKETD=""):
@@ -169,7 +189,8 @@ class Guesses(Case):
             mail.outbox = []
             self.assertFalse(conf.is_in_test())
         with mock.patch("django.test.runner.DiscoverRunner.setup_test_environment"):
-            self.assertRaisesRegex(ImproperlyConfigured, "recognize", Runner().setup_test_environment)
+            self.assertRaisesRegex(ImproperlyConfigured, "recognize",
+                                   Runner().setup_test_environment)
 
 
 class Refusals(Case):
@@ -283,7 +304,8 @@ class Tenants(Case):
             last.cancel()
             self.assertEqual([f"{last.reference},{prefix}-1,{DATE},,void,canceled"],
                              command("export", f"{name}:11").splitlines()[1:])
-            self.assertEqual("void", conf.client().series(f"{name}:11").lookup(last.reference).state)
+            line = conf.client().series(f"{name}:11").lookup(last.reference)
+            self.assertEqual("void", line.state)
             self.assertRaisesRegex(CommandError, f"{name}:TENANT", command, "export", name)
             self.assertRaisesRegex(CommandError, "no series", command, "export", f"{name}:x")
 
@@ -298,7 +320,7 @@ class Tenants(Case):
     @with_claims
     def test_the_job_voids_the_number_of_a_tenant_that_was_itself_rolled_back(self):
         for key in range(100, 200):  # they fill the first page
-            Fee.series.of(key).create()
+            Fee.series.for_value(key).create()
         with transaction.atomic():
             issued(Fee, tenant=Customer.objects.create(pk=8))
             transaction.set_rollback(True)

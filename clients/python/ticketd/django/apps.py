@@ -67,7 +67,7 @@ class TicketdConfig(AppConfig):
                     if isinstance(model.guard, bool):
                         guard.update(model, using, claims=model in claiming)
             except Error as error:
-                raise CommandError(f"the migrations are done, but not the guard: {error}") from error
+                raise CommandError(f"migrated, but the guard is missing: {error}") from error
 
     def _guarded(self) -> list[Any]:
         return [model for model in self.models_module.numbered_models() if model.guard is True]

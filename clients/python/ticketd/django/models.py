@@ -24,8 +24,8 @@ from django.core.exceptions import ImproperlyConfigured
 from django.db import IntegrityError, NotSupportedError, connections, models, router, transaction
 from django.utils import timezone
 
-from ticketd import claims
-from ticketd.client import Client
+from ticketd import claims, errors
+from ticketd.client import Client, Take
 from ticketd.django import signals, uniqueness
 from ticketd.django.conf import client, uses_throwaway
 from ticketd.django.guard import entering
@@ -141,9 +141,7 @@ class Numbered(models.Model):
             answer = series.take(row.reference, date=row.date, period=row.number_period(),
                                  fingerprint=row.fingerprint())
         else:
-            fingerprint = row.fingerprint()
-            row.date = row.date or _today()  # for newest_number()
-            answer = series.void(row.reference, REASON, fingerprint=fingerprint, number=row.number)
+            answer = row._void(series)
         if row.number and answer.text != row.number:
             raise IntegrityError(f"the row has {row.number}, but its reference has {answer.text}")
         fields = {"state": answer.state, "number": answer.text or row.number}
@@ -181,8 +179,9 @@ class Numbered(models.Model):
         for _, text in uniqueness.faults(owner_of(cls)):
             raise ImproperlyConfigured(f"{cls._meta.label}: {text}")
 
-    def _save_table(self, raw: bool = False, cls: Any = None, force_insert: Any = False,
-                    force_update: bool = False, using: Any = None, update_fields: Any = None) -> Any:
+    def _save_table(  # pylint: disable=too-many-arguments
+            self, raw: bool = False, cls: Any = None, force_insert: Any = False,
+            force_update: bool = False, using: Any = None, update_fields: Any = None) -> Any:
         """Every save of Django writes a table through this method, after all mixins and signals.
         The row keeps its numbering. Only a fixture can move that forward."""
         with contextlib.ExitStack() as stack:
@@ -210,8 +209,30 @@ class Numbered(models.Model):
         series = series_of(self)
         creates = may_create and series.can_be_created(
             documents_of(type(self), series.name, self._state.db))
-        return sender.series(series.name, highest=self.newest_number,
+        return sender.series(series.name, highest=self._highest,
                              **(series.definition if creates else {}))
+
+    def _highest(self) -> str:
+        """A canceled draft may lack its date or its period. Then it never had a take."""
+        incomplete = (AttributeError, LookupError, TypeError, ValueError)
+        with contextlib.suppress(*incomplete if self.state == "canceled" else ()):
+            return self.newest_number()
+        return ""
+
+    def _void(self, series: Any) -> Any:
+        answer = series.void(self.reference, REASON, fingerprint=self.fingerprint(),
+                             number=self.number)
+        if self.number and not answer.number and series_of(self).prints(self.number):
+            # The number is from before ticketd, or lost, and the token may be unable to look it up.
+            # A batch checks `highest` for its new reference, and then fails at the void one.
+            takes = [Take(each, _today(), period=self.number_period())
+                     for each in (uuid.uuid4(), self.reference)]
+            try:
+                series.take_many(takes, highest=self.number)
+            except errors.Refusal as refusal:
+                if refusal.retry or isinstance(refusal, errors.RegisterBehind):
+                    raise
+        return answer
 
     def _announce_number(self, using: str) -> None:
         if signals.numbered.has_listeners(owner_of(self)):
@@ -251,7 +272,7 @@ class Numbered(models.Model):
         rolled back, and becomes a new document."""
         if self._had_row and self.pk is None:  # a copy still has the keys of its parents' rows
             for model in (self, *self._meta.get_parent_list()):
-                for key in filter(None, (model._meta.pk, *model._meta.parents.values())):
+                for key in {model._meta.pk, *model._meta.parents.values()} - {None}:
                     setattr(self, key.attname, None)
         stored = self._lock_numbering(using)
         for name in stored.keys() - NUMBERING:
@@ -268,7 +289,7 @@ class Numbered(models.Model):
         self.__dict__.update(fields)
 
     def _finish_on_commit(self, using: str) -> None:
-        key, own_key = self._row_key(), self.pk  # before the commit, this instance may become a copy
+        key, own_key = self._row_key(), self.pk  # this instance may yet become a copy
         sender = client(for_worker=True)  # a wrong setup must fail now, and not just be logged
 
         def try_to_finish() -> None:
@@ -326,7 +347,7 @@ def series_of(document: Numbered) -> Series:
     if not document.series.fields:
         return document.series
     field = document._meta.get_field(*document.series.fields)
-    return document.series.of(field.to_python(field.value_from_object(document)))
+    return document.series.for_value(field.to_python(field.value_from_object(document)))
 
 
 def has_series(model: type[Numbered], name: str) -> bool:

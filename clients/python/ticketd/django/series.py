@@ -30,7 +30,7 @@ class Series:
         self.definition = {"format": "{number}", **definition}
         self._given = definition
         if per and callable(self.definition["format"]):
-            return  # only the results of of() have a format
+            return  # only the results of for_value() have a format
         text = re.sub(r"\{number:\d+\}", "{number}", self.definition["format"])
         self._parts = re.split(r"(\{\w+\})", text)
         if "{number}" not in self._parts:
@@ -38,7 +38,7 @@ class Series:
         restart = definition.get("restart", "never" if "{period}" in text else "yearly")
         self._shared = ("{period}", *SHARED_PARTS.get(restart, ()))
 
-    def of(self, value: object) -> "Series":
+    def for_value(self, value: object) -> "Series":
         """Returns the series for one value of the field `per`."""
         return Series(f"{self.name}:{value}", **{key: part(value) if callable(part) else part
                                                  for key, part in self._given.items()})
@@ -79,6 +79,9 @@ class Series:
                 return Series(self.name, format=shown["format"],
                               restart=shown.get("restart", "never"))
         return self
+
+    def prints(self, number: str) -> bool:
+        return bool(re.match(self._pattern({}), number))
 
     def can_be_created(self, documents: Any) -> bool:
         """The default format is only a guess if the last stored number has another one."""
