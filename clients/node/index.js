@@ -90,12 +90,8 @@ class Series {
     const call = await this.#begin(options, "highest");
     if (listed.length === 0) return [];
     const before = await this.#highest(call);
-    const { json, isReplayed } = await this.#change(call, {
-      method: "POST",
-      target: this.#target(["takes"]),
-      body: JSON.stringify({ takes: listed, highest: before.document.text || null }),
-      isExpected: (it) => Array.isArray(it.numbers) && it.numbers.length === listed.length,
-    });
+    const request = this.#batch(listed, before.document.text);
+    const { json, isReplayed } = await this.#change(call, request);
     const text = json.numbers.reduce((most, each) => (sortsAfter(each, most) ? each : most));
     this.#remember(call, before, { text }, isReplayed);
     return json.numbers;
@@ -150,7 +146,7 @@ class Series {
   async #begin(options, ...names) {
     const { signal, ...given } = only(options, ...names, "signal");
     const cluster = await this.#currentCluster();
-    const ask = (request) => cluster.ask({ ...request, signal });
+    const ask = (request, limits) => cluster.ask({ ...request, signal }, limits);
     return { cluster, ask, given: strings(given) };
   }
 
@@ -175,7 +171,7 @@ class Series {
     }
   }
 
-  /** Throws if the register has lost a stored number. Only a user who may read finds out. */
+  /** Throws if the register has lost a stored number. */
   async #confirm(call, number, reference) {
     if (!number) return;
     try {
@@ -188,7 +184,32 @@ class Series {
       }
     } catch (error) {
       if (!(error instanceof errors.Forbidden || error instanceof errors.NoToken)) throw error;
+      await this.#checkWithoutReading(call);
     }
+  }
+
+  /** A batch with two fingerprints for one reference takes nothing, but checks `highest`.
+   * It is not repeated, because a void must not wait for the end of a pause. */
+  async #checkWithoutReading(call) {
+    const highest = (await this.#highest(call)).document.text;
+    if (!highest) return;
+    const [reference, date] = [`check-${Math.random()}`, new Date().toISOString().slice(0, 10)];
+    for (const period of [undefined, "any"]) { // the format decides whether a take needs one
+      const takes = ["a", "b"].map((fingerprint) => ({ reference, date, fingerprint, period }));
+      await call.ask(this.#batch(takes, highest), { retryMs: 0 }).catch((error) => {
+        const isHarmless = error instanceof errors.TicketdError;
+        if (!isHarmless || error instanceof errors.RegisterBehind) throw error;
+      });
+    }
+  }
+
+  #batch(takes, highest) {
+    return {
+      method: "POST",
+      target: this.#target(["takes"]),
+      body: JSON.stringify({ takes, highest: highest || null }),
+      isExpected: (it) => Array.isArray(it.numbers) && it.numbers.length === takes.length,
+    };
   }
 
   async #shown(call) {

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Both libraries notice that a register has lost a number which the application has stored."""
 
+import datetime
 import re
 import sys
 from pathlib import Path
@@ -99,6 +100,21 @@ class Python(ProcessTest):
         self.assertEqual(["1", "2"], [shop.take("s", it) for it in "ab"])
         for reference, number, expected in (("a", "1", "1"), ("b", "7", BEHIND), ("c", "8", "8")):
             self.assertEqual(expected, outcome(shop.void("s", reference, "why", number=number)))
+
+    def test_a_user_who_may_not_read_notices_a_lost_number_and_takes_none(self):
+        shop = self.client_of("shop")
+        for name, text, options in (("yearly", "{year}-{number}", {"date": "2020-01-02"}),
+                                    ("labeled", "{period}-{number}", {"period": "2020"})):
+            shop.create(name, format=text)
+            shop.store(name, "2020-1")
+            self.assertEqual(BEHIND, outcome(shop.void(name, "a", "why", number="2020-1")))
+            self.assertEqual(BEHIND, outcome(shop.void(name, "b", "why")))
+            self.assertEqual("2020-1", self.client.take(name, "a", **options))
+            self.assertEqual("2020-1", shop.void(name, "a", "why", number="2020-1"))
+            for period in ("any", datetime.date.today().year):
+                self.assertEqual(404, self.status_of("GET", f"{name}/numbers/{period}-1"))
+            self.assertEqual(200, self.status_of("PUT", f"{name}/pause"))
+            self.assertEqual("", shop.void(name, "c", "why"))
 
 
 class NodeJs(Python):

@@ -1,6 +1,5 @@
 """Clients, series and documents."""
 
-import contextlib
 import datetime
 import json
 import os
@@ -171,10 +170,7 @@ class Series:
             return []
         cluster = self._client.cluster
         before = self._highest(cluster, highest)
-        reply = self._change(cluster, Request(
-            "POST", self._path(["takes"]),
-            lambda it: isinstance(it.get("numbers"), list) and len(it["numbers"]) == len(listed),
-            json.dumps({"takes": listed, "highest": before.document.text or None}).encode()))
+        reply = self._change(cluster, self._batch(listed, before.document.text))
         texts: list[str] = reply.json["numbers"]
         self._remember(cluster, before, Document(max(texts, key=_order)), reply.is_replayed)
         return texts
@@ -192,9 +188,9 @@ class Series:
         if not number:
             document = _document_of(self._change(cluster, request).json)
             if not document.text:  # an empty cluster says that of every reference
-                self._confirm(self._highest(cluster, highest).document.text)
+                self._confirm(self._highest(cluster, highest).document.text, highest)
             return document
-        self._confirm(number, reference)
+        self._confirm(number, highest, reference)
         document = _document_of(cluster.ask(request).json)
         if document.text not in ("", number):
             raise self._behind(number, f"its reference has the number {document.text}")
@@ -243,16 +239,39 @@ class Series:
             if is_next or _is_later(document, known):
                 self._newest[cluster] = _Newest(document, "" if is_replayed else before.stored)
 
-    def _confirm(self, number: str, reference: str = "") -> None:
-        """Raises if the register has lost a stored number. Only a user who may read finds out."""
+    def _confirm(self, number: str, highest: str | None, reference: str = "") -> None:
+        """Raises if the register has lost a stored number."""
         if not number:
             return
-        with contextlib.suppress(errors.Forbidden, errors.NoToken):
+        try:
             line = self.lookup_number(number)
             if not line and not predates(number, self._shown()):
                 raise self._behind(number, "the register lacks that number")
             if line and reference and line.reference not in ("", reference) and not line.imported:
                 raise self._behind(number, f"that number belongs to {line.reference!r}")
+        except (errors.Forbidden, errors.NoToken):
+            self._check_without_reading(highest)
+
+    def _check_without_reading(self, highest: str | None) -> None:
+        """A batch with two fingerprints for one reference takes nothing, but checks `highest`.
+        It is not repeated, because a void must not wait for the end of a pause."""
+        cluster = self._client.cluster
+        if not (highest := self._highest(cluster, highest).document.text):
+            return
+        take = {"reference": uuid.uuid4(), "date": datetime.date.today()}
+        for period in (None, "any"):  # the format decides whether a take needs one
+            takes = [_given({**take, "period": period, "fingerprint": each}) for each in "ab"]
+            try:
+                cluster.ask(self._batch(takes, highest), retry_seconds=0)
+            except errors.Error as error:
+                if isinstance(error, errors.RegisterBehind):
+                    raise
+
+    def _batch(self, takes: list[dict[str, str]], highest: str) -> Request:
+        return Request(
+            "POST", self._path(["takes"]),
+            lambda it: isinstance(it.get("numbers"), list) and len(it["numbers"]) == len(takes),
+            json.dumps({"takes": takes, "highest": highest or None}).encode())
 
     def _shown(self) -> dict[str, Any]:
         request = Request("GET", self._path([], limit=1), _has(name=self.name))

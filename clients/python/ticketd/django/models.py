@@ -20,12 +20,12 @@ from typing import Any, ClassVar
 from django.apps import apps
 from django.conf import settings
 from django.core import checks
-from django.core.exceptions import ImproperlyConfigured
+from django.core.exceptions import ImproperlyConfigured, ValidationError
 from django.db import IntegrityError, NotSupportedError, connections, models, router, transaction
 from django.utils import timezone
 
-from ticketd import claims, errors
-from ticketd.client import Client, Take
+from ticketd import claims
+from ticketd.client import Client
 from ticketd.django import signals, uniqueness
 from ticketd.django.conf import client, uses_throwaway
 from ticketd.django.guard import entering
@@ -55,6 +55,7 @@ class Numbered(models.Model):
     number = models.CharField(max_length=100, null=True, unique=True, editable=False)
 
     _had_row = False
+    _is_reloaded = False  # during save(), so any further change is on purpose
 
     class Meta:
         abstract = True
@@ -69,10 +70,9 @@ class Numbered(models.Model):
 
     def newest_number(self) -> str:
         """Returns `highest` for this document's take."""
-        using, series = self._state.db, series_of(self)
-        tables = [documents_of(each, series.name, using) for each in numbered_models()
-                  if has_series(each, series.name) and
-                  (each is owner_of(self) or router.db_for_write(each, instance=self) == using)]
+        if not self.date:
+            raise errors.conflict("date-missing", "the document has no date")
+        series, tables = series_of(self), self._tables_of_series()
         newest = series.newest_number(tables, self.date, self.number_period())
         if newest or series.has_format():
             return newest
@@ -110,7 +110,11 @@ class Numbered(models.Model):
         using = self._database(options.get("using"))
         with transaction.atomic(using, savepoint=False):
             self._lock_and_reload(using)
-            super().save(*arguments, **options)
+            before, self._is_reloaded = self._is_reloaded, True
+            try:
+                super().save(*arguments, **options)
+            finally:
+                self._is_reloaded = before
 
     save.alters_data = True  # type: ignore[attr-defined]
 
@@ -137,11 +141,13 @@ class Numbered(models.Model):
             return {}
         cls._require_unique_references()
         series = row._remote_series(sender, may_create=bool(cls.series.fields))
+        row._require_own_reference(series)
         if row.state == "pending":
             answer = series.take(row.reference, date=row.date, period=row.number_period(),
                                  fingerprint=row.fingerprint())
         else:
-            answer = row._void(series)
+            answer = series.void(row.reference, REASON, fingerprint=row.fingerprint(),
+                                 number=row.number)
         if row.number and answer.text != row.number:
             raise IntegrityError(f"the row has {row.number}, but its reference has {answer.text}")
         fields = {"state": answer.state, "number": answer.text or row.number}
@@ -183,27 +189,50 @@ class Numbered(models.Model):
             self, raw: bool = False, cls: Any = None, force_insert: Any = False,
             force_update: bool = False, using: Any = None, update_fields: Any = None) -> Any:
         """Every save of Django writes a table through this method, after all mixins and signals.
-        The row keeps its numbering. Only a fixture can move that forward."""
+        They can move a document forward, and so can a fixture, but they can undo nothing."""
         with contextlib.ExitStack() as stack:
             if cls is owner_of(self):
                 stack.enter_context(transaction.atomic(using, savepoint=False))
-                if raw and not self._had_row:
+                if raw and not (self._had_row and self._lock_numbering(using)):
                     stack.enter_context(entering(using))
-                    self._refuse_to_undo(self._lock_numbering(using))
+                    for name, old in self._undone(self._lock_numbering(using)).items():
+                        raise IntegrityError(
+                            f"ticketd: a fixture cannot change the {name} of {cls._meta.model_name}"
+                            f" {self.pk} from {old} to {getattr(self, name)}")
                 else:
-                    self._lock_and_reload(using)
+                    self._lock_and_reload(using, keeps_progress=self._is_reloaded)
             result = super()._save_table(raw, cls, force_insert, force_update, using, update_fields)
         self._had_row |= cls is owner_of(self)
         return result
 
-    def _refuse_to_undo(self, stored: dict[str, Any]) -> None:
+    def _undone(self, stored: dict[str, Any]) -> dict[str, Any]:
+        """Returns the stored fields that writing this instance would undo."""
         if not stored or (stored["state"] == "draft" and not stored["number"]):
-            return
-        for name, old in stored.items():
-            new = self._meta.get_field(name).to_python(getattr(self, name))
-            if _progress(new) < _progress(old) if name == "state" else old not in (None, "", new):
-                raise IntegrityError(f"ticketd: a fixture cannot change the {name} of "
-                                     f"{self._meta.model_name} {self.pk} from {old} to {new}")
+            return {}
+        new = {name: self._meta.get_field(name).to_python(getattr(self, name)) for name in stored}
+        return {name: old for name, old in stored.items()
+                if (_progress(new[name]) < _progress(old) if name == "state"
+                    else old not in (None, "", new[name]))}
+
+    def _tables_of_series(self) -> list[Any]:
+        using, name = self._state.db, series_of(self).name
+        return [documents_of(each, name, using) for each in numbered_models()
+                if has_series(each, name) and
+                (each is owner_of(self) or router.db_for_write(each, instance=self) == using)]
+
+    def _require_own_reference(self, series: Any) -> None:
+        """No index spans the tables of a series. Of two committed rows, the later sees both."""
+        if not self.reference:
+            raise errors.conflict("invalid-request", "the document has no reference")
+        if self.number and self.state == "pending" and not series.lookup(self.reference):
+            raise errors.conflict("other-document", f"the document has {self.number} already, so "
+                                  "it gets no other number. Set its state to issued")
+        for table in [] if self.number else self._tables_of_series():
+            with contextlib.suppress(ValidationError):  # that table has UUIDs, and this one texts
+                same = table.filter(reference=str(self.reference)).exclude(state="draft")
+                if table.model._meta.db_table != self._meta.db_table and same.exists():
+                    raise errors.conflict("other-document",
+                                          f"a row of {table.model.__name__} has the same reference")
 
     def _remote_series(self, sender: Client, *, may_create: bool) -> Any:
         series = series_of(self)
@@ -214,25 +243,10 @@ class Numbered(models.Model):
 
     def _highest(self) -> str:
         """A canceled draft may lack its date or its period. Then it never had a take."""
-        incomplete = (AttributeError, LookupError, TypeError, ValueError)
+        incomplete = (AttributeError, LookupError, TypeError, ValueError, errors.DateMissing)
         with contextlib.suppress(*incomplete if self.state == "canceled" else ()):
             return self.newest_number()
         return ""
-
-    def _void(self, series: Any) -> Any:
-        answer = series.void(self.reference, REASON, fingerprint=self.fingerprint(),
-                             number=self.number)
-        if self.number and not answer.number and series_of(self).prints(self.number):
-            # The number is from before ticketd, or lost, and the token may be unable to look it up.
-            # A batch checks `highest` for its new reference, and then fails at the void one.
-            takes = [Take(each, _today(), period=self.number_period())
-                     for each in (uuid.uuid4(), self.reference)]
-            try:
-                series.take_many(takes, highest=self.number)
-            except errors.Refusal as refusal:
-                if refusal.retry or isinstance(refusal, errors.RegisterBehind):
-                    raise
-        return answer
 
     def _announce_number(self, using: str) -> None:
         if signals.numbered.has_listeners(owner_of(self)):
@@ -267,7 +281,7 @@ class Numbered(models.Model):
         return {name: stored[name] for name in stored
                 if name in NUMBERING or stored["state"] != "draft"}
 
-    def _lock_and_reload(self, using: str) -> bool:
+    def _lock_and_reload(self, using: str, *, keeps_progress: bool = False) -> bool:
         """Returns false if there is no row. If the instance once had one, it is a copy or was
         rolled back, and becomes a new document."""
         if self._had_row and self.pk is None:  # a copy still has the keys of its parents' rows
@@ -275,9 +289,10 @@ class Numbered(models.Model):
                 for key in {model._meta.pk, *model._meta.parents.values()} - {None}:
                     setattr(self, key.attname, None)
         stored = self._lock_numbering(using)
-        for name in stored.keys() - NUMBERING:
-            setattr(self, name, stored[name])  # this also drops a cached related object
-        self.__dict__.update(stored)
+        fields = self._undone(stored) if keeps_progress else stored
+        for name in fields.keys() - NUMBERING:
+            setattr(self, name, fields[name])  # this also drops a cached related object
+        self.__dict__.update(fields)
         if not stored and self._had_row:
             self._had_row = False
             for name in NUMBERING:

@@ -80,9 +80,6 @@ class Series:
                               restart=shown.get("restart", "never"))
         return self
 
-    def prints(self, number: str) -> bool:
-        return bool(re.match(self._pattern({}), number))
-
     def can_be_created(self, documents: Any) -> bool:
         """The default format is only a guess if the last stored number has another one."""
         if self.has_format():
