@@ -74,11 +74,11 @@ bool lacks_leader(const Answer& answer) {
   return refused != nullptr && refused->why == services::Reason::kNoLeader;
 }
 
-/// Returns how much longer the search for a leader may take than Replica::timeout() leaves for it.
-raft::Micros search_margin(const Replica& replica) {
+/// Returns true if a search for the leader would end before a request times out.
+bool has_time_to_search(Replica& replica, raft::Time request_began) {
   const raft::Micros longest =
       std::min(replica.node().election_timeout(), replica.request_timeout() / 2);
-  return longest - (replica.request_timeout() - replica.timeout());
+  return replica.now() + longest <= request_began + replica.request_timeout();
 }
 
 }  // namespace
@@ -93,13 +93,10 @@ void Tickets::find_leader(ticket::IfFollower if_follower, std::function<void(Ans
   if (is_known && if_follower == ticket::IfFollower::kForward) {
     return go_on(std::move(done), timeout);
   }
-  // If this member loses leadership, it searches for the new leader. That search must begin by
-  // `latest` to finish before the request times out.
-  const raft::Time latest = replica_.now() + timeout;
-  if (is_known) return go_on(with_leader_address(if_follower, latest, std::move(done)), timeout);
+  const raft::Time began = replica_.now();
+  if (is_known) return go_on(with_leader_address(if_follower, began, std::move(done)), timeout);
   ++finding_leader_;
-  replica_.find_leader([this, alive = lifetime_.token(), if_follower, latest, timeout,
-                        deadline = replica_.now() + replica_.request_timeout(),
+  replica_.find_leader([this, alive = lifetime_.token(), if_follower, began, timeout,
                         done = std::move(done),
                         go_on = std::move(go_on)](const services::Leader& leader) mutable {
     if (alive) --finding_leader_;
@@ -108,22 +105,23 @@ void Tickets::find_leader(ticket::IfFollower if_follower, std::function<void(Ans
                               if_follower == ticket::IfFollower::kForward;
     if (!alive || (!is_here && !is_forwarded)) return done(no_leader(leader));
     // Between far members, the search may take up to half of the request's time.
-    const raft::Micros left = deadline - std::min(deadline, replica_.now());
-    go_on(with_leader_address(if_follower, latest, std::move(done)),
-          std::clamp(left, replica_.request_timeout() / 2, timeout));
+    const raft::Micros whole = replica_.request_timeout();
+    const raft::Micros searched = std::min(replica_.now() - began, whole / 2);
+    go_on(with_leader_address(if_follower, began, std::move(done)),
+          std::min(whole - searched, timeout));
   });
 }
 
 /// Wraps `done` for a request that must not be forwarded. If the request fails because this member
 /// no longer leads, the wrapper looks up the new leader and names it in the refusal. It skips the
-/// lookup once `latest` has passed.
+/// lookup if too little time is left.
 template <class Answer>
 std::function<void(Answer)> Tickets::with_leader_address(ticket::IfFollower if_follower,
-                                                         raft::Time latest,
+                                                         raft::Time began,
                                                          std::function<void(Answer)> done) {
   if (if_follower == ticket::IfFollower::kForward) return done;
-  return [this, alive = lifetime_.token(), latest, done = std::move(done)](Answer answer) {
-    if (!lacks_leader(answer) || !alive || replica_.now() + search_margin(replica_) > latest) {
+  return [this, alive = lifetime_.token(), began, done = std::move(done)](Answer answer) {
+    if (!lacks_leader(answer) || !alive || !has_time_to_search(replica_, began)) {
       return done(std::move(answer));
     }
     replica_.find_leader([done](const services::Leader& leader) { done(no_leader(leader)); });
@@ -153,15 +151,14 @@ template <class Change, class Answer>
 void Tickets::change_here(Change& asked, ticket::IfFollower if_follower,
                           std::function<void(Answer)>&& done) {
   const raft::Time began = replica_.now();
-  const raft::Micros timeout = replica_.timeout();
   auto& slots = std::get<PendingSlots<Change, Answer>>(pending_);
   const std::size_t slot = slots.acquire();
   Pending<Change, Answer>& pending = slots[slot];
   if (if_follower == ticket::IfFollower::kForward) pending.asked = asked;
   pending.done.swap(done);
   pending.if_follower = if_follower;
-  pending.latest = began + timeout;
-  issuer_.change(began, std::move(asked), timeout,
+  pending.began = began;
+  issuer_.change(began, std::move(asked), replica_.timeout(),
                  [this, slot](Answer&& answer) { on_answer<Change>(slot, answer); });
 }
 
@@ -173,19 +170,19 @@ void Tickets::on_answer(std::size_t slot, Answer& answer) {
   Pending<Change, Answer>& pending = slots[slot];
   std::function<void(Answer)> done;
   done.swap(pending.done);
-  const raft::Time latest = pending.latest;
+  const raft::Time began = pending.began;
   const bool forwards = pending.if_follower == ticket::IfFollower::kForward;
   const bool needs_leader = lacks_leader(answer);
-  const raft::Time now = needs_leader ? replica_.now() : latest;
-  if (forwards && now < latest) {
+  const raft::Micros waited = needs_leader ? replica_.now() - began : 0;
+  if (forwards && needs_leader && waited < replica_.timeout()) {
     Change asked = std::move(pending.asked);
     slots.release(slot);
-    return forwarder_.add(std::move(asked), latest - now, std::move(done));
+    return forwarder_.add(std::move(asked), replica_.timeout() - waited, std::move(done));
   }
   // A group may be large, so do not keep its memory for the next one.
   if constexpr (!std::is_same_v<Change, ticket::Request>) pending.asked = Change();
   slots.release(slot);
-  if (forwards || !needs_leader || now + search_margin(replica_) > latest) {
+  if (forwards || !needs_leader || !has_time_to_search(replica_, began)) {
     return done(std::move(answer));
   }
   replica_.find_leader(

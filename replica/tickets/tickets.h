@@ -55,8 +55,7 @@ class Tickets final : public ticket::Api {
     Change asked;
     std::function<void(Answer)> done;
     ticket::IfFollower if_follower = ticket::IfFollower::kForward;
-    /// A new leader is only looked for until this time.
-    raft::Time latest;
+    raft::Time began;
   };
   template <class Change, class Answer>
   using PendingSlots = SlotPool<Pending<Change, Answer>>;
@@ -68,7 +67,7 @@ class Tickets final : public ticket::Api {
   template <class Answer, class GoOn>
   void find_leader(ticket::IfFollower if_follower, std::function<void(Answer)> done, GoOn go_on);
   template <class Answer>
-  std::function<void(Answer)> with_leader_address(ticket::IfFollower if_follower, raft::Time latest,
+  std::function<void(Answer)> with_leader_address(ticket::IfFollower if_follower, raft::Time began,
                                                   std::function<void(Answer)> done);
   /// Moves from `asked`.
   template <class Change, class Answer>
