@@ -45,9 +45,9 @@ void PeerLink::wake() {
 }
 
 void PeerLink::nudge() {
-  // Skip the backoff only if the last connection was made a while ago. Otherwise two peers whose
-  // connections keep breaking would make each other reconnect in a tight loop.
-  if (state_ == State::kWaiting && Clock::now() - ready_at_ > core_->election_timeout()) {
+  // Keep the backoff after two connections in a short time. Otherwise two peers whose connections
+  // keep breaking would make each other reconnect in a tight loop.
+  if (state_ == State::kWaiting && Clock::now() - ready_before_at_ > core_->election_timeout()) {
     state_ = State::kRest;
     wake();
   }
@@ -202,6 +202,7 @@ void PeerLink::welcomed(const Welcome& welcome) {
     return attempt_failed("connections were closed during the handshake");
   }
   state_ = State::kReady;
+  ready_before_at_ = ready_at_;
   ready_at_ = last_sent_ = Clock::now();
   std::swap(endpoints_[0], endpoints_[next_ - 1]);
   told_.clear();

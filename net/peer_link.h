@@ -205,7 +205,8 @@ class PeerLink : public ConnectionHandler, public std::enable_shared_from_this<P
   /// Number of bytes sent on earlier connections.
   std::uint64_t sent_before_ = 0;
   std::uint64_t dropped_ = 0;
-  Clock::time_point ready_at_;
+  /// When the last two connections were made.
+  Clock::time_point ready_at_, ready_before_at_;
   Clock::time_point last_sent_;
   PendingCalls pending_;
   std::deque<HeldCall> held_;

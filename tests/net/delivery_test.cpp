@@ -274,6 +274,17 @@ TEST_CASE("a peer counts as disconnected only if a new connection to it also fai
   CHECK(Clock::now() - before < soon);
 }
 
+/// Refuses the node until its backoff lasts at least the returned time.
+Clock::duration prolong_backoff(asio::io_context& loop, TestNode& node, BareListener& peer) {
+  for (std::size_t refusals = 1; refusals <= 9; ++refusals) {
+    std::optional<BareSocket> accepted;
+    REQUIRE(run_until(loop, [&] { return (accepted = peer.accept()).has_value(); }));
+    accepted->write(Refused{Refused::Reason::kUnknownMember, kCluster, raft::Index(1), "not yet"});
+    REQUIRE(run_until(loop, [&] { return node.refusals.size() == refusals; }));
+  }
+  return std::chrono::milliseconds(1'280);
+}
+
 TEST_CASE("the dial backoff for a peer ends as soon as that peer connects to this node") {
   asio::io_context loop;
   TcpOptions long_backoff = TestNode::defaults();
@@ -281,17 +292,32 @@ TEST_CASE("the dial backoff for a peer ends as soon as that peer connects to thi
   BareListener nobody(loop);
   TestNode b(loop, 2);
   TestNode a(loop, 1, long_backoff);
-  // Each attempt fails, because the test closes the accepted connections without a reply.
   a.transport().set_peers({{b.id(), address_of(nobody.port())}});
-  for (int failures = 0; failures < 8; ++failures) {
-    std::optional<BareSocket> accepted;
-    REQUIRE(run_until(loop, [&] { return (accepted = nobody.accept()).has_value(); }));
-  }
+  prolong_backoff(loop, a, nobody);
   const Clock::time_point before = Clock::now();
   b.connect_to(a);
   std::optional<BareSocket> accepted;
   REQUIRE(run_until(loop, [&] { return (accepted = nobody.accept()).has_value(); }));
   CHECK(Clock::now() - before < std::chrono::milliseconds(500));
+}
+
+TEST_CASE("a new connection that breaks is dialed again at once, but not twice in a row") {
+  asio::io_context loop;
+  TcpOptions long_backoff = TestNode::defaults();
+  long_backoff.election_timeout = 60'000'000;
+  BareListener peer(loop);
+  TestNode node(loop, 1, long_backoff);
+  node.transport().set_peers({{member(2), address_of(peer.port())}});
+  const Clock::duration backoff = prolong_backoff(loop, node, peer);
+  const auto connect_and_break = [&] {
+    const std::optional<BareSocket> connection = peer.welcome(loop, kWelcome);
+    REQUIRE(run_until(loop, [&] { return node.ready(); }));
+    return Clock::now();
+  };
+  const Clock::time_point first = connect_and_break();
+  CHECK(connect_and_break() - first < backoff);
+  run_for(loop, std::chrono::milliseconds(100));
+  CHECK_FALSE(peer.accept().has_value());
 }
 
 TEST_CASE("set_peers() redials a peer that has moved, and disconnects a removed peer") {
