@@ -9,6 +9,7 @@ ticketd_test(net
     frame_decoder_test.cpp
     handshake_test.cpp
     large_calls_test.cpp
+    message_rules_test.cpp
     network.cpp
     protocol_doc_test.cpp
     recorded_messages_test.cpp

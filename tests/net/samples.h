@@ -27,4 +27,10 @@ inline std::string encoded(const Frame& frame) {
   return bytes;
 }
 
+inline std::string payload_of(const Frame& frame) { return encoded(frame).substr(kHeaderBytes); }
+
+inline std::string fault(const Result<Frame>& result) {
+  return result ? "" : result.error().message;
+}
+
 }  // namespace ticketd::net
