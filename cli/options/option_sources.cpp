@@ -14,6 +14,7 @@ namespace ticketd::cli {
 namespace {
 
 constexpr std::string_view kPrefix = "TICKETD_";
+constexpr std::string_view kLibraryVariables[] = {"TICKETD_NODES", "TICKETD_RETRY_SECONDS"};
 
 /// Returns true if the value looks like one that Kubernetes sets. For example, for a Service named
 /// ticketd-http, Kubernetes sets TICKETD_HTTP_PORT=tcp://10.3.1.7:8000.
@@ -45,6 +46,7 @@ std::vector<std::string> add_environment(Given& given,
     }
     const std::string name = variable.substr(0, equals);
     const std::string value = variable.substr(equals + 1);
+    if (std::ranges::count(kLibraryVariables, name) > 0) continue;
     if (name == kTokenVariable) {
       given.token = value;
       continue;

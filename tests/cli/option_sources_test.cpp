@@ -376,6 +376,12 @@ TEST_CASE("unknown variables that start with TICKETD_ are ignored and reported")
                            "TICKETD_RAFT_PRT is not an option; did you mean TICKETD_RAFT_PORT?"});
 }
 
+TEST_CASE("the variables of the libraries set no option, and are not reported") {
+  const RunCommand run = run_with("", {"TICKETD_NODES=http://a", "TICKETD_RETRY_SECONDS=1"}, "");
+  CHECK(run.node == run_with("", {}, "").node);
+  CHECK(run.ignored.empty());
+}
+
 TEST_CASE("an invalid value of an option is reported with the place where it was set") {
   CHECK(fault_with("-p x", {}, "").starts_with("--raft-port: must be a whole number"));
   CHECK(fault_with("", {"TICKETD_RAFT_PORT=x"}, "").starts_with("TICKETD_RAFT_PORT: must be"));
