@@ -66,6 +66,7 @@ def busy(client, requests, replies):
 
 
 def trickle(client, _, replies):
+    """Plays a slow link, which takes longer than the timeout but is never silent."""
     data = b"".join(replies)
     for position in range(25):
         client.sendall(data[position:position + 1])

@@ -20,8 +20,6 @@ from support.sites import NEAR, EtcdSites, Sites, insist, outcome
 RUN = (4800, 10_000, 200) * 2
 RUN_MAX_S, NEAR_MAX_S, FAILOVER_MAX_S, BACKUP_MAX_S = 90, 20, 40, 20
 BACKUP_BATCHES, BACKUP_TAKES, BACKUP_REFERENCE_BYTES = 100, 2000, 200
-# A node that has started gets this long to connect to all others, and to measure its distances.
-SETTLE_S = 2
 
 
 def takes(sites, round_trip_ms, repetitions):
@@ -44,7 +42,7 @@ def batches(sites, round_trip_ms, repetitions, **link):
     sites.network.link_all(round_trip_ms=round_trip_ms, **link)
     sites.begin()
     left = [sites.batch(size) for size in RUN * repetitions]
-    time.sleep(SETTLE_S)
+    sites.wait_connected()
     node, term, failed, began = sites.leader(), sites.term(), 0, time.monotonic()
     while left and time.monotonic() < began + RUN_MAX_S * repetitions:
         if outcome(node, left[0]) == "done":
@@ -68,7 +66,7 @@ def near(sites, round_trip_ms, repetitions, disturb):
     sites.begin_with_a_far_node(round_trip_ms)
     longest = 0
     for _ in range(repetitions):
-        time.sleep(SETTLE_S)
+        sites.wait_connected()
         disturb(sites)
         began = time.monotonic()
         while sites.leader().id not in NEAR:
@@ -103,7 +101,7 @@ def kills(sites, round_trip_ms, repetitions):
     sites.begin()
     pauses, single = [], 0
     for _ in range(repetitions):
-        time.sleep(SETTLE_S)
+        sites.wait_connected()
         leader, term = sites.leader(), sites.term()
         pauses.append(_seconds_without_a_number(sites, leader) * 1000 / round_trip_ms)
         single += sites.term() == term + 1
@@ -116,7 +114,7 @@ def restarts(sites, round_trip_ms, repetitions):
     sites.begin()
     counts = []
     for _ in range(repetitions):
-        time.sleep(SETTLE_S)
+        sites.wait_connected()
         failures = sites.restart_under_load(sites.leader())
         print(f"failures in a restart: {failures}", file=sys.stderr)
         counts.append(len(failures))

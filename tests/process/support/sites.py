@@ -47,6 +47,8 @@ class Sites:
     """Nodes of ticketd with the series `bills`. Set the distances before begin(), because nodes
     remember their shortest recent round trips."""
 
+    METRIC_OF_A_LINK = b"ticketd_peer_distance_seconds"
+
     def __init__(self, cluster, network):
         self.cluster, self.network = cluster, network
         self.nodes = [self._add(host) for host in network.hosts]
@@ -107,6 +109,15 @@ class Sites:
         for node in self.cluster.running:
             insist(node, self.take())
 
+    def wait_connected(self):
+        """Waits until each node knows all its links, and serves."""
+        def has_measured(node):
+            metrics = insist(node, request_bytes("GET", "/metrics")).body
+            return (self.METRIC_OF_A_LINK not in metrics  # a release up to 1.1.0
+                    or metrics.count(self.METRIC_OF_A_LINK + b"{") >= len(self.nodes) - 1)
+        wait_until(lambda: all(map(has_measured, self.nodes)), "all round trips", 40)
+        self.wait_served()
+
     @contextlib.contextmanager
     def clients(self, nodes):
         """Runs clients at these nodes, which repeat no request. Yields the list of outcomes."""
@@ -157,6 +168,8 @@ class EtcdNode(Node):
 
 class EtcdSites(Sites):
     """The same with etcd. A take is a put, and a batch is one put of the size of its references."""
+
+    METRIC_OF_A_LINK = b"etcd_network_active_peers"
 
     def _add(self, host):
         node = EtcdNode(host, self.cluster.directory / f"node{host}",
