@@ -32,6 +32,12 @@ class Unguarded(NumberedAfterCommit, Order):
     series = Series("unguarded", format="U-{number:4}")
 
 
+class CreditNote(NumberedAfterCommit):
+    series = Unguarded.series
+    guard = True
+    reference = models.CharField(max_length=300, unique=True)
+
+
 class Child(Unguarded):
     pass
 

@@ -10,13 +10,15 @@ import unittest
 import uuid
 from unittest import mock
 
+from django.contrib import admin
+from django.contrib.auth.models import User
 from django.core import checks, mail
 from django.core.exceptions import ImproperlyConfigured
 from django.core.management import CommandError, call_command
 from django.db import IntegrityError, models, transaction
 from django.test import utils
-from shop.models import Child, Customer, Fee, Invoice, Receipt, Rent, Unguarded
-from shop.test_writes import DATE, RECIPES, Case, Ways, load, outage, sql
+from shop.models import Child, CreditNote, Customer, Fee, Invoice, Receipt, Rent, Unguarded
+from shop.test_writes import DATE, RECIPES, Case, Ways, load, outage, post, sql
 
 from ticketd import errors, testing
 from ticketd.cluster import Request
@@ -117,6 +119,59 @@ class Guards(Case):
                                  [each.id for each in model.check()])
                 for call in (model().issue, model().cancel) if code else ():
                     self.assertRaisesRegex(ImproperlyConfigured, "shop.Own", call)
+
+
+class OwnCode(Case):
+    def test_a_receiver_moves_a_document_forward_but_a_rollback_leaves_no_trace(self):
+        def pay(instance, **_):
+            instance.state = "paid"
+        paid, void, kept = (issued(Invoice) for _ in range(3))
+        void.cancel()
+        with transaction.atomic():
+            kept.cancel()
+            transaction.set_rollback(True)
+        kept.save_base()
+        models.signals.pre_save.connect(pay, Invoice)
+        self.addCleanup(models.signals.pre_save.disconnect, pay, Invoice)
+        paid.save()
+        void.save()
+        self.assertEqual(["paid", "void", "issued"], [state for state, _ in stored(Invoice)])
+
+    def test_a_raw_save_into_an_empty_database_keeps_the_number(self):
+        documents, before = list(map(issued, RECIPES)), list(map(stored, RECIPES))
+        call_command("flush", interactive=False, inhibit_post_migrate=True)
+        for document in documents:
+            document.save_base(raw=True)
+        self.assertEqual(before, list(map(stored, RECIPES)))
+
+    def test_without_a_guard_the_admin_may_cancel_in_place_of_deleting(self):
+        User.objects.create_superuser("clerk")
+        page = admin.site._registry[Invoice]  # pylint: disable=protected-access
+        own = type("Own", (admin.ModelAdmin,), {"delete_model": lambda *given: given[2].cancel()})
+        own_page, keys = own(Invoice, admin.site), [issued(Invoice).pk for _ in range(2)]
+        self.assertRaises(IntegrityError, post, own_page.delete_view, keys[0], post="yes")
+        with mock.patch.object(Invoice, "guard", None):
+            post(own_page.delete_view, keys[0], post="yes")
+            self.assertRaises(IntegrityError, post, page.delete_view, keys[1], post="yes")
+            with mock.patch.object(Invoice, "delete", Invoice.cancel):
+                self.assertRaises(IntegrityError, post, page.changelist_view, post="yes",
+                                  action="delete_selected", _selected_action=keys[1])
+                post(page.delete_view, keys[1], post="yes")
+        self.assertEqual(["void", "void"], [state for state, _ in stored(Invoice)])
+
+    def test_a_reference_of_another_model_neither_takes_nor_voids_its_number(self):
+        invoice = issued(Unguarded)
+        note = CreditNote(reference=str(invoice.reference), date=DATE)
+        for step in (note.issue, note.cancel):
+            step()
+            self.assertIsNone(note.number)
+            self.assertRaisesRegex(CommandError, "same reference", command, "job", "unguarded")
+            self.assertIn("refused", command("job", "unguarded"))
+        command("uncancel", "unguarded", note.reference)
+        CreditNote.objects.update(reference="order 7")
+        command("job", "unguarded")
+        self.assertEqual([("issued", "U-0002")], stored(CreditNote))
+        self.assertEqual("issued", conf.client().series("unguarded").lookup(note.reference).state)
 
 
 class Guesses(Case):
@@ -232,6 +287,15 @@ class Refusals(Case):
         Invoice.objects.filter(state="pending").update(date="2024-07-01")
         self.assertEqual("", command("job", "invoices"))
         self.assertEqual([("issued", "I-2024-0001"), ("void", None)], stored(Invoice))
+
+    def test_a_pending_row_that_is_incomplete_or_has_an_old_number_takes_none_and_fails_once(self):
+        for message, fields in (("no date", {"date": None}), ("no reference", {"reference": ""}),
+                                ("X-7 already", {"number": "X-7"})):
+            CreditNote.objects.create(state="pending",
+                                      **{"date": DATE, "reference": message, **fields})
+            self.assertRaisesRegex(CommandError, message, command, "job", "unguarded")
+            self.assertIn("refused", command("job", "unguarded"))
+        self.assertEqual("U-0001", issued(Unguarded).number)
 
     def test_a_refusal_of_the_series_or_the_cluster_fails_each_run(self):
         Ways(Invoice, "pending")

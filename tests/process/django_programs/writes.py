@@ -37,7 +37,7 @@ SAVES = """
     save_base           kept     kept     kept     kept     kept     kept
     save_raw            kept     kept     kept     kept     kept     kept
     save_past_the_model kept     kept     kept     kept     kept     kept
-    save_with_receiver  kept     kept     kept     kept     kept     kept
+    save_with_receiver  written  kept     kept     kept     kept     kept
     save_new_instance   kept     kept     kept     kept     kept     kept
     update_or_create    kept     kept     kept     kept     kept     kept
     copy                new      new      new      new      new      new

@@ -24,7 +24,7 @@ from django.core.exceptions import ImproperlyConfigured, ValidationError
 from django.db import IntegrityError, NotSupportedError, connections, models, router, transaction
 from django.utils import timezone
 
-from ticketd import claims
+from ticketd import claims, errors
 from ticketd.client import Client
 from ticketd.django import signals, uniqueness
 from ticketd.django.conf import client, uses_throwaway
