@@ -171,6 +171,36 @@ class Claims(TwinSeries):
         self.assertCountEqual(used, self.sql("SELECT reference FROM ticketd.claims "
                                              "WHERE state = 'used'"))
 
+    def test_a_batch_that_needs_two_rounds_commits_no_claim_wherever_it_fails(self):
+        def take_with_a_failure_at(position):
+            """Returns the numbers if the batch has ended before that step."""
+            steps, faster = itertools.count(), []
+
+            def step(result):
+                if next(steps) == position:
+                    raise DOWN
+                return result
+
+            def execute(statement):
+                self.cursor.execute(statement)
+                return step(self.cursor)
+
+            def send(takes, **_):
+                if not faster:
+                    faster.append(self.take(draft=2).reference)
+                return step(ticketd.Series.take_many(self.twins[0], takes))
+            self.begin_again()
+            drafts = [claims.Draft(key, period="x") for key in (1, 2)]
+            with (mock.patch.object(self.twins[0], "take_many", send),
+                  contextlib.suppress(type(DOWN))):
+                return [text for _, text in claims.take_many(execute, self.twins[0], drafts)]
+            self.step("commit")
+            self.assertEqual([], self.sql("""SELECT reference FROM ticketd.claims
+                WHERE state = 'used' AND reference <> ALL (%s)""", faster), position)
+            return None
+        self.assertEqual(["x-2", "x-3"],
+                         next(filter(None, map(take_with_a_failure_at, itertools.count()))))
+
     def test_a_failure_or_another_job_at_any_request_changes_no_result(self):
         ask, other = self.client.cluster.ask, Job(self.connect(), self.client)
         busy = ticketd.errors.Busy({"status": 503})

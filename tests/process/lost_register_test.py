@@ -40,6 +40,11 @@ class Python(ProcessTest):
         return curl("-X", method, "-H", f"Authorization: Bearer {self.users.secrets['job']}",
                     f"{self.node.url}series/{path}").status
 
+    def lose_the_register(self):
+        self.node.stop()
+        self.node.directory.rename(self.node.directory.with_name("lost"))
+        self.node.start()
+
     def test_a_remembered_number_does_not_hide_a_newer_stored_one(self):
         for name, text, newer in (("plain", "I-{number}", "I-100"),
                                   ("next year", "{number}/{year}", "98/2021"),
@@ -55,14 +60,26 @@ class Python(ProcessTest):
             self.assertEqual(own.replace("98", "99"),
                              self.client.take(name, "b", date="2020-01-02"))
 
+    def test_a_repeated_take_does_not_hide_a_newer_stored_number(self):
+        for repeated in "abc":  # the remembered number, one in between, and the stored one
+            self.client.create(repeated)
+            self.client.store(repeated, "")
+            self.client.take(repeated, "a")
+            for reference in "bc":
+                self.assertEqual(200, self.status_of("PUT", f"{repeated}/refs/{reference}"))
+            self.client.store(repeated, "3")
+            self.client.take(repeated, repeated)
+        self.lose_the_register()
+        for name in "abc":
+            self.client.create(name)
+            self.assertIn("has '3'", self.client.take(name, "d").message)
+
     def test_an_older_stored_number_does_not_hide_the_remembered_one(self):
         self.client.create("s", format="{period}-{number}")
         for reference, period, stored in (("a", "x", ""), ("b", "a", "x-1"), ("c", "a", "x-1")):
             self.client.store("s", stored)
             self.client.take("s", reference, period=period)
-        self.node.stop()
-        self.node.directory.rename(self.node.directory.with_name("lost"))
-        self.node.start()
+        self.lose_the_register()
         self.client.create("s", format="{period}-{number}")
         for stored in ("", "x-1", "a-1", "a-2"):
             self.client.store("s", stored)

@@ -217,6 +217,14 @@ class WithScriptedServers(ProcessTest):
             self.assertRaisesRegex(errors.SequenceBehind, "which has 8", ids.next)
         self.assertEqual({None}, {each.headers["Idempotency-Key"] for each in server.requests})
 
+    def test_ids_come_from_the_next_node_after_one_has_refused(self):
+        for status, name in ((401, "wrong-token"), (403, "forbidden"), (507, "no-space")):
+            refusing = ScriptedServer(self, [response(status, json.dumps({"name": name}))])
+            working = self.serve({"first": "7", "count": 1}, {"first": "8", "count": 1})
+            ids = Client([f"http://{each.address}" for each in (refusing, working)],
+                         timeout=60, retry_seconds=0).sequence("a")
+            self.assertEqual((7, 8, 1), (ids.next(), ids.next(), len(refusing.requests)))
+
     def test_a_follower_that_redirects_is_skipped(self):
         leader, stranger = self.serve({"first": "7", "count": 1}), self.serve({})
         for status in (301, 307, 308):

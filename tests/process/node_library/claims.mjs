@@ -92,6 +92,28 @@ test("takes that are rolled back, or have no transaction, leave no claim", async
   assert.deepEqual(await commit(db, series), []);
 });
 
+test("a batch that needs two rounds commits no claim, wherever it fails", async (t) => {
+  const [db] = await begin(t);
+  const client = new Client();
+  for (let position = 0; ; position++) {
+    const series = client.series(`two rounds ${position}`, { format: "{number}" });
+    const send = series.takeMany.bind(series);
+    let steps = 0;
+    let faster;
+    const step = (result) => (steps++ === position ? Promise.reject(new Error("down")) : result);
+    series.takeMany = async (takes) => {
+      faster ??= (await take(db, series, { draft: 2 })).reference;
+      return step(await send(takes));
+    };
+    const run = (text) => db.query(text).then(step);
+    const taken = await takeMany(run, series, [{ draft: 1 }, { draft: 2 }])
+      .catch((error) => assert.equal(error.message, "down"));
+    if (taken) return assert.deepEqual(taken.map((it) => it.text), ["2", "3"]);
+    assert.deepEqual((await commit(db, series)).filter((it) => it !== faster), [], series.name);
+    await db.query("BEGIN");
+  }
+});
+
 test("a take that the driver fails after its claim aborts the transaction", async (t) => {
   const [db, series] = await begin(t);
   await assert.rejects(take(async (text) => {

@@ -162,6 +162,19 @@ test("each reply is checked, and no request has a key", async (t) => {
   await assert.rejects(ids.next(), /which has 8/);
 });
 
+test("ids come from the next node after one has refused", async (t) => {
+  for (const [status, name] of [[401, "wrong-token"], [403, "forbidden"], [507, "no-space"]]) {
+    let refusals = 0;
+    const refusing = await serve(t, ({ url }, reply) => {
+      if (url.startsWith("/seq/")) refusals++;
+      reply.writeHead(status).end(JSON.stringify({ name }));
+    });
+    const nodes = [refusing, process.env.NODES];
+    const ids = new Client({ nodes, timeoutSeconds: 60, retrySeconds: 0 }).sequence(name);
+    assert.deepEqual([await ids.next(), await ids.next(), refusals], [1n, 2n, 1]);
+  }
+});
+
 test("a follower that redirects is skipped", async (t) => {
   const Location = await serve(t, () => assert.fail("the redirect was followed"));
   for (const [index, status] of [301, 307, 308].entries()) {
