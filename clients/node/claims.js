@@ -1,18 +1,29 @@
 // Takes numbers inside a transaction of PostgreSQL. `ticketd-claims sql` prints the rules.
 //
-// The steps are: reserve, take, claim. The claim comes last, so a failed take has nothing to undo.
+// Steps: reserve, take, confirm. The claim comes last, so a failed take has nothing to undo.
 // A savepoint could not undo it safely: it would also undo all that the application sent meanwhile.
 "use strict";
 
 const { only, strings } = require("./arguments.js");
-const { randomUUID } = require("./builtins.js").crypto;
 const errors = require("./errors.js");
-const statements = require("./statements.js");
 
 const NO_TRANSACTION =
   "a claim needs a transaction. Pass the connection that has sent BEGIN, and not a pool";
 const USAGE = "pass a function that runs one statement in your transaction, and returns its rows";
-const NOT_INSTALLED = ["3F000", "42883"]; // PostgreSQL's codes for a missing schema and function
+const NOT_INSTALLED =
+  "this database has no schema ticketd with claims. Run: ticketd-claims install";
+const TOO_OLD = "the claims of this database are missing or too old, or this role may not use " +
+  "them. Run: ticketd-claims install";
+// By the error code of PostgreSQL.
+const ADVICE = { "25P01": NO_TRANSACTION, "3F000": NOT_INSTALLED, "42883": NOT_INSTALLED };
+
+// The server, the transaction's id, and whether the role can use format 2. A restored dump of
+// format 1 leaves the functions, but takes away the fifth column, taken_as.
+const INSPECT = `SELECT json_build_array(pg_postmaster_start_time(), pg_current_xact_id()::text,
+  has_function_privilege(to_regprocedure('ticketd.reserve(jsonb)'), 'EXECUTE') AND
+  has_column_privilege(to_regclass('ticketd.claims'), int2 '5', 'INSERT'))::text AS result`;
+
+const running = new Map(); // the takes in format 1, by server and transaction
 
 async function take(connection, series, options = {}) {
   const { draft, ...others } = only(options, "draft", "date", "period", "highest", "signal");
@@ -30,13 +41,28 @@ async function takeMany(connection, series, drafts, options = {}) {
   });
 }
 
+/** A take with another period needs another reference, so the period is part of the key. */
+function keyAndDate({ draft, date, period }) {
+  return [draft == null ? null : JSON.stringify([draft, period]), date];
+}
+
+/** Placeholders differ between drivers. Hexadecimal digits mean the same to all of them. */
+function call(name, argument) {
+  const digits = Buffer.from(JSON.stringify(argument)).toString("hex");
+  const json = `convert_from(decode('${digits}', 'hex'), 'UTF8')::jsonb`;
+  return `SELECT ticketd.${name}(${json})::text AS result`;
+}
+
+/** A person may have voided the number of an earlier attempt. Throws any other error. */
+function indexOfVoid(error) {
+  if (!(error instanceof errors.Void)) throw error;
+  return Number(error.details.index ?? 0);
+}
+
 /** Carries out one take. */
 class Transaction {
   #run;
-  #hasQuery;
-  #id = `ticketd_${randomUUID().replaceAll("-", "")}`;
-  #numbers = {}; // by reserved reference; empty if it has none to use
-  #reserved; // the first result of statements.reserve()
+  #hasQuery; // such callers expect the driver's own errors, and may still have format 1
 
   constructor(connection) {
     this.#hasQuery = typeof connection?.query === "function";
@@ -46,50 +72,81 @@ class Transaction {
   }
 
   async take(series, drafts, send) {
-    const takes = await this.#reserve(series, drafts);
-    const { transaction, has_numbers: hasNumbers } = this.#reserved;
+    const [server, transaction, hasFormat2] = await this.#result(INSPECT);
+    const key = `${server} ${transaction}`;
+    if (running.has(key)) {
+      await running.get(key); // or the caller's ROLLBACK could come between its statements
+      throw new TypeError("takes on one connection must not overlap: await each, or use takeMany");
+    }
+    if (hasFormat2) return this.#takeInFormat2({ transaction, series, numbers: {} }, drafts, send);
+    if (!this.#hasQuery) throw new errors.TicketdError(TOO_OLD);
+    running.set(key, this.#takeInFormat1(series, drafts, send).finally(() => running.delete(key)));
+    return running.get(key);
+  }
+
+  /** `state.numbers` has the number of each reserved reference, or "" if it has none to use. */
+  async #takeInFormat2(state, drafts, send) {
+    const takes = await this.#reserve(state, drafts);
     const claimed = new Set();
     let mayHaveClaims = false;
     try {
       for (;;) {
         let lost;
-        const documents = await send(takes).catch((error) => {
-          if (!(error instanceof errors.Void)) throw error;
-          // A person has voided the number of an earlier attempt.
-          lost = [Number(error.details.index ?? 0)];
-        });
+        const documents = await send(takes).catch((error) => { lost = [indexOfVoid(error)]; });
         if (documents) {
-          for (const { reference, text } of documents) this.#numbers[reference] = text;
+          for (const { reference, text } of documents) state.numbers[reference] = text;
           mayHaveClaims = true;
-          const claim = statements.claim(transaction, series, this.#numbers, hasNumbers);
-          for (const reference of await this.#result(claim)) claimed.add(reference);
+          for (const each of await this.#result(call("confirm", state))) claimed.add(each);
           mayHaveClaims = claimed.size > 0;
-          // The job, or another take for the same draft, may have been faster.
+          // Another take for the same draft may have been faster.
           lost = [...takes.keys()].filter((index) => !claimed.has(takes[index].reference));
           if (lost.length === 0) return documents;
         }
-        const others = await this.#reserve(series, lost.map((index) => drafts[index]));
+        const others = await this.#reserve(state, lost.map((index) => drafts[index]));
         for (const [position, index] of lost.entries()) takes[index] = others[position];
       }
     } catch (error) {
-      if (mayHaveClaims) { // the caller could catch the error, and commit them
-        await this.#cleanUp(statements.abortIfClaimed(transaction, Object.keys(this.#numbers)));
-      }
+      // The caller could catch the error, and commit the claims.
+      if (mayHaveClaims) await this.#run(call("abort_if_claimed", state)).catch(() => {});
       throw error;
     }
   }
 
-  async #reserve(series, drafts) {
-    // A take with another period needs another reference, so the period is part of the key.
-    const keys = drafts.map(({ draft, date, period }) =>
-      [draft == null ? null : JSON.stringify([draft, period]), date]);
-    await this.#run(statements.reserve(this.#id, series, keys, Object.keys(this.#numbers)));
-    const result = await this.#result(statements.fetch(this.#id));
+  async #reserve(state, drafts) {
+    const keys = drafts.map(keyAndDate);
+    const result = await this.#result(call("reserve", { ...state, drafts: keys }));
     if (result.code) await this.#fail(result);
-    this.#reserved ??= result;
-    for (const reference of result.references) this.#numbers[reference] = "";
+    for (const reference of result.references) state.numbers[reference] = "";
     return drafts.map(({ date, period }, index) =>
       ({ reference: result.references[index], date, period }));
+  }
+
+  /** Claims first, because that format cannot reserve. */
+  async #takeInFormat1(series, drafts, send) {
+    const claim = async (wanted) => {
+      const { rows } = await this.#run(
+        `SELECT ticketd.claim($1, value ->> 0, (value ->> 1)::date)
+         FROM json_array_elements($2::text::json)`,
+        [series, JSON.stringify(wanted.map(keyAndDate))]);
+      return wanted.map(({ date, period }, row) => ({ reference: rows[row].claim, date, period }));
+    };
+    let documents;
+    try {
+      await this.#run("SAVEPOINT ticketd");
+      const takes = await claim(drafts);
+      while (!documents) {
+        documents = await send(takes).catch(async (error) => {
+          const index = indexOfVoid(error);
+          [takes[index]] = await claim([drafts[index]]);
+        });
+      }
+    } catch (cause) {
+      await this.#run("ROLLBACK TO ticketd").then(() => this.#run("RELEASE ticketd"))
+        .catch(() => {}); // the transaction cannot commit if this fails
+      throw ADVICE[cause?.code] ? new errors.TicketdError(ADVICE[cause.code], { cause }) : cause;
+    }
+    await this.#run("RELEASE ticketd");
+    return documents;
   }
 
   async #result(statement) {
@@ -100,22 +157,14 @@ class Transaction {
     return JSON.parse(text);
   }
 
-  async #cleanUp(statement) {
-    await this.#run(statement).catch(() => {});
-  }
-
-  async #fail({ code, message }) {
-    if (NOT_INSTALLED.includes(code)) {
-      throw new errors.TicketdError(
-        "this database has no schema ticketd with claims. Run: ticketd-claims install");
-    }
-    // Callers with a connection expect the driver's own error, and a transaction that goes on.
-    // No other statement can succeed between this savepoint and its rollback.
+  async #fail(error) {
     if (this.#hasQuery) {
-      await this.#run(`SAVEPOINT ${this.#id}; ${statements.fail(code, message)}`)
-        .finally(() => this.#cleanUp(`ROLLBACK TO ${this.#id}; RELEASE ${this.#id}`));
+      // Each text has two statements, so that no other one can succeed within the savepoint.
+      await this.#run(`SAVEPOINT ticketd_error; ${call("fail", error)}`).finally(() =>
+        this.#run("ROLLBACK TO ticketd_error; RELEASE ticketd_error").catch(() => {}));
     }
-    throw new errors.TicketdError(`PostgreSQL has refused the claim: ${message} (${code})`);
+    throw new errors.TicketdError(
+      `PostgreSQL has refused the claim: ${error.message} (${error.code}) ${error.hint}`.trim());
   }
 }
 

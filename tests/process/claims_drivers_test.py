@@ -19,7 +19,7 @@ from support import claim_drivers, claiming, isolation
 from support.claim_drivers import MANUAL, PYTHON
 from support.claiming import DATE, Job, claims, ticketd
 from support.harness import ProcessTest, main
-from support.libraries import environment, output_of, require_node_modules
+from support.libraries import environment, require_node_modules
 from support.node import ROOT
 from support.packages import restart_in_newest
 from support.postgres import Postgres
@@ -55,15 +55,18 @@ CASES = {
         [take(1), NOTE, take(2, date=FUTURE), take(3, 4, is_lost=True),
          take(5, date="it's 100% :a ?"), take(6)],
         r"1, 4, Date(?=.*is lost)(?=.*type date: \"it's 100% :a \?\").*", "1 4", "2 3"),
+    "the job waits": Case([take(*range(5), meanwhile=["job"])], "1 2 3 4 5", "1 2 3 4 5"),
+    "a claim makes the commit durable": Case(
+        ["SET LOCAL synchronous_commit = off", take(1),
+         "DO $$ BEGIN ASSERT current_setting('synchronous_commit') = 'local'; END $$"], "1", "1"),
+}
+OVERLAPS = {
     "work during a failing take": Case(
         [take(1, is_lost=True, meanwhile=[NOTE, take(2)])], "2, .*is lost", "2", "1"),
     "all at once": Case([[take(1), take(2, date=FUTURE), NOTE, take(3), take(3)]],
                         "1, 2, 3, Date.*", "1 2 3"),
     "another take for a draft of a batch is faster": Case(
         [take(1, 2, meanwhile=[take(2)])], "1 3, 2", "1 2 3"),
-    "a claim makes the commit durable": Case(
-        ["SET LOCAL synchronous_commit = off", take(1),
-         "DO $$ BEGIN ASSERT current_setting('synchronous_commit') = 'local'; END $$"], "1", "1"),
     "the transaction ends during the take": Case(
         [take(1, meanwhile=["COMMIT AND CHAIN"]), NOTE], ".*needs a transaction.*", void="1"),
 }
@@ -125,7 +128,7 @@ class Drivers(Shop):
             print(file=process.stdin, flush=True)
         return reply
 
-    def play_all(self, cases):
+    def play_all(self, cases, only=MANUAL):
         require_node_modules("pg", "knex", "drizzle-orm", "postgres")
         self.assertLess(set(PYTHON), set(MANUAL))
         process = self.enterContext(subprocess.Popen(  # pylint: disable=consider-using-with
@@ -134,7 +137,7 @@ class Drivers(Shop):
             stdin=subprocess.PIPE, stdout=subprocess.PIPE))
         isolation.started.add(process.pid)
         self.addCleanup(process.kill)
-        drivers = [*((driver, argument) for driver, (_, argument) in MANUAL.items()),
+        drivers = [*((driver, MANUAL[driver][1]) for driver in only),
                    ("pg", "{ query: (text, values) => client.query(text, values) }")]
         for (driver, argument), (title, case) in itertools.product(drivers, cases.items()):
             with self.subTest(title, driver=driver):
@@ -150,29 +153,56 @@ class Drivers(Shop):
 
     def test_each_driver_serves_the_owner_of_a_guarded_table(self):
         self.sql("SELECT ticketd.guard('invoices', claims => true)")
-        self.play_all({**CASES, "the job waits": Case([take(1, meanwhile=["job"])], "1", "1")})
+        self.play_all(CASES | OVERLAPS)
 
-    def test_each_driver_serves_a_role_with_few_rights_on_claims_1_without_a_guard(self):
-        old = claiming.released_library(self.new_cluster().directory) / "ticketd/claims/claims.sql"
-        self.sql("DROP SCHEMA ticketd CASCADE;" + old.read_text("utf-8") + """
-            CREATE ROLE clerk LOGIN; GRANT USAGE ON SCHEMA ticketd TO clerk;
-            GRANT SELECT ON ticketd.application TO clerk;
-            GRANT SELECT, INSERT ON ticketd.claims, invoices, notes TO clerk""")
+    def become_clerk(self):
+        self.sql("""DROP ROLE IF EXISTS clerk; CREATE ROLE clerk LOGIN;
+                    GRANT USAGE ON SCHEMA ticketd TO clerk;
+                    GRANT SELECT ON ticketd.application TO clerk;
+                    GRANT SELECT, INSERT ON ticketd.claims, invoices, notes TO clerk""")
         os.environ["PGUSER"] = "clerk"
-        self.play_all({**CASES, "the job is faster": Case(
-            [take(1, 2, meanwhile=["job"]), "job"], "3 4", "3 4", "1 2")})
 
-    def test_both_libraries_send_the_same_statements(self):
-        require_node_modules("pg")
-        calls = {"reserve": ["id", "s", [["a", None]], ["b"]], "fetch": ["id"],
-                 "claim": ["7", "s", {"a": "1"}, True], "abortIfClaimed": ["7", ["a"]],
-                 "fail": ["22007", "why"]}
-        printed = output_of("node", "-p", f"""Object.entries({json.dumps(calls)}).map(
-            ([name, given]) => require("./statements.js")[name](...given)).join(" ")""",
-                            cwd=ROOT / "clients/node")
-        self.assertEqual(printed.split(), " ".join(
-            getattr(claims.statements, re.sub("(?=[A-Z])", "_", name).lower())(*given)
-            for name, given in calls.items()).split())
+    def install_format_1(self, dropped="SCHEMA ticketd CASCADE"):
+        old = claiming.released_library(self.new_cluster().directory) / "ticketd/claims/claims.sql"
+        self.sql(f"DROP {dropped};" + old.read_text("utf-8"))
+
+    def test_each_driver_serves_a_role_with_few_rights_without_a_guard(self):
+        self.become_clerk()
+        self.play_all(CASES | OVERLAPS)
+
+    def test_format_1_serves_cursors_and_connections_and_refuses_overlaps_and_functions(self):
+        self.install_format_1()
+        self.become_clerk()
+        self.play_all(CASES, ["psycopg", "psycopg2", "pg"])
+        self.play_all({"all at once": Case([[take(1), take(2, date=FUTURE), take(3)]],
+                                           "1(, TypeError.*must not overlap.*){2}", "1")}, ["pg"])
+        with import_module("psycopg").connect() as connection:
+            self.assertRaisesRegex(ticketd.Error, "too old.*install", claims.take,
+                                   connection.execute, self.series)
+
+    def test_takes_go_on_after_a_restore_of_the_table_in_format_1(self):
+        self.install_format_1("TABLE ticketd.claims")
+        self.play_all({"a take": Case([take(1)], "1", "1")}, ["psycopg"])
+
+    def test_a_role_can_remove_no_claim_of_another_transaction_or_of_a_number(self):
+        self.become_clerk()
+        self.sql("SELECT ticketd.claim('other')")
+        with import_module("psycopg").connect() as connection:
+            claims.take(connection.execute, self.series)
+            connection.execute("SELECT ticketd.unclaim(array_agg(ctid)) FROM ticketd.claims")
+        self.assertEqual(["marker", "used", "used"], self.sql("SELECT state FROM ticketd.claims"))
+
+    def test_the_statistics_of_postgresql_see_the_same_three_queries_in_all_takes(self):
+        def execute(statement):
+            [[[plan]]] = connection.execute(f"EXPLAIN (VERBOSE, FORMAT JSON) {statement}")
+            queries.add(plan["Query Identifier"])
+            return connection.execute(statement)
+        queries = set()
+        with import_module("psycopg").connect(options="-c compute_query_id=on") as connection:
+            for size in (1, 2):
+                claims.take_many(execute, self.series, map(claims.Draft, range(size)))
+                connection.commit()
+        self.assertEqual(3, len(queries))
 
 
 class Cancellation(Shop):

@@ -18,7 +18,7 @@ WORKER = """if True:
     cursor = psycopg2.connect(os.environ["DATABASE_URL"], user="clerk").cursor()
     series = ticketd.Client().series("invoices", format="{number}")
     for draft, outcome in map(str.split, sys.argv[1:]):
-        document = ticketd.claims.take(cursor, series, draft=draft)
+        document = ticketd.claims.take(cursor, series, draft=draft, date="2020-01-02")
         cursor.execute("INSERT INTO invoices VALUES (%s, %s)", (document.text, document.reference))
         getattr(cursor.connection, outcome)()"""
 
@@ -87,6 +87,19 @@ class Guard(Claims):
         self.store("2", second)
         self.assert_commits(1, 2)
         self.sql("UPDATE invoices SET content = 'paid'")
+
+    def test_serializable_transactions_that_wait_for_ticketd_together_both_commit(self):
+        def post(cursor, meanwhile=None):
+            cursor.execute("SET TRANSACTION ISOLATION LEVEL SERIALIZABLE")
+            taken = claims.take(cursor, self.client.series(SERIES, highest=meanwhile))
+            cursor.execute("INSERT INTO invoices VALUES (%s, %s)", (taken.text, taken.reference))
+            cursor.connection.commit()
+        self.series.create()
+        # Each take reads the marker, so the new claims must be on another page of the index.
+        self.sql("""SELECT count(ticketd.claim('other')) FROM generate_series(1, 500);
+                    UPDATE ticketd.application SET day = 2""")
+        post(self.cursor, lambda: post(self.begin()))
+        self.assert_commits(1, 2)
 
     def test_the_manual_enters_an_old_invoice_and_lifts_nothing_else(self):
         page = (ROOT / "docs/guard.md").read_text("utf-8")

@@ -118,7 +118,7 @@ test("a take that the driver fails after its claim aborts the transaction", asyn
   const [db, series] = await begin(t);
   await assert.rejects(take(async (text) => {
     const reply = await db.query(text);
-    if (text.includes("INSERT")) throw new Error("the driver has timed out");
+    if (text.includes("confirm")) throw new Error("the driver has timed out");
     return reply;
   }, series), /timed out/);
   assert.deepEqual(await commit(db, series), []);

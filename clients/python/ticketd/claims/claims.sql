@@ -143,6 +143,94 @@ BEGIN
     RETURN prefix || attempt;
 END $$;
 
+-- For the libraries: reserve, take, confirm -------------------------------------------------------
+-- The argument has the id of the take's `transaction`, its `series`, and the `numbers` of the
+-- references that it has reserved. In another transaction, a step does nothing and returns null.
+
+-- Runs as the owner, because the application's role may only select and insert. It gets the
+-- addresses of rows, because a search would make SERIALIZABLE transactions fail each other.
+CREATE OR REPLACE FUNCTION ticketd.unclaim(own tid[]) RETURNS void LANGUAGE plpgsql
+SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET enable_seqscan = off AS $$
+BEGIN
+    DELETE FROM ticketd.claims
+    WHERE ctid = ANY (own) AND claimed_by = pg_current_xact_id() AND taken_as IS NULL;
+END $$;
+
+-- Claims the references that are still free, and returns them.
+CREATE OR REPLACE FUNCTION ticketd.confirm(take jsonb, OUT claimed jsonb) LANGUAGE plpgsql AS $$
+BEGIN
+    IF take ->> 'transaction' = pg_current_xact_id()::text THEN
+        PERFORM ticketd.commit_durably() WHERE current_setting('synchronous_commit') = 'off';
+        WITH inserted AS (
+            INSERT INTO ticketd.claims (reference, series, state, taken_as)
+            SELECT key, take ->> 'series', 'used', value FROM jsonb_each_text(take -> 'numbers')
+            ON CONFLICT (reference) DO NOTHING RETURNING reference)
+        SELECT coalesce(jsonb_agg(reference), '[]') INTO claimed FROM inserted;
+    END IF;
+END $$;
+
+CREATE OR REPLACE FUNCTION ticketd.abort_if_claimed(take jsonb) RETURNS void LANGUAGE plpgsql AS $$
+BEGIN
+    PERFORM FROM ticketd.claims
+    WHERE reference IN (SELECT jsonb_object_keys(take -> 'numbers'))
+      AND claimed_by = pg_current_xact_id() AND claimed_by::text = take ->> 'transaction';
+    IF FOUND THEN
+        RAISE 'a take has failed after its claim';
+    END IF;
+END $$;
+
+-- Raises an error that reserve() has returned.
+CREATE OR REPLACE FUNCTION ticketd.fail(error jsonb) RETURNS void LANGUAGE plpgsql AS $$
+BEGIN
+    RAISE USING ERRCODE = error ->> 'code', MESSAGE = error ->> 'message', HINT = error ->> 'hint';
+END $$;
+
+-- Finds the same references as claim() for the keys and dates in `drafts`, but leaves no claim.
+-- A deleted claim still keeps the job away until the transaction ends.
+-- Errors do not abort the transaction, except for those that ask to repeat it.
+-- The libraries look for this function, so it is created after the others.
+CREATE OR REPLACE FUNCTION ticketd.reserve(take jsonb) RETURNS jsonb LANGUAGE plpgsql AS $$
+DECLARE
+    reserved jsonb := take -> 'numbers';
+    draft jsonb;
+    life text;
+    today text;
+    prefix text;
+    attempt integer;
+    address tid;
+    inserted tid[];
+    chosen text[] := '{}';
+    hint text;
+BEGIN
+    IF take ->> 'transaction' <> pg_current_xact_id()::text THEN
+        RETURN NULL;
+    END IF;
+    life := ticketd.life();
+    SELECT concat_ws('.', name, life, day) INTO today FROM ticketd.application;
+    FOR draft IN SELECT * FROM jsonb_array_elements(take -> 'drafts') LOOP
+        prefix := today || '.' || ticketd.hash(jsonb_build_array(take -> 'series',
+            coalesce(draft ->> 0, gen_random_uuid()::text), (draft ->> 1)::date)) || '.';
+        attempt := 0;
+        LOOP
+            attempt := attempt + 1;
+            CONTINUE WHEN reserved -> (prefix || attempt) IS NOT NULL;
+            INSERT INTO ticketd.claims VALUES (prefix || attempt, take ->> 'series', 'used')
+            ON CONFLICT (reference) DO NOTHING RETURNING ctid INTO address;
+            EXIT WHEN FOUND;
+        END LOOP;
+        inserted := array_append(inserted, address);
+        chosen := array_append(chosen, prefix || attempt);
+    END LOOP;
+    PERFORM ticketd.unclaim(inserted);
+    RETURN jsonb_build_object('references', chosen);
+EXCEPTION
+    WHEN transaction_rollback THEN
+        RAISE;
+    WHEN OTHERS OR query_canceled THEN
+        GET STACKED DIAGNOSTICS hint = PG_EXCEPTION_HINT;
+        RETURN jsonb_build_object('code', SQLSTATE, 'message', SQLERRM, 'hint', hint);
+END $$;
+
 -- For the job. Each call is a transaction of its own ----------------------------------------------
 
 -- Keeps other jobs and restores out until the transaction ends. Claims do not wait for this lock.

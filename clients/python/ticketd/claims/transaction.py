@@ -1,4 +1,4 @@
-"""The steps of a take in the application's transaction: reserve, take, claim.
+"""The steps of a take in the application's transaction: reserve, take, confirm.
 
 The claim comes last, so a failed take has nothing to undo. A savepoint could not undo it safely:
 it would also undo all that the application has sent meanwhile. The steps are written once, as a
@@ -9,20 +9,29 @@ coroutine that never suspends with a blocking driver.
 
 import asyncio
 import contextlib
+import functools
 import json
-import uuid
-from collections.abc import AsyncIterable, Callable, Mapping
+from collections.abc import AsyncIterable, Callable, Iterator, Mapping
 from typing import Any, NamedTuple
 
 from ticketd import errors
-from ticketd.claims import statements
 from ticketd.client import Date, Document, Take
 
 Send = Callable[[list[Take]], list[Document]]
 
 _NO_TRANSACTION = ("a claim needs a transaction. Begin one, or turn autocommit off. "
                    "Use its connection, and not a pool")
-_NOT_INSTALLED = ("3F000", "42883")  # PostgreSQL's codes for a missing schema and function
+_NOT_INSTALLED = "this database has no schema ticketd with claims. Run: ticketd-claims install"
+_TOO_OLD = ("the claims of this database are missing or too old, or this role may not use them. "
+            "Run: ticketd-claims install")
+# By the error code of PostgreSQL.
+_ADVICE = {"25P01": _NO_TRANSACTION, "3F000": _NOT_INSTALLED, "42883": _NOT_INSTALLED}
+
+# The transaction's id, and whether the role can use format 2. A restored dump of format 1 leaves
+# the functions, but takes away the fifth column, taken_as.
+_INSPECT = """SELECT json_build_array(pg_current_xact_id()::text,
+    has_function_privilege(to_regprocedure('ticketd.reserve(jsonb)'), 'EXECUTE') AND
+    has_column_privilege(to_regclass('ticketd.claims'), int2 '5', 'INSERT'))::text AS result"""
 
 
 class Draft(NamedTuple):
@@ -33,6 +42,19 @@ class Draft(NamedTuple):
     period: str | None = None
 
 
+def _key_and_date(draft: Draft) -> tuple[str | None, str | None]:
+    """A take with another period needs another reference, so the period is part of the key."""
+    return (None if draft.draft is None else json.dumps([str(draft.draft), draft.period]),
+            None if draft.date is None else str(draft.date))
+
+
+def _call(function: str, **argument: object) -> str:
+    """Placeholders differ between drivers. Hexadecimal digits mean the same to all of them."""
+    digits = json.dumps(argument).encode().hex()
+    return (f"SELECT ticketd.{function}(convert_from(decode('{digits}', 'hex'), 'UTF8')::jsonb)"
+            "::text AS result")
+
+
 class Transaction:
     """Carries out one take, through a blocking function that runs a statement."""
 
@@ -41,13 +63,23 @@ class Transaction:
             raise TypeError("pass a function that runs one statement in your transaction, and not "
                             "a connection or a pool. Blocking calls also accept a cursor")
         self._execute = execute
-        self._id = f"ticketd_{uuid.uuid4().hex}"
-        self._numbers: dict[str, str] = {}  # by reserved reference; empty if it has none to use
-        self._reserved: dict[str, Any] = {}  # the first result of statements.reserve()
 
     async def take(self, series: str, drafts: list[Draft], send: Send) -> list[Document]:
-        takes = dict(enumerate(await self._reserve(series, drafts)))
-        transaction = self._reserved["transaction"]
+        transaction, has_format_2 = await self._result(_INSPECT)
+        if not has_format_2:
+            return self._take_in_format_1(series, drafts, send)
+        numbers: dict[str, str] = {}  # by reserved reference; empty if it has none to use
+        step = functools.partial(_call, transaction=transaction, series=series, numbers=numbers)
+
+        async def reserve(wanted: list[Draft]) -> list[Take]:
+            result = await self._result(step("reserve", drafts=list(map(_key_and_date, wanted))))
+            if "code" in result:
+                self._fail(result)
+            numbers.update(dict.fromkeys(result["references"], ""))
+            return [Take(reference, each.date, period=each.period)
+                    for reference, each in zip(result["references"], wanted)]
+
+        takes = dict(enumerate(await reserve(drafts)))
         claimed: set[str] = set()
         may_have_claims = False
         try:
@@ -57,36 +89,22 @@ class Transaction:
                 except errors.Void as void:  # a person has voided the number of an earlier attempt
                     lost = [int(void.details.get("index", 0))]
                 else:
-                    self._numbers.update((each.reference, each.text) for each in documents)
+                    numbers.update((each.reference, each.text) for each in documents)
                     may_have_claims = True
-                    claimed.update(await self._result(statements.claim(
-                        transaction, series, self._numbers, self._reserved["has_numbers"])))
+                    claimed.update(await self._result(step("confirm")))
                     may_have_claims = bool(claimed)
-                    # The job, or another take for the same draft, may have been faster.
+                    # Another take for the same draft may have been faster.
                     lost = [index for index in takes if takes[index].reference not in claimed]
                     if not lost:
                         return documents
-                takes.update(zip(lost, await self._reserve(series, [drafts[n] for n in lost])))
+                takes.update(zip(lost, await reserve([drafts[index] for index in lost])))
         except BaseException:
             if may_have_claims:  # the caller could catch the error, and commit them
-                await self._clean_up(statements.abort_if_claimed(transaction, list(self._numbers)))
+                await self._clean_up(step("abort_if_claimed"))
             raise
 
-    async def _reserve(self, series: str, drafts: list[Draft]) -> list[Take]:
-        # A take with another period needs another reference, so the period is part of the key.
-        keys = [(None if each.draft is None else json.dumps([str(each.draft), each.period]),
-                 None if each.date is None else str(each.date)) for each in drafts]
-        await self._run(statements.reserve(self._id, series, keys, list(self._numbers)))
-        result = await self._result(statements.fetch(self._id))
-        if result.get("code") in _NOT_INSTALLED:
-            raise errors.Error("this database has no schema ticketd with claims. "
-                               "Run: ticketd-claims install")
-        if "code" in result:
-            await self._fail(result["code"], result["message"])
-        self._reserved = self._reserved or result
-        self._numbers.update(dict.fromkeys(result["references"], ""))
-        return [Take(reference, each.date, period=each.period)
-                for reference, each in zip(result["references"], drafts)]
+    def _take_in_format_1(self, series: str, drafts: list[Draft], send: Send) -> list[Document]:
+        raise errors.Error(_TOO_OLD)
 
     async def _result(self, statement: str) -> Any:
         rows = await self._run(statement)
@@ -112,23 +130,57 @@ class Transaction:
         with contextlib.suppress(Exception):
             await self._run(statement)
 
-    async def _fail(self, code: str, message: str) -> None:
-        raise errors.Error(f"PostgreSQL has refused the claim: {message} ({code})")
+    def _fail(self, error: dict[str, str]) -> None:
+        raise errors.Error(f"PostgreSQL has refused the claim: {error['message']} "
+                           f"({error['code']}) {error['hint']}".strip())
 
 
 class CursorTransaction(Transaction):
-    def __init__(self, cursor: Any) -> None:
-        def execute(statement: str) -> Any:
-            cursor.execute(statement)
-            return None if statement.startswith(("DO", "ROLLBACK")) else cursor.fetchall()
-        super().__init__(execute)
+    """Callers with a cursor expect the driver's own errors, and may still have format 1."""
 
-    async def _fail(self, code: str, message: str) -> None:
-        """Callers with a cursor expect the driver's own error, and a transaction that goes on."""
+    def __init__(self, cursor: Any) -> None:
+        super().__init__(cursor.execute)
+        self._cursor = cursor
+
+    async def _run(self, statement: str) -> Any:
+        self._cursor.execute(statement)
+        return self._cursor.fetchall()
+
+    def _fail(self, error: dict[str, str]) -> None:
+        with self._savepoint():
+            self._cursor.execute(_call("fail", **error))
+
+    def _take_in_format_1(self, series: str, drafts: list[Draft], send: Send) -> list[Document]:
+        """Claims first, because that format cannot reserve."""
+        def claim(wanted: list[Draft]) -> list[Take]:
+            self._cursor.execute("""SELECT ticketd.claim(%s, value ->> 0, (value ->> 1)::date)
+                                    FROM json_array_elements(%s::text::json)""",
+                                 (series, json.dumps(list(map(_key_and_date, wanted)))))
+            return [Take(row["claim"] if isinstance(row, Mapping) else row[0], each.date,
+                         period=each.period) for row, each in zip(self._cursor.fetchall(), wanted)]
+
+        with self._savepoint():
+            takes = claim(drafts)
+            while True:
+                try:
+                    return send(takes)
+                except errors.Void as void:
+                    index = int(void.details.get("index", 0))
+                    [takes[index]] = claim([drafts[index]])
+
+    @contextlib.contextmanager
+    def _savepoint(self) -> Iterator[None]:
         try:
-            await self._run(f"SAVEPOINT {self._id}; {statements.fail(code, message)}")
-        finally:
-            await self._clean_up(f"ROLLBACK TO {self._id}; RELEASE {self._id}")
+            self._cursor.execute("SAVEPOINT ticketd")
+            yield
+        except BaseException as error:
+            with contextlib.suppress(Exception):  # the transaction cannot commit if this fails
+                self._cursor.execute("ROLLBACK TO ticketd; RELEASE ticketd")
+            details = getattr(error.__cause__ or error, "diag", None)  # Django wraps the error
+            if details and details.sqlstate in _ADVICE:
+                raise errors.Error(_ADVICE[details.sqlstate]) from error
+            raise
+        self._cursor.execute("RELEASE ticketd")
 
 
 class AsyncTransaction(Transaction):
