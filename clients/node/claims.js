@@ -162,6 +162,8 @@ class Transaction {
       // Each text has two statements, so that no other one can succeed within the savepoint.
       await this.#run(`SAVEPOINT ticketd_error; ${call("fail", error)}`).finally(() =>
         this.#run("ROLLBACK TO ticketd_error; RELEASE ticketd_error").catch(() => {}));
+    } else if (error.code.startsWith("40")) { // only the driver's own error makes an ORM try again
+      await this.#run(call("fail", error));
     }
     throw new errors.TicketdError(
       `PostgreSQL has refused the claim: ${error.message} (${error.code}) ${error.hint}`.trim());

@@ -64,6 +64,13 @@ class Transactions(Claims):
         self.assert_settles(voided=[1])
         self.assertRaisesRegex(Exception, "could not serialize", self.take, cursor, draft=17)
 
+        def execute(statement):
+            cursor.execute(statement)
+            return cursor.fetchall()
+        with self.assertRaises(Exception) as caught:  # the transaction has survived the first one
+            self.take(execute, draft=17)
+        self.assertEqual("40001", caught.exception.diag.sqlstate)
+
     def test_a_take_whose_reply_is_lost_is_voided_even_if_the_application_commits(self):
         def lose_the_reply(reference, **_):
             ticketd.Series.take(self.series, reference)

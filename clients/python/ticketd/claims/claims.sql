@@ -187,7 +187,7 @@ END $$;
 
 -- Finds the same references as claim() for the keys and dates in `drafts`, but leaves no claim.
 -- A deleted claim still keeps the job away until the transaction ends.
--- Errors do not abort the transaction, except for those that ask to repeat it.
+-- Errors are returned, so that they do not abort the transaction.
 -- The libraries look for this function, so it is created after the others.
 CREATE OR REPLACE FUNCTION ticketd.reserve(take jsonb) RETURNS jsonb LANGUAGE plpgsql AS $$
 DECLARE
@@ -223,12 +223,9 @@ BEGIN
     END LOOP;
     PERFORM ticketd.unclaim(inserted);
     RETURN jsonb_build_object('references', chosen);
-EXCEPTION
-    WHEN transaction_rollback THEN
-        RAISE;
-    WHEN OTHERS OR query_canceled THEN
-        GET STACKED DIAGNOSTICS hint = PG_EXCEPTION_HINT;
-        RETURN jsonb_build_object('code', SQLSTATE, 'message', SQLERRM, 'hint', hint);
+EXCEPTION WHEN OTHERS OR query_canceled THEN
+    GET STACKED DIAGNOSTICS hint = PG_EXCEPTION_HINT;
+    RETURN jsonb_build_object('code', SQLSTATE, 'message', SQLERRM, 'hint', hint);
 END $$;
 
 -- For the job. Each call is a transaction of its own ----------------------------------------------

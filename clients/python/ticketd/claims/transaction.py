@@ -74,7 +74,7 @@ class Transaction:
         async def reserve(wanted: list[Draft]) -> list[Take]:
             result = await self._result(step("reserve", drafts=list(map(_key_and_date, wanted))))
             if "code" in result:
-                self._fail(result)
+                await self._fail(result)
             numbers.update(dict.fromkeys(result["references"], ""))
             return [Take(reference, each.date, period=each.period)
                     for reference, each in zip(result["references"], wanted)]
@@ -130,7 +130,9 @@ class Transaction:
         with contextlib.suppress(Exception):
             await self._run(statement)
 
-    def _fail(self, error: dict[str, str]) -> None:
+    async def _fail(self, error: dict[str, str]) -> None:
+        if error["code"].startswith("40"):  # only the driver's own error makes an ORM try again
+            await self._run(_call("fail", **error))
         raise errors.Error(f"PostgreSQL has refused the claim: {error['message']} "
                            f"({error['code']}) {error['hint']}".strip())
 
@@ -146,7 +148,7 @@ class CursorTransaction(Transaction):
         self._cursor.execute(statement)
         return self._cursor.fetchall()
 
-    def _fail(self, error: dict[str, str]) -> None:
+    async def _fail(self, error: dict[str, str]) -> None:
         with self._savepoint():
             self._cursor.execute(_call("fail", **error))
 
