@@ -1,7 +1,7 @@
 -- Claims let an application take a number from ticketd inside its own transaction.
 -- For PostgreSQL 13 or later. It is safe to run this file again.
 --
--- A transaction inserts a claim for its reference before it takes the number. The job inserts the
+-- The transaction that stores a number inserts a claim for its reference. The job inserts the
 -- same key before it voids a number. Only one of them can commit, so no clock decides.
 --
 -- A reference is APPLICATION.LIFE.DAY.DRAFT.ATTEMPT:
