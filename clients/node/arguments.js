@@ -68,4 +68,4 @@ async function highestOf(option) {
   return highest;
 }
 
-module.exports = { highestOf, integer, milliseconds, only, refuseUnset, required, strings };
+module.exports = { UNSET, highestOf, integer, milliseconds, only, refuseUnset, required, strings };

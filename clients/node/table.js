@@ -2,8 +2,8 @@
 "use strict";
 
 const { once } = require("./builtins.js").events;
-const { required } = require("./arguments.js");
-const { RETRIED_STATUSES } = require("./cluster.js");
+const { UNSET, required } = require("./arguments.js");
+const { RETRIED_STATUSES, conflict } = require("./cluster.js");
 const { Unavailable } = require("./errors.js");
 
 const FINISH_MS = 2000; // a customer is waiting
@@ -98,6 +98,9 @@ class Table {
        FROM ${this.#name} WHERE id = $1`, [id]);
     if (!row) throw new Error("no such row is committed");
     if (!UNFINISHED.includes(row.state)) return row.state === "issued" ? row.number : null;
+    if (!row.reference || UNSET.test(row.reference)) {
+      throw conflict("invalid-request", "the row has no reference");
+    }
     const { state, text } = await (row.state === "pending"
       ? this.#series.take(row.reference, { date: row.date, signal })
       : this.#series.void(row.reference, "canceled", { number: row.number, signal }));

@@ -20,7 +20,7 @@ PAGE_SIZE = 1000
 Reference = str | uuid.UUID
 Date = datetime.date | str
 # How programs print a value that was never set, including the nil UUID.
-_UNSET = re.compile(r"[0-]{24,}|None|null|NULL|undefined|<nil>|\[object \w+]")
+UNSET = re.compile(r"[0-]{24,}|None|null|NULL|undefined|<nil>|\[object \w+]")
 
 # Guards the newest numbers of all series. A fork must not copy it while another thread holds it.
 _lock = threading.Lock()
@@ -342,7 +342,7 @@ def _checked(reference: object) -> str:
 
 def _refuse_unset(**values: object) -> None:
     for name, value in values.items():
-        if value and _UNSET.fullmatch(str(value)):
+        if value and UNSET.fullmatch(str(value)):
             raise ValueError(f"the {name} {value!r} comes from a variable that was never set")
 
 

@@ -290,6 +290,7 @@ class Refusals(Case):
 
     def test_a_pending_row_that_is_incomplete_or_has_an_old_number_takes_none_and_fails_once(self):
         for message, fields in (("no date", {"date": None}), ("no reference", {"reference": ""}),
+                                ("no reference", {"reference": "null"}),
                                 ("X-7 already", {"number": "X-7"})):
             CreditNote.objects.create(state="pending",
                                       **{"date": DATE, "reference": message, **fields})

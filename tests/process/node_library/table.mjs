@@ -117,6 +117,14 @@ test("a refused row fails the job once, and is listed until it is settled", asyn
   assert.match(await stored(), /^issued 3,/);
 });
 
+test("a row whose reference was never set fails the job once", async (t) => {
+  const { table, set, stored } = await prepare(t);
+  await set(1, "reference = '00000000-0000-0000-0000-000000000000'");
+  await assert.rejects(table.finishAll(), /row 1 .*no reference/);
+  await table.finishAll();
+  assert.match(await stored(), /^pending null, issued /);
+});
+
 test("in an outage, the job fails at its first row, and finish only warns", async (t) => {
   const { table, series, warnings, stored } = await prepare(t);
   for (const error of [new errors.Unavailable("down"), new errors.NoLeader({ status: 503 })]) {

@@ -25,7 +25,7 @@ from django.db import IntegrityError, NotSupportedError, connections, models, ro
 from django.utils import timezone
 
 from ticketd import claims, errors
-from ticketd.client import Client
+from ticketd.client import UNSET, Client
 from ticketd.django import signals, uniqueness
 from ticketd.django.conf import client, uses_throwaway
 from ticketd.django.guard import entering
@@ -222,7 +222,7 @@ class Numbered(models.Model):
 
     def _require_own_reference(self, series: Any) -> None:
         """No index spans the tables of a series. Of two committed rows, the later sees both."""
-        if not self.reference:
+        if not self.reference or UNSET.fullmatch(str(self.reference)):
             raise errors.conflict("invalid-request", "the document has no reference")
         if self.number and self.state == "pending" and not series.lookup(self.reference):
             raise errors.conflict("other-document", f"the document has {self.number} already, so "
