@@ -8,17 +8,22 @@ ticketd_library(cli_options COLD
           options/suggested_commands.cpp options/values.cpp
   LINKS hosts socket_file access ticket lock series base)
 
+ticketd_library(cli_console COLD
+  SOURCES console.cpp log_format.cpp progress.cpp
+  LINKS cli_options base spdlog::spdlog)
+
+add_subdirectory(lists)
+
 # All but main() is a library, so that tests can link it.
 ticketd_library(cli COLD
-  SOURCES console.cpp log_format.cpp progress.cpp
-          commands/backup_file.cpp commands/bench_view.cpp commands/commands.cpp
+  SOURCES commands/backup_file.cpp commands/bench_view.cpp commands/commands.cpp
           commands/commands_backup.cpp commands/commands_bench.cpp commands/commands_client.cpp
           commands/commands_found.cpp
           commands/commands_copy.cpp commands/commands_drop_verify.cpp
           commands/commands_export_import.cpp commands/commands_leave.cpp
           commands/commands_recover.cpp commands/commands_restore.cpp commands/commands_run.cpp
           commands/commands_sequences.cpp commands/newer_data.cpp commands/recovery_distance.cpp
-          commands/number_list.cpp commands/recovery_preview.cpp commands/table_line.cpp
+          commands/recovery_preview.cpp
           daemon/daemon.cpp daemon/node_log.cpp daemon/pid_file.cpp daemon/reload.cpp
           lock/commands_lock.cpp lock/commands_unlock.cpp lock/job.cpp lock/job_processes.cpp
           lock/lock_client.cpp
@@ -26,13 +31,13 @@ ticketd_library(cli COLD
           rpc/rpc_client.cpp rpc/credentials.cpp rpc/local_node.cpp rpc/member_snapshot.cpp
           rpc/membership.cpp
           series/commands_check.cpp series/commands_close.cpp series/commands_resume.cpp
-          series/commands_series.cpp series/comparison.cpp series/document_list.cpp
+          series/commands_series.cpp series/comparison.cpp
           series/doubts.cpp series/execution.cpp series/plan.cpp series/survey.cpp series/json_report.cpp
-          series/line_sender.cpp series/list_cells.cpp series/list_columns.cpp series/list_text.cpp
-          series/commands_continue.cpp series/list_advice.cpp series/list_dates.cpp series/list_layout.cpp
-          series/list_rows.cpp series/commands_take.cpp series/take_file.cpp
-          series/packed_list.cpp series/register_file.cpp series/series_client.cpp
-  LINKS cli_options copy load server status net tls store raft services ticket lock series base spdlog::spdlog)
+          series/line_sender.cpp
+          series/commands_continue.cpp
+          series/commands_take.cpp
+          series/series_client.cpp
+  LINKS cli_options cli_console lists copy load server status net tls store raft services ticket lock series base spdlog::spdlog)
 
 # Each build asks git for the version. The program's own version() goes before that of base, so that a new
 # commit compiles one file and links one program; tests see the project's version.

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "cli/commands/commands.h"
-#include "cli/commands/number_list.h"
 #include "cli/console.h"
+#include "cli/lists/number_list.h"
 #include "cli/progress.h"
 #include "cli/rpc/attempts.h"
 #include "cli/rpc/local_node.h"

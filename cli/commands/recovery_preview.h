@@ -4,7 +4,7 @@
 #include <string>
 
 #include "base/result.h"
-#include "cli/commands/number_list.h"
+#include "cli/lists/number_list.h"
 #include "replica/recovery.h"
 
 namespace ticketd::cli {

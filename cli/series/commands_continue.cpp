@@ -2,8 +2,8 @@
 #include <variant>
 
 #include "base/text/escaped.h"
-#include "cli/commands/table_line.h"
 #include "cli/console.h"
+#include "cli/lists/table_line.h"
 #include "cli/options/values.h"
 #include "cli/series/commands_series.h"
 #include "cli/series/comparison.h"

@@ -8,7 +8,7 @@
 #include <string>
 #include <utility>
 
-#include "cli/series/document_list.h"
+#include "cli/lists/document_list.h"
 #include "services/series/request.h"
 
 namespace ticketd::cli {

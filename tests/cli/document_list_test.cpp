@@ -1,5 +1,5 @@
 // An application's list of documents, and its comparison with the register.
-#include "cli/series/document_list.h"
+#include "cli/lists/document_list.h"
 
 #include <doctest/doctest.h>
 

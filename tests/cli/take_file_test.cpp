@@ -1,5 +1,5 @@
 // `ticketd series take --file`: how the file is read, and what is sent.
-#include "cli/series/take_file.h"
+#include "cli/lists/take_file.h"
 
 #include <doctest/doctest.h>
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "cli/commands/table_line.h"
+#include "cli/lists/table_line.h"
 #include "cli/options/list_options.h"
 
 namespace ticketd::cli {

@@ -1,4 +1,4 @@
-#include "cli/series/register_file.h"
+#include "cli/lists/register_file.h"
 
 #include <algorithm>
 #include <optional>
@@ -6,9 +6,9 @@
 #include <unordered_set>
 
 #include "base/text/times.h"
-#include "cli/commands/table_line.h"
+#include "cli/lists/cells.h"
+#include "cli/lists/table_line.h"
 #include "cli/options/values.h"
-#include "cli/series/list_cells.h"
 #include "services/series/text/register_csv.h"
 #include "services/series/text/words.h"
 

@@ -1,5 +1,5 @@
 // Files that list sequences and their last numbers. Both ticketd and people write such files.
-#include "cli/commands/number_list.h"
+#include "cli/lists/number_list.h"
 
 #include <doctest/doctest.h>
 

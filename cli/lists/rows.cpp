@@ -1,10 +1,10 @@
-#include "cli/series/list_rows.h"
+#include "cli/lists/rows.h"
 
 #include <utility>
 
 #include "base/text/ascii.h"
+#include "cli/lists/advice.h"
 #include "cli/options/values.h"
-#include "cli/series/list_advice.h"
 #include "services/series/text/words.h"
 
 namespace ticketd::cli {

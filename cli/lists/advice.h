@@ -10,8 +10,8 @@
 #include <string_view>
 #include <vector>
 
-#include "cli/series/list_columns.h"
-#include "cli/series/list_dates.h"
+#include "cli/lists/columns.h"
+#include "cli/lists/dates.h"
 
 namespace ticketd::cli {
 

@@ -1,4 +1,4 @@
-#include "cli/series/take_file.h"
+#include "cli/lists/take_file.h"
 
 #include <algorithm>
 #include <iterator>
@@ -8,10 +8,10 @@
 #include <utility>
 
 #include "base/text/ascii.h"
+#include "cli/lists/cells.h"
+#include "cli/lists/layout.h"
+#include "cli/lists/notes.h"
 #include "cli/options/values.h"
-#include "cli/series/list_cells.h"
-#include "cli/series/list_layout.h"
-#include "cli/series/list_notes.h"
 #include "services/series/checks.h"
 
 namespace ticketd::cli {

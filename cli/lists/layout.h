@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "cli/series/list_columns.h"
+#include "cli/lists/columns.h"
 
 namespace ticketd::cli {
 

@@ -1,5 +1,5 @@
 // The CSV of a period: its bytes never change, and `series close NAME FILE` reads all of it back.
-#include "cli/series/register_file.h"
+#include "cli/lists/register_file.h"
 
 #include <doctest/doctest.h>
 

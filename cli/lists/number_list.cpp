@@ -1,4 +1,4 @@
-#include "cli/commands/number_list.h"
+#include "cli/lists/number_list.h"
 
 #include <algorithm>
 #include <initializer_list>
@@ -9,8 +9,8 @@
 #include "base/text/ascii.h"
 #include "base/text/escaped.h"
 #include "base/text/text_file.h"
-#include "cli/commands/table_line.h"
 #include "cli/console.h"
+#include "cli/lists/table_line.h"
 #include "cli/options/values.h"
 #include "services/ticket/change.h"
 

@@ -1,4 +1,4 @@
-#include "cli/series/list_cells.h"
+#include "cli/lists/cells.h"
 
 #include <algorithm>
 #include <utility>

@@ -7,9 +7,9 @@
 #include <string_view>
 
 #include "base/result.h"
-#include "cli/series/document_list.h"
-#include "cli/series/list_columns.h"
-#include "cli/series/list_dates.h"
+#include "cli/lists/columns.h"
+#include "cli/lists/dates.h"
+#include "cli/lists/document_list.h"
 #include "services/series/numbering/numbering.h"
 #include "services/series/request.h"
 

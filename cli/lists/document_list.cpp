@@ -1,4 +1,4 @@
-#include "cli/series/document_list.h"
+#include "cli/lists/document_list.h"
 
 #include <algorithm>
 #include <utility>
@@ -7,13 +7,13 @@
 #include "base/text/escaped.h"
 #include "base/text/text_file.h"
 #include "cli/console.h"
+#include "cli/lists/advice.h"
+#include "cli/lists/cells.h"
+#include "cli/lists/layout.h"
+#include "cli/lists/rows.h"
+#include "cli/lists/text.h"
 #include "cli/options/values.h"
 #include "cli/progress.h"
-#include "cli/series/list_advice.h"
-#include "cli/series/list_cells.h"
-#include "cli/series/list_layout.h"
-#include "cli/series/list_rows.h"
-#include "cli/series/list_text.h"
 #include "services/series/text/words.h"
 
 namespace ticketd::cli {

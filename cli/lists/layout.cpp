@@ -1,12 +1,12 @@
-#include "cli/series/list_layout.h"
+#include "cli/lists/layout.h"
 
 #include <algorithm>
 #include <map>
 #include <utility>
 
+#include "cli/lists/cells.h"
+#include "cli/lists/dates.h"
 #include "cli/options/values.h"
-#include "cli/series/list_cells.h"
-#include "cli/series/list_dates.h"
 
 namespace ticketd::cli {
 namespace {

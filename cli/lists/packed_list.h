@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/series/list_dates.h"
+#include "cli/lists/dates.h"
 #include "services/series/numbering/numbering.h"
 #include "services/series/register.h"
 

@@ -1,9 +1,9 @@
-#include "cli/series/list_text.h"
+#include "cli/lists/text.h"
 
 #include <algorithm>
 
 #include "base/text/text_file.h"
-#include "cli/commands/table_line.h"
+#include "cli/lists/table_line.h"
 
 namespace ticketd::cli {
 namespace {

@@ -1,12 +1,12 @@
-#include "cli/series/list_advice.h"
+#include "cli/lists/advice.h"
 
 #include <algorithm>
 #include <cctype>
 #include <utility>
 
 #include "base/text/ascii.h"
+#include "cli/lists/cells.h"
 #include "cli/options/values.h"
-#include "cli/series/list_cells.h"
 #include "services/series/text/words.h"
 
 namespace ticketd::cli {

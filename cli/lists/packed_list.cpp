@@ -1,4 +1,4 @@
-#include "cli/series/packed_list.h"
+#include "cli/lists/packed_list.h"
 
 #include <algorithm>
 #include <tuple>

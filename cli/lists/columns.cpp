@@ -1,4 +1,4 @@
-#include "cli/series/list_columns.h"
+#include "cli/lists/columns.h"
 
 #include <algorithm>
 #include <map>

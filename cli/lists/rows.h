@@ -7,10 +7,10 @@
 #include <string>
 #include <string_view>
 
-#include "cli/series/document_list.h"
-#include "cli/series/list_cells.h"
-#include "cli/series/list_layout.h"
-#include "cli/series/list_notes.h"
+#include "cli/lists/cells.h"
+#include "cli/lists/document_list.h"
+#include "cli/lists/layout.h"
+#include "cli/lists/notes.h"
 
 namespace ticketd::cli {
 

@@ -1,10 +1,10 @@
-#include "cli/series/list_dates.h"
+#include "cli/lists/dates.h"
 
 #include <algorithm>
 #include <charconv>
 
 #include "base/text/ascii.h"
-#include "cli/commands/table_line.h"
+#include "cli/lists/table_line.h"
 #include "cli/options/values.h"
 
 namespace ticketd::cli {

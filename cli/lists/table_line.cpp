@@ -1,4 +1,4 @@
-#include "cli/commands/table_line.h"
+#include "cli/lists/table_line.h"
 
 #include <algorithm>
 #include <cstddef>
