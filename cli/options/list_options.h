@@ -30,13 +30,23 @@ enum class DateOrder : std::uint8_t { kDayFirst, kMonthFirst, kYearFirst };
 /// Indexed by DateOrder.
 inline constexpr std::array<std::string_view, 3> kDateOrderWords{"dmy", "mdy", "ymd"};
 
+/// One --where TITLE=VALUE. The value may be empty.
+struct LineCondition {
+  std::string title{}, value{};
+};
+
 struct ListOptions {
   /// If empty, the columns have their default titles.
   std::map<ColumnRole, std::string> titles{};
   std::vector<std::string> void_words{}, draft_words{};
   std::optional<DateOrder> date_order{};
-  /// The user's command for a shell, before and after the place of these options.
+  /// The user's command for a shell, before and after the place of the options above.
   std::string command_head{}, command_tail{};
+  std::vector<LineCondition> where{};
+  /// As the user typed it. Empty if the encoding must be detected.
+  std::string encoding{};
+  /// If true, no line that may be a document is skipped or merged.
+  bool is_strict = false;
   /// Only for `take`: true if the user says that every line is one reference.
   bool has_no_header = false;
 

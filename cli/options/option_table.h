@@ -199,8 +199,9 @@ inline constexpr OptionRow kOptions[] = {
      "write the process id to this file while the node is running"},
     {membership(only(kStart, kJoin)), "force", 0, nullptr, nullptr, FIELD(begin.force),
      "destroy the data in the directory first"},
-    {membership(only(kJoin)), "replace", 0, nullptr, nullptr, FIELD(begin.replace),
-     "take over the id of a member whose data is lost for good"},
+    {membership(only(kJoin, kSeries)), "replace", 0, nullptr, nullptr, FIELD(begin.replace),
+     "join: take over the id of a member whose data is lost for good. series import: discard what "
+     "was imported or continued before, and accept the options of create"},
     {membership(only(kJoin)), "learner", 0, nullptr, nullptr, FIELD(begin.learner),
      "only receive a copy of the data, and never become a voter"},
     {membership(only(kDrop, kRecover, kRestore, kSeries)), "yes", 0, nullptr, nullptr, kNoField,
@@ -300,6 +301,13 @@ inline constexpr OptionRow kOptions[] = {
      "a state in FILE that means draft; may be repeated"},
     {kOfSeries, "date_order", 0, "ORDER", nullptr, kDateSpellings,
      "dmy, mdy or ymd, if the dates in FILE do not show it"},
+    {kOfSeries, "where", 0, "TITLE=VALUE", nullptr, kManyTexts,
+     "read only the lines of FILE with this value in this column; may be repeated"},
+    {kOfSeries, "encoding", 0, "NAME", nullptr, kNoField,
+     "the encoding of FILE if it is not Unicode, such as windows-1250"},
+    {kOfSeries, "strict", 0, nullptr, nullptr, kNoField,
+     "check, resume: never skip or merge a line that may be a document. Use it for your "
+     "application's list"},
     {kOfSeries, "all", 0, nullptr, nullptr, kNoField,
      "check, resume: all series, with a FILE that has the column series. resume ends the pause of "
      "future series too"},

@@ -162,12 +162,15 @@ struct SeriesCommand {
   /// Empty for all series, and for all periods.
   std::string name{}, period{};
   /// Unset for `list`, `check`, `resume` and `import`, which send many. For `take` with a file,
-  /// a Take without a reference, whose values apply to all lines.
+  /// a Take without a reference, whose values apply to all lines. For `import --replace`, a
+  /// Declare with the parts of the definition that change.
   std::optional<series::Request> request{};
-  /// The list for `take`, `check`, `resume` and `import`, or the CSV for `close`. "-" means
-  /// standard input.
-  std::string file{};
+  /// The list for `take`, `check`, `resume` and `import`, or the CSV for `close`. Only `check` and
+  /// `resume` may have several files. "-" means standard input.
+  std::vector<std::string> files{};
   ListOptions list{};
+  /// For `resume`: the shell command that checks the same list.
+  std::string check_command{};
   /// The LAST of `continue`, as typed. Only the series can tell the counter in a whole number.
   std::string last{};
   std::chrono::seconds ignore_last{};

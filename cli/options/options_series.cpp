@@ -1,7 +1,9 @@
 #include "cli/options/options_series.h"
 
 #include <algorithm>
+#include <set>
 #include <string_view>
+#include <tuple>
 #include <utility>
 
 #include "base/text/escaped.h"
@@ -10,8 +12,15 @@
 namespace ticketd::cli {
 namespace {
 
-bool is_list_option(Option option) {
+constexpr std::size_t kManyFiles = SIZE_MAX;
+
+/// Returns true for the options that the advice about a list chooses itself.
+bool is_advised_option(Option option) {
   return option == "column" || option == "void" || option == "draft" || option == "date_order";
+}
+
+bool is_list_option(Option option) {
+  return is_advised_option(option) || option == "where" || option == "encoding";
 }
 
 struct ActionRow {
@@ -23,7 +32,7 @@ struct ActionRow {
   std::vector<Option> options;
   /// Only for messages.
   std::string_view usage;
-  /// True if the second argument is a FILE.
+  /// True if the arguments after NAME are files.
   bool takes_file = false;
 
   bool reads_list() const { return takes_file && action != SeriesAction::kClose; }
@@ -47,20 +56,21 @@ const std::vector<ActionRow>& action_rows() {
        "NAME (REFERENCE [--fingerprint TEXT] | --number TEXT) --reason TEXT"},
       {kList, "list", 0, 1, {"period", "csv", "separator", "nearly_full", "output"},
        "[NAME [--period LABEL] [--csv [--separator semicolon]] | --nearly-full]"},
-      {kCheck, "check", 2, 2, {"all", "period", "ignore_last", "output"},
-       "NAME FILE [--period LABEL] [--ignore-last TIME], or check --all FILE", true},
+      {kCheck, "check", 2, kManyFiles, {"all", "period", "ignore_last", "strict", "output"},
+       "NAME FILE... [--period LABEL] [--ignore-last TIME], or check --all FILE...", true},
       {kReformat, "reformat", 1, 1, {"format", "max", "restart", "output"},
        "NAME --format FORMAT [--max N] [--restart never]"},
       {kClose, "close", 1, 2, {"period", "last", "until", "yes", "output"},
        "NAME [FILE] [--period LABEL] [--last N] [--yes], or close NAME --until YYYY-MM-DD [--yes]",
        true},
       {kPause, "pause", 1, 1, {"output"}, "NAME"},
-      {kResume, "resume", 1, 2, {"all", "dry_run", "yes", "output"},
-       "NAME [FILE] [--dry-run] [--yes], or resume --all [FILE] [--dry-run] [--yes]", true},
+      {kResume, "resume", 1, kManyFiles, {"all", "strict", "dry_run", "yes", "output"},
+       "NAME [FILE]... [--dry-run] [--yes], or resume --all [FILE]... [--dry-run] [--yes]", true},
       {kContinue, "continue", 2, 2, {"period", "instead_of", "output"},
        "NAME LAST [--period LABEL] [--instead-of N]"},
-      {kImport, "import", 2, 2, {"dry_run", "yes", "output"},
-       "NAME FILE [--dry-run] [--yes]", true},
+      {kImport, "import", 2, 2, {"dry_run", "yes", "output", "replace", "format", "start", "max",
+                                 "restart", "dates"},
+       "NAME FILE [--dry-run] [--yes] [--replace [--format FORMAT] [--restart WHEN]]", true},
       {kDelete, "delete", 1, 1, {}, "NAME"}};
   // clang-format on
   return kRows;
@@ -77,6 +87,7 @@ Result<ActionRow> action_in(const Given& given) {
   }
   const std::string usage = ": ticketd series " + word + " " + std::string(action->usage) +
                             (action->reads_list() ? " [--column ROLE=TITLE]..." : "") +
+                            (action->takes("strict") ? " [--strict]" : "") +
                             (action->takes("output") ? " [--output json]" : "");
   std::size_t count = given.further.size();
   if (action->takes("all") && given.flag("all")) ++count;
@@ -129,6 +140,17 @@ series::Request void_request(Values& values) {
   return series::VoidNumber{words[0], values.text("number"), reason};
 }
 
+std::optional<series::Request> replacement_request(const std::string& name, Values& values) {
+  if (values.given.flag("replace"))
+    return value_of(values, series::declaration(name, named_parts(values)));
+  constexpr Option kOfDefinitions[] = {"format", "start", "max", "restart", "dates"};
+  for (const Option option : kOfDefinitions) {
+    if (values.given.has(option))
+      values.wrong("series import does not take " + spelled(option) + " without --replace");
+  }
+  return std::nullopt;
+}
+
 series::Request close_request(const SeriesCommand& command, Values& values) {
   const Given& given = values.given;
   const bool has_file = given.further.size() == 2;
@@ -144,30 +166,69 @@ series::Request close_request(const SeriesCommand& command, Values& values) {
   return series::Close{command.name, command.period, number_if_given(values, "last"), "", has_file};
 }
 
-/// Leaves out --yes, because the user has not seen what the suggested command would do.
-void remember_command(const Given& given, ListOptions& list) {
-  list.command_head = "ticketd series " + given.argument.value_or("");
+/// Returns the user's command for a shell, with another action, and without the options for which
+/// `is_left_out` returns true. Further options go between the two parts.
+std::pair<std::string, std::string> retyped(const Given& given, const std::string& action,
+                                            bool (*is_left_out)(Option)) {
+  std::string head = "ticketd series " + action, tail;
   for (const OptionRow& row : kOptions) {
-    if (is_list_option(row) || row == Option("yes") ||
+    // The user has not seen what a suggested command would do, so it never has --yes.
+    if (is_left_out(row) || row == Option("yes") ||
         given.origin(row).source != Origin::Source::kCommandLine)
       continue;
     for (const std::string& value : given.all(row)) {
-      list.command_tail += " " + spelled(row);
-      list.command_tail += row.value != nullptr ? " " + shell_quoted(value)
-                           : value == "no"      ? "=no"
-                                                : "";
+      tail += " " + spelled(row);
+      tail += row.value != nullptr ? " " + shell_quoted(value) : value == "no" ? "=no" : "";
     }
   }
   const bool has_dash = std::ranges::any_of(given.further, [](const std::string& word) {
     return word.size() > 1 && word.starts_with('-');
   });
-  std::string& words = has_dash ? list.command_tail.append(" --") : list.command_head;
+  std::string& words = has_dash ? tail.append(" --") : head;
   for (const std::string& word : given.further) words += " " + shell_quoted(word);
+  return {head, tail};
+}
+
+std::string check_of_same_list(const Given& given) {
+  const auto [head, tail] =
+      retyped(given, given.flag("all") ? "check --all" : "check", [](Option option) {
+        return option == "all" || option == "dry_run" || option == "strict" || option == "output";
+      });
+  return head + " --ignore-last 0 --strict" + tail;
+}
+
+std::vector<LineCondition> conditions_in(Values& values) {
+  std::vector<LineCondition> conditions;
+  for (const std::string& text : values.given.all("where")) {
+    const std::size_t equals = text.find('=');
+    if (equals == 0 || equals == std::string::npos) {
+      values.wrong("--where: write TITLE=VALUE, not " + in_quotes(text));
+    } else {
+      conditions.push_back({text.substr(0, equals), text.substr(equals + 1)});
+    }
+  }
+  return conditions;
+}
+
+std::vector<std::string> files_in(Values& values, bool has_name) {
+  const std::vector<std::string>& words = values.given.further;
+  std::vector<std::string> files(words.begin() + (has_name ? 1 : 0), words.end());
+  std::set<std::string_view> seen;
+  for (const std::string& file : files) {
+    if (file.empty()) values.wrong("FILE is empty: give the name of a file");
+    if (!seen.insert(file).second)
+      values.wrong("the file " + in_quotes(file) + " is given more than once");
+  }
+  return files;
 }
 
 ListOptions list_options(Values& values) {
   const Given& given = values.given;
-  ListOptions list{.void_words = given.all("void"), .draft_words = given.all("draft")};
+  ListOptions list{.void_words = given.all("void"),
+                   .draft_words = given.all("draft"),
+                   .where = conditions_in(values),
+                   .encoding = values.text("encoding"),
+                   .is_strict = given.flag("strict")};
   // With an unset variable, `--void $word --dry-run` would be a real import.
   for (const Option option : {Option("void"), Option("draft")}) {
     if (std::ranges::count(given.all(option), spelled("dry_run")) > 0)
@@ -189,7 +250,8 @@ ListOptions list_options(Values& values) {
       values.wrong("--column " + name + " is given more than once");
     }
   }
-  remember_command(given, list);
+  std::tie(list.command_head, list.command_tail) =
+      retyped(given, given.argument.value_or(""), is_advised_option);
   return list;
 }
 
@@ -203,7 +265,7 @@ void read_options_of_take(SeriesCommand& command, Values& values) {
     }
     return;
   }
-  command.file = values.text("file");
+  command.files = {values.text("file")};
   command.list = list_options(values);
   command.list.has_no_header = given.flag("no_header");
   if (given.has("fingerprint"))
@@ -264,10 +326,11 @@ std::optional<series::Request> request_for(const SeriesCommand& command, Values&
     }
     case SeriesAction::kDelete:
       return series::Delete{name};
+    case SeriesAction::kImport:
+      return replacement_request(name, values);
     case SeriesAction::kList:
     case SeriesAction::kCheck:
     case SeriesAction::kResume:
-    case SeriesAction::kImport:
       break;
   }
   return std::nullopt;
@@ -291,10 +354,8 @@ SeriesCommand series_command(Values& values, Target target) {
     const Status valid = check_request(command, given);
     if (!valid) values.wrong(valid.error().message);
   }
-  if (row->takes_file && given.further.size() > (has_name ? 1U : 0U)) {
-    command.file = given.further.back();
-    if (command.file.empty()) values.wrong("FILE is empty: give the name of a file");
-  }
+  if (row->takes_file) command.files = files_in(values, has_name);
+  if (command.action == SeriesAction::kResume) command.check_command = check_of_same_list(given);
   if (row->reads_list()) command.list = list_options(values);
   if (command.action == SeriesAction::kTake) read_options_of_take(command, values);
   if (command.action == SeriesAction::kContinue) command.last = given.further.back();

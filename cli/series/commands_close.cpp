@@ -272,7 +272,8 @@ int close_series(const SeriesCommand& command, SeriesClient& client) {
   }
   Restoration restoration(client, close, *shown);
   if (close.is_restored) {
-    if (Status fits = restoration.prepare(command.file); !fits) return fail_unchanged(fits.error());
+    if (Status fits = restoration.prepare(command.files.front()); !fits)
+      return fail_unchanged(fits.error());
   }
   if (Status agreed = confirm_closing(command, *shown); !agreed) return fail(agreed.error());
   if (close.is_restored) {

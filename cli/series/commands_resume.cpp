@@ -34,7 +34,7 @@ class Insertion {
 
   /// Returns the text for standard output.
   Result<std::string> run() {
-    const bool ends_operators_pause = !is_for_all_ && command_.file.empty();
+    const bool ends_operators_pause = !is_for_all_ && command_.files.empty();
     const Status prepared = ends_operators_pause ? Status() : prepare();
     if (!prepared) return Error{"nothing was changed: " + prepared.error().message};
     print_doubts();
@@ -58,7 +58,7 @@ class Insertion {
     for (const series::Summary& each : summaries_) {
       if (each.is_paused && !is_import_) paused_.push_back(&each);
     }
-    if (command_.file.empty()) {
+    if (command_.files.empty()) {
       doubt_missing_list();
       return {};
     }
@@ -69,7 +69,7 @@ class Insertion {
     rules.series_exists = [this](const std::string& name) { return client_.summaries(name).ok(); };
     if (!paused_.empty())
       rules.format_advice = advice_for_lost_format(is_for_all_ ? "NAME" : command_.name);
-    Result<DocumentList> list = read_documents(command_.file, rules);
+    Result<DocumentList> list = read_documents(command_.files.front(), rules);
     if (!list) return list.error();
     list_ = *std::move(list);
     if (!list_.doubt.empty()) doubt({"unclear-columns", list_.doubt + list_.advice});
@@ -230,7 +230,8 @@ class Insertion {
     for (const auto& [survey, plan] : plans_)
       harmless += survey.unused.count + survey.void_but_used;
     if (harmless > 0 && !is_import_) {
-      const std::string file = " " + shell_quoted(command_.file), options = " --ignore-last 0";
+      const std::string file = " " + shell_quoted(command_.files.front()),
+                        options = " --ignore-last 0";
       print_note("numbers that are issued but unused, or void but used: " +
                  std::to_string(harmless) + ". To see them, run " +
                  (is_for_all_ ? "`ticketd series check --all" + file + options + "`"
@@ -255,7 +256,7 @@ class Insertion {
   }
 
   std::string plans_text() const {
-    if (command_.file.empty()) return "";
+    if (command_.files.empty()) return "";
     std::uint64_t voids = 0, skipped = 0;
     std::string ends;
     for (const auto& [survey, plan] : plans_) {
@@ -325,7 +326,7 @@ class Insertion {
   }
 
   Error stopped(const std::string& state, const Error& error) const {
-    if (command_.file.empty()) return error;
+    if (command_.files.empty()) return error;
     return Error{(is_import_ ? "the import is incomplete" : state) + ": " + error.message +
                  ". When that is solved, the same command continues"};
   }

@@ -200,7 +200,8 @@ int run_action(const SeriesCommand& command, SeriesClient& client) {
     case kPause:
       return change_series(command, client, series::line_for);
     case kTake:
-      return command.file.empty() ? take_or_void(command, client) : take_from_file(command, client);
+      return command.files.empty() ? take_or_void(command, client)
+                                   : take_from_file(command, client);
     case kVoid:
       return take_or_void(command, client);
     case kGet:

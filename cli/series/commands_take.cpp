@@ -121,10 +121,10 @@ class FileTaker {
 };
 
 Result<TakeFile> read_takes(const SeriesCommand& command, const series::Take& defaults) {
-  const Result<std::string> saved = read_input(command.file, kDocumentListBytesMax);
+  const Result<std::string> saved = read_input(command.files.front(), kDocumentListBytesMax);
   if (!saved) return saved.error();
   Result<TakeFile> file = parse_takes(*saved, command.list, defaults);
-  const std::string in_file = "'" + command.file + "': ";
+  const std::string in_file = "'" + command.files.front() + "': ";
   if (!file) return Error{in_file + file.error().message};
   for (const std::string& note : file->notes) print_note(in_file + note);
   return file;

@@ -3,6 +3,7 @@
 
 #include <sstream>
 
+#include "base/text/escaped.h"
 #include "cli/options/command_table.h"
 #include "services/series/encoding.h"
 #include "tests/cli/parsed.h"
@@ -49,28 +50,41 @@ TEST_CASE("each action of series becomes its request") {
 
 TEST_CASE("an action of series that sends many requests keeps its arguments") {
   using enum SeriesAction;
-  using Parts = std::tuple<SeriesAction, std::string, std::string, std::string>;
+  using Parts = std::tuple<SeriesAction, std::string, std::string, std::vector<std::string>>;
   const std::vector<std::pair<std::string, Parts>> cases{
-      {"list", {kList, "", "", ""}},
-      {"list s --period 26 --csv", {kList, "s", "26", ""}},
-      {"check s -", {kCheck, "s", "", "-"}},
-      {"check --all file", {kCheck, "", "", "file"}},
-      {"resume s", {kResume, "s", "", ""}},
-      {"resume s file", {kResume, "s", "", "file"}},
-      {"resume --all", {kResume, "", "", ""}},
-      {"resume --all file", {kResume, "", "", "file"}},
-      {"import s file", {kImport, "s", "", "file"}}};
+      {"list", {kList, "", "", {}}},
+      {"list s --period 26 --csv", {kList, "s", "26", {}}},
+      {"check s -", {kCheck, "s", "", {"-"}}},
+      {"check s a b -", {kCheck, "s", "", {"a", "b", "-"}}},
+      {"check --all file", {kCheck, "", "", {"file"}}},
+      {"resume s", {kResume, "s", "", {}}},
+      {"resume s file", {kResume, "s", "", {"file"}}},
+      {"resume --all", {kResume, "", "", {}}},
+      {"resume --all file", {kResume, "", "", {"file"}}},
+      {"resume --all a b c", {kResume, "", "", {"a", "b", "c"}}},
+      {"import s file", {kImport, "s", "", {"file"}}}};
   for (const auto& each : cases) {
     CAPTURE(each.first);
     const auto command = parsed<SeriesCommand>("series " + each.first);
-    CHECK((Parts{command.action, command.name, command.period, command.file} == each.second));
+    CHECK((Parts{command.action, command.name, command.period, command.files} == each.second));
   }
+}
+
+TEST_CASE("a suggested command reads the same lines in the same way") {
+  const auto command = parsed<SeriesCommand>(
+      "series resume s a b --void gone --where Type=a=b --encoding cp1250 --strict --yes");
+  CHECK(command.list.where.at(0).title == "Type");
+  CHECK(command.list.where.at(0).value == "a=b");
+  const std::string options = " --where " + shell_quoted("Type=a=b") + " --encoding cp1250";
+  CHECK(command.list.command_tail == options + " --strict");
+  CHECK(command.check_command ==
+        "ticketd series check s a b --ignore-last 0 --strict --void gone" + options);
 }
 
 TEST_CASE("each action that the shell completes is in the table of actions") {
   std::istringstream words(row_of(CommandName::kSeries).actions);
   for (std::string word; words >> word;) {
-    const std::string usage = fault("series " + word + " a b c");
+    const std::string usage = fault("series " + word + (word == "list" ? " a b" : ""));
     CAPTURE(usage);
     REQUIRE(usage.find("wrong number of arguments") != std::string::npos);
   }
@@ -96,7 +110,13 @@ TEST_CASE("a wrong use of series says what is wrong, and no option is ignored") 
       {"delete s -o json", "delete does not take --output"},
       {"get --number A1", "wrong number of arguments"},
       {"resume", "wrong number of arguments"},
-      {"resume s file --all", "wrong number of arguments"},
+      {"resume s - a -", "'-' is given more than once"},
+      {"resume s a --replace", "resume does not take --replace"},
+      {"import s a b", "wrong number of arguments"},
+      {"import s a --restart never", "without --replace"},
+      {"import s a --strict", "import does not take --strict"},
+      {"import s a --where Type", "write TITLE=VALUE"},
+      {"import s a --where =Invoice", "write TITLE=VALUE"},
       {"check --all", "wrong number of arguments"},
       {"check file", "wrong number of arguments"},
       {"check --all file --period 26", "cannot be combined"},
