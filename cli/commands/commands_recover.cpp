@@ -15,7 +15,7 @@
 #include "cli/console.h"
 #include "cli/rpc/membership.h"
 #include "cli/rpc/rpc_client.h"
-#include "cli/series/commands_series.h"
+#include "cli/series/recovery_advice.h"
 #include "net/client.h"
 #include "replica/members/old_members.h"
 #include "replica/recovery.h"

@@ -14,7 +14,7 @@
 #include "cli/commands/recovery_preview.h"
 #include "cli/console.h"
 #include "cli/rpc/membership.h"
-#include "cli/series/commands_series.h"
+#include "cli/series/recovery_advice.h"
 #include "replica/members/old_members.h"
 #include "replica/restoration.h"
 #include "replica/services.h"

@@ -4,27 +4,21 @@
 
 #include <algorithm>
 #include <deque>
-#include <set>
 #include <utility>
 #include <vector>
 
 #include "base/text/escaped.h"
-#include "base/text/times.h"
 #include "cli/console.h"
 #include "cli/progress.h"
 #include "cli/series/commands_series.h"
 #include "cli/series/json_report.h"
+#include "cli/series/list_doubts.h"
 #include "cli/series/plan.h"
 #include "services/series/text/views.h"
 #include "services/series/text/words.h"
 
 namespace ticketd::cli {
 namespace {
-
-/// A script may export a complete list this long before it recovers the cluster.
-constexpr std::uint64_t kRecoveryTakesS = 60;
-/// Maximum age of a list if the time of the recovery is unknown.
-constexpr std::uint64_t kFreshListS = 600;
 
 /// One run of `import` or `resume`. All plans are complete before anything changes.
 class Insertion {
@@ -59,7 +53,7 @@ class Insertion {
       if (each.is_paused && !is_import_) paused_.push_back(&each);
     }
     if (command_.files.empty()) {
-      doubt_missing_list();
+      if (!paused_.empty()) doubt(doubt_about_missing_list(paused_));
       return {};
     }
     ListRules rules{.is_for_all = is_for_all_,
@@ -122,7 +116,7 @@ class Insertion {
         if (command_.json) continue;
         break;
       }
-      print_plan(*survey, plan);
+      for (const std::string& note : notes_about(*survey, plan)) print_note(prefix(name) + note);
       for (const Objection& each : doubts_about(*survey, plan, list_.has_states)) {
         doubts_.push_back(prefix(name) + each.text);
         json_.add_doubt(name, each);
@@ -135,93 +129,16 @@ class Insertion {
     return verdict;
   }
 
-  void print_plan(const Survey& survey, const Plan& plan) const {
-    const auto note = [&](const std::string& text) {
-      print_note(prefix(survey.summary().name) + text);
-    };
-    if (const auto& bad = plan.bad_details)
-      note("ignored the columns date and fingerprint: " + bad->message);
-    if (!plan.late_cancellations.empty()) note(late_cancellations_text(plan.late_cancellations));
-    if (plan.postponed_voids > 0) {
-      note("Warning: the series is paused, so these voids must be in the list for `resume`: " +
-           std::to_string(plan.postponed_voids));
-    }
-    if (survey.not_compared > 0)
-      note("left out, because they are from before ticketd: " +
-           std::to_string(survey.not_compared));
-    if (!survey.completions.empty())
-      note("known documents that get a date or a fingerprint: " +
-           std::to_string(survey.completions.size()));
-    if (const auto& [count, first] = survey.not_added; count > 0) {
-      note(
-          "Warning: the list's reference, date or fingerprint cannot be added to known documents "
-          "(" +
-          std::to_string(count) + "), such as " + first + ".");
-    }
-    std::ranges::for_each(period_lines(survey, plan), note);
-  }
-
   /// Doubts about the whole list come before those about one series.
   void doubt(const Objection& objection) {
     doubts_.push_front(objection.text);
     json_.add_doubt("", objection);
   }
 
-  void doubt_missing_list() {
-    if (paused_.empty()) return;
-    std::string text =
-        "These series (" + std::to_string(paused_.size()) + ") were not resumed with a list:\n";
-    for (const auto* each : paused_ | std::views::take(kNamedMax)) text += "  " + line_for(*each);
-    doubt({"no-list", text + "If they have issued later numbers, they would issue them again."});
-  }
-
   Status doubt_list() {
-    std::set<std::string> unlisted;
-    for (const series::Summary* each : paused_) {
-      if (list_.series.at(each->name).documents.empty()) unlisted.insert(each->name);
-    }
-    if (!unlisted.empty()) {
-      doubt(distrust("list-empty", is_for_all_
-                                       ? "The list has no number of " + series::some_names(unlisted)
-                                       : "The list is empty"));
-    } else if (list_.is_register && added_ == 0) {
-      doubt(distrust(
-          "list-is-register",
-          "The list comes from a register instead of your applications, and adds nothing"));
-    }
-    const Status checked = doubt_other_series();
-    return checked ? doubt_age() : checked;
-  }
-
-  /// Lines of a series that does not exist may be this one's, with a mistyped name.
-  Status doubt_other_series() {
-    if (list_.other_series.empty()) return {};
-    const auto declared = client_.summaries("");
-    if (!declared) return declared.error();
-    std::set<std::string> unknown = list_.other_series;
-    for (const series::Summary& each : *declared) unknown.erase(each.name);
-    if (unknown.empty()) return {};
-    doubt(distrust("undeclared-series", "The list has series that were not created (" +
-                                            series::some_names(unknown) + ")"));
-    return {};
-  }
-
-  /// Nobody knows when the numbers were lost, but it was before the recovery.
-  Status doubt_age() {
-    if (!list_.written_s) {
-      print_note(
-          "Warning: the age of a list from a pipe is unknown. If it was written before the "
-          "recovery, later numbers would be issued again.");
-      return {};
-    }
-    const Result<series::Outcome> shown = client_.ask(series::ShowPause{paused_.front()->name});
-    if (!shown) return shown.error();
-    const bool is_known = shown->paused_s != 0;
-    const std::uint64_t recovered_s = is_known ? shown->paused_s : shown->now_s;
-    const std::uint64_t margin_s = !is_known ? kFreshListS : added_ > 0 ? kRecoveryTakesS : 0;
-    if (*list_.written_s + margin_s >= recovered_s) return {};
-    doubt(distrust("list-old", "The list was written " + span(recovered_s - *list_.written_s) +
-                                   (is_known ? " before the recovery" : " ago")));
+    const auto doubts = doubts_about_list(list_, paused_, is_for_all_, added_, client_);
+    if (!doubts) return doubts.error();
+    for (const Objection& each : *doubts) doubt(each);
     return {};
   }
 
@@ -340,8 +257,7 @@ class Insertion {
   const bool is_import_ = command_.action == SeriesAction::kImport;
   const bool is_for_all_ = command_.name.empty();
   std::vector<series::Summary> summaries_;
-  /// The series that a recovery has paused, and that this command resumes.
-  std::vector<const series::Summary*> paused_;
+  PausedSeries paused_;
   DocumentList list_;
   std::deque<std::pair<Survey, Plan>> plans_;
   std::uint64_t added_ = 0;
@@ -356,52 +272,6 @@ int import_or_resume(const SeriesCommand& command, SeriesClient& client) {
   const Result<std::string> text = insertion.run();
   if (command.json) return insertion.json().finish(text);
   return text ? print(*text) : fail(text.error());
-}
-
-std::string series_totals(const replica::RecoveryPlan& plan) {
-  std::uint64_t known = 0, numbers = 0;
-  for (const services::Record& record : plan.records) {
-    if (record.key.front() != series::kSeriesTag) continue;
-    const series::Counts counts = series::decode_record<series::StoredSeries>(record.value)->counts;
-    ++known;
-    numbers += counts.documents() + counts.lost;
-  }
-  if (known == 0) return "";
-  return "It has " + std::to_string(known) + " series with " + std::to_string(numbers) +
-         (numbers == 1 ? " number" : " numbers") +
-         ". Series will be paused until you resume them.\n";
-}
-
-std::string how_to_resume(const replica::RecoveryPlan& plan, const SuggestedCommands& commands) {
-  std::string lines;
-  std::size_t known = 0;
-  for (const services::Record& record : plan.records) {
-    if (record.key.front() != series::kSeriesTag || ++known > kNamedMax) continue;
-    const std::string name = record.key.substr(1);
-    const std::string words = series::shell_word(name) + " FILE";
-    lines +=
-        "  " +
-        (name.starts_with('-') ? commands.with_options("ticketd series resume") + " -- " + words
-                               : commands.with_options("ticketd series resume " + words)) +
-        "\n";
-  }
-  if (known > kNamedMax) lines += "  ... and " + std::to_string(known - kNamedMax) + " more\n";
-  const std::string all = commands.with_options("ticketd series resume --all");
-  if (known == 0) {
-    const bool is_old = plan.log_format() < raft::kSeriesSince;
-    return "Series are paused, although this data has none." +
-           (is_old ? " They need `" + commands.with_options("ticketd upgrade") + "` first." : "") +
-           "\nIf you had some, create them again "
-           "once the cluster runs, and run\n`" +
-           commands.with_options("ticketd series resume NAME FILE") + "` for each.\nThen run `" +
-           all + "`, so that new series can issue numbers.\n";
-  }
-  return "All series are paused. First repeat any lost creations, new formats, imports and "
-         "closings.\n"
-         "Then export the documents of each series from your applications to a new FILE, and "
-         "run:\n" +
-         lines + "When every series has had its FILE, end the pause:\n  " + all +
-         "\nThen make a new backup. docs/guides/restore.md explains each step.";
 }
 
 }  // namespace ticketd::cli

@@ -7,7 +7,6 @@
 #include "cli/options/options.h"
 #include "cli/rpc/rpc_client.h"
 #include "cli/series/series_client.h"
-#include "replica/recovery.h"
 
 namespace ticketd::cli {
 
@@ -35,10 +34,5 @@ int take_from_file(const SeriesCommand& command, SeriesClient& client);
 
 // Defined in commands_resume.cpp.
 int import_or_resume(const SeriesCommand& command, SeriesClient& client);
-/// Returns a line that counts the series and their numbers, if there are any. Call this before the
-/// plan includes other data.
-std::string series_totals(const replica::RecoveryPlan& plan);
-/// Returns the commands that end the pause, for the last message of `recover` and `restore`.
-std::string how_to_resume(const replica::RecoveryPlan& plan, const SuggestedCommands& commands);
 
 }  // namespace ticketd::cli

@@ -69,10 +69,12 @@ std::uint64_t first_free(const Survey& survey, const Plan& plan, const std::stri
 /// Returns the register's new line. A `number` other than the listed one was skipped by the list.
 series::Document new_line(const Survey& survey, const Plan& plan, const Listed& listed,
                           std::uint64_t number);
+
+// Pure functions, defined in plan_text.cpp.
 /// Returns the text of the last number of each period that the plan extends.
 std::map<std::string, std::string> last_numbers(const Survey& survey, const Plan& plan);
-/// Returns a line for each period of the list: what the plan adds to it, and its next number.
-std::vector<std::string> period_lines(const Survey& survey, const Plan& plan);
+/// Returns the lines that say what the plan does, and what it leaves out.
+std::vector<std::string> notes_about(const Survey& survey, const Plan& plan);
 
 // Pure functions, defined in doubts.cpp. `has_states` is DocumentList::has_states.
 std::vector<Objection> doubts_about(const Survey& survey, const Plan& plan, bool has_states);

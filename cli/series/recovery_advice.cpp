@@ -1,0 +1,55 @@
+#include "cli/series/recovery_advice.h"
+
+#include "cli/series/plan.h"
+#include "services/series/encoding.h"
+#include "services/series/text/words.h"
+
+namespace ticketd::cli {
+
+std::string series_totals(const replica::RecoveryPlan& plan) {
+  std::uint64_t known = 0, numbers = 0;
+  for (const services::Record& record : plan.records) {
+    if (record.key.front() != series::kSeriesTag) continue;
+    const series::Counts counts = series::decode_record<series::StoredSeries>(record.value)->counts;
+    ++known;
+    numbers += counts.documents() + counts.lost;
+  }
+  if (known == 0) return "";
+  return "It has " + std::to_string(known) + " series with " + std::to_string(numbers) +
+         (numbers == 1 ? " number" : " numbers") +
+         ". Series will be paused until you resume them.\n";
+}
+
+std::string how_to_resume(const replica::RecoveryPlan& plan, const SuggestedCommands& commands) {
+  std::string lines;
+  std::size_t known = 0;
+  for (const services::Record& record : plan.records) {
+    if (record.key.front() != series::kSeriesTag || ++known > kNamedMax) continue;
+    const std::string name = record.key.substr(1);
+    const std::string words = series::shell_word(name) + " FILE";
+    lines +=
+        "  " +
+        (name.starts_with('-') ? commands.with_options("ticketd series resume") + " -- " + words
+                               : commands.with_options("ticketd series resume " + words)) +
+        "\n";
+  }
+  if (known > kNamedMax) lines += "  ... and " + std::to_string(known - kNamedMax) + " more\n";
+  const std::string all = commands.with_options("ticketd series resume --all");
+  if (known == 0) {
+    const bool is_old = plan.log_format() < raft::kSeriesSince;
+    return "Series are paused, although this data has none." +
+           (is_old ? " They need `" + commands.with_options("ticketd upgrade") + "` first." : "") +
+           "\nIf you had some, create them again "
+           "once the cluster runs, and run\n`" +
+           commands.with_options("ticketd series resume NAME FILE") + "` for each.\nThen run `" +
+           all + "`, so that new series can issue numbers.\n";
+  }
+  return "All series are paused. First repeat any lost creations, new formats, imports and "
+         "closings.\n"
+         "Then export the documents of each series from your applications to a new FILE, and "
+         "run:\n" +
+         lines + "When every series has had its FILE, end the pause:\n  " + all +
+         "\nThen make a new backup. docs/guides/restore.md explains each step.";
+}
+
+}  // namespace ticketd::cli
