@@ -25,10 +25,10 @@ constexpr const char* kAllNeedsSeries =
 /// Tells the rows of a list from its headers, titles and sums, and gives them to a RowReader.
 class DocumentReader {
  public:
-  DocumentReader(ListText::Source source, const ListRules& rules)
-      : text_(std::move(source)), rules_(rules) {}
+  DocumentReader(ListText::Source source, const ListRules& rules, DocumentList& list)
+      : text_(std::move(source)), rules_(rules), list_(list) {}
 
-  Result<DocumentList> read() {
+  Status read() {
     while (!text_.is_complete() && std::ranges::count(text_.rest(), '\n') < kLayoutLines) {
       if (Status more = text_.read_more(); !more) return more.error();
     }
@@ -54,7 +54,7 @@ class DocumentReader {
     if (Status complete = finish(); !complete)
       return Error{complete.error().message + list_.advice};
     describe();
-    return std::move(list_);
+    return {};
   }
 
  private:
@@ -269,14 +269,16 @@ class DocumentReader {
 
   Status judge_import(const SeriesList& list) {
     if (list.documents.empty() && list.unnumbered_voids.empty()) return judge_empty_import();
-    if (advice_ && !columns_.is_register()) list_.doubt = advice_->overlooked_voids(columns_);
+    std::string doubt;
+    if (advice_ && !columns_.is_register()) doubt = advice_->overlooked_voids(columns_);
     if (notes_.unnamed > 0 && options_.titles.empty() && !columns_.uses_all()) {
-      list_.doubt = "The column reference has empty cells, so it may hold notes instead of ids.";
+      doubt = "The column reference has empty cells, so it may hold notes instead of ids.";
     }
     if (!notes_.doubts.empty()) {
-      if (!list_.doubt.empty()) list_.doubt += '\n';
-      list_.doubt += "Check these lines:\n  " + notes_.doubts.text();
+      if (!doubt.empty()) doubt += '\n';
+      doubt += "Check these lines:\n  " + notes_.doubts.text();
     }
+    if (!doubt.empty()) list_.questions.push_back({"unclear-columns", doubt + list_.advice});
     return {};
   }
 
@@ -314,7 +316,7 @@ class DocumentReader {
   const ListOptions& options_ = rules_.options;
   const bool is_import_ = rules_.use == ListUse::kImport;
   const bool is_verbose_ = rules_.use != ListUse::kCheck || options_.describes_export();
-  DocumentList list_;
+  DocumentList& list_;
   ListColumns columns_{","};
   std::string header_;
   bool has_lines_below_header_ = false;
@@ -323,6 +325,26 @@ class DocumentReader {
   ListNotes notes_;
   RowReader rows_{rules_, layout_, columns_, list_, notes_};
 };
+
+Status add_file(const std::string& path, const ListRules& rules, DocumentList& list) {
+  Result<TextFile> saved = TextFile::open_input(path, kDocumentListBytesMax);
+  if (!saved) return saved.error();
+  std::optional<Progress> progress(std::in_place);
+  bool is_readable = true;
+  const auto take = [&](std::size_t bytes) {
+    Result<std::string> part = saved->read(bytes);
+    is_readable = part.ok();
+    progress->show("read", saved->bytes_read(), saved->size(), "bytes");
+    return part;
+  };
+  list.files.push_back({path, saved->written_s()});
+  const Status read = DocumentReader(take, rules, list).read();
+  progress.reset();
+  const std::string in_file = "'" + path + "': ";
+  if (!read) return is_readable ? Error{in_file + read.error().message} : read.error();
+  for (const std::string& warning : std::exchange(list.warnings, {})) print_note(in_file + warning);
+  return {};
+}
 
 }  // namespace
 
@@ -352,26 +374,20 @@ Result<DocumentList> parse_documents(std::string_view saved, const ListRules& ru
     saved.remove_prefix(part.size());
     return std::string(part);
   };
-  return DocumentReader(take, rules).read();
+  DocumentList list;
+  list.files.emplace_back();
+  if (Status read = DocumentReader(take, rules, list).read(); !read) return read.error();
+  return list;
 }
 
-Result<DocumentList> read_documents(const std::string& path, const ListRules& rules) {
-  Result<TextFile> saved = TextFile::open_input(path, kDocumentListBytesMax);
-  if (!saved) return saved.error();
-  std::optional<Progress> progress(std::in_place);
-  bool is_readable = true;
-  const auto take = [&](std::size_t bytes) {
-    Result<std::string> part = saved->read(bytes);
-    is_readable = part.ok();
-    progress->show("read", saved->bytes_read(), saved->size(), "bytes");
-    return part;
-  };
-  Result<DocumentList> list = DocumentReader(take, rules).read();
-  progress.reset();
-  const std::string in_file = "'" + path + "': ";
-  if (!list) return is_readable ? Error{in_file + list.error().message} : list.error();
-  for (const std::string& warning : list->warnings) print_note(in_file + warning);
-  list->written_s = saved->written_s();
+Result<DocumentList> read_documents(const std::vector<std::string>& paths, const ListRules& rules) {
+  DocumentList list;
+  for (const std::string& path : paths) {
+    for (const auto& [name, numbering] : rules.numberings) {
+      if (paths.size() > 1) list.series[name].documents.begin_file(path);
+    }
+    if (Status read = add_file(path, rules, list); !read) return read.error();
+  }
   return list;
 }
 

@@ -47,6 +47,34 @@ bool uses_details(const series::Outcome& shown);
 /// Returns a sentence to append to an error with kNotInFormat.
 std::string advice_for_lost_format(const std::string& name);
 
+struct ListFile {
+  std::string path{};
+  /// The time at which the file was written. Unset for a pipe.
+  std::optional<std::uint64_t> written_s{};
+  /// True if all its documents come from the CSV of a register.
+  bool is_register = true;
+};
+
+/// A sign that the list is misread. `import` and `resume` ask before they go on.
+struct ListQuestion {
+  /// A stable name for programs. docs/register.md lists them.
+  const char* kind = "";
+  std::string text{};
+};
+
+/// A line that may be a document, but was skipped or merged with another one.
+struct SkippedLine {
+  /// A stable name for programs: repeated, other-format or not-a-row.
+  const char* kind = "";
+  std::string file{};
+  std::size_t line = 0;
+  /// A message that begins with the number of the line.
+  std::string text{};
+  /// The document that a merged line repeats.
+  std::string series{};
+  std::optional<ticketd::series::Place> place{};
+};
+
 struct DocumentList {
   /// Has an element for each of ListRules::numberings.
   std::map<std::string, SeriesList, std::less<>> series;
@@ -56,13 +84,14 @@ struct DocumentList {
   bool is_register = true;
   /// The names in the column `series` that ListRules::numberings lacks.
   std::set<std::string> other_series;
-  /// The time at which the file was written. Unset for a pipe.
-  std::optional<std::uint64_t> written_s;
+  std::vector<ListFile> files;
   /// Messages about lines that the user should check, such as a skipped header.
   std::vector<std::string> warnings;
-  /// For an import, a sign that the columns are misread. Usually empty.
-  std::string doubt;
-  /// Lines to append to an error or to `doubt`: the columns, and a better command. May be empty.
+  /// Only for `import` and `resume`.
+  std::vector<ListQuestion> questions;
+  /// Only for a `check` without --strict.
+  std::vector<SkippedLine> skipped;
+  /// Lines to append to an error: the columns, and a better command. May be empty.
   std::string advice;
 };
 
@@ -90,7 +119,7 @@ struct ListRules {
 /// would have to guess. A list without documents must have a header.
 Result<DocumentList> parse_documents(std::string_view saved, const ListRules& rules);
 
-/// Reads a file, and prints the warnings. "-" means standard input.
-Result<DocumentList> read_documents(const std::string& path, const ListRules& rules);
+/// Reads files that each have their own header, and prints the warnings. "-" means standard input.
+Result<DocumentList> read_documents(const std::vector<std::string>& paths, const ListRules& rules);
 
 }  // namespace ticketd::cli

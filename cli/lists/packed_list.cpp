@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include "base/bytes.h"
+#include "base/text/escaped.h"
 #include "services/series/records.h"
 
 namespace ticketd::cli {
@@ -33,6 +34,10 @@ std::string packed_fields(const Listed& listed) {
 
 }  // namespace
 
+std::string Listed::where() const {
+  return "line " + std::to_string(line) + (file.empty() ? "" : " of '" + escaped(file) + "'");
+}
+
 void PackedList::add(const Listed& listed) {
   const auto [period, is_new] = period_positions_.try_emplace(
       listed.place.period, static_cast<std::uint32_t>(periods_.size()));
@@ -44,7 +49,8 @@ void PackedList::add(const Listed& listed) {
   }
   entries_.push_back({listed.place.number, period->second,
                       static_cast<std::uint32_t>(blocks_.size() - 1),
-                      static_cast<std::uint32_t>(blocks_.back().size())});
+                      static_cast<std::uint32_t>(blocks_.back().size()),
+                      static_cast<std::uint32_t>(files_.size() - 1)});
   blocks_.back() += fields;
 }
 
@@ -56,13 +62,14 @@ Listed PackedList::unpack(const Entry& entry) const {
                 .line = in.varint(),
                 .state = static_cast<series::State>(first % kHasReadings),
                 .is_bare = (first & kIsBare) != 0,
-                .imprint = {{in.varint()}, in.varint()}};
+                .imprint = {{in.varint()}, in.varint()},
+                .file = files_[entry.file].path};
   if ((first & kHasDate) != 0) listed.date = series::Date{in.varint()};
   if ((first & kHasFingerprint) != 0) {
     listed.fingerprint = series::PackedFingerprint{std::string(in.bytes(in.varint()))}.text();
   }
   if ((first & kHasReadings) != 0) {
-    for (int order = 0; order <= static_cast<int>(date_order_); ++order)
+    for (int order = 0; order <= static_cast<int>(files_[entry.file].date_order); ++order)
       listed.date = series::Date{in.varint()};
   }
   return listed;
@@ -75,6 +82,7 @@ std::size_t PackedList::remove_repetitions() {
   };
   const auto removed = std::ranges::unique(entries_, [&](const Entry& left, const Entry& right) {
     return left.number == right.number && left.period == right.period &&
+           left.file == files_.size() - 1 && right.file == left.file &&
            fields(left) == fields(right);
   });
   const std::size_t count = removed.size();
@@ -88,7 +96,8 @@ void PackedList::sort() {
     if (left.number != right.number) return left.number < right.number;
     const Listed one = unpack(left);
     const Listed other = unpack(right);
-    return std::tie(one.reference, one.line) < std::tie(other.reference, other.line);
+    return std::tie(one.reference, left.file, one.line) <
+           std::tie(other.reference, right.file, other.line);
   });
 }
 

@@ -31,7 +31,11 @@ struct Listed {
   std::optional<std::string> fingerprint{};
   /// Set while the order of the date is open. A PackedList returns one of them as `date`.
   std::optional<DateReadings> readings{};
+  /// The path of the line's file. Empty if the list has only one.
+  std::string file{};
 
+  /// Returns text such as "line 5", or "line 5 of 'old.csv'".
+  std::string where() const;
   bool is_document() const { return state <= series::State::kVoid; }
   /// Returns the reference, or else the text of the number.
   std::string name(const series::Numbering& numbering) const {
@@ -48,11 +52,15 @@ struct Listed {
 /// A sequence of Listed. One whose reference is a UUID takes about 50 bytes.
 class PackedList {
  public:
+  /// The lines that are added from now on have this Listed::file.
+  void begin_file(std::string path) { files_.push_back({std::move(path)}); }
   void add(const Listed& listed);
-  /// Sorts by period, number, reference and line.
+  /// Sorts by period, number and reference. Equal lines stay in their order.
   void sort();
-  void set_date_order(DateOrder order) { date_order_ = order; }
-  /// Removes the lines that only repeat the one before them, and returns their count. Sort first.
+  /// Applies to the current file.
+  void set_date_order(DateOrder order) { files_.back().date_order = order; }
+  /// Removes the lines of the current file that only repeat another one of it, and returns their
+  /// count. Sort first.
   std::size_t remove_repetitions();
 
   std::size_t size() const { return entries_.size(); }
@@ -77,13 +85,19 @@ class PackedList {
     /// Where the other fields begin.
     std::uint32_t block = 0;
     std::uint32_t offset = 0;
+    /// A position in files_.
+    std::uint32_t file = 0;
+  };
+  struct File {
+    std::string path{};
+    DateOrder date_order = DateOrder::kDayFirst;
   };
 
   Listed unpack(const Entry& entry) const;
 
   /// Unlike a vector, grows without a copy.
   std::deque<Entry> entries_;
-  DateOrder date_order_ = DateOrder::kDayFirst;
+  std::vector<File> files_{File{"", DateOrder::kDayFirst}};
   std::vector<std::string> blocks_;
   std::vector<std::string> periods_;
   std::map<std::string, std::uint32_t, std::less<>> period_positions_;

@@ -39,6 +39,7 @@ Status RowReader::read(const ListRow& row, bool has_number) {
   is_aligned_ = row.is_padded && columns_.is_drawn();
   list_.has_states = list_.has_states && columns_.has(ColumnRole::kState);
   list_.is_register = list_.is_register && columns_.is_register();
+  if (!columns_.is_register()) list_.files.back().is_register = false;
   ++count_;
   if (*one == nullptr) return {};
   if (!*state) return read_draft(row, **one);

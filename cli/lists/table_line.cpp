@@ -177,6 +177,15 @@ std::string as_utf8(std::string_view text) {
   return converted;
 }
 
+std::string shape_of(std::string_view text) {
+  std::string shape;
+  for (const char each : text) {
+    const bool is_numeral = each >= '0' && each <= '9';
+    if (!is_numeral || !shape.ends_with('0')) shape += is_numeral ? '0' : each;
+  }
+  return shape;
+}
+
 bool has_digit(std::string_view text) {
   return text.find_first_of(kDigits) != std::string_view::npos;
 }

@@ -50,6 +50,9 @@ std::string_view without_padding(std::string_view text);
 /// Converts text that is not UTF-8 from Latin-1, which has the usual letters of Windows-1252.
 std::string as_utf8(std::string_view text);
 
+/// Replaces each run of digits with one zero.
+std::string shape_of(std::string_view text);
+
 bool has_digit(std::string_view text);
 /// Returns true for one or more digits, and nothing else.
 bool is_digits(std::string_view text);

@@ -43,16 +43,6 @@ bool has_thousands_separators(std::string_view text) {
   return is_digits(text);
 }
 
-/// Replaces each run of digits with one zero.
-std::string shape_of(std::string_view text) {
-  std::string shape;
-  for (const char each : text) {
-    const bool is_numeral = each >= '0' && each <= '9';
-    if (!is_numeral || !shape.ends_with('0')) shape += is_numeral ? '0' : each;
-  }
-  return shape;
-}
-
 /// Returns true if both are ids of one kind: long ones of the same length, or equal but for their
 /// numbers. Data frames give a column the title 0.
 bool are_alike(std::string_view first, std::string_view other) {

@@ -22,7 +22,7 @@ class SeriesCheck {
     const auto summaries = client_.summaries(command_.name);
     if (!summaries) return summaries.error();
     rules_.add(*summaries);
-    const Result<DocumentList> list = read_documents(command_.files.front(), rules_);
+    const Result<DocumentList> list = read_documents(command_.files, rules_);
     if (!list) return list.error();
     std::uint64_t done = 0;
     for (Progress progress; const auto& [name, of_series] : list->series) {

@@ -63,10 +63,10 @@ class Insertion {
     rules.series_exists = [this](const std::string& name) { return client_.summaries(name).ok(); };
     if (!paused_.empty())
       rules.format_advice = advice_for_lost_format(is_for_all_ ? "NAME" : command_.name);
-    Result<DocumentList> list = read_documents(command_.files.front(), rules);
+    Result<DocumentList> list = read_documents(command_.files, rules);
     if (!list) return list.error();
     list_ = *std::move(list);
-    if (!list_.doubt.empty()) doubt({"unclear-columns", list_.doubt + list_.advice});
+    for (const ListQuestion& each : list_.questions) doubt({each.kind, each.text});
     const Status planned = plan_all();
     return planned && !paused_.empty() ? doubt_list() : planned;
   }

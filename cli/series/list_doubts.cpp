@@ -57,7 +57,7 @@ struct ListReview {
 
   /// Nobody knows when the numbers were lost, but it was before the recovery.
   Status check_age() {
-    if (!list.written_s) {
+    if (!list.files.front().written_s) {
       print_note(
           "Warning: the age of a list from a pipe is unknown. If it was written before the "
           "recovery, later numbers would be issued again.");
@@ -68,8 +68,8 @@ struct ListReview {
     const bool is_known = shown->paused_s != 0;
     const std::uint64_t recovered_s = is_known ? shown->paused_s : shown->now_s;
     const std::uint64_t margin_s = !is_known ? kFreshListS : added > 0 ? kRecoveryTakesS : 0;
-    if (*list.written_s + margin_s >= recovered_s) return {};
-    doubt("list-old", "The list was written " + span(recovered_s - *list.written_s) +
+    if (*list.files.front().written_s + margin_s >= recovered_s) return {};
+    doubt("list-old", "The list was written " + span(recovered_s - *list.files.front().written_s) +
                           (is_known ? " before the recovery" : " ago"));
     return {};
   }

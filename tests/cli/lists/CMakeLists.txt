@@ -1,3 +1,4 @@
-ticketd_test(lists
-  SOURCES number_list_test.cpp register_file_test.cpp
+ticketd_test(lists SLOW_CASES
+  SOURCES dates_test.cpp document_list_test.cpp exports_test.cpp number_list_test.cpp
+          packed_list_test.cpp register_file_test.cpp
   LINKS lists)

@@ -1,0 +1,42 @@
+// Sending the lines of a register to the leader.
+#include "cli/series/line_sender.h"
+
+#include <doctest/doctest.h>
+
+#include "net/wire/codec.h"
+#include "services/series/encoding.h"
+#include "tests/cli/scripted_cluster.h"
+#include "tests/services/series/largest.h"
+
+namespace ticketd::cli {
+namespace {
+
+TEST_CASE("the largest lines are sent in requests that a node accepts") {
+  struct Leader : ScriptedCluster {
+    using ScriptedCluster::ScriptedCluster;
+    Result<net::Reply> call_leader(const std::vector<std::string>& /*addresses*/,
+                                   const net::Call& call) override {
+      std::string frame;
+      net::encode(net::Request{1, call}, frame);
+      CHECK(frame.size() <= net::kClientBytesMax);
+      const auto request = series::decode_request(std::get<net::ServiceCall>(call).request);
+      lines += std::get<series::Insert>(request.value()).documents.size();
+      return net::Reply(net::ServiceReply{services::kOutcomeTag + encode(series::Outcome{})});
+    }
+    std::size_t lines = 0;
+  } leader(kTwo);
+  SeriesClient client(leader, {}, std::chrono::seconds(1));
+  Progress progress;
+  LineSender sender(client, series::largest::kText, series::Source::kRegister, progress, 0);
+  for (std::uint64_t number = 0; number < 1'000; ++number) {
+    series::Document line = series::largest::kDocument;
+    line.number = series::kNumberMax - number;
+    line.reference.replace(0, 4, std::to_string(1'000 + number));
+    REQUIRE(sender.add(std::move(line)).ok());
+  }
+  REQUIRE(sender.flush().ok());
+  CHECK(leader.lines == 1'000);
+}
+
+}  // namespace
+}  // namespace ticketd::cli
