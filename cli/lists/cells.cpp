@@ -13,22 +13,6 @@
 namespace ticketd::cli {
 namespace {
 
-/// Returns true for text such as 4711.0 and 1.2E+17, which a program has made of a whole number.
-bool is_converted_number(std::string_view text) {
-  const std::size_t exponent = text.find("E+");
-  if (exponent == std::string_view::npos) {
-    return text.ends_with(".0") && is_digits(text.substr(0, text.size() - 2));
-  }
-  return is_digits(text.substr(0, 1)) && is_digits(text.substr(exponent + 2)) &&
-         text.find_first_not_of("0123456789.,") == exponent;
-}
-
-std::string letters_in(std::string_view text) {
-  std::string letters = in_lower_case(text);
-  std::erase_if(letters, [](char each) { return each < 'a' || each > 'z'; });
-  return letters;
-}
-
 /// Other words for a missing value, such as NA, may be real text.
 bool is_null(const Cell& cell, std::string_view written) {
   return !cell.is_quoted && (written == "NULL" || written == "\\N");
@@ -131,15 +115,13 @@ Status read_details(const ListRow& row, const ListColumns& columns, DateColumn& 
   return fingerprint.empty() ? Status() : series::check_fingerprint(fingerprint);
 }
 
-bool begins_with_sum(const std::vector<Cell>& cells) {
-  constexpr std::string_view kWords[] = {"total", "totals", "subtotal",    "grand total", "sum",
-                                         "summe", "gesamt", "gesamtsumme", "totale",      "totaal"};
-  const auto first = std::ranges::find_if_not(cells, &Cell::is_blank);
-  if (first == cells.end()) return false;
-  std::string_view label = content_of(*first);
-  label = label.substr(0, std::min({label.find(':'), label.find(" for "), label.find(" (")}));
-  return std::ranges::any_of(
-      kWords, [label](std::string_view word) { return equals_ignoring_case(word, label); });
+bool is_converted_number(std::string_view text) {
+  const std::size_t exponent = text.find("E+");
+  if (exponent == std::string_view::npos) {
+    return text.ends_with(".0") && is_digits(text.substr(0, text.size() - 2));
+  }
+  return is_digits(text.substr(0, 1)) && is_digits(text.substr(exponent + 2)) &&
+         text.find_first_not_of("0123456789.,") == exponent;
 }
 
 std::string_view content_of(const Cell& cell) { return without_padding(cell.text); }
@@ -152,68 +134,6 @@ std::string text_in(const Cell& cell, bool is_register) {
   if (text.starts_with('\'')) text.remove_prefix(1);
   Result<std::string> exact = unescaped(text);
   return exact ? *std::move(exact) : std::string(text);
-}
-
-bool NumberReader::is_number(std::string_view cell, std::string_view period) const {
-  return as_text(cell) || as_digits(cell, period);
-}
-
-bool NumberReader::has_other_prefix(std::string_view cell) const {
-  const auto prefix = [](std::string_view text) {
-    return letters_in(text.substr(0, text.find_first_of("{0123456789")));
-  };
-  if (letters_in(cell).empty() || is_converted_number(cell) || numbering_.read(cell)) return false;
-  const std::string& format = numbering_.definition().format;
-  // A label may add any letters.
-  if (format.find("{period}") == format.find('{')) return !prefix(cell).starts_with(prefix(format));
-  return prefix(cell) != prefix(format);
-}
-
-Result<Listed> NumberReader::read(std::string_view cell, std::string_view period) {
-  const std::optional<series::PrintedNumber> text = as_text(cell);
-  const std::optional<series::Place> digits = as_digits(cell, period);
-  if (!text && !digits) return not_a_number(cell);
-  // With a format such as 1{number:3}, the cell 1005 may be number 5, or number 1005.
-  has_two_meanings_ = has_two_meanings_ || (text && digits && text->place != *digits);
-  has_bare_digits_ = has_bare_digits_ || !text;
-  if (has_two_meanings_ && has_bare_digits_) {
-    return Error{"only some numbers have the format " + numbering_.definition().format +
-                 ": write all of them in that format"};
-  }
-  if (text) return Listed{.place = text->place, .imprint = text->imprint};
-  return Listed{
-      .place = *digits, .is_bare = true, .imprint = {.format = numbering_.current_format()}};
-}
-
-std::optional<series::PrintedNumber> NumberReader::as_text(std::string_view cell) const {
-  std::optional<series::PrintedNumber> printed = numbering_.read(cell);
-  const bool is_valid = printed && printed->place.number <= numbering_.definition().max &&
-                        (!numbering_.has_periods() || series::check_period(printed->place.period));
-  return is_valid ? printed : std::nullopt;
-}
-
-std::optional<series::Place> NumberReader::as_digits(std::string_view cell,
-                                                     std::string_view period) const {
-  if (!numbering_.has_periods()) period = {};
-  if (!numbering_.is_period(period) || (!period.empty() && !series::check_period(period))) {
-    return std::nullopt;
-  }
-  const auto number = parse_number(without_zero_places(cell), 0, numbering_.definition().max);
-  return number ? std::optional(series::Place{std::string(period), *number}) : std::nullopt;
-}
-
-Error NumberReader::not_a_number(std::string_view cell) const {
-  const series::Definition& definition = numbering_.definition();
-  if (const auto printed = numbering_.read(cell);
-      printed && printed->place.number > definition.max) {
-    return Error{in_quotes(cell) + " is above the max of " + std::to_string(definition.max) +
-                 ": if the max was raised, create the series again with the higher one"};
-  }
-  std::string text = in_quotes(cell) + std::string(kNotInFormat) + definition.format;
-  if (numbering_.current_format() > 0) text += ", or in an earlier one";
-  if (is_digits(cell) && numbering_.has_periods())
-    text += ": write the whole text, with its period";
-  return Error{text.append(format_advice_)};
 }
 
 }  // namespace ticketd::cli

@@ -12,6 +12,7 @@
 #include "cli/lists/layout.h"
 #include "cli/lists/rows.h"
 #include "cli/lists/text.h"
+#include "cli/lists/treatment.h"
 #include "cli/options/values.h"
 #include "cli/progress.h"
 #include "services/series/text/words.h"
@@ -29,26 +30,12 @@ class DocumentReader {
       : text_(std::move(source)), rules_(rules), list_(list) {}
 
   Status read() {
-    while (!text_.is_complete() && std::ranges::count(text_.rest(), '\n') < kLayoutLines) {
-      if (Status more = text_.read_more(); !more) return more.error();
-    }
-    if (Status chosen = choose_layout(); !chosen) return chosen.error();
-    while (!text_.is_complete() || !text_.rest().empty()) {
-      std::string_view rest = text_.rest();
-      // Files that were joined with `cat` have a byte order mark in the middle.
-      if (rest.starts_with("\ufeff")) rest.remove_prefix(3);
-      const std::string_view line =
-          notes_.line_number < layout_.header_line ? take_line(rest) : columns_.take_record(rest);
-      if (rest.empty() && !text_.is_complete()) {  // the record may go on
-        if (Status more = text_.read_more(); !more) return more.error();
-        continue;
-      }
-      ++notes_.line_number;
-      if (Status read = read_line(line); !read)
-        notes_.errors.add(notes_.at_line(read.error().message));
-      notes_.line_number += static_cast<std::size_t>(std::ranges::count(line, '\n'));
-      text_.keep(rest.size());
-    }
+    if (Status chosen = choose_layout(); !chosen) return chosen;
+    const auto use = [this](std::string_view text) {
+      return read_line(ListLine::of(text, columns_));
+    };
+    if (Status all = text_.read_records(columns_, layout_.header_line, notes_, use); !all)
+      return all;
     if (advice_ && !columns_.is_register()) list_.advice = advice_->text();
     if (layout_.kind == ListLayout::Kind::kUnknown || has_unclear_pair()) return ask_for_columns();
     if (Status complete = finish(); !complete)
@@ -61,11 +48,15 @@ class DocumentReader {
   // --- The layout --------------------------------------------------------------------------------
 
   Status choose_layout() {
-    Result<ListLayout> found = find_layout(
-        text_.rest(), options_, [this](const Cell& cell) { return rows_.is_number(cell); });
+    const Result<std::string_view> beginning = text_.beginning();
+    if (!beginning) return beginning.error();
+    Result<ListLayout> found = find_layout(*beginning, options_, [this](const Cell& cell) {
+      return context_.numbers.is_number(cell);
+    });
     if (!found) return found.error();
     layout_ = *std::move(found);
     columns_ = layout_.columns;
+    context_.awaits_header = layout_.kind == ListLayout::Kind::kNamed;
     if (!rules_.is_for_all || layout_.kind == ListLayout::Kind::kNamed) return {};
     return Error{kAllNeedsSeries};
   }
@@ -88,17 +79,16 @@ class DocumentReader {
     advice_.reset();
     if (rules_.is_for_all || !is_at_top()) return;
     advice_.emplace(titles, options_, [this](std::string_view cell) {
-      if (rows_.is_text(cell)) return ListAdvice::Fit::kFormat;
+      if (context_.numbers.is_text(cell)) return ListAdvice::Fit::kFormat;
       if (cell.ends_with(".0")) cell.remove_suffix(2);
       return is_digits(cell) ? ListAdvice::Fit::kDigits : ListAdvice::Fit::kNone;
     });
   }
 
-  Status skip_other_header(std::string_view line) {
+  void use_unknown_header(std::string_view line) {
     if (const auto titles = ListColumns::with_titles(line, columns_.separator()))
       begin_advice(*titles);
     header_ = line;
-    return skip("header", line);
   }
 
   /// Two columns with unknown titles are a reference and a number, unless they look otherwise. An
@@ -123,91 +113,65 @@ class DocumentReader {
 
   // --- Lines -------------------------------------------------------------------------------------
 
-  Status read_line(std::string_view line) {
-    if (notes_.line_number == layout_.header_line) return use_header(layout_.columns, line);
-    if (without_padding(line).empty()) return skip_counted(notes_.empty);
-    if (is_decoration(line) || line == header_) return {};
-    const Result<std::vector<Cell>> cells = columns_.split(line);
+  Status read_line(const ListLine& line) {
+    using enum LineKind;
+    if (notes_.line_number == layout_.header_line) return use_header(layout_.columns, line.text);
+    context_.is_at_top = is_at_top();
+    context_.is_above_own_header = notes_.line_number < layout_.header_line;
+    const LineKind kind = classify(line, context_);
     // A nightly check should not pay for advice on each of its lines.
-    if (advice_ && cells && (is_import_ || rows_.count() < ListAdvice::kSampleRows))
-      advice_->add(*cells);
+    if (advice_ && line.cells && kind != kDecoration &&
+        (is_import_ || rows_.count() < ListAdvice::kSampleRows))
+      advice_->add(*line.cells);
     if (layout_.kind == ListLayout::Kind::kUnknown) return {};
-    const std::optional<ListRow> row = cells ? columns_.pick(*cells) : std::nullopt;
-    if (is_comment(line) && !(row && options_.describes_export())) {
-      if (!row || (columns_.size() == 2 && !rows_.is_number(row->number))) return {};
+    if (kind > kHeader) has_lines_below_header_ = !header_.empty();
+    if (kind == kEntry || kind == kOtherFormat) context_.above = *line.row;
+    if (treatment_of(kind) == Treatment::kFail) return refusal(line, kind);
+    if (treatment_of(kind) != Treatment::kRead) return skip(line, kind);
+    if (kind == kHeader) return use_header(*ListColumns::of_header(line.text, options_), line.text);
+    if (!line.row) return refusal(line, kind);
+    if (kind == kHeading && !has_digit(line.row->number.text)) return skip(line, kPlaceholder);
+    return rows_.read(*line.row, kind != kUnnumbered);
+  }
+
+  Treatment treatment_of(LineKind kind) const {
+    const Treatments& row = treatments_of(kind);
+    return is_import_ ? row.import : rules_.use == ListUse::kCheck ? row.check : row.resume;
+  }
+
+  Status skip(const ListLine& line, LineKind kind) {
+    using enum LineKind;
+    if (kind == kEmpty) ++notes_.empty;
+    if (kind == kCopy || kind == kItem) ++notes_.repeated;
+    if (treatment_of(kind) == Treatment::kDrop) return {};
+    SomeMessages& said = treatment_of(kind) == Treatment::kDoubt ? notes_.doubts : notes_.skipped;
+    const std::string_view number = line.row ? content_of(line.row->number) : "";
+    if (kind == kPlaceholder) {
+      if (!number.empty() && !is_missing(number))
+        said.add(notes_.at_line(in_quotes(number) + " is not a number"));
+      return rows_.read(*line.row, false);
+    }
+    if (kind == kOtherFormat) {
+      rows_.count_row(*line.row);
+      said.add(notes_.at_line(in_quotes(number) +
+                              " is skipped, because it does not begin like the format " +
+                              context_.numbers.of(*line.row)->format()));
+      return {};
+    }
+    if (kind == kUnknownHeader) use_unknown_header(line.text);
+    said.add(notes_.at_line("skipped the " + std::string(treatments_of(kind).name) + " " +
+                            in_quotes(as_utf8(without_padding(line.text)))));
+    return {};
+  }
+
+  Error refusal(const ListLine& line, LineKind kind) const {
+    if (!line.cells) return line.cells.error();
+    if (!line.row) return wrong_columns(line.text, line.cells->size());
+    if (kind == LineKind::kCommentedRow)
       return Error{"this may be a comment or a document: delete the line, or write # as \\x23"};
-    }
-    if (notes_.line_number > layout_.header_line && (!row || !has_digit(row->number.text))) {
-      if (const auto named = ListColumns::of_header(line, options_))
-        return use_header(*named, line);
-    }
-    if (!cells) return cells.error();
-    if (std::ranges::all_of(*cells, &Cell::is_blank)) return skip_counted(notes_.empty);
-    has_lines_below_header_ = !header_.empty();
-    if (is_sum(*cells, row)) return skip("sum", line);
-    if (is_title(line, *cells, row)) return skip("title", line);
-    if (!row) return wrong_columns(line, cells->size());
-    if (has_rows_in_a_cell(line)) {
-      return Error{
-          "a quoted cell continues on lines that look like documents: export the list as CSV, "
-          "which escapes quotes"};
-    }
-    const std::string_view number = content_of(row->number);
-    // An export may have a word or a sign in place of a number.
-    const bool has_number =
-        has_digit(number) || (!number.empty() && !is_missing(number) && !rows_.is_export());
-    if (is_at_top() && has_number && !has_digit(number)) return skip_other_header(line);
-    if (!has_number && !number.empty() && !is_missing(number))
-      notes_.skipped.add(notes_.at_line(in_quotes(number) + " is not a number"));
-    return rows_.read(*row, has_number);
-  }
-
-  /// A customer may be called Total, and a line of sums may have a count in place of the number.
-  bool is_sum(const std::vector<Cell>& cells, const std::optional<ListRow>& row) const {
-    if (header_.empty() || columns_.is_register() || rules_.is_for_all) return false;
-    if (row && row->date && has_digit(row->date->text)) return false;
-    if (!begins_with_sum(cells)) return false;
-    if (!row) return cells.size() < columns_.size();
-    if (!has_digit(row->number.text)) return row->state.is_blank();
-    if (begins_with_sum({row->number})) return true;
-    return rows_.is_export() && is_digits(content_of(row->number)) && row->state.is_blank() &&
-           (row->date || std::ranges::any_of(cells, &Cell::is_blank));
-  }
-
-  bool is_title(std::string_view line, const std::vector<Cell>& cells,
-                const std::optional<ListRow>& row) const {
-    const auto is_one_cell = [&cells] {
-      return std::ranges::count_if(cells, std::not_fn(&Cell::is_blank)) == 1;
-    };
-    if (is_at_top()) {
-      if (row && rows_.is_number(row->number)) return false;
-      if (notes_.line_number < layout_.header_line) return true;
-      if (layout_.kind != ListLayout::Kind::kNamed) return !row && !has_digit(line);
-      return is_one_cell() || !has_digit(line);
-    }
-    // Reports have headings between their lines, and a footer. But in a list for `resume`, such a
-    // line may be the error that cut the export short.
-    if (!rows_.is_export() || rules_.use == ListUse::kResume || columns_.size() == 1 ||
-        cells.front().is_blank())
-      return false;
-    const std::string_view text = content_of(cells.front());
-    if (!is_one_cell() || text.find_first_of(";|\t") != std::string_view::npos ||
-        rows_.is_number(cells.front()))
-      return false;
-    return !has_digit(text) || (std::ranges::count(text, ' ') > 1 &&
-                                std::cmp_less(std::ranges::count(text, ',') + 1, columns_.size()));
-  }
-
-  /// In an export that does not escape quotes, a quote in a text can swallow the following lines.
-  bool has_rows_in_a_cell(std::string_view record) const {
-    const std::string_view first = take_line(record);
-    if (record.empty() || !columns_.has_all_cells(first)) return false;
-    while (!record.empty()) {
-      Result<std::vector<Cell>> cells = columns_.split(take_line(record));
-      const std::optional<ListRow> row = cells ? columns_.pick(*cells) : std::nullopt;
-      if (row && rows_.has_valid_number(*row)) return true;
-    }
-    return false;
+    return Error{
+        "a quoted cell continues on lines that look like documents: export the list as CSV, "
+        "which escapes quotes"};
   }
 
   Error wrong_columns(std::string_view line, std::size_t size) const {
@@ -230,7 +194,7 @@ class DocumentReader {
   // --- The end -----------------------------------------------------------------------------------
 
   Status finish() {
-    rows_.finish();
+    rows_.finish(treatment_of(context_.kind_of_repetition()) != Treatment::kRead);
     if (!notes_.errors.empty()) return Error{notes_.errors.text()};
     if (rows_.count() == 0 && header_.empty()) {
       return Error{
@@ -305,11 +269,6 @@ class DocumentReader {
   // --- Helpers -----------------------------------------------------------------------------------
 
   bool is_at_top() const { return rows_.count() == 0 && header_.empty(); }
-  Status skip(const std::string& what, std::string_view line) {
-    notes_.skipped.add(
-        notes_.at_line("skipped the " + what + " " + in_quotes(as_utf8(without_padding(line)))));
-    return {};
-  }
 
   ListText text_;
   const ListRules& rules_;
@@ -317,13 +276,14 @@ class DocumentReader {
   const bool is_import_ = rules_.use == ListUse::kImport;
   const bool is_verbose_ = rules_.use != ListUse::kCheck || options_.describes_export();
   DocumentList& list_;
-  ListColumns columns_{","};
-  std::string header_;
+  LineContext context_{options_, ListNumbers(rules_)};
+  ListColumns& columns_ = context_.columns;
+  std::string& header_ = context_.header;
   bool has_lines_below_header_ = false;
   ListLayout layout_;
   std::optional<ListAdvice> advice_;
   ListNotes notes_;
-  RowReader rows_{rules_, layout_, columns_, list_, notes_};
+  RowReader rows_{rules_, layout_, context_, list_, notes_};
 };
 
 Status add_file(const std::string& path, const ListRules& rules, DocumentList& list) {
@@ -369,14 +329,10 @@ void ListRules::add(const std::vector<series::Summary>& summaries) {
 }
 
 Result<DocumentList> parse_documents(std::string_view saved, const ListRules& rules) {
-  const auto take = [&saved](std::size_t bytes) -> Result<std::string> {
-    const std::string_view part = saved.substr(0, bytes);
-    saved.remove_prefix(part.size());
-    return std::string(part);
-  };
   DocumentList list;
   list.files.emplace_back();
-  if (Status read = DocumentReader(take, rules, list).read(); !read) return read.error();
+  if (Status read = DocumentReader(ListText::source_of(saved), rules, list).read(); !read)
+    return read.error();
   return list;
 }
 

@@ -10,7 +10,8 @@
 #include "base/text/escaped.h"
 #include "base/text/text_file.h"
 #include "cli/console.h"
-#include "cli/lists/table_line.h"
+#include "cli/lists/cells.h"
+#include "cli/lists/treatment.h"
 #include "cli/options/values.h"
 #include "services/ticket/change.h"
 
@@ -107,6 +108,17 @@ bool has_comma_in_number(std::string_view line) {
   return places == "0" || places == "00" || (comma <= 3 && places.size() == 3);
 }
 
+/// Returns the positions of the cells that have text, and of the empty key before a lone number.
+std::vector<std::size_t> used_columns(const ListLine& line) {
+  std::vector<std::size_t> used;
+  for (std::size_t column = 0; line.cells && column < line.cells->size(); ++column) {
+    if (!(*line.cells)[column].is_blank()) used.push_back(column);
+  }
+  if (used.size() == 1 && used[0] > 0 && is_digits(content_of((*line.cells)[used[0]])))
+    return {0, used[0]};
+  return used;
+}
+
 /// Reads a list line by line. A line that is misread makes a sequence start again at 0, so the
 /// reader skips only lines that cannot have a number, and refuses the list if it is in doubt.
 class ListReader {
@@ -162,34 +174,27 @@ class ListReader {
   }
 
   Status read_line() {
-    if (!is_export_ && is_decoration(line_)) return {};
-    if (!is_export_ && is_comment(line_)) return skip_comment();
-    const Result<std::vector<Cell>> cells = split();
-    if (!cells) return wrong_key(cells.error().message);
-    std::vector<std::size_t> used;
-    for (std::size_t column = 0; column < cells->size(); ++column) {
-      if (!without_padding((*cells)[column].text).empty()) used.push_back(column);
-    }
-    if (used.empty()) return {};
-    const Cell& first = (*cells)[used.front()];
-    const Cell& last = (*cells)[used.back()];
-    const std::string_view value = without_padding(last.text);
-    const bool is_alone = used.size() == 1;
-    if (is_alone && used.front() > 0 && is_digits(value)) {
-      return add(cells->front(), last, cells->size(), used.back());
-    }
-    if (is_alone) return read_text(value);
+    ListLine line{line_, split()};
+    const std::vector<std::size_t> used = used_columns(line);
+    if (used.size() == 2) line.row = {(*line.cells)[used.front()], (*line.cells)[used.back()]};
+    const LineKind kind = classify(line, context_);
+    const Treatment treatment = treatments_of(kind).sequences;
+    if (treatment == Treatment::kDrop) return {};
+    if (kind == LineKind::kComment) return skip_comment();
+    if (!line.cells) return wrong_key(line.cells.error().message);
+    if (!line.row) return read_misshapen(*line.cells, used);
+    const Cell &key = line.row->reference, &number = line.row->number;
+    if (treatment == Treatment::kRead) return add(key, number, line.cells->size(), used.back());
+    if (treatment == Treatment::kNote) return read_header(content_of(key), content_of(number));
+    return without_number(content_of(key));
+  }
+
+  Status read_misshapen(const std::vector<Cell>& cells, const std::vector<std::size_t>& used) {
+    if (used.size() == 1) return read_text(content_of(cells[used.front()]));
     // Spaces also separate the words of a title.
-    if (separator_ == " " && used.size() > 2 && !has_digit(line_)) {
-      return read_text(without_padding(line_));
-    }
-    if (used.size() > 2) {
-      return Error{"found " + std::to_string(used.size()) + " columns in " + in_quotes(line_) +
-                   ": keep only the key and its last number, without thousands separators"};
-    }
-    if (is_missing(value)) return without_number(without_padding(first.text));
-    if (has_digit(value)) return add(first, last, cells->size(), used.back());
-    return read_header(without_padding(first.text), value);
+    if (separator_ == " " && !has_digit(line_)) return read_text(without_padding(line_));
+    return Error{"found " + std::to_string(used.size()) + " columns in " + in_quotes(line_) +
+                 ": keep only the key and its last number, without thousands separators"};
   }
 
   bool may_be_header() const { return list_.numbers.empty() && header_.empty(); }
@@ -332,6 +337,7 @@ class ListReader {
   const bool is_floors_;
   const bool is_export_;
   const std::string_view separator_;
+  const LineContext context_{.is_literal = is_export_};
   std::string_view line_;
   std::size_t line_number_ = 0;
   /// Number of lines with a key and a number.

@@ -9,9 +9,9 @@
 
 namespace ticketd::cli {
 
-RowReader::RowReader(const ListRules& rules, const ListLayout& layout, const ListColumns& columns,
+RowReader::RowReader(const ListRules& rules, const ListLayout& layout, const LineContext& context,
                      DocumentList& list, ListNotes& notes)
-    : rules_(rules), layout_(layout), columns_(columns), list_(list), notes_(notes) {
+    : rules_(rules), layout_(layout), context_(context), list_(list), notes_(notes) {
   for (const auto& [name, numbering] : rules.numberings) {
     series_.emplace(name, OneSeries{list_.series[name], numbering,
                                     NumberReader(numbering, rules.format_advice)});
@@ -29,47 +29,23 @@ Status RowReader::read(const ListRow& row, bool has_number) {
   if (columns_.is_register() && !has_number) {
     return Error{"the column text is empty: give the register's CSV as ticketd wrote it"};
   }
-  if (has_number && merges_items() && continues_document(row)) return skip_counted(notes_.repeated);
   const Result<std::optional<series::State>> state = state_in(row, options_);
   if (!state && has_number) return state.error();
   if (!has_number && !(state && *state == series::State::kVoid && !row.reference.is_blank()))
     return skip_counted(notes_.unnumbered);
   const Result<OneSeries*> one = series_of(row);
   if (!one) return one.error();
+  count_row(row);
+  if (*one == nullptr) return {};
+  return *state ? add(row, **state, has_number, **one) : read_draft(row, **one);
+}
+
+void RowReader::count_row(const ListRow& row) {
   is_aligned_ = row.is_padded && columns_.is_drawn();
   list_.has_states = list_.has_states && columns_.has(ColumnRole::kState);
   list_.is_register = list_.is_register && columns_.is_register();
   if (!columns_.is_register()) list_.files.back().is_register = false;
   ++count_;
-  if (*one == nullptr) return {};
-  if (!*state) return read_draft(row, **one);
-  if (!has_number || !is_of_another_kind(row, **one)) return add(row, **state, has_number, **one);
-  (is_import_ ? notes_.doubts : notes_.skipped)
-      .add(notes_.at_line(in_quotes(content_of(row.number)) +
-                          " is skipped, because it does not begin like the format " +
-                          (*one)->numbering.definition().format));
-  return {};
-}
-
-/// Exports mix invoices with credit notes. But after a recovery, such a number may have a format
-/// that was lost.
-bool RowReader::is_of_another_kind(const ListRow& row, const OneSeries& one) const {
-  return !options_.titles.empty() && rules_.use != ListUse::kResume &&
-         one.numbers.has_other_prefix(content_of(row.number));
-}
-
-/// The lines of further items may repeat the number, and leave the other cells empty.
-bool RowReader::continues_document(const ListRow& row) {
-  const auto repeats = [](const std::optional<Cell>& cell, const std::optional<Cell>& above) {
-    return !cell || cell->is_blank() || (above && cell->text == above->text);
-  };
-  if (row.number.text == above_.number.text && row.series.text == above_.series.text &&
-      row.period.text == above_.period.text && repeats(row.reference, above_.reference) &&
-      repeats(row.state, above_.state) && repeats(row.date, above_.date) &&
-      repeats(row.fingerprint, above_.fingerprint))
-    return true;
-  above_ = row;
-  return false;
 }
 
 /// Returns null if the line belongs to another series.
@@ -99,8 +75,8 @@ Status RowReader::add(const ListRow& row, series::State state, bool has_number, 
   if (has_number) {
     const std::string number = text_in(row.number, columns_.is_register());
     Result<Listed> read = one.numbers.read(number, period_of(row));
-    if (columns_.is_plain() &&
-        (!read ? is_number(row.reference) : read->is_bare && is_swapped(row, one))) {
+    if (columns_.is_plain() && (!read ? context_.numbers.is_number(row.reference)
+                                      : read->is_bare && is_swapped(row, one))) {
       return Error{
           "the number seems to come first: swap the columns, or name them reference and number"};
     }
@@ -150,8 +126,8 @@ void RowReader::add_numbered(const ListRow& row, series::State state, Listed& li
   if (const Status read = read_details(row, columns_, dates_, listed); !read)
     reject_details(one, notes_.at_line(read.error().message));
   const std::string_view number = content_of(row.number);
-  if (is_export() && row.date && row.date->is_blank() && !dates_.empty() && row.state.is_blank() &&
-      row.reference.is_blank() && is_digits(number))
+  if (context_.is_export() && row.date && row.date->is_blank() && !dates_.empty() &&
+      row.state.is_blank() && row.reference.is_blank() && is_digits(number))
     notes_.doubts.add(notes_.at_line(in_quotes(number) + " has no date, so it may be a sum"));
   one.list.documents.add(listed);
 }
@@ -160,7 +136,7 @@ void RowReader::reject_details(OneSeries& one, const std::string& why) {
   (is_import_ || !options_.titles.empty() ? notes_.errors : one.bad_details).add(why);
 }
 
-void RowReader::finish() {
+void RowReader::finish(bool merges) {
   const std::vector<DateOrder> orders = dates_.orders();
   for (auto& [name, one] : series_) {
     if (orders.size() > 1)
@@ -170,7 +146,7 @@ void RowReader::finish() {
     if (!one.bad_details.empty()) one.list.bad_details = Error{one.bad_details.text()};
     one.list.documents.set_date_order(orders.front());
     one.list.documents.sort();
-    if (merges_items()) notes_.repeated += one.list.documents.remove_repetitions();
+    if (merges) notes_.repeated += one.list.documents.remove_repetitions();
   }
 }
 
@@ -180,28 +156,6 @@ void RowReader::describe() {
     list_.warnings.push_back("the date " + dates_.example(dates_.orders().front()));
   if (!issued_words_.empty())
     list_.warnings.push_back("states that count as issued: " + series::some_names(issued_words_));
-}
-
-bool RowReader::is_export() const {
-  return options_.describes_export() || !columns_.has(ColumnRole::kReference);
-}
-
-/// In an application's own list, a repeated line may be a copy of a document, which is a fault.
-bool RowReader::merges_items() const { return is_import_ || is_export(); }
-
-bool RowReader::is_number(const Cell& cell) const {
-  return !rules_.is_for_all &&
-         series_.begin()->second.numbers.is_number(content_of(cell), rules_.period);
-}
-
-std::string_view RowReader::period_of(const ListRow& row) const {
-  return row.period.is_blank() ? rules_.period : content_of(row.period);
-}
-
-bool RowReader::has_valid_number(const ListRow& row) const {
-  const auto one = rules_.is_for_all ? series_.find(content_of(row.series)) : series_.begin();
-  return one != series_.end() &&
-         one->second.numbers.is_number(content_of(row.number), period_of(row));
 }
 
 }  // namespace ticketd::cli

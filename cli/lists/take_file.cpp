@@ -10,7 +10,8 @@
 #include "base/text/ascii.h"
 #include "cli/lists/cells.h"
 #include "cli/lists/layout.h"
-#include "cli/lists/notes.h"
+#include "cli/lists/text.h"
+#include "cli/lists/treatment.h"
 #include "cli/options/values.h"
 #include "services/series/checks.h"
 
@@ -56,22 +57,22 @@ bool are_alike(std::string_view first, std::string_view other) {
 /// must begin with that order.
 class TakeReader {
  public:
-  TakeReader(const ListOptions& options, const series::Take& defaults,
+  TakeReader(std::string_view saved, const ListOptions& options, const series::Take& defaults,
              std::optional<DateOrder> order)
-      : options_(options), defaults_(defaults), order_(order), dates_(order) {}
+      : text_(ListText::source_of(saved)),
+        options_(options),
+        defaults_(defaults),
+        order_(order),
+        dates_(order) {}
 
-  Result<TakeFile> read(std::string_view text) {
-    if (Status found = find_header(text); !found) return found.error();
-    const bool ends_with_newline = text.ends_with('\n');
-    while (!text.empty()) {
-      // Files that were joined with `cat` have a byte order mark in the middle.
-      if (text.starts_with("\ufeff")) text.remove_prefix(3);
-      const std::string_view record = columns_.take_record(text);
-      ++notes_.line_number;
-      if (Status used = read_record(record, text.empty() && !ends_with_newline); !used)
-        notes_.errors.add(notes_.at_line(used.error().message));
-      notes_.line_number += static_cast<std::size_t>(std::ranges::count(record, '\n'));
-    }
+  Result<TakeFile> read() {
+    const Result<std::string_view> beginning = text_.beginning();
+    if (!beginning) return beginning.error();
+    if (Status found = find_header(*beginning); !found) return found.error();
+    const auto use = [this](std::string_view text) {
+      return read_line(ListLine::of(text, columns_));
+    };
+    if (Status all = text_.read_records(columns_, 0, notes_, use); !all) return all.error();
     if (Status complete = finish(); !complete) return complete.error();
     return std::move(file_);
   }
@@ -88,7 +89,7 @@ class TakeReader {
       const std::optional<ListColumns> named = ListColumns::of_takes_header(line, options_);
       if (!named) continue;
       columns_ = *named;
-      header_ = line;
+      context_.header = line;
       header_line_ = number;
       if (columns_.uses_all()) return {};
       file_.notes = columns_.description();
@@ -104,30 +105,34 @@ class TakeReader {
                  " and all other titles that --column names, each once"};
   }
 
-  Status read_record(std::string_view record, bool may_be_cut) {
-    if (without_padding(record).empty()) return skip_counted(notes_.empty);
-    if (record == header_ || is_decoration(record)) return {};
-    const Result<std::vector<Cell>> cells = columns_.split(record);
-    if (!cells) return cells.error();
-    if (std::ranges::all_of(*cells, &Cell::is_blank)) return skip_counted(notes_.empty);
-    if (notes_.line_number < header_line_)
-      return Error{"this line is above the header: delete it, or move it down"};
-    const std::optional<ListRow> row = columns_.pick(*cells);
-    if (!row || (columns_.size() == 1 && may_be_several_cells(cells->front())))
-      return wrong_columns(record);
-    if (const char* other = other_meaning(record, *cells, *row)) {
-      return Error{in_quotes(record) + " may be " + other +
-                   ": delete the line, or write its first character as \\xHH"};
-    }
-    if (swallows_rows(record)) {
-      return Error{"a quoted cell continues on lines that look like rows: check its quotes"};
-    }
-    if (may_be_cut && !is_whole(cells->back())) {
+  Status read_line(const ListLine& line) {
+    context_.is_at_top = context_.is_above_own_header = notes_.line_number < header_line_;
+    const LineKind kind = classify(line, context_);
+    if (kind == LineKind::kEmpty) ++notes_.empty;
+    const Treatment treatment = treatments_of(kind).take;
+    if (treatment == Treatment::kDrop) return {};
+    if (treatment == Treatment::kFail || !fits_columns(line)) return refusal(line, kind);
+    if (text_.is_at_end() && !text_.ends_with_newline() && !is_whole(line.cells->back())) {
       return Error{
           "the last line does not end with a newline, so it may be truncated. If it is complete, "
           "add the newline"};
     }
-    return read_row(*row);
+    return read_row(*line.row);
+  }
+
+  Error refusal(const ListLine& line, LineKind kind) const {
+    if (!line.cells) return line.cells.error();
+    if (context_.is_at_top)
+      return Error{"this line is above the header: delete it, or move it down"};
+    if (!fits_columns(line)) return wrong_columns(line.text);
+    if (kind == LineKind::kJoinedRows)
+      return Error{"a quoted cell continues on lines that look like rows: check its quotes"};
+    return Error{in_quotes(line.text) + " may be a " + treatments_of(kind).name +
+                 ": delete the line, or write its first character as \\xHH"};
+  }
+
+  bool fits_columns(const ListLine& line) const {
+    return line.row && (columns_.size() > 1 || !may_be_several_cells(line.row->reference));
   }
 
   /// The first reference shows whether references have spaces.
@@ -149,27 +154,6 @@ class TakeReader {
     return Error{in_quotes(record) + " does not have the header's " +
                  std::to_string(columns_.size()) +
                  " columns: write even empty cells, and quote cells that contain the separator"};
-  }
-
-  /// Returns what else than a document the line may be, or null.
-  const char* other_meaning(std::string_view record, const std::vector<Cell>& cells,
-                            const ListRow& row) const {
-    if (is_comment(record)) return "a comment";
-    const std::string_view reference = content_of(row.reference);
-    const bool has_date = row.date && has_digit(row.date->text);
-    if (!has_date && begins_with_sum(cells) &&
-        (is_digits(reference) || begins_with_sum({row.reference})))
-      return "a sum";
-    if (equals_ignoring_case(reference, reference_title()) ||
-        is_among(reference, columns_.titles()))
-      return "a header";
-    return nullptr;
-  }
-
-  /// In an export that does not escape quotes, a quote in a text can swallow the following lines.
-  bool swallows_rows(std::string_view record) const {
-    const std::string_view first = take_line(record);
-    return !record.empty() && columns_.has_all_cells(first) && columns_.has_all_cells(record);
   }
 
   Status read_row(const ListRow& row) {
@@ -268,14 +252,15 @@ class TakeReader {
     return named == options_.titles.end() ? "reference" : std::string_view(named->second);
   }
 
+  ListText text_;
   const ListOptions& options_;
   const series::Take& defaults_;
   const std::optional<DateOrder> order_;
   DateColumn dates_;
   /// The dates whose meaning depends on the order.
   std::set<DateReadings> open_dates_;
-  ListColumns columns_ = ListColumns::of_takes_header("reference", {}).value();
-  std::string_view header_;
+  LineContext context_{.columns = ListColumns::of_takes_header("reference", {}).value()};
+  ListColumns& columns_ = context_.columns;
   /// 0 without a header.
   std::size_t header_line_ = 0;
   /// The first reference, and the first line that does not resemble it.
@@ -318,12 +303,10 @@ Status check_repetitions(TakeFile& file) {
 
 Result<TakeFile> parse_takes(std::string_view saved, const ListOptions& options,
                              const series::Take& defaults) {
-  const Result<std::string> text = table_text(saved);
-  if (!text) return text.error();
-  TakeReader reader(options, defaults, options.date_order);
-  Result<TakeFile> file = reader.read(*text);
+  TakeReader reader(saved, options, defaults, options.date_order);
+  Result<TakeFile> file = reader.read();
   if (file && reader.better_order())
-    file = TakeReader(options, defaults, reader.better_order()).read(*text);
+    file = TakeReader(saved, options, defaults, reader.better_order()).read();
   if (!file) return file;
   if (Status consistent = check_repetitions(*file); !consistent) return consistent.error();
   return file;

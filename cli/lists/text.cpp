@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/text/text_file.h"
-#include "cli/lists/table_line.h"
+#include "cli/lists/layout.h"
 
 namespace ticketd::cli {
 namespace {
@@ -11,6 +11,41 @@ namespace {
 constexpr std::size_t kPartBytes = 64 << 10;
 
 }  // namespace
+
+ListText::Source ListText::source_of(std::string_view saved) {
+  return [saved](std::size_t bytes) mutable -> Result<std::string> {
+    const std::string_view part = saved.substr(0, bytes);
+    saved.remove_prefix(part.size());
+    return std::string(part);
+  };
+}
+
+Result<std::string_view> ListText::beginning() {
+  while (!is_complete_ && std::ranges::count(text_, '\n') < kLayoutLines) {
+    if (Status more = read_more(); !more) return more.error();
+  }
+  return rest();
+}
+
+Status ListText::read_records(const ListColumns& columns, std::size_t title_lines, ListNotes& notes,
+                              const std::function<Status(std::string_view record)>& read) {
+  while (!is_at_end()) {
+    std::string_view below = rest();
+    // Files that were joined with `cat` have a byte order mark in the middle.
+    if (below.starts_with("\ufeff")) below.remove_prefix(3);
+    const std::string_view record =
+        notes.line_number < title_lines ? take_line(below) : columns.take_record(below);
+    if (below.empty() && !is_complete_) {  // the record may go on
+      if (Status more = read_more(); !more) return more;
+      continue;
+    }
+    consumed_ = text_.size() - below.size();
+    ++notes.line_number;
+    if (Status used = read(record); !used) notes.errors.add(notes.at_line(used.error().message));
+    notes.line_number += static_cast<std::size_t>(std::ranges::count(record, '\n'));
+  }
+  return {};
+}
 
 Status ListText::read_more() {
   text_.erase(0, std::exchange(consumed_, 0));

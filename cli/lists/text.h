@@ -8,6 +8,8 @@
 #include <utility>
 
 #include "base/result.h"
+#include "cli/lists/columns.h"
+#include "cli/lists/notes.h"
 
 namespace ticketd::cli {
 
@@ -19,17 +21,23 @@ class ListText {
 
   explicit ListText(Source source) : source_(std::move(source)) {}
 
-  /// The text that was read, and not consumed. Valid until read_more().
-  std::string_view rest() const { return std::string_view(text_).substr(consumed_); }
-  /// Consumes all but the last `bytes` bytes of rest().
-  void keep(std::size_t bytes) { consumed_ = text_.size() - bytes; }
-  /// Reads as much again as rest() has, or more. So a long line is searched only a few times.
-  Status read_more();
-  /// Returns true if the whole file was read.
-  bool is_complete() const { return is_complete_; }
+  /// `saved` must outlive the source.
+  static Source source_of(std::string_view saved);
+
+  /// Returns at least the first kLayoutLines lines. The view is valid until read_records().
+  Result<std::string_view> beginning();
+  /// Calls `read` with each record, and adds its errors and the line number to `notes`. Below the
+  /// first `title_lines`, a quoted cell may continue a record. `read` may change `columns`.
+  Status read_records(const ListColumns& columns, std::size_t title_lines, ListNotes& notes,
+                      const std::function<Status(std::string_view record)>& read);
+  /// Returns true from the last record on.
+  bool is_at_end() const { return is_complete_ && rest().empty(); }
   bool ends_with_newline() const { return ends_with_newline_; }
 
  private:
+  std::string_view rest() const { return std::string_view(text_).substr(consumed_); }
+  /// Reads as much again as rest() has, or more. So a long line is searched only a few times.
+  Status read_more();
   Result<std::string> read_first();
   Result<std::string> read_next(std::size_t bytes);
 
