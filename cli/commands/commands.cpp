@@ -160,6 +160,10 @@ std::string describe(const std::exception& fault) {
     return "cannot start a thread: raise the thread limit (`ulimit -u`, systemd's TasksMax=, or "
            "the container's pids limit)";
   }
+  if (dynamic_cast<const std::bad_alloc*>(&fault) != nullptr) {
+    return "out of memory: raise the memory limit (`ulimit -v`, `ulimit -d`), or run the command "
+           "on a machine with more memory";
+  }
   return std::string("unexpected: ") + fault.what();
 }
 

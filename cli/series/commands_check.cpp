@@ -35,12 +35,13 @@ class SeriesCheck {
                  ". After a recovery, `resume` needs canceled documents too: export them with the "
                  "columns state and reason");
     }
+    if (unlisted_imports_ > 0)
+      print_note("imported documents that are not in the list: " +
+                 std::to_string(unlisted_imports_));
     json_.ending = JsonReport::Ending::kDone;
-    json_.counts = {{"register", registered_},
-                    {"list", listed_},
-                    {"not_compared", from_before_},
-                    {"ignored", ignored_},
-                    {"unlisted_voids", unlisted_voids_}};
+    json_.counts = {{"register", registered_},           {"list", listed_},
+                    {"not_compared", from_before_},      {"ignored", ignored_},
+                    {"unlisted_voids", unlisted_voids_}, {"unlisted_imports", unlisted_imports_}};
     return report();
   }
   bool has_differences() const { return found_ > 0; }
@@ -80,6 +81,7 @@ class SeriesCheck {
     listed_ += list.documents.size();
     from_before_ += comparison.from_before();
     unlisted_voids_ += comparison.unlisted_voids();
+    unlisted_imports_ += comparison.unlisted_imports();
     return {};
   }
 
@@ -115,7 +117,8 @@ class SeriesCheck {
   /// The leader's clock at the first request, and at the last page.
   std::uint64_t began_s_ = 0;
   std::uint64_t now_s_ = 0;
-  std::uint64_t registered_ = 0, listed_ = 0, from_before_ = 0, unlisted_voids_ = 0;
+  std::uint64_t registered_ = 0, listed_ = 0, from_before_ = 0;
+  std::uint64_t unlisted_voids_ = 0, unlisted_imports_ = 0;
   std::uint64_t found_ = 0, ignored_ = 0;
   std::string lines_;
   JsonReport json_;

@@ -32,6 +32,16 @@ Result<series::Outcome> show_closed(SeriesClient& client, const series::Close& c
   return shown;
 }
 
+Result<series::Outcome> show_closed(SeriesClient& client, const series::CloseUntil& close) {
+  Result<series::Outcome> shown = client.show(close.series);
+  if (!shown) return shown;
+  const series::Numbering numbering(shown->series.front().definition);
+  std::erase_if(shown->periods, [&](const series::Period& each) {
+    return !numbering.ends_by(each.label, close.date);
+  });
+  return shown;
+}
+
 /// Returns what sha256sum prints for the period's CSV.
 Result<std::string> digest_of(SeriesClient& client, const series::Summary& summary,
                               const series::Period& period) {
@@ -42,6 +52,17 @@ Result<std::string> digest_of(SeriesClient& client, const series::Summary& summa
                                        [&](const auto& line) { hash.add(csv.row(line)); });
   if (!read) return read.error();
   return hexadecimal(hash.finish());
+}
+
+/// An auditor will ask about these numbers, so the user must see them before the question.
+void warn_of_missing_documents(const series::Outcome& closing) {
+  for (const series::Period& period : closing.periods) {
+    if (period.contents.gaps == 0 && period.counts.lost == 0) continue;
+    print_note("Warning: " + (period.label.empty() ? "the series" : "period " + period.label) +
+               " has numbers without a document (gaps: " + series::grouped(period.contents.gaps) +
+               ", lost: " + series::grouped(period.counts.lost) +
+               "). Once it is closed, no import or resume can fill them in.");
+  }
 }
 
 Status confirm_closing(const SeriesCommand& command, const series::Outcome& shown) {
@@ -236,23 +257,17 @@ int print_digests(const SeriesCommand& command, SeriesClient& client,
 /// Prints all periods that end by the day, so that a repeated command prints the same digests.
 int close_books(const SeriesCommand& command, const series::CloseUntil& close,
                 SeriesClient& client) {
-  const auto summaries = client.summaries(close.series);
-  if (!summaries) return fail_unchanged(summaries.error());
-  if (close.date > summaries->front().closed_until && !command.yes) {
+  const Result<series::Outcome> shown = show_closed(client, close);
+  if (!shown) return fail_unchanged(shown.error());
+  warn_of_missing_documents(*shown);
+  if (close.date > shown->series.front().closed_until && !command.yes) {
     print_note("This closes the books of series " + series::in_single_quotes(close.series) +
                " forever: it will accept no take, void or import with a date up to " +
                close.date.text() + ".");
     if (Status agreed = ask_to_go_ahead(false); !agreed) return fail(agreed.error());
   }
   if (Status closed = client.change(close); !closed) return fail(closed.error());
-  const series::Numbering numbering(summaries->front().definition);
-  Result<series::Outcome> shown = client.show(close.series);
-  if (shown) {
-    std::erase_if(shown->periods, [&](const series::Period& each) {
-      return !numbering.ends_by(each.label, close.date);
-    });
-  }
-  return print_digests(command, client, shown);
+  return print_digests(command, client, show_closed(client, close));
 }
 
 }  // namespace
@@ -274,6 +289,8 @@ int close_series(const SeriesCommand& command, SeriesClient& client) {
   if (close.is_restored) {
     if (Status fits = restoration.prepare(command.files.front()); !fits)
       return fail_unchanged(fits.error());
+  } else {
+    warn_of_missing_documents(*shown);
   }
   if (Status agreed = confirm_closing(command, *shown); !agreed) return fail(agreed.error());
   if (close.is_restored) {

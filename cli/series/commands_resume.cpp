@@ -83,7 +83,8 @@ class Insertion {
     const auto source = is_import_ ? series::Source::kImport : series::Source::kList;
     if (Status read = compare(survey, source, scan, observe); !read) return read.error();
     const Status found = client_.find_all(name, survey.new_references(), [&](const auto& known) {
-      survey.known[known.reference] = {known.period, known.text, known.state, known.date};
+      survey.known[known.reference] = {known.period, known.text, known.state, known.date,
+                                       known.number};
     });
     if (!found) return found.error();
     return survey;
@@ -117,16 +118,23 @@ class Insertion {
         break;
       }
       for (const std::string& note : notes_about(*survey, plan)) print_note(prefix(name) + note);
-      for (const Objection& each : doubts_about(*survey, plan, list_.has_states)) {
-        doubts_.push_back(prefix(name) + each.text);
-        json_.add_doubt(name, each);
-      }
+      doubt_plan(*survey, plan);
       added_ += plan.documents;
       plans_.emplace_back(*std::move(survey), std::move(plan));
       progress.show("compared", plans_.size(), summaries_.size(), "series");
     }
     if (!verdict) json_.ending = JsonReport::Ending::kContradicted;
     return verdict;
+  }
+
+  void doubt_plan(const Survey& survey, const Plan& plan) {
+    std::vector<Objection> doubts = doubts_about(survey, plan, list_.has_states);
+    const std::optional<Objection> closing = doubt_about_lost_closing(survey, plan);
+    if (closing && command_.list.is_strict) doubts.push_back(*closing);
+    for (const Objection& each : doubts) {
+      doubts_.push_back(prefix(survey.summary().name) + each.text);
+      json_.add_doubt(survey.summary().name, each);
+    }
   }
 
   /// Doubts about the whole list come before those about one series.
@@ -147,12 +155,8 @@ class Insertion {
     for (const auto& [survey, plan] : plans_)
       harmless += survey.unused.count + survey.void_but_used;
     if (harmless > 0 && !is_import_) {
-      const std::string file = " " + shell_quoted(command_.files.front()),
-                        options = " --ignore-last 0";
       print_note("numbers that are issued but unused, or void but used: " +
-                 std::to_string(harmless) + ". To see them, run " +
-                 (is_for_all_ ? "`ticketd series check --all" + file + options + "`"
-                              : series::command_for("check", command_.name, file, options)));
+                 std::to_string(harmless) + ". To see them, run `" + command_.check_command + "`");
     }
     const auto shown = command_.dry_run ? doubts_.size() : std::min(doubts_.size(), kNamedMax);
     for (std::size_t i = 0; i < shown; ++i) print_note(doubts_[i]);

@@ -190,8 +190,11 @@ void RegisterComparison::add(const series::Document& document) {
     is_listed = compare_next(&document) || is_listed;
   }
   if (is_listed) return;
-  if (document.state == series::State::kVoid) ++unlisted_voids_;
-  if (document.state == series::State::kIssued) {
+  if (document.is_imported) {
+    if (!document.reference.empty()) ++unlisted_imports_;
+  } else if (document.state == series::State::kVoid) {
+    ++unlisted_voids_;
+  } else if (document.state == series::State::kIssued) {
     report_({Difference::Kind::kUnused, nullptr, &document});
   }
 }

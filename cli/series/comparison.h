@@ -77,6 +77,8 @@ class RegisterComparison {
   /// Number of void lines of the register that the list lacks. These are not reported, because an
   /// application may delete a draft after it has voided it.
   std::uint64_t unlisted_voids() const { return unlisted_voids_; }
+  /// Number of imported documents that the list lacks. An application need not store those.
+  std::uint64_t unlisted_imports() const { return unlisted_imports_; }
 
  private:
   /// Compares the next line of the list with the next line of the register, which may be null.
@@ -97,6 +99,7 @@ class RegisterComparison {
   std::size_t unpacked_ = 0;
   std::uint64_t from_before_ = 0;
   std::uint64_t unlisted_voids_ = 0;
+  std::uint64_t unlisted_imports_ = 0;
 };
 
 }  // namespace ticketd::cli

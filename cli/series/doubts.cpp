@@ -38,7 +38,35 @@ void doubt_dates(const Survey& survey, const Plan& plan, Doubts& all) {
   }
 }
 
+/// With the wrong `restart`, gaps between periods stay hidden, and the next period begins anew.
+void doubt_restart(const Survey& survey, const Plan& plan, Doubts& all) {
+  if (!survey.numbering.restarts()) return;
+  const series::Definition& definition = survey.summary().definition;
+  NumberByPeriod last = survey.last;
+  for (const Listed& added : survey.list.documents.at(plan.additions)) {
+    const auto& [period, number] = added.place;
+    const auto [at, is_first] = last.try_emplace(period, number);
+    at->second = std::max(at->second, number);
+    // A period that lacks only its first number has restarted.
+    if (!is_first || at == last.begin() || number <= definition.start + 1) continue;
+    const auto& [earlier_period, earlier_last] = *std::prev(at);
+    if (number <= earlier_last || earlier_last < definition.start) continue;
+    all.push_back(
+        {"counter-runs-on",
+         "The counter seems to run on: period " + earlier_period + " ends at " +
+             std::to_string(earlier_last) + ", and the next one begins with " +
+             survey.on_line(added) + ". But the series restarts " +
+             std::string(series::word_for(definition.restart)) + ", at " +
+             std::to_string(definition.start) +
+             ". If it should not, import all documents with --replace --restart never" +
+             (definition.restart == series::Restart::kYearly ? "." : ", or with a longer period."),
+         added.line});
+    return;
+  }
+}
+
 void doubt_import(const Survey& survey, const Plan& plan, Doubts& all) {
+  doubt_restart(survey, plan, all);
   for (const Listed& added : survey.list.documents.at(plan.additions)) {
     const series::Period& period = survey.period(added.place.period);
     if (added.place.number > period.last && period.counts.documents() > period.contents.imported) {
@@ -72,14 +100,20 @@ void doubt_below_import(const Survey& survey, Doubts& all) {
   }
 }
 
-/// Like distrust(). An application's export often leaves out the documents of the old system.
-Objection distrust_missing(const Survey& survey, std::string_view kind, const std::string& sign) {
-  Objection doubt = distrust(kind, sign);
-  if (survey.unused_imports > 0) {
-    doubt.text += " Imported documents belong in the list too, and it lacks " +
-                  std::to_string(survey.unused_imports) + " of them.";
-  }
-  return doubt;
+/// A backup from before the import shows no sign of it, and neither does the application's list.
+/// Only a list that begins at the start of a series without periods rules an import out.
+void doubt_lost_import(const Survey& survey, const Plan& plan, Doubts& all) {
+  const series::Summary& summary = survey.summary();
+  if (!summary.is_paused || !survey.last.empty() || !plan.continuations.empty()) return;
+  const PackedList& list = survey.list.documents;
+  if (!survey.numbering.has_periods() && !list.empty() &&
+      list.place(0).number <= summary.definition.start + kUnlistedUnaskedMax)
+    return;
+  all.push_back({"register-empty",
+                 "The register is empty. If the series continues another system's numbers, the "
+                 "recovery has lost them: first repeat your `continue`, or run " +
+                     series::command_for("import", summary.name, " FILE") +
+                     " with that system's export."});
 }
 
 void doubt_resume(const Survey& survey, const Plan& plan, bool has_states, Doubts& all) {
@@ -105,10 +139,11 @@ void doubt_resume(const Survey& survey, const Plan& plan, bool has_states, Doubt
              survey.numbering.text(period, last, {.format = survey.numbering.current_format()}) +
              ", because the list says that the numbers up to it are from before ticketd."});
   }
+  doubt_lost_import(survey, plan, all);
   doubt_below_import(survey, all);
   // An export without states often leaves out canceled documents, although they were sent.
   const std::uint64_t unlisted = survey.unused.count + (has_states ? 0 : survey.unlisted_voids);
-  const std::uint64_t known = survey.summary().counts.documents();
+  const std::uint64_t known = survey.summary().counts.documents() - survey.unlisted_imports;
   const bool is_paused = survey.summary().is_paused;
   if (!is_paused && extends) {
     all.push_back({"extends-series",
@@ -117,11 +152,11 @@ void doubt_resume(const Survey& survey, const Plan& plan, bool has_states, Doubt
     all.push_back(
         {"new-voids", "The series is not paused, but the list has new voids, which are final."});
   } else if (is_paused && !unused_last.empty()) {
-    all.push_back(distrust_missing(survey, "list-ends-early",
-                                   "The list does not even have " + unused_last.rbegin()->second));
+    all.push_back(
+        distrust("list-ends-early", "The list does not even have " + unused_last.rbegin()->second));
   } else if (is_paused && unlisted > std::min(kUnlistedUnaskedMax, known / 3)) {
-    all.push_back(distrust_missing(
-        survey, "list-lacks-numbers",
+    all.push_back(distrust(
+        "list-lacks-numbers",
         "The list lacks " + std::to_string(unlisted) + " of the " + std::to_string(known) +
             " numbers that the register knows" +
             (survey.unused.count == 0 ? ", which are void" : ", such as " + survey.unused.first)));
@@ -152,6 +187,13 @@ Doubts doubts_about(const Survey& survey, const Plan& plan, bool has_states) {
   if (survey.summary().definition.has_ordered_dates) doubt_dates(survey, plan, all);
   is_import ? doubt_import(survey, plan, all) : doubt_resume(survey, plan, has_states, all);
   return all;
+}
+
+std::optional<Objection> doubt_about_lost_closing(const Survey& survey, const Plan& plan) {
+  if (!survey.summary().is_paused || plan.voids.empty()) return std::nullopt;
+  return Objection{"new-voids",
+                   "The list voids numbers, which is final. If you canceled one after its books "
+                   "were closed, first repeat that closing: docs/register.md#a-lost-closing"};
 }
 
 Objection distrust(std::string_view kind, const std::string& sign) {

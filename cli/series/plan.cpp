@@ -119,6 +119,42 @@ struct Planner {
     }
   }
 
+  /// Names the lines around the widest gap, because one of them is probably mistyped.
+  void contradict_gaps() {
+    struct Gap {
+      std::uint64_t width = 0;
+      std::size_t below = 0, above = 0;
+    } widest;
+    const auto consider = [&widest](const Gap& gap) {
+      if (gap.width > widest.width) widest = gap;
+    };
+    const std::vector<std::size_t>& all = plan.additions;
+    const auto are_neighbors = [&](std::size_t lower) {
+      const series::Place below = lines.place(all[lower]), above = lines.place(all[lower + 1]);
+      return below.period == above.period &&
+             plan.is_from_before(below) == plan.is_from_before(above);
+    };
+    for (std::size_t i = 0; i < all.size(); ++i) {
+      const series::Place place = lines.place(all[i]);
+      if (i + 1 < all.size() && are_neighbors(i)) {
+        consider({lines.place(all[i + 1]).number - place.number, all[i], all[i + 1]});
+      } else if (plan.is_from_before(place)) {
+        consider({plan.before.at(place.period) - place.number, all[i], all[i]});
+      }
+      const std::uint64_t next = first_free(survey, plan, place.period);
+      if (place.number > next && (i == 0 || !are_neighbors(i - 1)))
+        consider({place.number - next, all[i], all[i]});
+    }
+    const Listed above = lines[widest.above];
+    contradict({"too-many-skipped",
+                "more than " + std::to_string(kSkippedMax) +
+                    " numbers would be recorded as gaps. Check the widest gap, between " +
+                    (widest.below == widest.above ? "the series' other numbers"
+                                                  : survey.on_line(lines[widest.below])) +
+                    " and " + survey.on_line(above),
+                above.line});
+  }
+
   void check_addition(const Listed& listed) {
     const series::Document line = new_line(survey, plan, listed, listed.place.number);
     const series::Summary& summary = survey.summary();
@@ -156,7 +192,8 @@ struct Planner {
   void void_number(const std::string& reference, const Survey::Known& known,
                    const std::string& reason) {
     if (!is_final(survey.shown, known.period, known.date)) {
-      plan.voids.emplace(reference, reason);
+      if (plan.voids.emplace(reference, reason).second)
+        plan.void_numbers.add({.period = known.period, .number = known.number, .text = known.text});
     } else if (is_import()) {
       contradict(
           {"period-closed", known.text + " is void only in the list, but its period is closed"});
@@ -165,7 +202,9 @@ struct Planner {
     }
   }
   void void_listed(const std::string& reference, const Listed& listed, series::Date date) {
-    void_number(reference, {listed.place.period, listed.text(survey.numbering), listed.state, date},
+    void_number(reference,
+                {listed.place.period, listed.text(survey.numbering), listed.state, date,
+                 listed.place.number},
                 survey.list.reason_for(listed.name(survey.numbering)));
   }
 
@@ -236,10 +275,7 @@ Plan plan_import(const Survey& survey, std::size_t named_max) {
     if (listed.state == series::State::kVoid) ++plan.void_documents;
   });
   planner.count_gaps_from_before();
-  if (plan.skipped > kSkippedMax) {
-    planner.contradict({"too-many-skipped", "more than " + std::to_string(kSkippedMax) +
-                                                " numbers would be recorded as gaps"});
-  }
+  if (plan.skipped > kSkippedMax) planner.contradict_gaps();
   return planner.finish();
 }
 

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "cli/series/number_ranges.h"
 #include "cli/series/survey.h"
 
 namespace ticketd::cli {
@@ -39,6 +40,8 @@ struct Plan {
   /// The references to void, with their reasons. `voids` have a number once the additions are made.
   std::map<std::string, std::string> voids{};
   std::vector<std::string> unnumbered_voids{};
+  /// The numbers of `voids`.
+  NumberRanges void_numbers{};
   /// The numbers that are void only in the list, and stay issued because their books are closed.
   std::set<std::string> late_cancellations{};
   /// Number of voids that an import leaves to `resume`, because a recovery has paused the series.
@@ -78,6 +81,8 @@ std::vector<std::string> notes_about(const Survey& survey, const Plan& plan);
 
 // Pure functions, defined in doubts.cpp. `has_states` is DocumentList::has_states.
 std::vector<Objection> doubts_about(const Survey& survey, const Plan& plan, bool has_states);
+/// Nothing shows that a recovery has lost a closing, so `resume --strict` asks about every void.
+std::optional<Objection> doubt_about_lost_closing(const Survey& survey, const Plan& plan);
 /// Returns the doubt for a `sign` that the list lacks numbers of the lost time.
 Objection distrust(std::string_view kind, const std::string& sign);
 

@@ -44,6 +44,20 @@ std::vector<std::string> period_lines(const Survey& survey, const Plan& plan) {
   return lines;
 }
 
+NumberRanges lost_numbers(const Survey& survey, const Plan& plan) {
+  NumberRanges lost;
+  NumberByPeriod next_numbers;
+  for (const Listed& added : survey.list.documents.at(plan.additions)) {
+    const auto& [period, number] = added.place;
+    auto& next = next_numbers.try_emplace(period, first_free(survey, plan, period)).first->second;
+    if (next < number)
+      lost.add(new_line(survey, plan, added, next), new_line(survey, plan, added, number - 1));
+    if (added.reference.empty()) lost.add(new_line(survey, plan, added, number));
+    next = std::max(next, number + 1);
+  }
+  return lost;
+}
+
 }  // namespace
 
 std::map<std::string, std::string> last_numbers(const Survey& survey, const Plan& plan) {
@@ -86,6 +100,10 @@ std::vector<std::string> notes_about(const Survey& survey, const Plan& plan) {
         std::to_string(count) + "), such as " + first + ".");
   }
   std::ranges::move(period_lines(survey, plan), std::back_inserter(notes));
+  if (plan.source == series::Source::kImport) return notes;
+  if (plan.skipped > 0)
+    notes.push_back("to be recorded as lost: " + lost_numbers(survey, plan).text());
+  if (!plan.void_numbers.empty()) notes.push_back("to be voided: " + plan.void_numbers.text());
   return notes;
 }
 

@@ -64,7 +64,8 @@ Status compare(Survey& survey, series::Source source, const RegisterScan& scan,
     });
   }
   Status read = scan([&](const series::Document& document) {
-    if (document.state == series::State::kIssued) survey.unused_last.erase(document.period);
+    if (document.state == series::State::kIssued && !document.is_imported)
+      survey.unused_last.erase(document.period);
     const bool is_before = document.state == series::State::kBefore;
     survey.first_line.try_emplace(document.period, *document.number + (is_before ? 1 : 0));
     // An import fills in the numbers from before ticketd, so they count as missing.
@@ -77,6 +78,7 @@ Status compare(Survey& survey, series::Source source, const RegisterScan& scan,
   comparison.finish();
   survey.not_compared = comparison.from_before();
   survey.unlisted_voids = comparison.unlisted_voids();
+  survey.unlisted_imports = comparison.unlisted_imports();
   return {};
 }
 
@@ -104,7 +106,6 @@ void Survey::note(const Difference& difference) {
     case kUnused:
       if (list.unnumbered_voids.contains(document->reference)) return;
       if (++unused.count == 1) unused.first = document->text;
-      if (document->is_imported) ++unused_imports;
       unused_last[document->period] = document->text;
   }
 }

@@ -31,6 +31,7 @@ struct Survey {
     std::string period, text;
     series::State state;
     series::Date date{};
+    std::optional<std::uint64_t> number{};
   };
 
   /// Call this for each difference, in the order of the register.
@@ -62,9 +63,7 @@ struct Survey {
   Tally not_added{};
   /// The first line whose new date is out of order, among new and registered documents.
   std::optional<Listed> out_of_order{};
-  std::uint64_t void_but_used = 0, unlisted_voids = 0, not_compared = 0;
-  /// How many of the `unused` documents were imported.
-  std::uint64_t unused_imports = 0;
+  std::uint64_t void_but_used = 0, unlisted_voids = 0, unlisted_imports = 0, not_compared = 0;
   /// For each period whose list ends before its register: the text of its last issued number.
   std::map<std::string, std::string> unused_last{};
 };

@@ -9,7 +9,7 @@
 namespace ticketd::cli {
 namespace {
 
-enum class Condition : std::uint8_t { kOpen, kPaused, kClosed, kOrdered, kStartsAtFive };
+enum class Condition : std::uint8_t { kOpen, kPaused, kClosed, kOrdered, kStartsAtFive, kYearly };
 
 struct PlanCase {
   /// A character for each number: its reference, which is uppercase if void, or ? if it is lost. A
@@ -20,6 +20,8 @@ struct PlanCase {
   /// The kinds of the contradictions after "!", or else the steps, and the doubts after "?".
   std::string expected;
   Condition condition = Condition::kOpen;
+  /// The documents up to this number were imported.
+  std::uint64_t last_imported = 0;
 };
 
 std::vector<series::Document> register_of(const PlanCase& given) {
@@ -38,6 +40,7 @@ std::vector<series::Document> register_of(const PlanCase& given) {
       line.reference.push_back(static_cast<char>(std::tolower(each)));
     }
     line.number = number;
+    line.is_imported = number <= given.last_imported;
     line.text = std::to_string(number);
   }
   return lines;
@@ -47,6 +50,8 @@ series::Outcome shown_of(const PlanCase& given) {
   series::Summary summary{.name = "s", .is_paused = given.condition == Condition::kPaused};
   summary.definition.has_ordered_dates = given.condition == Condition::kOrdered;
   if (given.condition == Condition::kStartsAtFive) summary.definition.start = 5;
+  if (given.condition == Condition::kYearly)
+    summary.definition = {.format = "{yy}-{number}", .restart = series::Restart::kYearly};
   if (given.condition == Condition::kClosed) summary.closed.emplace();
   series::Outcome shown{.now_s = 1'800'000'000};
   for (const series::Document& line : register_of(given)) {
@@ -79,7 +84,8 @@ Survey survey_of(const PlanCase& given, const DocumentList& list, series::Source
   REQUIRE(compare(survey, source, scan).ok());
   for (const std::string& reference : survey.new_references()) {
     const auto found = std::ranges::find(lines, reference, &series::Document::reference);
-    if (found != lines.end()) survey.known[reference] = {"", found->text, found->state};
+    if (found != lines.end())
+      survey.known[reference] = {"", found->text, found->state, {}, found->number};
   }
   return survey;
 }
@@ -166,6 +172,67 @@ TEST_CASE("resume adds what the register has lost, and doubts a list that looks 
       {"a", "b,2", "b=2 ?extends-series"},
       {"a", "b,,void", "bar:b ?new-voids"}};
   check_plans(series::Source::kList, cases);
+}
+
+TEST_CASE("a list need not have the imported documents, but those that it has are compared") {
+  const std::vector<PlanCase> cases{
+      {"abCde", "e,5", "", Condition::kPaused, 4},
+      {"abcd", "e,5", "e=5", Condition::kPaused, 4},
+      {"abcde", "b,2 e,5", "", Condition::kPaused, 4},
+      {"abcde", "b,2,void e,5", "void:b", Condition::kPaused, 4},
+      {"abcde", "x,2 e,5", "!two-references", Condition::kPaused, 4},
+      {"abcde", "d,4", "?list-ends-early", Condition::kPaused, 4},
+      {"abcdef", "f,6", "?list-lacks-numbers", Condition::kPaused, 4}};
+  check_plans(series::Source::kList, cases);
+}
+
+TEST_CASE("resume asks if the backup may be from before an import") {
+  const std::vector<PlanCase> cases{{"", "a,4", "a=4 skip:3 ?register-empty", Condition::kPaused},
+                                    {"", "", "?register-empty", Condition::kPaused},
+                                    {"", "a,3", "a=3 skip:2", Condition::kPaused},
+                                    {"3", "a,4", "a=4", Condition::kPaused},
+                                    {"", "", ""}};
+  check_plans(series::Source::kList, cases);
+}
+
+TEST_CASE("an import asks if the counter runs on where the series restarts") {
+  const auto yearly = Condition::kYearly;
+  const std::vector<PlanCase> cases{
+      {"", "a,25-42 b,26-45", "continue:42 continue:45 a=42 b=45 ?counter-runs-on", yearly},
+      {"", "a,24-9 b,25-2 c,26-3", "continue:9 continue:2 continue:3 a=9 b=2 c=3 ?counter-runs-on",
+       yearly},
+      {"", "a,25-4 b,25-5 c,26-5 d,26-6", "continue:5 continue:6 a=4 b=5 c=5 d=6", yearly},
+      {"", "a,25-1 b,26-2", "continue:1 continue:2 a=1 b=2", yearly}};
+  check_plans(series::Source::kImport, cases);
+}
+
+TEST_CASE("too many gaps are reported with the lines around the widest one") {
+  const std::vector<PlanCase> cases{
+      {"", "a,1 b,5 c,2000000 d,2000009", "5 (line 3) and 2000000 (line 4)"},
+      {"a", "b,3 c,2000000", "3 (line 2) and 2000000 (line 3)"},
+      {"5a", "b,2 c,2000000 d,2000009", "other numbers and 2000000 (line 3)"}};
+  for (const PlanCase& each : cases) {
+    const DocumentList list = list_of(each);
+    const Plan plan = plan_import(survey_of(each, list, series::Source::kImport), kNamedMax);
+    const std::string& text = plan.contradictions.at(0).text;
+    CHECK_MESSAGE(text.ends_with(each.expected), text);
+  }
+}
+
+TEST_CASE("resume names the numbers that it records as lost or void, in at most twenty ranges") {
+  std::string every_third;
+  for (int number = 3; number <= 66; number += 3)
+    every_third += " r" + std::to_string(number) + "," + std::to_string(number);
+  const std::vector<PlanCase> cases{
+      {"a?c", "b,2 d,5 ,7 e,9 ,10", "to be recorded as lost: 4, 6 to 8, 10"},
+      {"abcD", "a,,void c,3,void d,4,void e,5,void f,6,void", "to be voided: 3, 5 to 6, 1"},
+      {"", every_third, "55 to 56, 58 to 59, and 4 more"}};
+  for (const PlanCase& each : cases) {
+    const DocumentList list = list_of(each);
+    const Survey survey = survey_of(each, list, series::Source::kList);
+    const std::string note = notes_about(survey, plan_resume(survey, kNamedMax)).back();
+    CHECK_MESSAGE(note.ends_with(each.expected), note);
+  }
 }
 
 TEST_CASE("neither a long register nor many contradictions make a survey or a plan grow") {
