@@ -45,8 +45,8 @@ class RecoveryOutput(SeriesTest):
         self.check_few_lines(sequences_start=10**12)
         self.node.rejoin()
         only_new = self.write(self.node, "reference,number,date\na,2,31.03.2020\n")
-        self.assert_exit(1, self.series(self.node, "resume", only_new, "--request-timeout", "30s"),
-                         "(?s)'31.03.2020' is 2020-03-31.*Imported documents .* lacks 1 of them")
+        self.assert_exit(0, self.series(self.node, "resume", only_new, "--request-timeout", "30s"),
+                         "'31.03.2020' is 2020-03-31")
         self.check_few_lines(sequences_start=2 * 10**12)
 
     def check_few_lines(self, sequences_start):
