@@ -38,7 +38,7 @@ ticketd_library(cli COLD
           series/commands_take.cpp
           series/series_client.cpp
           series/list_doubts.cpp series/plan_text.cpp series/recovery_advice.cpp
-          series/number_ranges.cpp
+          series/number_ranges.cpp series/skipped_lines.cpp
   LINKS cli_options cli_console lists copy load server status net tls store raft services ticket lock series base spdlog::spdlog)
 
 # Each build asks git for the version. The program's own version() goes before that of base, so that a new

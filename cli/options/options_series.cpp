@@ -8,6 +8,7 @@
 
 #include "base/text/escaped.h"
 #include "services/series/checks.h"
+#include "services/series/text/words.h"
 
 namespace ticketd::cli {
 namespace {
@@ -185,7 +186,7 @@ std::pair<std::string, std::string> retyped(const Given& given, const std::strin
     return word.size() > 1 && word.starts_with('-');
   });
   std::string& words = has_dash ? tail.append(" --") : head;
-  for (const std::string& word : given.further) words += " " + shell_quoted(word);
+  for (const std::string& word : given.further) words += " " + series::shell_word(word);
   return {head, tail};
 }
 

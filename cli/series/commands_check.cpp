@@ -6,6 +6,7 @@
 #include "cli/series/commands_series.h"
 #include "cli/series/comparison.h"
 #include "cli/series/json_report.h"
+#include "cli/series/skipped_lines.h"
 #include "server/run.h"
 
 namespace ticketd::cli {
@@ -24,20 +25,18 @@ class SeriesCheck {
     rules_.add(*summaries);
     const Result<DocumentList> list = read_documents(command_.files, rules_);
     if (!list) return list.error();
+    SkippedLines skipped(list->skipped);
     std::uint64_t done = 0;
     for (Progress progress; const auto& [name, of_series] : list->series) {
-      const Status compared = compare(name, of_series);
+      const Status compared = compare(name, of_series, skipped);
       if (!compared) return Error{"the check is incomplete: " + compared.error().message};
       progress.show("compared", ++done, list->series.size(), "series");
     }
-    if (!list->has_states && unlisted_voids_ > 0) {
-      print_note("void numbers that the list lacks: " + std::to_string(unlisted_voids_) +
-                 ". After a recovery, `resume` needs canceled documents too: export them with the "
-                 "columns state and reason");
+    note_unlisted(*list);
+    skipped.print();
+    if (command_.json) {
+      for (const SkippedLine* line : skipped.notable()) json_.add_skipped(*line);
     }
-    if (unlisted_imports_ > 0)
-      print_note("imported documents that are not in the list: " +
-                 std::to_string(unlisted_imports_));
     json_.ending = JsonReport::Ending::kDone;
     json_.counts = {{"register", registered_},           {"list", listed_},
                     {"not_compared", from_before_},      {"ignored", ignored_},
@@ -48,7 +47,7 @@ class SeriesCheck {
   const JsonReport& json() const { return json_; }
 
  private:
-  Status compare(const std::string& name, const SeriesList& list) {
+  Status compare(const std::string& name, const SeriesList& list, SkippedLines& skipped) {
     const Result<series::Outcome> shown = client_.show(name);
     if (!shown) return shown.error();
     if (list.bad_details && uses_details(*shown)) return *list.bad_details;
@@ -71,6 +70,7 @@ class SeriesCheck {
       now_s_ = page.now_s;
       for (const series::Document& document : page.documents) {
         comparison.add(document);
+        skipped.observe(name, document);
         registered_ += document.state < series::State::kBefore ? 1 : 0;
       }
       return Status();
@@ -83,6 +83,17 @@ class SeriesCheck {
     unlisted_voids_ += comparison.unlisted_voids();
     unlisted_imports_ += comparison.unlisted_imports();
     return {};
+  }
+
+  void note_unlisted(const DocumentList& list) const {
+    if (!list.has_states && unlisted_voids_ > 0) {
+      print_note("void numbers that the list lacks: " + std::to_string(unlisted_voids_) +
+                 ". After a recovery, `resume` needs canceled documents too: export them with the "
+                 "columns state and reason");
+    }
+    if (unlisted_imports_ > 0)
+      print_note("imported documents that are not in the list: " +
+                 std::to_string(unlisted_imports_));
   }
 
   std::string report() const {

@@ -9,6 +9,7 @@
 
 #include "base/text/escaped.h"
 #include "cli/console.h"
+#include "cli/lists/format_proposal.h"
 #include "cli/progress.h"
 #include "cli/series/commands_series.h"
 #include "cli/series/json_report.h"
@@ -19,6 +20,18 @@
 
 namespace ticketd::cli {
 namespace {
+
+/// The leader's own advice has no format, and the default one would drop leading zeros.
+Error missing_series(const SeriesCommand& command) {
+  const std::optional<std::string> format = propose_format(command.files.front(), command.list);
+  const std::string option = " --format " + series::shell_word(format.value_or("FORMAT"));
+  return Error{"there is no series " + series::in_single_quotes(command.name) +
+               ": check the name, or declare it with " +
+               series::command_for("create", command.name, "", option) +
+               (format ? ", which prints the numbers as the file has them"
+                       : ". FORMAT must print the numbers exactly as the file has them, as "
+                         "'INV-{year}-{number:4}' prints INV-2026-0042")};
+}
 
 /// One run of `import` or `resume`. All plans are complete before anything changes.
 class Insertion {
@@ -47,6 +60,8 @@ class Insertion {
  private:
   Status prepare() {
     auto summaries = client_.summaries(command_.name);
+    if (is_import_ && client_.refusal() == series::Verdict::kNoSeries)
+      return missing_series(command_);
     if (!summaries) return summaries.error();
     summaries_ = *std::move(summaries);
     for (const series::Summary& each : summaries_) {

@@ -39,14 +39,14 @@ std::string Difference::text(const series::Numbering& numbering) const {
   }
   const std::string used =
       listed->text(numbering) +
-      (listed->reference.empty() ? "" : " of " + in_single_quotes(listed->reference)) + " (line " +
-      std::to_string(listed->line) + ")";
+      (listed->reference.empty() ? "" : " of " + in_single_quotes(listed->reference)) + " (" +
+      listed->where() + ")";
   if (kind == Kind::kOtherReference) {
     return "used for another reference: " + used + " went to " +
            in_single_quotes(document->reference);
   }
   if (kind == Kind::kListedTwice) {
-    return "listed twice: " + used + " is also on line " + std::to_string(twin->line);
+    return "listed twice: " + used + " is also on " + twin->where();
   }
   if (kind == Kind::kVoidOnlyInList) {
     return "void only in the list: " + used + " is issued in the register";

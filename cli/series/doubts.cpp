@@ -29,7 +29,7 @@ void doubt_dates(const Survey& survey, const Plan& plan, Doubts& all) {
     all.push_back({"date-out-of-order",
                    "The series has ordered dates, but at " + survey.on_line(*listed) +
                        " a lower number has a later date than a higher one.",
-                   listed->line});
+                   listed->line, listed->file});
   }
   if (lacks_dates) {
     all.push_back({"dates-missing",
@@ -60,7 +60,7 @@ void doubt_restart(const Survey& survey, const Plan& plan, Doubts& all) {
              std::to_string(definition.start) +
              ". If it should not, import all documents with --replace --restart never" +
              (definition.restart == series::Restart::kYearly ? "." : ", or with a longer period."),
-         added.line});
+         added.line, added.file});
     return;
   }
 }
@@ -72,7 +72,7 @@ void doubt_import(const Survey& survey, const Plan& plan, Doubts& all) {
     if (added.place.number > period.last && period.counts.documents() > period.contents.imported) {
       all.push_back({"extends-series",
                      survey.on_line(added) + " comes after numbers that ticketd has issued.",
-                     added.line});
+                     added.line, added.file});
       break;
     }
   }
@@ -95,7 +95,7 @@ void doubt_below_import(const Survey& survey, Doubts& all) {
                        "ticketd. Its reference could get a second number. To keep it, first run " +
                        series::command_for("import", survey.summary().name, " FILE") +
                        " with such documents.",
-                   listed.line});
+                   listed.line, listed.file});
     return;
   }
 }
@@ -130,7 +130,7 @@ void doubt_resume(const Survey& survey, const Plan& plan, bool has_states, Doubt
          survey.on_line(added) + " would begin the period " + period +
              ", which cannot be undone. Leave out drafts, and the numbers of other series. If the "
              "recovery has lost this period, keep its lines, and confirm.",
-         added.line});
+         added.line, added.file});
   }
   for (const auto& [period, last] : plan.continuations) {
     all.push_back(

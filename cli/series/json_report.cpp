@@ -57,16 +57,19 @@ Json listed_json(const Listed* listed, const series::Numbering& numbering) {
             {"period", text_or_null(listed->place.period)},
             {"reference", text_or_null(listed->reference)},
             {"state", series::word_for(listed->state)}};
+  if (!listed->file.empty()) json.add("file", listed->file);
   if (listed->date && listed->date->is_set()) json.add("date", listed->date->text());
   if (!listed->fingerprint.value_or("").empty()) json.add("fingerprint", listed->fingerprint);
   return json;
 }
 
 Json objection_json(const std::string& name, const Objection& objection) {
-  return {{"kind", objection.kind},
-          {"series", text_or_null(name)},
-          {"line", objection.line},
-          {"message", objection.text}};
+  Json json{{"kind", objection.kind},
+            {"series", text_or_null(name)},
+            {"line", objection.line},
+            {"message", objection.text}};
+  if (!objection.file.empty()) json.add("file", objection.file);
+  return json;
 }
 
 }  // namespace
@@ -105,6 +108,11 @@ void JsonReport::add_doubt(const std::string& name, const Objection& doubt) {
   doubts_.push_back(objection_json(name, doubt));
 }
 
+void JsonReport::add_skipped(const SkippedLine& line) {
+  skipped_.push_back(
+      {{"kind", line.kind}, {"file", line.file}, {"line", line.line}, {"message", line.text}});
+}
+
 int JsonReport::finish(const Result<std::string>& result) const {
   const Json changed =
       ending == Ending::kIncomplete ? Json() : Json(ending == Ending::kDone && has_changes);
@@ -114,10 +122,14 @@ int JsonReport::finish(const Result<std::string>& result) const {
                   {"counts", counts},
                   {"plans", plans_},
                   {"doubts", doubts_}};
-  // The last two arrays may have millions of elements, so they are printed without a copy.
+  // The other arrays may have millions of elements, so they are printed without a copy.
   const std::string_view parts[] = {std::string_view(head.text()).substr(0, head.text().size() - 1),
-                                    ",\"contradictions\":", contradictions_.text(),
-                                    ",\"differences\":", differences_.text()};
+                                    ",\"contradictions\":",
+                                    contradictions_.text(),
+                                    ",\"differences\":",
+                                    differences_.text(),
+                                    ",\"skipped_lines\":",
+                                    skipped_.text()};
   for (const std::string_view part : parts) {
     if (const Status printed = print_result(part); !printed) return fail(printed.error());
   }

@@ -26,6 +26,7 @@ class JsonReport {
   void add_plan(const Survey& survey, const Plan& plan);
   /// `name` is empty for a doubt about the whole list.
   void add_doubt(const std::string& name, const Objection& doubt);
+  void add_skipped(const SkippedLine& line);
   /// Prints the error of `result` to standard error too. Returns the exit code.
   int finish(const Result<std::string>& result) const;
 
@@ -40,6 +41,7 @@ class JsonReport {
   Json contradictions_ = Json::array();
   Json doubts_ = Json::array();
   Json plans_ = Json::array();
+  Json skipped_ = Json::array();
 };
 
 }  // namespace ticketd::cli

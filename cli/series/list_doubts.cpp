@@ -56,21 +56,25 @@ struct ListReview {
   }
 
   /// Nobody knows when the numbers were lost, but it was before the recovery.
-  Status check_age() {
-    if (!list.files.front().written_s) {
-      print_note(
-          "Warning: the age of a list from a pipe is unknown. If it was written before the "
-          "recovery, later numbers would be issued again.");
-      return {};
-    }
+  Status check_ages() {
     const Result<series::Outcome> shown = client.ask(series::ShowPause{paused.front()->name});
     if (!shown) return shown.error();
     const bool is_known = shown->paused_s != 0;
     const std::uint64_t recovered_s = is_known ? shown->paused_s : shown->now_s;
     const std::uint64_t margin_s = !is_known ? kFreshListS : added > 0 ? kRecoveryTakesS : 0;
-    if (*list.files.front().written_s + margin_s >= recovered_s) return {};
-    doubt("list-old", "The list was written " + span(recovered_s - *list.files.front().written_s) +
-                          (is_known ? " before the recovery" : " ago"));
+    for (const ListFile& file : list.files) {
+      if (!file.written_s) {
+        print_note(
+            "Warning: the age of a list from a pipe is unknown. If it was written before the "
+            "recovery, later numbers would be issued again.");
+      } else if (*file.written_s + margin_s < recovered_s) {
+        const std::string name =
+            list.files.size() > 1 ? " " + series::in_single_quotes(file.path) : "";
+        doubt("list-old", "The list" + name + " was written " +
+                              span(recovered_s - *file.written_s) +
+                              (is_known ? " before the recovery" : " ago"));
+      }
+    }
     return {};
   }
 };
@@ -90,7 +94,7 @@ Result<std::vector<Objection>> doubts_about_list(const DocumentList& list,
   ListReview review{list, paused, added, client};
   review.check_contents(is_for_all);
   if (Status checked = review.check_other_series(); !checked) return checked.error();
-  if (Status checked = review.check_age(); !checked) return checked.error();
+  if (Status checked = review.check_ages(); !checked) return checked.error();
   return std::move(review.doubts);
 }
 

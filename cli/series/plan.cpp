@@ -28,11 +28,11 @@ struct Planner {
       plan.contradictions.push_back(std::move(objection));
   }
   void contradict(std::string_view kind, const Listed& listed, const std::string& predicate) {
-    contradict({kind, survey.on_line(listed) + predicate, listed.line});
+    contradict({kind, survey.on_line(listed) + predicate, listed.line, listed.file});
   }
   void contradict_reference(std::string_view kind, const Listed& listed, const std::string& has) {
     contradict({kind, series::in_single_quotes(survey.reference_for(listed)) + " has " + has,
-                listed.line});
+                listed.line, listed.file});
   }
 
   bool has_lines(const std::string& label) const {
@@ -61,11 +61,12 @@ struct Planner {
       } else if (kind == Difference::Kind::kOtherReference) {
         const series::Document other{.reference = registered};
         contradict({"two-references", Difference{kind, &listed, &other}.text(survey.numbering),
-                    listed.line});
+                    listed.line, listed.file});
       } else {
         const Listed twin = lines[position - 1];
         const std::string twice = Difference{kind, &listed, nullptr, &twin}.text(survey.numbering);
-        contradict({"issued-and-void", twice + ", and only one of them is void", listed.line});
+        contradict({"issued-and-void", twice + ", and only one of them is void", listed.line,
+                    listed.file});
       }
     }
   }
@@ -89,9 +90,8 @@ struct Planner {
       if (!lines[next].reference.empty()) return false;
     }
     if (!plan.additions.empty() && lines.place(plan.additions.back()) == listed.place) {
-      contradict(
-          "two-references", listed,
-          " has another reference on line " + std::to_string(lines[plan.additions.back()].line));
+      contradict("two-references", listed,
+                 " has another reference on " + lines[plan.additions.back()].where());
       return false;
     }
     plan.skipped += skipped_by(listed.place);
@@ -152,7 +152,7 @@ struct Planner {
                     (widest.below == widest.above ? "the series' other numbers"
                                                   : survey.on_line(lines[widest.below])) +
                     " and " + survey.on_line(above),
-                above.line});
+                above.line, above.file});
   }
 
   void check_addition(const Listed& listed) {

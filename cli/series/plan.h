@@ -27,6 +27,8 @@ struct Objection {
   std::string text;
   /// The line of the list, if it is about one.
   std::optional<std::size_t> line{};
+  /// See Listed::file.
+  std::string file{};
 };
 
 struct Plan {

@@ -143,7 +143,7 @@ std::string Survey::reference_for(const Listed& listed) const {
 }
 
 std::string Survey::on_line(const Listed& listed) const {
-  return listed.text(numbering) + " (line " + std::to_string(listed.line) + ")";
+  return listed.text(numbering) + " (" + listed.where() + ")";
 }
 
 }  // namespace ticketd::cli

@@ -32,7 +32,8 @@ PostgreSQL = importlib.import_module("postgresql").PostgreSQL
 # Each command gets a shell of its own, so it must repeat this one.
 [EXPORT] = [command for command, _ in INSTALLATION if command.startswith("export ")]
 JOB = "django-admin invoices job"
-CHECK = "django-admin invoices export | ticketd series check shop - --ignore-last 0 -P store"
+CHECK = ("django-admin invoices export | "
+         "ticketd series check shop - --strict --ignore-last 0 -P store")
 
 
 class Django(ProcessTest):

@@ -9,6 +9,7 @@ import unittest
 
 from support.harness import ProcessTest, main
 from support.http_client import NotConnected, curl, ticket
+from support.node import ticketd
 
 AS_NOBODY = ("setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", "--")
 
@@ -25,6 +26,11 @@ class Limits(ProcessTest):
             with self.subTest(option):
                 self.assert_refused(["prlimit", f"--{option}={900 << 20}"],
                                     f"is limited to 900 MB.*{cure}.*smaller --db-size")
+
+    def test_a_command_that_runs_out_of_memory_reports_which_limit_to_raise(self):
+        words = self.new_cluster().add(1).command_line("import", "/dev/zero")
+        self.assert_exit(1, ticketd(*words, under=["prlimit", f"--as={200 << 20}"]),
+                         "out of memory.*ulimit -v")
 
     @unittest.skipIf(os.geteuid(), "only root can start a node as another user")
     def test_a_node_that_cannot_start_a_thread_reports_which_limit_to_raise(self):

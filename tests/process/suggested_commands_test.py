@@ -50,7 +50,7 @@ NOT_FOLLOWED = {
     "upgrade_test.py runs it": {"membership": "upgrade", "execution": "upgrade"},
     "the tests of series run it": {
         "commands_series": "series void", "commands_continue": "series continue",
-        "doubts": "series import", "series": "upgrade",
+        "doubts": "series import", "series": "upgrade", "commands_resume": "series create",
         "refusals": "series create, series list"},
     "the data is damaged or lost": {
         "founding": "drop", "lmdb_disk": "drop", "peers": "drop, join", "schema": "drop",
@@ -281,8 +281,8 @@ class SuggestedCommands(ProcessTest):
         self.assert_works(message, "import", node=self.node, FILE=self.file)
         self.assertEqual("8\n", self.node.ticketd("next", "rows", "--highest", 7).out)
 
-    @follows(commands_resume="upgrade, series resume", state_machine="upgrade", view="upgrade",
-             issuer="import", recovery_preview="import")
+    @follows(recovery_advice="upgrade, series resume", state_machine="upgrade", view="upgrade",
+             commands_resume="upgrade", issuer="import", recovery_preview="import")
     def test_old_data_gets_new_features(self):
         restored = self.assert_exit(0, self.restore(self.node, OLD_BACKUP))
         self.node.rejoin("--hold-format")
@@ -303,7 +303,7 @@ class SuggestedCommands(ProcessTest):
         self.assertEqual("4\n", self.node.ticketd("next", "low").out)
 
     @follows(open_series="series create", words="series resume", series="series resume",
-             commands_resume="series check", options_series="series list")
+             options_series="series list")
     def test_series_with_names_that_need_care(self):
         names = ("two words", "it's $HOME; *", "-dash", "back\\slash", "new\nline")
 
