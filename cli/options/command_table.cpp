@@ -246,10 +246,8 @@ that you store with the document. To get started, read docs/guides/first-invoice
   get NAME REFERENCE     print its number; exit with 1 if it has none or is void
   get NAME               print the definition and the periods; with --number, that document
   void NAME REFERENCE    void its number for ever, with a --reason; or name it with --number
-  list                   print all series
-  list NAME              print the register; with --csv, for a spreadsheet
-  check NAME FILE...     compare the register with FILE; exit with 1 if they differ
-  check --all FILE...    the same for all series
+  list [NAME]            print all series, or the register of one; with --csv, for a spreadsheet
+  check NAME FILE...     compare the register with FILE; exit with 1 if they differ. Add --strict
   reformat NAME          print the next numbers in a new --format
   close NAME             make a --period or the whole series final, and print its SHA-256
   close NAME --until DAY close the books: no more takes or voids with a date up to that day
@@ -270,7 +268,6 @@ it has received. For `take`, FILE has only references, and optionally date, fing
 
   ticketd series create invoices --format 'INV-{year}-{number:5}'
   ticketd series take invoices 6f1c2a7e-5b0d-4c3e-9a41-2d8e7f60b1c9 --date 2026-03-31
-  ticketd series check invoices invoices.csv --strict
   ticketd series list invoices --period 2026 --csv > new.csv && mv new.csv invoices-2026.csv
 )",
      "create take get void list check reformat close pause resume continue import delete"},

@@ -200,8 +200,8 @@ inline constexpr OptionRow kOptions[] = {
     {membership(only(kStart, kJoin)), "force", 0, nullptr, nullptr, FIELD(begin.force),
      "destroy the data in the directory first"},
     {membership(only(kJoin, kSeries)), "replace", 0, nullptr, nullptr, FIELD(begin.replace),
-     "join: take over the id of a member whose data is lost for good. series import: discard what "
-     "was imported or continued before, and accept the options of create"},
+     "join: take over the id of a member whose data is lost for good. series import: start over, "
+     "with the options of create"},
     {membership(only(kJoin)), "learner", 0, nullptr, nullptr, FIELD(begin.learner),
      "only receive a copy of the data, and never become a voter"},
     {membership(only(kDrop, kRecover, kRestore, kSeries)), "yes", 0, nullptr, nullptr, kNoField,
@@ -218,8 +218,7 @@ inline constexpr OptionRow kOptions[] = {
     {client(only(kBackup)), "verify", 0, nullptr, nullptr, kNoField,
      "check an existing backup instead of making one"},
     {client(only(kImport, kCopyTree, kSeries)), "dry_run", 0, nullptr, nullptr,
-     FIELD(copy.copy.dry_run),
-     "change nothing, and print what would be imported, copied or resumed"},
+     FIELD(copy.copy.dry_run), "change nothing, and print what would happen"},
     {client(only(kImport)), "never_used", 0, nullptr, nullptr, kNoField,
      "confirm that the names in FILE were never used, so that new sequences may begin low even "
      "after `recover` or `restore`"},
@@ -290,8 +289,7 @@ inline constexpr OptionRow kOptions[] = {
     {kOfSeries, "separator", 0, "WHICH", "comma", kSeparators,
      "with --csv or --file: print a comma or a semicolon"},
     {kOfSeries, "ignore_last", 0, "TIME", "10m", kNoField,
-     "check: ignore numbers that were issued or voided this recently, because the application may "
-     "not have stored that yet"},
+     "check: ignore takes and voids that are this recent"},
     {kOfSeries, "column", 0, "ROLE=TITLE", nullptr, kManyTexts,
      "take, import, check, resume: which column is the number, reference, date, state, reason, "
      "fingerprint, series or period"},
@@ -302,15 +300,13 @@ inline constexpr OptionRow kOptions[] = {
     {kOfSeries, "date_order", 0, "ORDER", nullptr, kDateSpellings,
      "dmy, mdy or ymd, if the dates in FILE do not show it"},
     {kOfSeries, "where", 0, "TITLE=VALUE", nullptr, kManyTexts,
-     "read only the lines of FILE with this value in this column; may be repeated"},
+     "read only the lines with this value; may be repeated"},
     {kOfSeries, "encoding", 0, "NAME", nullptr, kNoField,
      "the encoding of FILE if it is not Unicode, such as windows-1250"},
     {kOfSeries, "strict", 0, nullptr, nullptr, kNoField,
-     "check, resume: never skip or merge a line that may be a document. Use it for your "
-     "application's list"},
+     "check, resume: skip or merge no line that may be a document"},
     {kOfSeries, "all", 0, nullptr, nullptr, kNoField,
-     "check, resume: all series, with a FILE that has the column series. resume ends the pause of "
-     "future series too"},
+     "check, resume: all series; FILE needs the column series"},
     {kLocking, "no_wait", 0, nullptr, nullptr, kNoField,
      "do not wait: exit with code 75 if someone else holds the lock"},
     {kLocking, "wait", 0, "TIME", nullptr, kNoField,
