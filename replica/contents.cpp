@@ -6,7 +6,7 @@
 #include "replica/services.h"
 #include "services/lock/encoding.h"
 #include "services/lock/records.h"
-#include "services/series/records.h"
+#include "services/series/encoding.h"
 #include "services/ticket/records.h"
 #include "services/ticket/state_machine.h"
 #include "services/tree/records.h"
@@ -40,8 +40,11 @@ Result<std::string> contents_after_log(const store::Opened& opened, services::Re
 
 void Contents::add(const services::Record& record) {
   const std::string& key = record.key;
-  if (key.front() == series::kSeriesTag) ++series_;
-  if (key.front() == series::kLineTag) ++numbers_;
+  if (key.front() == series::kSeriesTag) {
+    const auto stored = series::decode_record<series::StoredSeries>(record.value);
+    if (stored) series_ids_.insert(stored->id);
+  }
+  if (key.front() == series::kLineTag && series_ids_.contains(series::id_in_key(key))) ++numbers_;
   if (key.starts_with(tree::kNodesPrefix)) ++tree_nodes_;
   if (ticket::sequence_name(key) == "") last_unnamed_ = ticket::decode_last(record.value);
   if (key.starts_with(lock::kLockPrefix)) {
@@ -52,13 +55,14 @@ void Contents::add(const services::Record& record) {
 
 std::string Contents::text(const services::Position& position) const {
   std::string text;
-  if (series_ > 0) {
-    text = std::to_string(series_) + " series with " + count_of(numbers_, "number") + ", ";
+  if (!series_ids_.empty()) {
+    text =
+        std::to_string(series_ids_.size()) + " series with " + count_of(numbers_, "number") + ", ";
   }
   // A recovery creates the unnamed sequence. Do not report that to a user of only series.
   const ticket::Counters counters = ticket::counters_of(position);
-  const bool is_only_moved = series_ > 0 && counters.sequences == 1 && counters.keys() == 0 &&
-                             last_unnamed_ == counters.beginning;
+  const bool is_only_moved = !series_ids_.empty() && counters.sequences == 1 &&
+                             counters.keys() == 0 && last_unnamed_ == counters.beginning;
   text += machines().summary(is_only_moved ? services::Position{} : position);
   if (held_locks_ > 0) text += ", " + count_of(held_locks_, "held lock");
   if (tree_nodes_ > kBuiltInTreeNodes) {

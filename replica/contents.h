@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "base/result.h"
@@ -14,7 +15,8 @@ namespace ticketd::replica {
 /// The root and the nodes of /zookeeper are not counted, because every recovery creates them.
 inline constexpr std::uint64_t kBuiltInTreeNodes = 4;
 
-/// Counts the records of a state. Call add() for each record, and then text().
+/// Counts the records of a state. Call add() for each record in the order of the keys, and then
+/// text().
 class Contents {
  public:
   void add(const services::Record& record);
@@ -23,7 +25,8 @@ class Contents {
   std::string text(const services::Position& position) const;
 
  private:
-  std::uint64_t series_ = 0;
+  /// A replaced import leaves lines behind whose id is not among these.
+  std::set<std::uint64_t> series_ids_;
   std::uint64_t numbers_ = 0;
   std::uint64_t held_locks_ = 0;
   std::uint64_t tree_nodes_ = 0;

@@ -168,6 +168,10 @@ class PrincipalRights final : public net::CallerRights {
       declare->may_take = has_all_permissions() || principal_.may(Permission::kTake, {name});
       declare->may_advance = has_all_permissions() || principal_.may(Permission::kAdvance, {name});
     }
+    // A user who cannot finish a replacement must not begin one.
+    if (series::is_one_of<series::BeginReplacement>(request)) {
+      if (auto refusal = needs(Permission::kAdvance, {name})) return refusal;
+    }
     const Permission permission = describe(request).permission;
     const auto* list = std::get_if<series::List>(&request);
     if (list != nullptr) return needs(permission, {list->prefix, true});

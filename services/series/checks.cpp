@@ -73,6 +73,15 @@ Status check_own(const Declare& declare) {
       "yearly, monthly or daily"};
 }
 
+Status check_own(const BeginReplacement& request) {
+  const Definition& wanted = request.definition;
+  const Result<Format> format = Format::parse(wanted.format);
+  if (!format) return format.error();
+  const bool has_restart = !format->has_period() || wanted.restart != Restart::kNever;
+  return check_own(
+      Declare{.series = request.series, .definition = wanted, .names_restart = has_restart});
+}
+
 Status check_own(const Reformat& reformat) {
   const Result<Format> format = checked_format(reformat.format);
   if (!format) return format.error();

@@ -15,7 +15,8 @@ struct Descriptions {
   using enum IfFull;
   using enum Returns;
   static constexpr raft::LogFormat kAlways = raft::kSeriesSince, kDates = raft::kSeriesDatesSince,
-                                   kMoving = raft::kMovingInSince;
+                                   kMoving = raft::kMovingInSince,
+                                   kReplacing = raft::kOpenPeriodsSince;
   static constexpr services::Effect kRepeatable = services::Effect::kIdempotent,
                                     kOnce = services::Effect::kNotIdempotent,
                                     kLookup = services::Effect::kRead,
@@ -56,6 +57,14 @@ struct Descriptions {
     return {kAdvance, kDates, kOnce, kServed, kSeries};
   }
 
+  // The generation makes a delayed copy harmless.
+  static Description of(const BeginReplacement&) {
+    return {kDelete, kReplacing, kRepeatable, kRefused, kSeries};
+  }
+  static Description of(const EndReplacement&) {
+    return {kAdvance, kReplacing, kRepeatable, kServed, kSeries};
+  }
+
   // Only an administrator may bring back what a recovery has lost.
   static Description of(const Insert& insert) {
     const bool is_import = insert.source == Source::kImport;
@@ -88,7 +97,14 @@ struct Descriptions {
 }  // namespace
 
 Description describe(const Request& request) {
-  return std::visit([](const auto& typed) { return Descriptions::of(typed); }, request);
+  const auto describe_typed = [](const auto& typed) {
+    Description rules = Descriptions::of(typed);
+    if constexpr (requires { typed.generation; }) {
+      if (typed.generation != 0) rules.first_log_format = Descriptions::kReplacing;
+    }
+    return rules;
+  };
+  return std::visit(describe_typed, request);
 }
 
 std::string_view advice_after_unknown(services::Effect effect) {

@@ -36,6 +36,10 @@ bool is_applicable(const Request& request) {
   if (const auto* declare = std::get_if<Declare>(&request)) {
     return Format::parse(declare->definition.format).ok();
   }
+  if (const auto* begin = std::get_if<BeginReplacement>(&request)) {
+    const Result<Format> format = Format::parse(begin->definition.format);
+    return format && check_restart(*format, begin->definition.restart);
+  }
   if (const auto* reformat = std::get_if<Reformat>(&request)) {
     return Format::parse(reformat->format).ok();
   }
@@ -112,7 +116,7 @@ void fields(auto& io, Is<Void> auto& request) {
   io.name(request.reference);
   io.name(request.reason);
   io.text(request.user);
-  io.added(request.fingerprint);
+  io.added(request.fingerprint, request.generation);
 }
 
 void fields(auto& io, Is<VoidNumber> auto& request) {
@@ -127,6 +131,7 @@ void fields(auto& io, Is<Continue> auto& request) {
   io.text(request.period);
   io.number(request.last);
   io.text(request.user);
+  io.added(request.generation);
 }
 
 void fields(auto& io, Is<Correct> auto& request) {
@@ -155,6 +160,7 @@ void fields(auto& io, Is<Insert> auto& insert) {
   io.choice(insert.source, Source::kRegister);
   io.list(insert.documents, kPageMax);
   io.text(insert.user);
+  io.added(insert.generation);
 }
 
 void fields(auto& io, Is<Close> auto& close) {
@@ -169,6 +175,17 @@ void fields(auto& io, Is<CloseUntil> auto& close) {
   io.name(close.series);
   io.nested(close.date);
   io.text(close.user);
+}
+
+void fields(auto& io, Is<BeginReplacement> auto& request) {
+  io.name(request.series);
+  io.nested(request.definition);
+  io.number(request.generation);
+}
+
+void fields(auto& io, Is<EndReplacement> auto& request) {
+  io.name(request.series);
+  io.number(request.generation, 1);
 }
 
 void fields(auto& io, Is<SetOperatorPause> auto& request) {

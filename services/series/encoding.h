@@ -33,7 +33,8 @@ struct Batch {
   /// number, and records the time of a recovery and the periods that are nearly full.
   /// Version 3 keeps periods before a migration shut, refuses voids during a recovery's pause,
   /// lets imports and continuations come in any order, and can drop an unused format.
-  /// Version 4 shuts only the periods that another system may have used.
+  /// Version 4 shuts only the periods that another system may have used, can replace an
+  /// import, and accepts a CloseUntil during a recovery's pause.
   std::uint8_t version = 4;
   /// The periods of the requests that are not in Unicode's form NFC, sorted. The leader decides
   /// that, because members may know different versions of Unicode.

@@ -46,7 +46,7 @@ Summary OpenSeries::summary(const Totals& totals) const {
           .is_paused_by_operator = stored.is_paused_by_operator,
           .earlier = stored.earlier,
           .closed = stored.closed,
-          .closed_until = stored.past.closed_until};
+          .closed_until = stored.closed_until()};
 }
 
 std::vector<Detail> OpenSeries::details() const {

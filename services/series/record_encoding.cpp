@@ -20,7 +20,7 @@ void fields(auto& io, Is<Totals> auto& totals) {
   io.nested(totals.older);
   io.nested(totals.newer);
   io.added(totals.paused_s, totals.series_paused_by_operator, totals.nearly_full_series,
-           totals.oldest);
+           totals.oldest, totals.waiting_closings);
 }
 
 void fields(auto& io, Is<Place> auto& place) {
@@ -44,12 +44,23 @@ void fields(auto& io, Is<EmptyPeriod> auto& period) {
   io.added(period.shuts_before);
 }
 
+void fields(auto& io, Is<Move> auto& move) {
+  io.number(move.pauses_before);
+  io.choice(move.replacement, Replacement::kDone);
+  io.flags({&move.has_own_voids, &move.stays_paused});
+}
+
+void fields(auto& io, Is<Closing> auto& closing) {
+  io.nested(closing.until);
+  io.nested(closing.stamp);
+}
+
 void fields(auto& io, Is<Past> auto& past) {
   io.nested(past.closed_until);
   io.text(past.newest_continued);
   io.list(past.continued_empty, kContinuedEmptyMax);
   io.flag(past.is_format_unused);
-  io.added(past.shut_before, past.oldest_own);
+  io.added(past.shut_before, past.oldest_own, past.move, past.waiting_closing);
 }
 
 void fields(auto& io, Is<StoredSeries> auto& series) {

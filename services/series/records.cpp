@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <utility>
 
+#include "base/bytes.h"
 #include "base/check.h"
 #include "base/utf8.h"
 
@@ -114,6 +115,8 @@ Key lines_prefix(std::uint64_t id, std::string_view period) {
   key.append({encoded.data(), 1 + length});
   return key;
 }
+
+std::uint64_t id_in_key(std::string_view key) { return ByteReader(key.substr(1)).varint(); }
 
 std::uint64_t number_in_key(std::string_view rest) {
   std::uint64_t number = 0;

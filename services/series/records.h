@@ -68,6 +68,8 @@ struct Totals {
   std::uint64_t nearly_full_series = 0;
   /// The previous value of `older`, which tells a burst from steady growth. Needs log format 7.
   Sample oldest{};
+  /// Number of series with a Past::waiting_closing.
+  std::uint64_t waiting_closings = 0;
 };
 
 struct EmptyPeriod {
@@ -76,6 +78,28 @@ struct EmptyPeriod {
   std::string shuts_before{};
 
   bool operator==(const EmptyPeriod&) const = default;
+};
+
+enum class Replacement : std::uint8_t { kNone, kRunning, kDone };
+
+/// Records whether the import of a series can be replaced.
+struct Move {
+  /// Number of recoveries whose pause had ended when the series was created.
+  std::uint64_t pauses_before = 0;
+  /// True after a void that was not part of an import.
+  bool has_own_voids = false;
+  Replacement replacement = Replacement::kNone;
+  /// True if an operator had paused the series before the replacement.
+  bool stays_paused = false;
+
+  bool operator==(const Move&) const = default;
+};
+
+struct Closing {
+  Date until{};
+  Stamp stamp{};
+
+  bool operator==(const Closing&) const = default;
 };
 
 /// The facts that protect a series' earlier numbers. Needs log format 8.
@@ -93,6 +117,10 @@ struct Past {
   std::string shut_before{};
   /// The oldest period in which ticketd has issued a number, if any. Needs log format 9.
   std::string oldest_own{};
+  /// Unset if the series was created before log format 9.
+  std::optional<Move> move{};
+  /// A CloseUntil that waits for the end of a recovery's pause. Needs log format 9.
+  std::optional<Closing> waiting_closing{};
 
   /// Returns true if an entry of this Batch::version needs no list of the periods.
   bool is_complete_for(std::uint8_t version) const {
@@ -138,6 +166,20 @@ struct StoredSeries {
   }
   bool issues_numbers(const Totals& totals) const {
     return !is_paused(totals) && !is_paused_by_operator;
+  }
+  /// See kGenerationDetail. Never 0.
+  std::uint64_t generation() const { return id + 1; }
+  /// Without a Past::move, any recovery of the cluster counts.
+  bool was_recovered(const Totals& totals) const {
+    return totals.pauses != (past.move ? past.move->pauses_before : 0);
+  }
+  /// A recovery ends a replacement, because the lost time may have had its end, and takes.
+  Replacement replacement(const Totals& totals) const {
+    return past.move && !was_recovered(totals) ? past.move->replacement : Replacement::kNone;
+  }
+  /// Includes a closing that still waits.
+  Date closed_until() const {
+    return past.waiting_closing ? past.waiting_closing->until : past.closed_until;
   }
 };
 
@@ -229,6 +271,8 @@ Key link_key(std::uint64_t id, const PackedTake& take);
 /// Returns the part that the keys of all lines of a period share.
 Key lines_prefix(std::uint64_t id, std::string_view period);
 Key line_key(std::uint64_t id, std::string_view period, std::uint64_t number);
+/// Returns the id of the series in the key of a period, a link or a line.
+std::uint64_t id_in_key(std::string_view key);
 /// Returns the number in a line's key, given the part after lines_prefix().
 std::uint64_t number_in_key(std::string_view rest);
 

@@ -31,6 +31,7 @@ inline constexpr metrics::Operation kReadOperation{"series_read"};
 
 // --- Changes -------------------------------------------------------------------------------------
 // `period` is empty for a series without periods. `user` is empty without an access file.
+// An import sets `generation` (see kGenerationDetail). It is 0 in all other requests.
 
 /// The parts of a definition that a client has left out.
 struct Omitted {
@@ -110,6 +111,7 @@ struct Void {
   std::string user{};
   /// Required if the document has one.
   std::string fingerprint{};
+  std::uint64_t generation = 0;
 };
 
 /// Voids the number that has this text.
@@ -127,6 +129,7 @@ struct Continue {
   std::string period;
   std::uint64_t last = 0;
   std::string user{};
+  std::uint64_t generation = 0;
 };
 
 /// Replaces the number of a Continue, in a period that has issued nothing. Only this request can go
@@ -177,6 +180,7 @@ struct Insert {
   /// with State::kBefore must be the only one, and come from Source::kRegister.
   std::vector<Document> documents;
   std::string user{};
+  std::uint64_t generation = 0;
 };
 
 /// Makes a period final, or all periods, including future ones, if `period` is empty.
@@ -192,10 +196,27 @@ struct Close {
 
 /// Refuses all later takes, voids and imports of documents with a date up to this one, and closes
 /// the periods that end by then. Changes nothing if the series is closed until a later date.
+/// During a recovery's pause, the closing waits for the series' EndRecoveryPause.
 struct CloseUntil {
   std::string series;
   Date date{};
   std::string user{};
+};
+
+/// Discards a register that has only another system's numbers, and begins a new generation. Until
+/// its EndReplacement, the series is paused, and accepts only the requests of that generation.
+struct BeginReplacement {
+  std::string series;
+  /// The series keeps its earlier formats only if this is its current definition.
+  Definition definition{};
+  /// The generation to discard. With 0, nothing changes: the outcome has the series as it would be,
+  /// and the current generation.
+  std::uint64_t generation = 0;
+};
+
+struct EndReplacement {
+  std::string series;
+  std::uint64_t generation = 0;
 };
 
 /// Begins or ends an operator's pause of one series. It is independent of a recovery's pause.
@@ -209,7 +230,7 @@ struct EndRecoveryPause {
   std::string series;
 };
 
-/// Ends a recovery's pause of all series, including future ones.
+/// Ends a recovery's pause of all series, including future ones. Refused while a CloseUntil waits.
 struct EndAllRecoveryPauses {};
 
 /// Keeps all series from issuing numbers. Written by a recovery or a restore.
@@ -258,10 +279,11 @@ struct ShowPause {
 };
 
 /// The position of a type in this list is its code in the log, so add new types at the end.
-using Request = std::variant<Declare, Delete, Take, Void, Continue, LegacyInsert, EndRecoveryPause,
-                             EndAllRecoveryPauses, BeginRecoveryPause, Find, Numbers, Show, List,
-                             Correct, ShowPause, Reformat, VoidNumber, Insert, Close,
-                             SetOperatorPause, FindNumber, CloseUntil, TakeMany>;
+using Request =
+    std::variant<Declare, Delete, Take, Void, Continue, LegacyInsert, EndRecoveryPause,
+                 EndAllRecoveryPauses, BeginRecoveryPause, Find, Numbers, Show, List, Correct,
+                 ShowPause, Reformat, VoidNumber, Insert, Close, SetOperatorPause, FindNumber,
+                 CloseUntil, TakeMany, BeginReplacement, EndReplacement>;
 
 template <class... Kinds>
 bool is_one_of(const Request& request) {
@@ -293,6 +315,12 @@ struct Detail {
 /// shut: the oldest such period, and that continued one.
 inline constexpr const char* kFirstOpenDetail = "first_open";
 inline constexpr const char* kNewestContinuedDetail = "newest_continued";
+/// Detail of a Show or a BeginReplacement: a number that identifies the series' current register.
+/// An import sends it back, so that a delayed request cannot change a later register.
+inline constexpr const char* kGenerationDetail = "generation";
+/// Detail of a Show while a CloseUntil waits: the date of the closing before it, or an empty
+/// string. Documents after that date can still be brought back.
+inline constexpr const char* kSealedUntilDetail = "sealed_until";
 
 /// Consecutive numbers that were printed with the same date and format.
 struct NumberRun {
@@ -330,6 +358,12 @@ struct Outcome {
   std::vector<NumberRun> runs{};
 
   bool is_refused() const { return verdict > Verdict::kRepeated; }
+  std::optional<std::string> detail(const char* name) const {
+    for (const Detail& each : details) {
+      if (each.name == name) return each.value;
+    }
+    return std::nullopt;
+  }
   bool operator==(const Outcome&) const = default;
 };
 

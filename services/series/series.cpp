@@ -210,10 +210,15 @@ std::string Series::status() const {
   // Release 0.1.0+1517 cannot read these.
   shown.paused_s = shown.series_paused_by_operator = shown.nearly_full_series = 0;
   shown.oldest = {};
+  shown.waiting_closings = 0;
   return shown.series == 0 && !shown.is_paused ? "" : encode(shown);
 }
 
-std::string Series::added_status() const { return encode(totals_).substr(status().size()); }
+std::string Series::added_status() const {
+  Totals shown = totals_;
+  shown.waiting_closings = 0;  // release 1.1.0 cannot read it
+  return encode(shown).substr(status().size());
+}
 
 bool has_promised_parts(const Request& request, const Outcome& outcome) {
   const Returns returns = describe(request).returns;

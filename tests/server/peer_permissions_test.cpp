@@ -72,6 +72,7 @@ const std::vector<std::pair<Permission, net::Call>>& calls() {
       {Permission::kAdvance, of_series(series::Reformat{"a", "A{number}"})},
       {Permission::kAdvance, of_series(series::SetOperatorPause{"a"})},
       {Permission::kAdvance, of_series(series::Close{"a"})},
+      {Permission::kAdvance, of_series(series::EndReplacement{"a", 1})},
       {Permission::kAdvance, of_series(series::Insert{"a", "", series::Source::kImport, {}})},
       {Permission::kAdmin, of_series(series::Insert{"a", "", series::Source::kList, {}})},
       {Permission::kAdmin, of_series(series::Insert{"a", "", series::Source::kRegister, {}})},
@@ -157,6 +158,13 @@ TEST_CASE("a caller cannot claim another user or further permissions in a call t
   CHECK(std::get<series::Take>(passed_on(series::Take{"a", "b", "", "boss"})).user == "web");
   CHECK_FALSE(std::get<series::Declare>(passed_on(series::Declare{"a"})).may_advance);
   CHECK(User("read").ask(of_series(series::Declare{"a"})) != "may");
+}
+
+TEST_CASE("replacing an import needs the permissions to delete and to advance") {
+  const net::Call call = of_series(series::BeginReplacement{"a"});
+  CHECK(User("delete").ask(call) != "may");
+  CHECK(User("advance").ask(call) != "may");
+  CHECK(User("advance delete").ask(call) == "may");
 }
 
 TEST_CASE("not even an administrator can claim other users in a group of takes") {

@@ -30,6 +30,7 @@ ticketd_library(sim
 # One model for each service. tests/services uses them too.
 ticketd_library(models
   SOURCES lock/lock_model.cpp series/number_texts.cpp series/one_series_batches.cpp
+          series/one_series_closings.cpp series/one_series_replacements.cpp
           series/one_series_definitions.cpp
           series/one_series_insertions.cpp series/one_series_model.cpp series/series_model.cpp
           ticket/ticket_model.cpp tree/tree_audit.cpp tree/tree_model.cpp tree/watch_model.cpp

@@ -11,6 +11,7 @@
 #include "services/series/changes/insertion.h"
 #include "services/series/changes/migration.h"
 #include "services/series/changes/refusals.h"
+#include "services/series/changes/replacement.h"
 #include "services/series/text/words.h"
 
 namespace ticketd::series {
@@ -31,7 +32,7 @@ class Execution {
     effects.decisions.reserve(batch_.requests.size());
     for (const Request& request : batch_.requests) {
       effects.decisions.push_back(
-          std::visit([this](const auto& typed) { return dispatch(typed); }, request));
+          std::visit([&](const auto& typed) { return dispatch(typed, request); }, request));
     }
     effects.series = edits_.finish();
     effects.totals = totals_;
@@ -41,12 +42,13 @@ class Execution {
 
  private:
   template <class Typed>
-  Decision dispatch(const Typed& request) {
+  Decision dispatch(const Typed& request, const Request& untyped) {
     if constexpr (requires { this->apply(request); }) {
       return apply(request);
     } else if constexpr (requires(OpenSeries & series) { this->apply(series, request); }) {
       std::optional<OpenSeries>& series = edits_.series_named(request.series);
       if (!series) return no_series(request.series);
+      if (auto refusal = refuse_generation(*series, totals_, untyped)) return *std::move(refusal);
       if constexpr (std::is_same_v<Typed, Take>) {
         if (auto refusal = series->refuse_period_of_take(request.period))
           return *std::move(refusal);
@@ -69,11 +71,16 @@ class Execution {
   Outcome apply(const Declare& declare) {
     std::optional<OpenSeries>& series = edits_.series_named(declare.series);
     if (series && series->has_had(declare)) return with_summary(Verdict::kRepeated, *series);
+    if (series) {
+      if (auto refusal = refuse_generation(*series, totals_, declare)) return *std::move(refusal);
+    }
     if (auto refusal = refuse_declaration(series, declare)) return *std::move(refusal);
     if (!series) {
       series.emplace(declare.series, StoredSeries{.id = totals_.next_id++});
       ++totals_.series;
       if (series->stored.is_paused(totals_)) ++totals_.paused_series;
+      const std::uint64_t ended_pauses = totals_.pauses - (totals_.is_paused ? 1 : 0);
+      if (batch_.version > 3) series->stored.past.move = Move{.pauses_before = ended_pauses};
     }
     return define(*series, applied_to(series->stored.definition, declare));
   }
@@ -111,7 +118,7 @@ class Execution {
     }
     // Only a series without numbers gets another restart, so its first take need not list periods.
     if (batch_.version > 2 && definition.restart != stored.definition.restart) {
-      stored.past = {.newest_continued = std::string(kNoneContinued)};
+      stored.past = {.newest_continued = std::string(kNoneContinued), .move = stored.past.move};
       if (batch_.version > 3) stored.past.shut_before = kNoneContinued;
     }
     stored.definition = definition;
@@ -144,6 +151,14 @@ class Execution {
     return {};
   }
 
+  Outcome apply(OpenSeries& series, const BeginReplacement& request) {
+    return begin_replacement(edits_, series, request);
+  }
+
+  Outcome apply(OpenSeries& series, const EndReplacement& /*request*/) {
+    return end_replacement(edits_, series);
+  }
+
   // --- Takes and voids ---------------------------------------------------------------------------
 
   Decision apply(OpenSeries& series, const Take& take) { return apply_take(edits_, series, take); }
@@ -155,7 +170,8 @@ class Execution {
   Outcome apply(OpenSeries& series, const Void& request) {
     if (auto decided = series.repeat(state_, request)) return *std::move(decided);
     if (const std::optional<Document> known = series.find(state_, request.reference)) {
-      return make_void(series, {known->period, *known->number}, request.reason, request.user);
+      return make_void(series, {known->period, *known->number}, request.reason, request.user,
+                       request.generation);
     }
     const std::optional<Place> place = series.number_like(request.reference);
     if (batch_.version > 1 && place) {
@@ -168,6 +184,7 @@ class Execution {
     if (series.stored.is_paused(totals_)) return paused(series);
     edits_.insert_link(link_key(series.stored.id, request.reference),
                        {.reason = request.reason, .voided = edits_.stamp(request.user)});
+    note_void(series, request.generation);
     return with_document(Verdict::kDone, series.find(state_, request.reference).value());
   }
 
@@ -191,7 +208,7 @@ class Execution {
 
   /// Requires that the number is issued.
   Outcome make_void(OpenSeries& series, const Place& place, const std::string& reason,
-                    const std::string& user) {
+                    const std::string& user, std::uint64_t generation = 0) {
     if (edits_.is_closed(series, place.period)) return closed(series, place.period);
     const auto issued =
         find_record<Line>(state_, line_key(series.stored.id, place.period, place.number));
@@ -203,7 +220,13 @@ class Execution {
     line.reason = reason;
     line.voided = edits_.stamp(user);
     edits_.put_line(series, place, line, issued);
+    note_void(series, generation);
     return with_document(Verdict::kDone, series.document(place.period, place.number, line));
+  }
+
+  static void note_void(OpenSeries& series, std::uint64_t generation) {
+    std::optional<Move>& move = series.stored.past.move;
+    if (move && generation == 0) move->has_own_voids = true;
   }
 
   // --- Periods -----------------------------------------------------------------------------------
@@ -245,27 +268,37 @@ class Execution {
 
   Outcome apply(OpenSeries& series, const CloseUntil& close) {
     StoredSeries& stored = series.stored;
-    if (close.date <= stored.past.closed_until) return with_summary(Verdict::kRepeated, series);
+    if (close.date <= stored.closed_until()) return with_summary(Verdict::kRepeated, series);
     if (stored.closed) return closed(series, "");
-    if (stored.is_paused(totals_)) return paused(series);
+    if (batch_.version < 4 && stored.is_paused(totals_)) return paused(series);
     if (close.date > Date::at(batch_.wall_clock_s + kZoneAheadMaxS)) {
       return {Verdict::kDateInFuture,
               "the day " + close.date.text() +
                   " has not begun, so it cannot be closed: the leader's date is " +
                   Date::at(batch_.wall_clock_s).text()};
     }
-    stored.past.closed_until = close.date;
     stored.has_closed = true;
-    if (series.numbering.restarts()) {
-      for (const auto& [label, period] : edits_.periods_of(series)) {
-        if (period.closed || !series.numbering.ends_by(label, close.date)) continue;
-        StoredPeriod sealed = period;
-        sealed.closed = edits_.stamp(close.user);
-        edits_.replace_period(series, label, period, sealed);
-        forget_nearly_full(series, label);
-      }
+    const Closing closing{close.date, edits_.stamp(close.user)};
+    // The pause blocks takes and voids, and `resume` must still add the lost documents.
+    if (stored.is_paused(totals_)) {
+      if (!stored.past.waiting_closing) ++totals_.waiting_closings;
+      stored.past.waiting_closing = closing;
+    } else {
+      seal(series, closing);
     }
     return with_summary(Verdict::kDone, series);
+  }
+
+  void seal(OpenSeries& series, const Closing& closing) {
+    series.stored.past.closed_until = closing.until;
+    if (!series.numbering.restarts() || series.stored.closed) return;
+    for (const auto& [label, period] : edits_.periods_of(series)) {
+      if (period.closed || !series.numbering.ends_by(label, closing.until)) continue;
+      StoredPeriod sealed = period;
+      sealed.closed = closing.stamp;
+      edits_.replace_period(series, label, period, sealed);
+      forget_nearly_full(series, label);
+    }
   }
 
   /// An empty label stands for all periods.
@@ -277,27 +310,30 @@ class Execution {
   // --- Pauses ------------------------------------------------------------------------------------
 
   Outcome apply(OpenSeries& series, const SetOperatorPause& request) {
-    StoredSeries& stored = series.stored;
-    const bool needs_list = stored.is_paused(totals_);
-    if (needs_list && !request.is_paused)
+    if (series.stored.is_paused(totals_) && !request.is_paused)
       return {Verdict::kListRequired, pause_text(series.summary(totals_))};
-    if (std::exchange(stored.is_paused_by_operator, request.is_paused) == request.is_paused) {
-      return with_summary(Verdict::kRepeated, series);
-    }
-    const auto change = [&request](std::uint64_t& count) { request.is_paused ? ++count : --count; };
-    change(totals_.series_paused_by_operator);
-    if (!needs_list) change(totals_.paused_series);
-    return with_summary(Verdict::kDone, series);
+    const bool is_new = edits_.set_operator_pause(series, request.is_paused);
+    return with_summary(is_new ? Verdict::kDone : Verdict::kRepeated, series);
   }
 
   Outcome apply(OpenSeries& series, const EndRecoveryPause& /*resume*/) {
     if (!series.stored.is_paused(totals_)) return {Verdict::kRepeated};
     series.stored.resumed = totals_.pauses;
     if (series.stored.issues_numbers(totals_)) --totals_.paused_series;
+    if (const auto closing = std::exchange(series.stored.past.waiting_closing, std::nullopt)) {
+      --totals_.waiting_closings;
+      seal(series, *closing);
+    }
     return {};
   }
 
   Outcome apply(const EndAllRecoveryPauses& /*resume*/) {
+    // One entry cannot seal the periods of any number of series.
+    if (totals_.waiting_closings > 0) {
+      return {Verdict::kListRequired,
+              "first resume each series that was closed during the pause, with `ticketd series "
+              "resume NAME FILE`"};
+    }
     totals_.paused_series = totals_.series_paused_by_operator;
     return {std::exchange(totals_.is_paused, false) ? Verdict::kDone : Verdict::kRepeated};
   }

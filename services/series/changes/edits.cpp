@@ -98,6 +98,26 @@ void Edits::remove_series(const std::string& name) {
   series.reset();
 }
 
+void Edits::replace_series(OpenSeries& series, OpenSeries next) {
+  const StoredSeries& old = series.stored;
+  ENSURE(!old.has_closed && !old.was_recovered(totals_) && old.counts.lost == 0);
+  ENSURE(next.stored.is_paused_by_operator && next.stored.id == totals_.next_id);
+  ++totals_.next_id;
+  totals_.counts.issued -= old.counts.issued;
+  totals_.counts.voids -= old.counts.voids;
+  end_warnings(series, [](const Place& /*full*/) { return true; });
+  set_operator_pause(series, true);
+  series = std::move(next);
+}
+
+bool Edits::set_operator_pause(OpenSeries& series, bool is_paused) {
+  if (std::exchange(series.stored.is_paused_by_operator, is_paused) == is_paused) return false;
+  const auto change = [is_paused](std::uint64_t& count) { is_paused ? ++count : --count; };
+  change(totals_.series_paused_by_operator);
+  if (!series.stored.is_paused(totals_)) change(totals_.paused_series);
+  return true;
+}
+
 void Edits::remove_period(const OpenSeries& series, std::string_view label) {
   std::optional<StoredPeriod>& period = period_of(series, label);
   ENSURE(!is_closed(series, label));

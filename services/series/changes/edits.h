@@ -58,6 +58,10 @@ class Edits {
   void replace_period(const OpenSeries& series, std::string_view label, const StoredPeriod& listed,
                       const StoredPeriod& changed);
   void remove_series(const std::string& name);
+  /// Discards the register of `series`. `next` must be empty and paused, and have the next id.
+  void replace_series(OpenSeries& series, OpenSeries next);
+  /// Returns false if nothing has changed.
+  bool set_operator_pause(OpenSeries& series, bool is_paused);
   void remove_period(const OpenSeries& series, std::string_view label);
   /// Writes a line in an existing period, and the link for a new reference. `known` is the line
   /// that it replaces.

@@ -5,6 +5,7 @@
 #include <utility>
 #include <variant>
 
+#include "services/series/changes/replacement.h"
 #include "services/series/text/words.h"
 
 namespace ticketd::series {
@@ -51,7 +52,11 @@ class MissingRecords {
           (std::is_same_v<Typed, Correct> || request.period == stored_->past.newest_continued))
         listed_.insert(*id_);
     }
-    if (std::is_same_v<Typed, Reformat> || std::is_same_v<Typed, CloseUntil>) listed_.insert(*id_);
+    if (std::is_same_v<Typed, Reformat> || std::is_same_v<Typed, CloseUntil> ||
+        std::is_same_v<Typed, BeginReplacement> ||
+        (std::is_same_v<Typed, EndRecoveryPause> && stored_->past.waiting_closing))
+      listed_.insert(*id_);
+    if (std::is_same_v<Typed, BeginReplacement> && !stored_->past.move) examined_.insert(*id_);
     if constexpr (requires { request.reference; }) add_reference(request.reference);
     if constexpr (std::is_same_v<Typed, Declare> || std::is_same_v<Typed, Reformat>) {
       add_period(stored_->last_period);
@@ -87,8 +92,9 @@ class MissingRecords {
 
   std::vector<services::Range> ranges() const {
     std::vector<services::Range> all;
-    all.reserve(listed_.size());
+    all.reserve(listed_.size() + examined_.size());
     for (const std::uint64_t id : listed_) all.push_back(all_periods(id));
+    for (const std::uint64_t id : examined_) all.push_back(examined_links(id));
     return all;
   }
 
@@ -167,6 +173,8 @@ class MissingRecords {
   const std::uint8_t version_;
   /// The ids of the series whose periods are all needed.
   std::set<std::uint64_t> listed_;
+  /// The ids of the series whose examined_links() are needed.
+  std::set<std::uint64_t> examined_;
   /// Each with the id of its series.
   std::vector<std::pair<std::uint64_t, std::string_view>> references_;
   /// The series and the period of the previous request.
@@ -243,6 +251,14 @@ Outcome answer_with(const services::StateStore& state, const OpenSeries& series,
 
 Outcome answer_with(const services::StateStore& state, const OpenSeries& series, const Show& show) {
   Outcome outcome{.details = series.details()};
+  const Past& past = series.stored.past;
+  // A plain import must not join a replacement.
+  if (past.move && series.stored.replacement(totals_of(state)) != Replacement::kRunning)
+    outcome.details.push_back({kGenerationDetail, std::to_string(series.stored.generation())});
+  if (past.waiting_closing) {
+    outcome.details.push_back(
+        {kSealedUntilDetail, past.closed_until.is_set() ? past.closed_until.text() : ""});
+  }
   const services::Range range = page_of(show, series.stored.id);
   for (const auto& [key, value] : state.list(range)) {
     outcome.periods.push_back(
@@ -340,6 +356,7 @@ std::optional<Outcome> answer_repetition(const services::StateStore& state, cons
   auto stored = find_record<StoredSeries>(state, series_key(name));
   if (!stored) return std::nullopt;
   const OpenSeries series(name, *std::move(stored));
+  if (auto refusal = refuse_generation(series, totals_of(state), change)) return refusal;
   if (const auto* take = std::get_if<Take>(&change)) {
     auto refusal = series.refuse_period_of_take(take->period);
     return refusal ? refusal : series.repeat(state, *take);

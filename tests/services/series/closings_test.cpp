@@ -1,11 +1,11 @@
-// Every order of three closings, next to a series with the same format that stays open.
+// Closings in every order, and during the pause after a recovery.
 #include <doctest/doctest.h>
 
 #include <array>
 #include <optional>
 #include <string>
 
-#include "tests/services/series/applied.h"
+#include "tests/services/series/books.h"
 
 namespace ticketd::series {
 namespace {
@@ -77,6 +77,26 @@ TEST_CASE("a later closing adds to the earlier ones, and changes none of them") 
       REQUIRE(books.takes("twin", month, 15));
     }
   }
+}
+
+TEST_CASE("a closing by date during a recovery's pause is sealed when the series is resumed") {
+  Books books(kByMonth);
+  books.issue("2026-01-05");
+  books.recover();
+  books.accept(CloseUntil{"s", on("2026-01-31")});
+  books.accept(CloseUntil{"s", on("2026-02-28"), "ann"});
+  CHECK(books.verdict(Void{"s", "r1", "late"}) == Verdict::kPaused);
+  // The reference may have a lost number, so its document must not get another date.
+  CHECK(books.issue("2026-01-06") == "paused");
+  CHECK_FALSE(books.ask(Show{"s"}).periods.at(0).closed);
+  Insert lost = books.old_documents(1, 2, "2026-02", on("2026-02-03"));
+  lost.source = Source::kList;
+  books.accept(lost);
+  CHECK(books.verdict(EndAllRecoveryPauses{}) == Verdict::kListRequired);
+  books.accept(EndRecoveryPause{"s"});
+  books.accept(EndAllRecoveryPauses{});
+  CHECK(books.ask(Show{"s"}).periods.at(1).closed.value().user == "ann");
+  CHECK(books.verdict(Void{"s", "r1", "late"}) == Verdict::kPeriodClosed);
 }
 
 }  // namespace

@@ -131,9 +131,16 @@ TEST_CASE("an entry of log format 8, its records and its replies keep their byte
 TEST_CASE("the records of log format 9 keep their bytes") {
   Batch batch = every_change_of_version_3();
   batch.version = 4;
+  batch.requests.insert(
+      batch.requests.end(),
+      {Declare{"m"}, BeginReplacement{"m", {"M{number}"}, 5}, Continue{"m", "", 7, "ann", 6},
+       Void{"m", "a", "why", "ann", "", 6}, EndReplacement{"m", 6}, BeginRecoveryPause{},
+       CloseUntil{"m", Date::of(2025, 12, 31), "cy"}});
+  CHECK(hash64(encode(batch)) == 14'962'613'341'400'632'350U);
   Applied<> series;
-  series.apply_entry(encode(batch));
-  CHECK(series.state.position().digest == 14'240'997'034'571'603'448U);
+  for (const Outcome& outcome : series.apply_entry(encode(batch)))
+    CHECK_MESSAGE(outcome.verdict == Verdict::kDone, outcome.message);
+  CHECK(series.state.position().digest == 7'279'929'766'555'622'356U);
   for (const auto& record : series.records.records)
     CHECK(series.machine.accepts(record.first, record.second));
 }

@@ -72,7 +72,7 @@ bool OneSeriesModel::is_closed(const std::string& period) const {
 }
 
 bool OneSeriesModel::has_closed() const {
-  return closed_ || closed_until.is_set() ||
+  return closed_ || closed_until.is_set() || waiting_closing ||
          std::ranges::any_of(periods, [this](const auto& each) { return is_closed(each.first); });
 }
 
@@ -95,7 +95,7 @@ series::Summary OneSeriesModel::summary_with_last_of(const std::string& period) 
                          .is_paused_by_operator = is_paused_by_operator_,
                          .earlier = earlier,
                          .closed = closed_,
-                         .closed_until = closed_until};
+                         .closed_until = waiting_closing ? waiting_closing->until : closed_until};
   for (const auto& [label, each] : periods) count_lines(each, result.counts);
   if (periods.contains(period)) result.last_text = periods.at(period).last().text;
   return result;
@@ -285,6 +285,7 @@ series::Outcome OneSeriesModel::change(const series::Void& request, const series
   voided.state = series::State::kVoid;
   voided.reason = request.reason;
   voided.voided = stamp;
+  if (request.generation == 0) is_import_final = true;
   return {.documents = {voided}};
 }
 
@@ -309,57 +310,6 @@ series::Outcome OneSeriesModel::change(const series::VoidNumber& request,
   if (!known) return {is_paused ? kPaused : kNoNumber};
   if (known->reference.empty()) return {kNoDocument};
   return change(series::Void{name, known->reference, request.reason, request.user}, entry);
-}
-
-// --- Closing and pausing -------------------------------------------------------------------------
-
-series::Outcome OneSeriesModel::change(const series::Close& request, const series::Batch& entry) {
-  using enum series::Verdict;
-  const std::string& label = request.period;
-  const bool is_repeated = is_closed(label);
-  if (is_paused && !is_repeated && !request.is_restored) return {kPaused};
-  const bool closes_all_periods = label.empty() && !fits_period(label);
-  if (closes_all_periods ? request.last.has_value() : !fits_period(label)) return {kInvalidPeriod};
-  if (!closes_all_periods && !request.last) return {kInvalidRequest};
-  if (request.last && (!periods.contains(label) || *request.last + 1 != next(label))) {
-    return {kWrongLastNumber};
-  }
-  if (!is_repeated) {
-    (label.empty() ? closed_ : periods.at(label).closed) =
-        series::Stamp{entry.wall_clock_s, request.user};
-  }
-  series::Outcome outcome{.verdict = is_repeated ? kRepeated : kDone, .series = {summary()}};
-  if (request.last) outcome.periods = {shown(label)};
-  return outcome;
-}
-
-series::Outcome OneSeriesModel::change(const series::CloseUntil& request,
-                                       const series::Batch& entry) {
-  using enum series::Verdict;
-  if (is_closed(request.date)) return {.verdict = kRepeated, .series = {summary()}};
-  if (closed_) return {kSeriesClosed};
-  if (is_paused) return {kPaused};
-  // A day begins first at UTC+14.
-  if (days_ahead(request.date, entry.wall_clock_s + 14UL * 3'600) > 0) return {kDateInFuture};
-  closed_until = request.date;
-  for (auto& [label, period] : periods) {
-    if (is_closed(label) && !period.closed)
-      period.closed = series::Stamp{entry.wall_clock_s, request.user};
-  }
-  return {.series = {summary()}};
-}
-
-series::Outcome OneSeriesModel::change(const series::SetOperatorPause& request,
-                                       const series::Batch& /*entry*/) {
-  using enum series::Verdict;
-  if (is_paused && !request.is_paused) return {kListRequired};
-  const bool was_paused = std::exchange(is_paused_by_operator_, request.is_paused);
-  return {.verdict = was_paused == request.is_paused ? kRepeated : kDone, .series = {summary()}};
-}
-
-series::Outcome OneSeriesModel::change(const series::EndRecoveryPause& /*request*/,
-                                       const series::Batch& /*entry*/) {
-  return {std::exchange(is_paused, false) ? series::Verdict::kDone : series::Verdict::kRepeated};
 }
 
 // --- Reads ---------------------------------------------------------------------------------------

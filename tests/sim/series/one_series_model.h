@@ -66,6 +66,11 @@ class OneSeriesModel {
   series::Outcome change(const series::CloseUntil& request, const series::Batch& entry);
   series::Outcome change(const series::SetOperatorPause& request, const series::Batch& entry);
   series::Outcome change(const series::EndRecoveryPause& request, const series::Batch& entry);
+  series::Outcome change(const series::EndReplacement& request, const series::Batch& entry);
+  /// Increments `generations` if the series gets a new one.
+  series::Outcome replace(const series::BeginReplacement& request, std::uint64_t& generations);
+  /// Returns kDone unless the change belongs to another generation, or must wait for this one.
+  series::Verdict judge_generation(const series::Request& change) const;
 
   series::Outcome read(const series::Find& find) const;
   series::Outcome read(const series::FindNumber& find) const;
@@ -99,6 +104,13 @@ class OneSeriesModel {
   /// The time of the last BeginRecoveryPause.
   std::uint64_t paused_s = 0;
   series::Date closed_until;
+  std::optional<series::Closing> waiting_closing;
+  std::uint64_t generation = 0;
+  /// True if an entry before version 4 has created the series.
+  bool is_old = false;
+  /// True after a void outside an import, or if a recovery may have paused the series.
+  bool is_import_final = false;
+  series::Replacement replacement = series::Replacement::kNone;
   /// Has only periods with a number.
   std::map<std::string, Period> periods;
   /// References that were voided before they had a number.
@@ -139,6 +151,8 @@ class OneSeriesModel {
   bool would_print_again(const std::string& format) const;
   series::Outcome define(const series::Definition& wanted, const series::Batch& entry);
   void append(const series::Document& line, const series::Batch& entry, bool is_take);
+  void seal();
+  bool is_replaceable() const;
   void note_restart(const std::string& label);
   void note_last(const std::string& label, const series::Batch& entry, bool is_take);
   series::Outcome add_lines(const std::vector<series::Document>& lines, series::Source source,
@@ -162,6 +176,7 @@ class OneSeriesModel {
   bool is_format_unused_ = false;
   std::optional<series::Stamp> closed_;
   bool is_paused_by_operator_ = false;
+  bool was_paused_before_replacement_ = false;
 };
 
 /// Returns a batch with the series, the user and `highest` of the first take.

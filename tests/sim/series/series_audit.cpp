@@ -15,7 +15,8 @@ namespace {
 /// Returns true if a member may send the request again after a lost reply.
 bool is_repeatable(const series::Request& request) {
   return series::is_one_of<series::Take, series::TakeMany, series::Void, series::VoidNumber,
-                           series::Insert, series::Close, series::CloseUntil>(request);
+                           series::Insert, series::Close, series::CloseUntil,
+                           series::BeginReplacement, series::EndReplacement>(request);
 }
 
 }  // namespace
@@ -135,6 +136,8 @@ void SeriesAudit::add_read(Open& open) const {
 /// or later. If the outcome has a document, other copies cannot change anything. That is not true
 /// of a refused batch, whose other references an earlier copy may have numbered.
 void SeriesAudit::settle_copies(const Open& change, const series::Answer& answer) {
+  // These have no user, so the copies of two clients look alike.
+  if (series::is_one_of<series::BeginReplacement, series::EndReplacement>(change.request)) return;
   Copies& copies = copies_.at(change.bytes);
   const auto* outcome = std::get_if<series::Outcome>(&answer);
   if (std::holds_alternative<services::Refusal>(answer)) {

@@ -24,14 +24,13 @@ series::Outcome SeriesModel::change(const series::Request& request, const series
   using enum series::Verdict;
   if (auto outcome = read(request)) return *std::move(outcome);
   const auto* declare = std::get_if<series::Declare>(&request);
-  if (declare != nullptr && !series_.contains(declare->series)) return create(*declare);
+  if (declare != nullptr && !series_.contains(declare->series)) return create(*declare, entry);
   if (const auto* deletion = std::get_if<series::Delete>(&request)) return remove(deletion->series);
-  if (std::holds_alternative<series::BeginRecoveryPause>(request)) {
-    if (entry.version >= 2) paused_s_ = entry.wall_clock_s;
-    return set_all_paused(true);
-  }
-  if (std::holds_alternative<series::EndAllRecoveryPauses>(request)) {
-    return are_new_series_paused_ ? set_all_paused(false) : series::Outcome{kRepeated};
+  if (std::holds_alternative<series::BeginRecoveryPause>(request)) return pause_all(entry);
+  if (std::holds_alternative<series::EndAllRecoveryPauses>(request)) return resume_all();
+  if (const auto* begin = std::get_if<series::BeginReplacement>(&request)) {
+    if (!series_.contains(begin->series)) return {kNoSeries};
+    return series_.at(begin->series).replace(*begin, generations_);
   }
   const auto change_one = [&]<class Typed>(const Typed& typed) -> series::Outcome {
     if constexpr (requires(OneSeriesModel one) { one.change(typed, entry); }) {
@@ -57,6 +56,11 @@ series::Outcome SeriesModel::change(const series::Request& request, const series
 
 std::optional<series::Outcome> SeriesModel::read(const series::Request& request) const {
   if (const auto* page = std::get_if<series::List>(&request)) return list(*page);
+  if (const auto named = series_.find(series_of(request));
+      named != series_.end() && is_change(request)) {
+    const series::Verdict verdict = named->second.judge_generation(request);
+    if (verdict != series::Verdict::kDone) return series::Outcome{verdict};
+  }
   const auto read_one = [this](const auto& typed) -> std::optional<series::Outcome> {
     if constexpr (requires(OneSeriesModel one) { one.read(typed); }) {
       if (!series_.contains(typed.series)) return series::Outcome{series::Verdict::kNoSeries};
@@ -81,13 +85,17 @@ std::uint64_t SeriesModel::nearly_full_series() const {
   return count;
 }
 
-series::Outcome SeriesModel::create(const series::Declare& request) {
+series::Outcome SeriesModel::create(const series::Declare& request, const series::Batch& entry) {
   OneSeriesModel one;
   one.name = request.series;
   one.is_paused = are_new_series_paused_;
   one.paused_s = paused_s_;
+  one.is_old = entry.version < 4;
+  one.is_import_final = one.is_old ? was_recovered_ : one.is_paused;
   series::Outcome outcome = one.create(request);
-  if (!outcome.is_refused()) series_.emplace(request.series, std::move(one));
+  if (outcome.is_refused()) return outcome;
+  one.generation = ++generations_;
+  series_.emplace(request.series, std::move(one));
   return outcome;
 }
 
@@ -99,13 +107,24 @@ series::Outcome SeriesModel::remove(const std::string& name) {
   return {};
 }
 
-series::Outcome SeriesModel::set_all_paused(bool is_paused) {
-  are_new_series_paused_ = is_paused;
+series::Outcome SeriesModel::pause_all(const series::Batch& entry) {
+  if (entry.version >= 2) paused_s_ = entry.wall_clock_s;
+  are_new_series_paused_ = was_recovered_ = true;
   for (auto& [name, one] : series_) {
-    one.is_paused = is_paused;
+    one.is_paused = one.is_import_final = true;
     one.paused_s = paused_s_;
+    one.replacement = series::Replacement::kNone;
   }
   return {};
+}
+
+series::Outcome SeriesModel::resume_all() {
+  using enum series::Verdict;
+  for (const auto& [name, one] : series_) {
+    if (one.waiting_closing) return {kListRequired};
+  }
+  for (auto& [name, one] : series_) one.is_paused = false;
+  return {std::exchange(are_new_series_paused_, false) ? kDone : kRepeated};
 }
 
 series::Outcome SeriesModel::list(const series::List& request) const {

@@ -35,14 +35,17 @@ class SeriesModel {
  private:
   series::Outcome change(const series::Request& request, const series::Batch& entry,
                          const series::Outcome& actual);
-  series::Outcome create(const series::Declare& request);
+  series::Outcome create(const series::Declare& request, const series::Batch& entry);
   series::Outcome remove(const std::string& name);
-  series::Outcome set_all_paused(bool is_paused);
+  series::Outcome pause_all(const series::Batch& entry);
+  series::Outcome resume_all();
   series::Outcome list(const series::List& request) const;
 
   std::map<std::string, OneSeriesModel> series_;
   bool are_new_series_paused_ = false;
+  bool was_recovered_ = false;
   std::uint64_t paused_s_ = 0;
+  std::uint64_t generations_ = 0;
 };
 
 /// Removes the parts that the model does not predict: the message, all details but `index`, and

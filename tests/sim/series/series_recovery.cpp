@@ -54,6 +54,8 @@ class RecoveredSeries {
         kept_.all().contains(name) ? kept_.all().at(name) : OneSeriesModel{};
     check_kept(name, kept);
     repeat_definitions(latest, kept);
+    if (latest.closed_until.is_set() && !latest.is_closed(""))
+      accept(series::CloseUntil{name, latest.closed_until});
     std::vector<series::Insert> lists;
     for (const auto& [label, period] : latest.periods) {
       repeat_migration(latest, kept, label);
@@ -67,8 +69,6 @@ class RecoveredSeries {
     expect(series::Void{name, "new", "abandoned"}, kPaused);
     expect(series::EndRecoveryPause{name}, kDone);
     accept(series::SetOperatorPause{name, false});
-    if (latest.closed_until.is_set() && !latest.is_closed(""))
-      accept(series::CloseUntil{name, latest.closed_until});
     for (const series::Insert& list : lists) check_resumed(list, latest);
     for (const auto& [label, period] : latest.periods) {
       if (!latest.is_closed(label)) continue;
@@ -238,8 +238,8 @@ void check_series_recovery(services::StateStore& state, const raft::Entries& ent
   RecoveredSeries recovered(state, audit);
   recovered.recover(entries);
   for (const auto& [name, latest] : audit.model().all()) {
-    // The spare series may have been deleted and declared again since the copy was made.
-    if (name != "spare") recovered.resume(name, latest);
+    // A spare series may have been deleted or replaced since the copy was made.
+    if (!name.starts_with("spare")) recovered.resume(name, latest);
   }
   recovered.resume_all();
 }

@@ -32,6 +32,7 @@ series::Request SeriesRequests::draw(const SeriesModel& model) {
     return draw_for_numbers(*one, index, user);
   }
   if (random_.chance(1, 32)) return draw_for_spare(user);
+  if (random_.chance(1, 16)) return draw_for_replacement(model, user);
   if (random_.chance(1, 32)) return series::List{"s", random_.chance(1, 2) ? name : "", limit()};
   const std::uint64_t kind = random_.below(100);
   if (kind < 35) {
@@ -159,6 +160,20 @@ series::Request SeriesRequests::draw_for_spare(const std::string& user) {
     default:
       return series::Declare{"spare"};
   }
+}
+
+series::Request SeriesRequests::draw_for_replacement(const SeriesModel& model,
+                                                     const std::string& user) {
+  const std::string name = "spare-" + std::to_string(count_ / kRequestsPerSeries);
+  if (!model.all().contains(name)) return series::Declare{name};
+  const OneSeriesModel& one = model.all().at(name);
+  const std::uint64_t kind = random_.below(8), number = one.next("");
+  if (kind == 0) return series::Take{name, user, "", user};
+  if (kind < 3) return series::BeginReplacement{name, {user + "-{number}"}, one.generation};
+  if (kind < 5) return series::EndReplacement{name, one.generation};
+  const series::Document line{
+      .reference = user, .number = number, .text = one.text_for("", number)};
+  return series::Insert{name, "", series::Source::kImport, {line}, user, one.generation};
 }
 
 std::string SeriesRequests::format_of(std::uint64_t index) const {

@@ -60,6 +60,9 @@ class SeriesRequests {
   /// deletion, nothing of it may come back.
   series::Request draw_for_spare(const std::string& user);
 
+  /// Imports into another spare series and replaces the import, until a take makes it final.
+  series::Request draw_for_replacement(const SeriesModel& model, const std::string& user);
+
   static constexpr std::uint64_t kRequestsPerSeries = 250;
   static constexpr std::uint64_t kRequestsPerPeriod = 80;
 

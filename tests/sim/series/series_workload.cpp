@@ -195,7 +195,9 @@ class SeriesWorkload final : public Workload {
   /// A change that the log has decided already is a repetition, and needs no space.
   Need need_of(const series::Request& request) const {
     if (!series::is_change(request)) return Need::kLeader;
-    if (series::is_one_of<series::Delete, series::SetOperatorPause>(request)) return Need::kChange;
+    if (series::is_one_of<series::Delete, series::SetOperatorPause, series::EndReplacement>(
+            request))
+      return Need::kChange;
     const std::optional<series::Outcome> decided = audit_.model().read(request);
     return decided && !decided->documents.empty() ? Need::kChange : Need::kSpace;
   }

@@ -1,0 +1,129 @@
+#include "services/series/changes/replacement.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "services/series/changes/refusals.h"
+#include "services/series/text/words.h"
+
+namespace ticketd::series {
+namespace {
+
+constexpr std::size_t kExaminedLinksMax = 100'000;
+
+std::uint64_t generation_of(const Request& change) {
+  const auto in_typed = [](const auto& typed) -> std::uint64_t {
+    if constexpr (requires { typed.generation; }) return typed.generation;
+    return 0;
+  };
+  return std::visit(in_typed, change);
+}
+
+/// Records from before log format 9 do not say where a void came from, or whether the series is
+/// newer than a recovery. Only the links show a void without a number.
+Status check_older_series(Edits& edits, const StoredSeries& stored) {
+  const std::string older = "it was created before log format 9, and ";
+  if (stored.was_recovered(edits.totals())) {
+    return Error{older + "a recovery or a restore may have lost numbers that it has issued"};
+  }
+  if (stored.counts.documents() > kExaminedLinksMax) {
+    return Error{older + "ticketd cannot rule out later voids among more than " +
+                 grouped(kExaminedLinksMax) + " documents"};
+  }
+  if (edits.state().list(examined_links(stored.id)).size() == stored.counts.issued) return {};
+  return Error{older + "its voids may have been made after the import"};
+}
+
+/// Fails if the register may have anything that did not come from another system.
+Status check_unused(Edits& edits, const OpenSeries& series) {
+  const StoredSeries& stored = series.stored;
+  if (stored.has_closed) return Error{"it has closed numbers"};
+  const LabeledPeriods periods = edits.periods_of(series);
+  if (std::ranges::any_of(periods, [](const auto& each) { return each.second.has_own_numbers(); }))
+    return Error{"ticketd has issued numbers in it"};
+  if (periods.size() > kPeriodsReadMax)
+    return Error{"it has more than " + grouped(kPeriodsReadMax) + " periods"};
+  if (!stored.past.move) return check_older_series(edits, stored);
+  if (stored.was_recovered(edits.totals())) {
+    return Error{"a recovery or a restore has paused it, and may have lost numbers that it issued"};
+  }
+  if (stored.past.move->has_own_voids) return Error{"it has voids that no import has made"};
+  return {};
+}
+
+StoredSeries successor_of(const StoredSeries& old, const Definition& definition,
+                          const Totals& totals) {
+  const bool takes_over = old.replacement(totals) == Replacement::kRunning;
+  StoredSeries next{.id = totals.next_id, .definition = definition, .is_paused_by_operator = true};
+  if (definition == old.definition) next.earlier = old.earlier;
+  next.past.move =
+      Move{.pauses_before = totals.pauses,
+           .replacement = Replacement::kRunning,
+           .stays_paused = takes_over ? old.past.move->stays_paused : old.is_paused_by_operator};
+  return next;
+}
+
+}  // namespace
+
+Outcome begin_replacement(Edits& edits, OpenSeries& series, const BeginReplacement& request) {
+  if (const Status unused = check_unused(edits, series); !unused) {
+    return {Verdict::kSeriesInUse,
+            "the import of " + name_of(series) + " cannot be replaced: " + unused.error().message +
+                ". Add what is missing with a plain import, or use a new series"};
+  }
+  OpenSeries next(series.name, successor_of(series.stored, request.definition, edits.totals()));
+  Outcome outcome{.verdict = Verdict::kRepeated, .series = {next.summary(edits.totals())}};
+  if (request.generation != 0) {
+    edits.replace_series(series, std::move(next));
+    outcome.verdict = Verdict::kDone;
+  }
+  outcome.details = {{kGenerationDetail, std::to_string(series.stored.generation())}};
+  return outcome;
+}
+
+Outcome end_replacement(Edits& edits, OpenSeries& series) {
+  StoredSeries& stored = series.stored;
+  if (stored.replacement(edits.totals()) != Replacement::kRunning) {
+    return {.verdict = Verdict::kRepeated, .series = {series.summary(edits.totals())}};
+  }
+  if (!stored.highest) {
+    return {Verdict::kConflict, name_of(series) + " stays paused, because its import is empty"};
+  }
+  stored.past.move->replacement = Replacement::kDone;
+  edits.set_operator_pause(series, stored.past.move->stays_paused);
+  return {.series = {series.summary(edits.totals())}};
+}
+
+std::optional<Outcome> refuse_generation(const OpenSeries& series, const Totals& totals,
+                                         const Request& change) {
+  const std::uint64_t generation = generation_of(change);
+  if (generation == series.stored.generation()) return std::nullopt;
+  if (generation != 0) {
+    return Outcome{Verdict::kConflict,
+                   "another command has replaced " + name_of(series) + " in the meantime"};
+  }
+  const Replacement replacement = series.stored.replacement(totals);
+  if (replacement == Replacement::kNone || is_one_of<BeginReplacement>(change)) return std::nullopt;
+  if (replacement == Replacement::kRunning) {
+    const auto* declare = std::get_if<Declare>(&change);
+    if (declare != nullptr && series.has_had(*declare)) return std::nullopt;
+    Outcome refusal = paused(series.summary(totals));
+    refusal.message = name_of(series) +
+                      " is paused while its import is replaced. If that was interrupted, repeat " +
+                      command_for("import", series.name, " FILE", " --replace");
+    return refusal;
+  }
+  const auto* insert = std::get_if<Insert>(&change);
+  if (insert == nullptr || insert->source != Source::kImport) return std::nullopt;
+  return Outcome{Verdict::kConflict,
+                 "the import of " + name_of(series) +
+                     " was replaced, and this command began earlier or is from an older ticketd"};
+}
+
+services::Range examined_links(std::uint64_t id) {
+  return {std::string(Key(kLinkTag, id)), "", kExaminedLinksMax + 1};
+}
+
+}  // namespace ticketd::series
