@@ -33,7 +33,7 @@ ticketd_library(cli COLD
           series/commands_check.cpp series/commands_close.cpp series/commands_resume.cpp
           series/commands_series.cpp series/comparison.cpp
           series/doubts.cpp series/execution.cpp series/plan.cpp series/survey.cpp series/json_report.cpp
-          series/line_sender.cpp
+          series/line_sender.cpp series/replacement.cpp
           series/commands_continue.cpp
           series/commands_take.cpp
           series/series_client.cpp

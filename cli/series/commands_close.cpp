@@ -267,7 +267,14 @@ int close_books(const SeriesCommand& command, const series::CloseUntil& close,
     if (Status agreed = ask_to_go_ahead(false); !agreed) return fail(agreed.error());
   }
   if (Status closed = client.change(close); !closed) return fail(closed.error());
-  return print_digests(command, client, show_closed(client, close));
+  Result<series::Outcome> sealed = show_closed(client, close);
+  if (sealed && sealed->detail(series::kSealedUntilDetail)) {
+    std::erase_if(sealed->periods, [](const series::Period& each) { return !each.closed; });
+    print_note(
+        "The series is paused, so `resume` can still add its lost documents, and then seals the "
+        "periods. To see their SHA-256, run this command again afterward.");
+  }
+  return print_digests(command, client, sealed);
 }
 
 }  // namespace

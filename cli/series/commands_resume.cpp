@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -15,6 +16,7 @@
 #include "cli/series/json_report.h"
 #include "cli/series/list_doubts.h"
 #include "cli/series/plan.h"
+#include "cli/series/replacement.h"
 #include "services/series/text/views.h"
 #include "services/series/text/words.h"
 
@@ -64,6 +66,11 @@ class Insertion {
       return missing_series(command_);
     if (!summaries) return summaries.error();
     summaries_ = *std::move(summaries);
+    if (command_.request) {
+      auto prepared = Replacement::prepare(std::get<series::Declare>(*command_.request), client_);
+      if (!prepared) return prepared.error();
+      summaries_ = replacement_.emplace(*std::move(prepared)).fresh.series;
+    }
     for (const series::Summary& each : summaries_) {
       if (each.is_paused && !is_import_) paused_.push_back(&each);
     }
@@ -83,11 +90,12 @@ class Insertion {
     list_ = *std::move(list);
     for (const ListQuestion& each : list_.questions) doubt({each.kind, each.text});
     const Status planned = plan_all();
+    if (planned && replacement_) return doubt_replacement();
     return planned && !paused_.empty() ? doubt_list() : planned;
   }
 
   Result<Survey> fetch(const std::string& name, const SeriesList& list) {
-    Result<series::Outcome> shown = client_.show(name);
+    Result<series::Outcome> shown = replacement_ ? replacement_->fresh : client_.show(name);
     if (!shown) return shown.error();
     if (list.bad_details && uses_details(*shown)) return *list.bad_details;
     Survey survey{list, *std::move(shown)};
@@ -97,6 +105,7 @@ class Insertion {
     };
     const auto source = is_import_ ? series::Source::kImport : series::Source::kList;
     if (Status read = compare(survey, source, scan, observe); !read) return read.error();
+    if (replacement_) return survey;
     const Status found = client_.find_all(name, survey.new_references(), [&](const auto& known) {
       survey.known[known.reference] = {known.period, known.text, known.state, known.date,
                                        known.number};
@@ -165,6 +174,13 @@ class Insertion {
     return {};
   }
 
+  Status doubt_replacement() {
+    const Result<Objection> question = replacement_->question(plans_.front().second);
+    if (!question) return question.error();
+    doubt(*question);
+    return {};
+  }
+
   void print_doubts() const {
     std::uint64_t harmless = 0;
     for (const auto& [survey, plan] : plans_)
@@ -217,6 +233,7 @@ class Insertion {
   /// Returns the last line of the output.
   Result<std::string> execute() {
     const std::string paused = is_for_all_ ? "no series is resumed" : "the series is not resumed";
+    if (const Status begun = begin_replacement(); !begun) return begun.error();
     Progress progress;
     std::uint64_t count = 0;
     for (const auto& [survey, plan] : plans_) {
@@ -225,16 +242,18 @@ class Insertion {
       progress.show("completed", ++count, plans_.size(), "series");
     }
     if (!is_import_) {
-      const auto resumed = is_for_all_ ? client_.ask(series::EndAllRecoveryPauses{})
-                                       : client_.ask(series::EndRecoveryPause{command_.name});
-      if (!resumed) return stopped(paused, resumed.error());
-      if (resumed->verdict == series::Verdict::kDone) json_.has_changes = true;
+      const Status resumed = end_recovery_pause();
+      if (!resumed)
+        return stopped(is_for_all_ ? "the pause has not ended" : paused, resumed.error());
     }
     for (const auto& [survey, plan] : plans_) {
       const Status voided = send_voids(survey, plan, client_);
       if (!voided) return stopped("the pause has ended, but voids are missing", voided.error());
     }
     if (is_import_) {
+      const Status ended =
+          replacement_ ? Replacement::end(plans_.front().first, client_) : Status();
+      if (!ended) return stopped(paused, ended.error());
       note_periods_left_open();
       return std::string();
     }
@@ -245,6 +264,29 @@ class Insertion {
     }
     return is_for_all_ ? "no series is paused\n"
                        : escaped(command_.name) + " issues numbers again\n";
+  }
+
+  Status begin_replacement() {
+    if (!replacement_) return {};
+    Status begun = replacement_->begin(plans_.front().first, client_);
+    if (begun || client_.refusal() == series::Verdict::kOutcomeUnknown) return begun;
+    json_.ending = JsonReport::Ending::kFailed;
+    return Error{"nothing was changed: " + begun.error().message};
+  }
+
+  Status end_recovery_pause() {
+    // Only a series' own request seals a closing that was repeated during the pause.
+    std::vector<series::Request> closed;
+    for (const series::Summary* each : paused_) {
+      if (is_for_all_ && each->closed_until.is_set())
+        closed.emplace_back(series::EndRecoveryPause{each->name});
+    }
+    if (Status sealed = client_.change_all(closed); !sealed) return sealed;
+    const auto resumed = is_for_all_ ? client_.ask(series::EndAllRecoveryPauses{})
+                                     : client_.ask(series::EndRecoveryPause{command_.name});
+    if (!resumed) return resumed.error();
+    if (resumed->verdict == series::Verdict::kDone) json_.has_changes = true;
+    return {};
   }
 
   void note_periods_left_open() {
@@ -277,6 +319,7 @@ class Insertion {
   const bool is_for_all_ = command_.name.empty();
   std::vector<series::Summary> summaries_;
   PausedSeries paused_;
+  std::optional<Replacement> replacement_;
   DocumentList list_;
   std::deque<std::pair<Survey, Plan>> plans_;
   std::uint64_t added_ = 0;

@@ -89,12 +89,23 @@ const series::Period& period_in(const series::Outcome& shown, const std::string&
   return found != shown.periods.end() && found->label == label ? *found : kEmpty;
 }
 
-bool is_final(const series::Outcome& shown, const std::string& period, series::Date date) {
+static bool is_closed(const series::Outcome& shown, series::Date until, const std::string& period,
+                      series::Date date) {
   const series::Summary& summary = shown.series.front();
   if (summary.closed || period_in(shown, period).closed) return true;
-  const series::Date until = summary.closed_until;
   return until.is_set() &&
          (date.is_up_to(until) || series::Numbering(summary.definition).ends_by(period, until));
+}
+
+bool is_final(const series::Outcome& shown, const std::string& period, series::Date date) {
+  return is_closed(shown, shown.series.front().closed_until, period, date);
+}
+
+bool is_sealed(const series::Outcome& shown, const std::string& period, series::Date date) {
+  const std::optional<std::string> sealed = shown.detail(series::kSealedUntilDetail);
+  if (!sealed) return is_final(shown, period, date);
+  const Result<series::Date> until = series::Date::parse(*sealed);
+  return is_closed(shown, until ? *until : series::Date{}, period, date);
 }
 
 bool is_late_cancellation(const Difference& difference, const series::Outcome& shown) {

@@ -49,6 +49,8 @@ Status check_fit(const series::Document& line, const series::Numbering& numberin
 const series::Period& period_in(const series::Outcome& shown, const std::string& label);
 /// Returns true if a document with this period and date can no longer be imported or voided.
 bool is_final(const series::Outcome& shown, const std::string& period, series::Date date);
+/// Like is_final(), for adding a document. A closing during a recovery's pause still allows that.
+bool is_sealed(const series::Outcome& shown, const std::string& period, series::Date date);
 /// Returns true if the difference only comes from canceling a document that is final.
 bool is_late_cancellation(const Difference& difference, const series::Outcome& shown);
 /// Returns the note about such documents, given the texts of their numbers.

@@ -9,6 +9,10 @@
 namespace ticketd::cli {
 namespace {
 
+std::uint64_t generation_for(const Survey& survey) {
+  return survey.source == series::Source::kImport ? generation_in(survey.shown) : 0;
+}
+
 Status send_additions(const Survey& survey, const Plan& plan, LineSender& sender) {
   const auto additions = survey.list.documents.at(plan.additions);
   NumberByPeriod next_down = plan.before, next_up;
@@ -59,32 +63,38 @@ Status send_completions(const Survey& survey, const Plan& plan, LineSender& send
 
 Status carry_out(const Survey& survey, const Plan& plan, SeriesClient& client, Progress& progress) {
   const std::string& name = survey.summary().name;
+  const std::uint64_t generation = generation_for(survey);
   // An older log format has no imports, but would allow the continuations.
   if (plan.source == series::Source::kImport && !plan.continuations.empty()) {
-    const series::Insert nothing{name, plan.continuations.begin()->first, plan.source, {}};
+    const series::Insert nothing{name,      plan.continuations.begin()->first, plan.source, {}, "",
+                                 generation};
     if (Status allowed = client.change(nothing); !allowed) return allowed;
   }
   for (const auto& [period, last] : plan.continuations) {
-    if (Status done = client.change(series::Continue{name, period, last}); !done) return done;
+    if (Status done = client.change(series::Continue{name, period, last, "", generation}); !done)
+      return done;
   }
   LineSender sender(client, name, plan.source, progress, plan.documents + plan.skipped);
+  sender.set_generation(generation);
   if (Status added = send_additions(survey, plan, sender); !added) return added;
   return send_completions(survey, plan, sender, client);
 }
 
 Status send_voids(const Survey& survey, const Plan& plan, SeriesClient& client) {
   const std::string& name = survey.summary().name;
+  const std::uint64_t generation = generation_for(survey);
   std::vector<series::Request> voids;
   voids.reserve(plan.unnumbered_voids.size() + plan.voids.size());
   for (const std::string& reference : plan.unnumbered_voids) {
-    voids.emplace_back(series::Void{name, reference, survey.list.reason_for(reference)});
+    voids.emplace_back(
+        series::Void{name, reference, survey.list.reason_for(reference), "", "", generation});
   }
   // A void must repeat the register's fingerprint. An older log format has dropped the list's.
   const auto references = std::views::keys(plan.voids);
   const Status found = client.find_all(
       name, {references.begin(), references.end()}, [&](const series::Document& known) {
         voids.emplace_back(series::Void{name, known.reference, plan.voids.at(known.reference), "",
-                                        known.fingerprint});
+                                        known.fingerprint, generation});
       });
   return found ? client.change_all(voids) : found;
 }

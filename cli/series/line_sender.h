@@ -19,6 +19,7 @@ class LineSender {
              Progress& progress, std::uint64_t expected)
       : client_(client), request_{name, "", source, {}}, progress_(progress), expected_(expected) {}
 
+  void set_generation(std::uint64_t generation) { request_.generation = generation; }
   Status add(series::Document line);
   Status flush();
 

@@ -159,9 +159,9 @@ struct Planner {
     const series::Document line = new_line(survey, plan, listed, listed.place.number);
     const series::Summary& summary = survey.summary();
     const series::Date date = line.date.completed_by(listed.imprint.date);
-    if (is_final(survey.shown, line.period, {})) {
+    if (is_sealed(survey.shown, line.period, {})) {
       contradict("period-closed", listed, " cannot be added, because its period is closed");
-    } else if (is_import() && date.is_complete() && date.is_up_to(summary.closed_until)) {
+    } else if (is_import() && date.is_complete() && is_sealed(survey.shown, line.period, date)) {
       contradict(
           "period-closed", listed,
           " cannot be added, because the books are closed until " + summary.closed_until.text());

@@ -8,6 +8,7 @@
 #include <span>
 #include <variant>
 
+#include "cli/options/values.h"
 #include "cli/progress.h"
 #include "cli/rpc/attempts.h"
 #include "net/wire/protocol_version.h"
@@ -206,6 +207,12 @@ Status SeriesClient::find_all(const std::string& name, const std::vector<std::st
     rest = rest.subspan(batch.size());
   }
   return {};
+}
+
+std::uint64_t generation_in(const series::Outcome& outcome) {
+  const auto generation =
+      parse_number(outcome.detail(series::kGenerationDetail).value_or("0"), 0, series::kNumberMax);
+  return generation ? *generation : 0;
 }
 
 }  // namespace ticketd::cli

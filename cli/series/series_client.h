@@ -69,4 +69,7 @@ class SeriesClient {
   std::optional<series::Verdict> refusal_;
 };
 
+/// Returns the outcome's series::kGenerationDetail, or 0.
+std::uint64_t generation_in(const series::Outcome& outcome);
+
 }  // namespace ticketd::cli

@@ -128,7 +128,7 @@ void Survey::note_match(const Difference& match) {
   const bool has_more = date != document.date ||
                         (document.fingerprint.empty() && !listed.fingerprint.value_or("").empty());
   const bool can_add = has_more && document.is_imported &&
-                       !is_final(shown, document.period, date) &&
+                       !is_sealed(shown, document.period, date) &&
                        listed.text(numbering) == document.text;
   if (can_add) completions.push_back({match.kind, match.position, document.reference});
   const bool has_other_reference =

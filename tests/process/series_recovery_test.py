@@ -159,6 +159,26 @@ class AfterARestore(SeriesTest):
         at_a_terminal = follow("`ticketd series resume --all`", "series resume", node)
         self.assert_exit(0, at_a_terminal, "created in the lost time(?s:.*)Continue")
 
+    def test_a_closing_that_is_repeated_during_the_pause_admits_lost_documents_but_no_void(self):
+        cluster = self.new_cluster(1)
+        self.ask("PUT", cluster[1], format="{year}-{number}")
+        self.take(cluster[1], "a", date="2020-03-01")
+        self.assert_exit(0, self.series(cluster[1], "close", "--until=2019-12-31", "--yes"))
+        self.assert_exit(0, cluster[1].ticketd("backup", cluster.directory / "backup"))
+        node = self.restore(cluster, cluster.directory / "backup")
+
+        def resume_with(*lines):
+            text = "".join(f"{self.name},{line}\n" for line in lines)
+            file = self.write(node, "series,reference,number,state\n" + text)
+            return node.ticketd("series", "resume", "--all", file, "--yes")
+
+        close = (node, "close", "--until=2021-12-31", "--yes")
+        self.assertEqual(f"{self.name} is closed until 2021-12-31\n", self.series(*close).out)
+        self.assert_exit(1, resume_with("early,2019-1,"), "its period is closed")
+        self.assert_exit(0, resume_with("a,2020-1,void", "b,2020-2,", "c,2021-1,void"))
+        self.assertRegex(self.series(*close).out,
+                         "2 issued, 0 void.*SHA.*\n.*1 issued, 0 void.*SHA")
+
 
 if __name__ == "__main__":
     main()
