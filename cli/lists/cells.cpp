@@ -45,7 +45,8 @@ Result<std::string> reference_in(const ListRow& row, bool is_register) {
   };
   if (has_raw_bytes(written)) {
     return refusal(
-        "has control characters or is not UTF-8: save the list as UTF-8, and write a control "
+        "has control characters or is not UTF-8: save the list as UTF-8 or add --encoding, and "
+        "write a control "
         "character as \\xHH");
   }
   if (doubt != nullptr) {
@@ -65,11 +66,17 @@ std::string reason_in(const ListRow& row, bool is_register, std::size_t& changed
   return reason;
 }
 
+bool is_state(const Cell& cell, std::string_view word) {
+  const std::string text = as_utf8(content_of(cell));
+  return equals_ignoring_case(text, word) || (word == kAnyDate && read_date(text));
+}
+
 Result<std::optional<series::State>> state_in(const ListRow& row, const ListOptions& options) {
   using series::State;
   const std::string_view written = content_of(row.state);
   const std::string word = in_lower_case(as_utf8(written));
-  if (is_among(word, options.void_words)) return std::optional(State::kVoid);
+  const auto matches = [&row](const std::string& each) { return is_state(row.state, each); };
+  if (std::ranges::any_of(options.void_words, matches)) return std::optional(State::kVoid);
   if (is_among(word, options.draft_words)) return std::optional<State>();
   if (word.empty() || word == "issued" || is_null(row.state, written)) {
     return std::optional(State::kIssued);

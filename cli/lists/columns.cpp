@@ -73,6 +73,17 @@ std::optional<ListColumns> ListColumns::of_header(std::string_view line,
   return std::nullopt;
 }
 
+std::optional<ListColumns> ListColumns::of_further_header(std::string_view line,
+                                                          const ListOptions& options) {
+  const std::optional<ListColumns> named = of_header(line, options);
+  const std::optional<ListColumns> usual =
+      options.titles.empty() ? std::nullopt : of_header(line, {});
+  const bool is_usual =
+      usual &&
+      (usual->is_register() || (!named && usual->has(ColumnRole::kReference) && usual->uses_all()));
+  return is_usual ? usual : named;
+}
+
 std::optional<ListColumns> ListColumns::of_takes_header(std::string_view line,
                                                         const ListOptions& options) {
   for (const std::string_view separator : kListSeparators) {
@@ -116,8 +127,7 @@ bool ListColumns::assign_roles(const ListOptions& options) {
     if (!has(role)) return false;
   }
   if (!options.titles.empty()) return has(kNumber);
-  for (std::size_t i = 0; i < kColumnRoles.size(); ++i) {
-    const auto role = static_cast<ColumnRole>(i);
+  for (const ColumnRole role : all_roles()) {
     at(role) = find(name_of(role));
     if (!find(name_of(role) + "#2")) continue;
     if (role != kDate && role != kFingerprint) return false;

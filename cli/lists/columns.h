@@ -15,6 +15,14 @@ namespace ticketd::cli {
 /// The separators of lists. Earlier ones are less likely to be part of a cell.
 inline constexpr std::string_view kListSeparators[] = {"\t", "\u2502", "|", ";", ",", " "};
 
+/// Maximum number of different cells of a column that are remembered, and shown.
+inline constexpr std::size_t kValuesMax = 20;
+
+constexpr std::array<ColumnRole, kColumnRoles.size()> all_roles() {
+  std::array<ColumnRole, kColumnRoles.size()> roles{};
+  for (std::size_t i = 0; i < roles.size(); ++i) roles.at(i) = static_cast<ColumnRole>(i);
+  return roles;
+}
 inline std::string name_of(ColumnRole role) {
   return std::string(kColumnRoles.at(static_cast<std::size_t>(role)));
 }
@@ -44,6 +52,9 @@ class ListColumns {
   /// Returns nullopt unless the line has all titles of the options. Without any, it must have
   /// `number`, and either `reference` or only default titles.
   static std::optional<ListColumns> of_header(std::string_view line, const ListOptions& options);
+  /// Like of_header(), for a further part of a list. It may have the default titles instead.
+  static std::optional<ListColumns> of_further_header(std::string_view line,
+                                                      const ListOptions& options);
   /// Like of_header(), for a file of takes, which needs only a reference. Roles that the options do
   /// not name keep their default titles.
   static std::optional<ListColumns> of_takes_header(std::string_view line,
@@ -70,6 +81,7 @@ class ListColumns {
     return positions_.at(static_cast<std::size_t>(role));
   }
   bool has(ColumnRole role) const { return position(role).has_value(); }
+  std::optional<std::size_t> find(std::string_view title) const;
   bool uses_all() const;
   std::string_view separator() const { return separator_; }
   std::size_t size() const { return size_; }
@@ -85,7 +97,6 @@ class ListColumns {
   bool has_details_twice() const { return has_details_twice_; }
 
  private:
-  std::optional<std::size_t> find(std::string_view title) const;
   /// Returns false if the titles are not a header.
   bool assign_roles(const ListOptions& options);
   bool assign_roles_of_takes(const ListOptions& options);

@@ -1,5 +1,5 @@
 // An application's own list of its documents. It comes from a database client or a spreadsheet, in
-// the forms that `import` reads. docs/register.md describes its columns.
+// the forms that `import` reads. docs/lists.md describes its columns.
 #pragma once
 
 #include <cstddef>

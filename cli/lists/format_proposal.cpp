@@ -5,9 +5,11 @@
 #include <vector>
 
 #include "base/text/text_file.h"
-#include "cli/lists/advice.h"
 #include "cli/lists/cells.h"
 #include "cli/lists/layout.h"
+#include "cli/lists/profile.h"
+#include "cli/lists/selection.h"
+#include "cli/lists/titles.h"
 
 namespace ticketd::cli {
 namespace {
@@ -129,45 +131,65 @@ std::optional<std::string> format_of_column(SampleRows rows, std::size_t column)
   return parsed && std::ranges::all_of(rows, fits) ? std::optional(format) : std::nullopt;
 }
 
-/// Without a format, only a prefix such as INV- tells a number from other digits.
-ListAdvice::Fit fit_without_format(std::string_view cell) {
-  const std::string shape = shape_of(cell);
-  if (read_date(cell) && !is_digits(cell)) return ListAdvice::Fit::kNone;
-  const bool has_prefix = shape.front() >= 'A' && shape.front() <= 'Z' && shape.ends_with('0');
-  return has_prefix ? ListAdvice::Fit::kFormat : ListAdvice::Fit::kDigits;
+/// Without a format, a clear title shows the numbers, or else a prefix such as INV-.
+std::optional<std::size_t> column_of_numbers(const SampleRows& rows, const ListColumns& header,
+                                             const ListOptions& options) {
+  using enum ListProfile::Fit;
+  const ListProfile::NumberTest by_title = [](std::string_view cell) {
+    return read_date(cell) && !is_digits(cell) ? kNone : kDigits;
+  };
+  const ListProfile::NumberTest by_prefix = [](std::string_view cell) {
+    const bool is_word = cell.find(' ') == std::string_view::npos;
+    return is_word && cell.front() >= 'A' && cell.front() <= 'Z' ? kFormat : kNone;
+  };
+  for (const ListProfile::NumberTest& fit : {by_title, by_prefix}) {
+    ListProfile profile(header, options, fit, false);
+    for (const std::vector<Cell>& row : rows) profile.add(row, true);
+    const ColumnProfile* chosen = profile.choice(ColumnRole::kNumber);
+    if (chosen != nullptr && !has_stem(chosen->words, kOtherNumberStems))
+      return header.find(chosen->title);
+  }
+  return std::nullopt;
+}
+
+/// Removes the header and all above it from `text`.
+std::optional<ListColumns> take_header(std::string_view& text, const ListOptions& options) {
+  const Result<ListLayout> layout =
+      find_layout(text, options, [](const Cell& cell) { return is_digits(content_of(cell)); });
+  if (!layout) return std::nullopt;
+  if (layout->kind == ListLayout::Kind::kPairs)
+    return ListColumns::with_titles(take_line(text), layout->columns.separator());
+  for (std::size_t line = 0; line < layout->header_line; ++line) take_line(text);
+  return layout->later_header.value_or(layout->columns);
+}
+
+/// Only the lowest numbers may show the padding, and an export may begin with the highest.
+SampleRows rows_at_both_ends(std::string_view text, const ListColumns& columns,
+                             const LineSelection& selection) {
+  SampleRows rows;
+  for (std::size_t count = 0; !text.empty();) {
+    Result<std::vector<Cell>> cells = columns.split(columns.take_record(text));
+    if (!cells || cells->size() != columns.size() || !selection.selects(*cells)) continue;
+    for (Cell& cell : *cells) cell.text = text_in(cell, columns.is_register());
+    (++count <= 2 * kEndRows ? rows.emplace_back() : rows[kEndRows + count % kEndRows]) =
+        *std::move(cells);
+  }
+  return rows;
 }
 
 }  // namespace
 
 std::optional<std::string> format_of_list(std::string_view saved, const ListOptions& options) {
-  const Result<std::string> text = table_text(saved);
+  const Result<std::string> text = table_text(saved, options.encoding);
   if (!text) return std::nullopt;
-  const Result<ListLayout> layout =
-      find_layout(*text, options, [](const Cell& cell) { return is_digits(content_of(cell)); });
-  if (!layout) return std::nullopt;
-  ListColumns columns = layout->columns;
   std::string_view rest = *text;
-  for (std::size_t line = 0; line < layout->header_line; ++line) take_line(rest);
-  while (columns.titles().empty() && !rest.empty()) {
-    const std::string_view line = take_line(rest);
-    const bool is_named = layout->kind == ListLayout::Kind::kNamed;
-    columns = (is_named ? ListColumns::of_header(line, options)
-                        : ListColumns::with_titles(line, columns.separator()))
-                  .value_or(columns);
-  }
-  SampleRows rows;
-  for (std::size_t count = 0; !rest.empty();) {
-    Result<std::vector<Cell>> cells = columns.split(columns.take_record(rest));
-    if (!cells || cells->size() != columns.size()) continue;
-    (++count <= 2 * kEndRows ? rows.emplace_back() : rows[kEndRows + count % kEndRows]) =
-        *std::move(cells);
-  }
-  ListAdvice advice(columns, options, fit_without_format);
-  for (const std::vector<Cell>& row : rows) advice.add(row);
-  const std::optional<std::size_t> numbers = columns.has(ColumnRole::kNumber)
-                                                 ? columns.position(ColumnRole::kNumber)
-                                                 : advice.choice(ColumnRole::kNumber);
-  return numbers ? format_of_column(std::move(rows), *numbers) : std::nullopt;
+  const std::optional<ListColumns> header = take_header(rest, options);
+  LineSelection selection(options.where);
+  if (!header || !selection.use_header(*header)) return std::nullopt;
+  SampleRows rows = rows_at_both_ends(rest, *header, selection);
+  std::optional<std::size_t> column = header->position(ColumnRole::kNumber);
+  if (!column) column = column_of_numbers(rows, *header, options);
+  return column ? format_of_column(std::move(rows), *column) : std::nullopt;
 }
 
 std::optional<std::string> propose_format(const std::string& path, const ListOptions& options) {

@@ -91,6 +91,19 @@ std::pair<ListLayout, int> likely_header(std::string_view text, const CellTest& 
   return best;
 }
 
+/// Returns true if the list has only titles, and the header of a pair.
+bool is_empty_list_of_pairs(std::string_view text, std::string_view separator) {
+  std::string_view last;
+  while (!text.empty()) {
+    const std::string_view line = take_line(text);
+    if (without_padding(line).empty() || is_decoration(line) || is_comment(line)) continue;
+    if (has_digit(line)) return false;
+    last = line;
+  }
+  const Result<std::vector<Cell>> cells = ListColumns(separator).split(last);
+  return cells && cells->size() == 2;
+}
+
 }  // namespace
 
 Result<ListLayout> find_layout(std::string_view text, const ListOptions& options,
@@ -109,7 +122,10 @@ Result<ListLayout> find_layout(std::string_view text, const ListOptions& options
   }
   if (named.kind == kNamed && has_options) return named;
   const PairSeparator pairs = best_separator(text, is_number);
-  if (named.kind == kNamed) return ListLayout{kNamed, ListColumns(pairs.separator)};
+  if (named.kind == kNamed)
+    return ListLayout{kNamed, ListColumns(pairs.separator), 0, named.columns};
+  if (!has_options && is_empty_list_of_pairs(text, pairs.separator))
+    return ListLayout{kPairs, ListColumns(pairs.separator)};
   const auto [header, lines] = likely_header(text, is_number);
   if (lines > 0 && (has_options || (header.columns.size() != 2 && lines > pairs.valid)))
     return header;
@@ -117,6 +133,19 @@ Result<ListLayout> find_layout(std::string_view text, const ListOptions& options
   if (!pairs.is_tie) return ListLayout{kPairs, ListColumns(pairs.separator)};
   return Error{"the lines can be split at " + in_quotes(pairs.separator) +
                " or at another separator: add a header with the names reference and number"};
+}
+
+bool has_default_titles(std::string_view text, const ListOptions& options,
+                        const CellTest& is_number) {
+  const Result<ListLayout> usual = find_layout(text, {}, is_number);
+  if (!usual || !usual->later_header) return false;
+  const ListColumns& header = *usual->later_header;
+  if (header.is_register()) return true;
+  const Result<ListLayout> named = find_layout(text, options, is_number);
+  if (named && named->kind == ListLayout::Kind::kNamed) return false;
+  // If only some titles are missing, they are probably mistyped.
+  const auto number = options.titles.find(ColumnRole::kNumber);
+  return header.uses_all() || (number != options.titles.end() && !header.find(number->second));
 }
 
 }  // namespace ticketd::cli

@@ -28,9 +28,15 @@ struct ListLayout {
   ListColumns columns{","};
   /// The number of the line with the header of `columns`, or 0.
   std::size_t header_line = 0;
+  /// A header with the default titles. Pairs may come before it.
+  std::optional<ListColumns> later_header{};
 };
 
 Result<ListLayout> find_layout(std::string_view text, const ListOptions& options,
                                const std::function<bool(const Cell&)>& is_number);
+
+/// Returns true if the file has the default titles, and --column seems to be meant for another one.
+bool has_default_titles(std::string_view text, const ListOptions& options,
+                        const std::function<bool(const Cell&)>& is_number);
 
 }  // namespace ticketd::cli

@@ -37,7 +37,7 @@ std::optional<LineKind> as_comment(const ListLine& line, const LineContext& cont
 bool is_known_header(const ListLine& line, const LineContext& context) {
   if (context.numbers.empty() || context.is_above_own_header) return false;
   if (line.row && has_digit(line.row->number.text)) return false;
-  return ListColumns::of_header(line.text, context.options).has_value();
+  return ListColumns::of_further_header(line.text, context.options).has_value();
 }
 
 /// The label alone does not decide, because a customer may be called Total.
@@ -63,7 +63,11 @@ std::optional<LineKind> as_sum(const ListLine& line, const LineContext& context)
 
 bool is_title(const ListLine& line, const LineContext& context) {
   if (!context.is_at_top) return false;
-  if (line.row && context.numbers.is_number(line.row->number)) return false;
+  if (line.row && context.numbers.is_number(line.row->number)) {
+    // A summary may have a count above the numbers.
+    return context.is_above_own_header && context.follows_title &&
+           !context.numbers.is_text(content_of(line.row->number));
+  }
   if (context.is_above_own_header) return true;
   if (context.awaits_header) return has_one_cell(line) || !has_digit(line.text);
   return !line.row && !has_digit(line.text);
@@ -74,6 +78,7 @@ bool is_heading(const ListLine& line, const LineContext& context) {
   if (context.is_at_top || !context.is_export() || context.columns.size() == 1 ||
       first.is_blank() || !has_one_cell(line) || context.numbers.is_number(first))
     return false;
+  if (line.row && !has_digit(line.row->number.text)) return false;
   // It must not be a row with another separator.
   const std::string_view text = content_of(first);
   if (text.find_first_of(";|\t") != std::string_view::npos) return false;
@@ -105,11 +110,23 @@ bool repeats(const ListRow& row, const ListRow& above) {
          adds_nothing(row.fingerprint, above.fingerprint);
 }
 
+bool is_draft(const ListRow& row, const LineContext& context) {
+  const auto state = state_in(row, context.options);
+  return state && !*state;
+}
+
+/// A list of pairs needs no header, and `cat` may put it above another list. Unlike a summary, it
+/// has ids in its first column.
+bool is_joined_pair(const ListRow& row, const LineContext& context) {
+  const std::string_view id = content_of(row.reference);
+  return !context.is_above_own_header && has_digit(id) && id.find(' ') == std::string_view::npos &&
+         !(is_digits(id) && is_digits(content_of(row.number)));
+}
+
 bool has_other_format(const ListRow& row, const LineContext& context) {
   const NumberReader* numbers = context.options.titles.empty() ? nullptr : context.numbers.of(row);
-  if (numbers == nullptr || !numbers->has_other_prefix(content_of(row.number))) return false;
-  const auto state = state_in(row, context.options);
-  return state && *state;  // a draft may have any number
+  return numbers != nullptr && numbers->has_other_prefix(content_of(row.number)) &&
+         !is_draft(row, context);
 }
 
 LineKind kind_of_row(const ListRow& row, const LineContext& context) {
@@ -122,7 +139,62 @@ LineKind kind_of_row(const ListRow& row, const LineContext& context) {
     if (context.is_at_top) return kUnknownHeader;
   }
   if (repeats(row, context.above)) return context.kind_of_repetition();
-  return has_other_format(row, context) ? kOtherFormat : kEntry;
+  if (has_other_format(row, context)) return kOtherFormat;
+  return context.awaits_header && !is_joined_pair(row, context) ? kAboveHeader : kEntry;
+}
+
+LineKind kind_of_line(const ListLine& line, const LineContext& context) {
+  using enum LineKind;
+  if (without_padding(line.text).empty()) return kEmpty;
+  if (line.text == context.header || (!context.is_literal && is_decoration(line.text)))
+    return kDecoration;
+  if (const auto comment = as_comment(line, context)) return *comment;
+  if (is_known_header(line, context)) return kHeader;
+  if (!line.cells) return kUnreadable;
+  if (std::ranges::all_of(*line.cells, &Cell::is_blank)) return kEmpty;
+  if (is_title(line, context)) return kTitle;
+  if (const auto sum = as_sum(line, context))
+    return *sum == kCount && !context.selection.selects(*line.cells) ? kUnselected : *sum;
+  if (is_heading(line, context)) return kHeading;
+  if (!line.row) return kMisshapen;
+  if (has_joined_rows(line.text, context)) return kJoinedRows;
+  if (!context.selection.selects(*line.cells)) return kUnselected;
+  return kind_of_row(*line.row, context);
+}
+
+bool may_hide_number(const ListLine& line, LineKind kind, const LineContext& context) {
+  using enum LineKind;
+  if (context.numbers.empty()) return false;
+  if (kind == kPlaceholder) return !is_draft(*line.row, context);
+  return kind == kComment || kind == kUnknownHeader || kind == kTitle || kind == kSum ||
+         kind == kHeading;
+}
+
+bool has_piece(std::string_view text, std::string_view separators,
+               const std::function<bool(std::string_view)>& fits) {
+  while (!text.empty()) {
+    const std::string_view piece = text.substr(0, text.find_first_of(separators));
+    if (has_digit(piece) && fits(without_padding(piece))) return true;
+    text.remove_prefix(std::min(piece.size() + 1, text.size()));
+  }
+  return false;
+}
+
+/// The line may belong to a table with other columns, so its own cells prove nothing.
+std::optional<LineKind> trace_of_number(const ListLine& line, LineKind kind,
+                                        const LineContext& context) {
+  using enum LineKind;
+  constexpr std::string_view kAroundCells = ",;|\t\"'", kAroundWords = ",;|\t\"' ";
+  const auto is_printed = [&context](std::string_view piece) {
+    return !is_digits(piece) && context.numbers.is_text(piece);
+  };
+  if (has_piece(line.text, kAroundCells, is_printed)) return kHidesNumber;
+  const bool is_like_entry = line.row && has_digit(line.row->number.text) && !has_one_cell(line);
+  // The digits of a sum are amounts.
+  const bool has_counter =
+      kind != kSum && (is_like_entry || has_piece(line.text, kAroundCells, is_digits));
+  if (has_counter || has_piece(line.text, kAroundWords, is_printed)) return kMentionsNumber;
+  return std::nullopt;
 }
 
 }  // namespace
@@ -133,21 +205,10 @@ ListLine ListLine::of(std::string_view text, const ListColumns& columns) {
   return line;
 }
 
-LineKind classify(const ListLine& line, const LineContext& context) {
-  using enum LineKind;
-  if (without_padding(line.text).empty()) return kEmpty;
-  if (line.text == context.header || (!context.is_literal && is_decoration(line.text)))
-    return kDecoration;
-  if (const auto comment = as_comment(line, context)) return *comment;
-  if (is_known_header(line, context)) return kHeader;
-  if (!line.cells) return kUnreadable;
-  if (std::ranges::all_of(*line.cells, &Cell::is_blank)) return kEmpty;
-  if (is_title(line, context)) return kTitle;
-  if (const auto sum = as_sum(line, context)) return *sum;
-  if (is_heading(line, context)) return kHeading;
-  if (!line.row) return kMisshapen;
-  if (has_joined_rows(line.text, context)) return kJoinedRows;
-  return kind_of_row(*line.row, context);
+LineClass classify(const ListLine& line, const LineContext& context) {
+  const LineKind kind = kind_of_line(line, context);
+  return {kind, may_hide_number(line, kind, context) ? trace_of_number(line, kind, context)
+                                                     : std::nullopt};
 }
 
 }  // namespace ticketd::cli

@@ -9,6 +9,7 @@
 
 #include "cli/lists/columns.h"
 #include "cli/lists/numbers.h"
+#include "cli/lists/selection.h"
 
 namespace ticketd::cli {
 
@@ -32,6 +33,10 @@ enum class LineKind : std::uint8_t {
   kMisshapen,
   /// A stray quote has joined several rows.
   kJoinedRows,
+  /// Is left out by --where.
+  kUnselected,
+  /// Looks like an entry, but may be part of a summary.
+  kAboveHeader,
   kUnnumbered,
   /// Repeats an entry.
   kCopy,
@@ -50,6 +55,19 @@ enum class LineKind : std::uint8_t {
   kOtherFormat,
   /// Repeats an entry, perhaps for another item of the same document.
   kItem,
+
+  // A line that would be skipped may also have one of these kinds, which then takes precedence.
+
+  /// One of its cells is a printed number, if it is split at any separator.
+  kHidesNumber,
+  /// Has a printed number among its words, or a cell that may be a counter.
+  kMentionsNumber,
+};
+
+struct LineClass {
+  LineKind kind;
+  /// kHidesNumber, kMentionsNumber or nothing.
+  std::optional<LineKind> if_skipped{};
 };
 
 struct ListLine {
@@ -68,12 +86,14 @@ struct LineContext {
   /// Empty unless the entries are documents.
   ListNumbers numbers{};
   ListColumns columns{","};
+  LineSelection selection{options.where};
   /// The last header, or empty.
   std::string header{};
   /// The first line of the last entry.
   ListRow above{};
   /// True before the first header or entry.
   bool is_at_top = true;
+  bool follows_title = false;
   /// True if a kHeader is still to come.
   bool awaits_header = false;
   /// True if `columns` come from a header further down.
@@ -88,6 +108,6 @@ struct LineContext {
   LineKind kind_of_repetition() const { return is_export() ? LineKind::kItem : LineKind::kCopy; }
 };
 
-LineKind classify(const ListLine& line, const LineContext& context);
+LineClass classify(const ListLine& line, const LineContext& context);
 
 }  // namespace ticketd::cli

@@ -31,13 +31,15 @@ struct ListNotes {
   /// The line that is being read.
   std::size_t line_number = 0;
   SomeMessages errors, skipped;
-  /// Lines that an import asks about.
+  /// Lines that `import` or `resume` asks about.
   SomeMessages doubts;
   /// Counts of skipped lines.
   std::size_t empty = 0, unnumbered = 0, repeated = 0;
   /// Number of documents without a reference.
   std::size_t unnamed = 0;
   std::size_t changed_reasons = 0;
+  /// True if a number has no format of its series.
+  bool has_other_formats = false;
 
   std::string at_line(const std::string& text) const {
     return "line " + std::to_string(line_number) + ": " + text;

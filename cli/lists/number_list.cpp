@@ -177,7 +177,7 @@ class ListReader {
     ListLine line{line_, split()};
     const std::vector<std::size_t> used = used_columns(line);
     if (used.size() == 2) line.row = {(*line.cells)[used.front()], (*line.cells)[used.back()]};
-    const LineKind kind = classify(line, context_);
+    const LineKind kind = classify(line, context_).kind;
     const Treatment treatment = treatments_of(kind).sequences;
     if (treatment == Treatment::kDrop) return {};
     if (kind == LineKind::kComment) return skip_comment();

@@ -80,6 +80,28 @@ Error NumberReader::not_a_number(std::string_view cell) const {
   return Error{text.append(format_advice_)};
 }
 
+Status ExactNumbers::check(std::string_view cell, const Listed& listed,
+                           const series::Numbering& numbering) {
+  const std::string_view digits = without_zero_places(cell);
+  const std::string counter = std::to_string(listed.place.number);
+  if (!listed.is_bare && digits == counter) return {};  // it is both
+  if (listed.is_bare && digits != counter && digits.size() != numbering.format().width()) {
+    return Error{in_quotes(cell) + " would be recorded as " + listed.text(numbering) +
+                 ": give the series a format with {number:" + std::to_string(digits.size()) + "}"};
+  }
+  if (const std::string& other = listed.is_bare ? first_printed_ : first_counter_; !other.empty()) {
+    return Error{"only one of " + in_quotes(cell) + " and " + in_quotes(other) +
+                 " has the format " + numbering.definition().format +
+                 ". If the other is no document of this series, delete its line, or leave it out "
+                 "with --where"};
+  }
+  if (std::string& first = listed.is_bare ? first_counter_ : first_printed_; first.empty()) {
+    first = cell;
+    if (listed.is_bare) note_ = "the counter " + in_quotes(cell) + " is " + listed.text(numbering);
+  }
+  return {};
+}
+
 ListNumbers::ListNumbers(const ListRules& rules)
     : period_(rules.period), is_for_all_(rules.is_for_all) {
   for (const auto& [name, numbering] : rules.numberings)

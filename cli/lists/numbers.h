@@ -39,6 +39,19 @@ class NumberReader {
   bool has_bare_digits_ = false;
 };
 
+/// Checks that an import changes the text of no number. One object serves one column.
+class ExactNumbers {
+ public:
+  /// Fails if the column mixes printed numbers with bare counters, or if the cell has other leading
+  /// zeros than the format. `listed` is what the cell was read as.
+  Status check(std::string_view cell, const Listed& listed, const series::Numbering& numbering);
+  /// Says how counters are printed. Empty if the column has none.
+  const std::string& note() const { return note_; }
+
+ private:
+  std::string first_printed_, first_counter_, note_;
+};
+
 /// Recognizes the numbers of all series that a list is read for.
 class ListNumbers {
  public:

@@ -75,19 +75,19 @@ Listed PackedList::unpack(const Entry& entry) const {
   return listed;
 }
 
-std::size_t PackedList::remove_repetitions() {
+void PackedList::remove_repetitions(const std::function<void(const Listed&)>& on_removed) {
   const auto fields = [this](const Entry& entry) {
     const Listed line = unpack(entry);
     return std::tuple(line.reference, line.state, line.imprint, line.date, line.fingerprint);
   };
   const auto removed = std::ranges::unique(entries_, [&](const Entry& left, const Entry& right) {
-    return left.number == right.number && left.period == right.period &&
-           left.file == files_.size() - 1 && right.file == left.file &&
-           fields(left) == fields(right);
+    const bool is_same = left.number == right.number && left.period == right.period &&
+                         left.file == files_.size() - 1 && right.file == left.file &&
+                         fields(left) == fields(right);
+    if (is_same) on_removed(unpack(right));
+    return is_same;
   });
-  const std::size_t count = removed.size();
-  entries_.resize(size() - count);
-  return count;
+  entries_.resize(size() - removed.size());
 }
 
 void PackedList::sort() {

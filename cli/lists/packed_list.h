@@ -59,9 +59,8 @@ class PackedList {
   void sort();
   /// Applies to the current file.
   void set_date_order(DateOrder order) { files_.back().date_order = order; }
-  /// Removes the lines of the current file that only repeat another one of it, and returns their
-  /// count. Sort first.
-  std::size_t remove_repetitions();
+  /// Removes the lines of the current file that only repeat another one of it. Sort first.
+  void remove_repetitions(const std::function<void(const Listed&)>& on_removed);
 
   std::size_t size() const { return entries_.size(); }
   bool empty() const { return entries_.empty(); }

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "base/text/ascii.h"
-#include "cli/lists/advice.h"
 #include "cli/options/values.h"
 #include "services/series/text/words.h"
 
@@ -13,7 +12,7 @@ RowReader::RowReader(const ListRules& rules, const ListLayout& layout, const Lin
                      DocumentList& list, ListNotes& notes)
     : rules_(rules), layout_(layout), context_(context), list_(list), notes_(notes) {
   for (const auto& [name, numbering] : rules.numberings) {
-    series_.emplace(name, OneSeries{list_.series[name], numbering,
+    series_.emplace(name, OneSeries{name, list_.series[name], numbering,
                                     NumberReader(numbering, rules.format_advice)});
   }
 }
@@ -29,7 +28,8 @@ Status RowReader::read(const ListRow& row, bool has_number) {
   if (columns_.is_register() && !has_number) {
     return Error{"the column text is empty: give the register's CSV as ticketd wrote it"};
   }
-  const Result<std::optional<series::State>> state = state_in(row, options_);
+  const Result<std::optional<series::State>> state =
+      columns_.is_register() ? state_in(row, {}) : state_in(row, options_);
   if (!state && has_number) return state.error();
   if (!has_number && !(state && *state == series::State::kVoid && !row.reference.is_blank()))
     return skip_counted(notes_.unnumbered);
@@ -46,6 +46,7 @@ void RowReader::count_row(const ListRow& row) {
   list_.is_register = list_.is_register && columns_.is_register();
   if (!columns_.is_register()) list_.files.back().is_register = false;
   ++count_;
+  if (has_digit(row.number.text)) last_series_ = nullptr;
 }
 
 /// Returns null if the line belongs to another series.
@@ -73,22 +74,9 @@ Status RowReader::read_draft(const ListRow& row, OneSeries& one) {
 Status RowReader::add(const ListRow& row, series::State state, bool has_number, OneSeries& one) {
   std::optional<Listed> listed;
   if (has_number) {
-    const std::string number = text_in(row.number, columns_.is_register());
-    Result<Listed> read = one.numbers.read(number, period_of(row));
-    if (columns_.is_plain() && (!read ? context_.numbers.is_number(row.reference)
-                                      : read->is_bare && is_swapped(row, one))) {
-      return Error{
-          "the number seems to come first: swap the columns, or name them reference and number"};
-    }
+    Result<Listed> read = read_number(row, one);
     if (!read) return read.error();
-    const std::string& period = read->place.period;
-    if (is_digits(number) && !period.empty() && !row.period.is_blank() &&
-        period != period_of(row)) {
-      return Error{in_quotes(number) + " is a number of period " + period +
-                   ", but the column period has " + in_quotes(period_of(row)) +
-                   ": write the whole text of the number, and leave that column out"};
-    }
-    if (!rules_.period.empty() && period != rules_.period) return {};
+    if (!rules_.period.empty() && read->place.period != rules_.period) return {};
     listed = *std::move(read);
   }
   Result<std::string> reference = reference_in(row, columns_.is_register());
@@ -107,6 +95,27 @@ Status RowReader::add(const ListRow& row, series::State state, bool has_number, 
   return {};
 }
 
+Result<Listed> RowReader::read_number(const ListRow& row, OneSeries& one) {
+  const std::string number = text_in(row.number, columns_.is_register());
+  Result<Listed> read = one.numbers.read(number, period_of(row));
+  if (columns_.is_plain() &&
+      (!read ? context_.numbers.is_number(row.reference) : read->is_bare && is_swapped(row, one))) {
+    return Error{
+        "the number seems to come first: swap the columns, or name them reference and number"};
+  }
+  notes_.has_other_formats |= !read && has_digit(number);
+  if (!read) return read;
+  const std::string& period = read->place.period;
+  if (is_digits(number) && !period.empty() && !row.period.is_blank() && period != period_of(row)) {
+    return Error{in_quotes(number) + " is a number of period " + period +
+                 ", but the column period has " + in_quotes(period_of(row)) +
+                 ": write the whole text of the number, and leave that column out"};
+  }
+  if (!is_import_) return read;
+  if (Status exact = exact_.check(number, *read, one.numbering); !exact) return exact.error();
+  return read;
+}
+
 /// Returns true if a pair without titles has a printed number first, and bare digits second.
 bool RowReader::is_swapped(const ListRow& row, const OneSeries& one) const {
   const std::string_view first = content_of(row.reference);
@@ -121,24 +130,48 @@ void RowReader::add_numbered(const ListRow& row, series::State state, Listed& li
   if (listed.reference.empty() && listed.is_document() && columns_.has(ColumnRole::kReference))
     ++notes_.unnamed;
   if (state == series::State::kIssued && options_.describes_export() && !row.state.is_blank() &&
-      issued_words_.size() <= kStateWordsMax)
+      issued_words_.size() <= kValuesMax)
     issued_words_.insert(as_utf8(content_of(row.state)));
   if (const Status read = read_details(row, columns_, dates_, listed); !read)
     reject_details(one, notes_.at_line(read.error().message));
   const std::string_view number = content_of(row.number);
-  if (context_.is_export() && row.date && row.date->is_blank() && !dates_.empty() &&
+  if (is_import_ && context_.is_export() && row.date && row.date->is_blank() && !dates_.empty() &&
       row.state.is_blank() && row.reference.is_blank() && is_digits(number))
     notes_.doubts.add(notes_.at_line(in_quotes(number) + " has no date, so it may be a sum"));
   one.list.documents.add(listed);
+  last_ = listed;
+  last_series_ = &one;
+}
+
+void RowReader::merge(Treatment treatment) {
+  ++notes_.repeated;
+  if (treatment == Treatment::kDoubt && last_series_ != nullptr)
+    doubt_repetition(*last_series_, last_, notes_.line_number);
+}
+
+void RowReader::doubt_repetition(const OneSeries& one, const Listed& listed, std::size_t line) {
+  doubt({.kind = "repeated",
+         .line = line,
+         .text = listed.text(one.numbering) + " is on an earlier line too, and counts once",
+         .series = one.name,
+         .place = listed.place});
+}
+
+void RowReader::doubt(SkippedLine line) {
+  line.text.insert(0, "line " + std::to_string(line.line) + ": ");
+  if (rules_.use != ListUse::kCheck) return notes_.doubts.add(line.text);
+  line.file = list_.files.back().path;
+  list_.skipped.push_back(std::move(line));
 }
 
 void RowReader::reject_details(OneSeries& one, const std::string& why) {
   (is_import_ || !options_.titles.empty() ? notes_.errors : one.bad_details).add(why);
 }
 
-void RowReader::finish(bool merges) {
+void RowReader::finish(Treatment of_repetitions) {
   const std::vector<DateOrder> orders = dates_.orders();
-  for (auto& [name, one] : series_) {
+  for (auto& named : series_) {
+    OneSeries& one = named.second;
     if (orders.size() > 1)
       reject_details(one,
                      "the dates can be read in several orders: add --date-order, or write them "
@@ -146,11 +179,16 @@ void RowReader::finish(bool merges) {
     if (!one.bad_details.empty()) one.list.bad_details = Error{one.bad_details.text()};
     one.list.documents.set_date_order(orders.front());
     one.list.documents.sort();
-    if (merges) notes_.repeated += one.list.documents.remove_repetitions();
+    if (of_repetitions == Treatment::kRead) continue;
+    one.list.documents.remove_repetitions([&](const Listed& listed) {
+      ++notes_.repeated;
+      if (of_repetitions == Treatment::kDoubt) doubt_repetition(one, listed, listed.line);
+    });
   }
 }
 
 void RowReader::describe() {
+  if (!exact_.note().empty()) list_.warnings.push_back(exact_.note());
   if (!dates_.empty() && dates_.orders().size() == 1 &&
       dates_.needs_example(dates_.orders().front()))
     list_.warnings.push_back("the date " + dates_.example(dates_.orders().front()));

@@ -10,8 +10,8 @@
 #include "cli/lists/cells.h"
 #include "cli/lists/document_list.h"
 #include "cli/lists/layout.h"
-#include "cli/lists/line_kind.h"
 #include "cli/lists/notes.h"
+#include "cli/lists/treatment.h"
 
 namespace ticketd::cli {
 
@@ -22,11 +22,16 @@ class RowReader {
   RowReader(const ListRules& rules, const ListLayout& layout, const LineContext& context,
             DocumentList& list, ListNotes& notes);
 
+  void begin_header() { exact_ = {}; }
   Status read(const ListRow& row, bool has_number);
   /// Counts a row with a document, without reading it.
   void count_row(const ListRow& row);
+  /// Skips a line that repeats the last row.
+  void merge(Treatment treatment);
+  /// Reports a line whose treatment is kDoubt.
+  void doubt(SkippedLine line);
   /// Decides what the dates mean, and sorts the documents.
-  void finish(bool merges);
+  void finish(Treatment of_repetitions);
   /// Adds warnings that say how dates and states were understood.
   void describe();
 
@@ -35,6 +40,7 @@ class RowReader {
 
  private:
   struct OneSeries {
+    const std::string& name;
     SeriesList& list;
     const series::Numbering& numbering;
     NumberReader numbers;
@@ -44,22 +50,28 @@ class RowReader {
   Result<OneSeries*> series_of(const ListRow& row);
   Status read_draft(const ListRow& row, OneSeries& one);
   Status add(const ListRow& row, series::State state, bool has_number, OneSeries& one);
+  Result<Listed> read_number(const ListRow& row, OneSeries& one);
   bool is_swapped(const ListRow& row, const OneSeries& one) const;
   void add_numbered(const ListRow& row, series::State state, Listed& listed, OneSeries& one);
+  void doubt_repetition(const OneSeries& one, const Listed& listed, std::size_t line);
   void reject_details(OneSeries& one, const std::string& why);
   std::string_view period_of(const ListRow& row) const { return context_.numbers.period_of(row); }
 
   const ListRules& rules_;
-  const ListOptions& options_ = rules_.options;
   const bool is_import_ = rules_.use == ListUse::kImport;
   const ListLayout& layout_;
   const LineContext& context_;
   const ListColumns& columns_ = context_.columns;
+  const ListOptions& options_ = context_.options;
   DocumentList& list_;
   ListNotes& notes_;
   /// The keys point into rules_.
   std::map<std::string_view, OneSeries> series_;
   DateColumn dates_{options_.date_order};
+  ExactNumbers exact_;
+  /// The document of the last row, and its series. The pointer is null if the row added none.
+  Listed last_;
+  const OneSeries* last_series_ = nullptr;
   std::set<std::string> issued_words_;
   /// True if the last row is part of a drawn table, which may wrap a long cell into the next line.
   bool is_aligned_ = false;

@@ -7,7 +7,7 @@
 #include "base/text/ascii.h"
 #include "base/text/text_file.h"
 #include "base/utf8.h"
-#include "net/access/file.h"
+#include "cli/lists/encoding.h"
 
 namespace ticketd::cli {
 namespace {
@@ -58,11 +58,13 @@ std::size_t lines_split_by(std::string_view separator, std::string_view table) {
 
 }  // namespace
 
-Result<std::string> table_text(std::string_view saved) {
+Result<std::string> table_text(std::string_view saved, const std::string& encoding) {
   if (saved.starts_with("PK\x03\x04") || saved.starts_with("\xd0\xcf\x11\xe0")) {
     return Error{"this is a workbook or an archive, not text: save the list as CSV"};
   }
-  return plain_text(saved);
+  if (encoding.empty()) return plain_text(saved);
+  const Result<std::string> text = decoded(saved, encoding);
+  return text ? plain_text(*text) : text.error();
 }
 
 bool Cell::is_blank() const { return without_padding(text).empty(); }

@@ -9,8 +9,9 @@
 
 namespace ticketd::cli {
 
-/// Like plain_text(), but says so if the file is a workbook.
-Result<std::string> table_text(std::string_view saved);
+/// Like plain_text(), but says so if the file is a workbook. With an encoding, `saved` must be the
+/// whole file.
+Result<std::string> table_text(std::string_view saved, const std::string& encoding = "");
 
 struct Cell {
   /// Without quotes. An unquoted cell keeps the blanks around it.

@@ -59,7 +59,7 @@ class TakeReader {
  public:
   TakeReader(std::string_view saved, const ListOptions& options, const series::Take& defaults,
              std::optional<DateOrder> order)
-      : text_(ListText::source_of(saved)),
+      : text_(ListText::source_of(saved), options.encoding),
         options_(options),
         defaults_(defaults),
         order_(order),
@@ -69,6 +69,8 @@ class TakeReader {
     const Result<std::string_view> beginning = text_.beginning();
     if (!beginning) return beginning.error();
     if (Status found = find_header(*beginning); !found) return found.error();
+    context_.selection = LineSelection(options_.where);
+    if (Status known = context_.selection.use_header(columns_); !known) return known.error();
     const auto use = [this](std::string_view text) {
       return read_line(ListLine::of(text, columns_));
     };
@@ -107,17 +109,20 @@ class TakeReader {
 
   Status read_line(const ListLine& line) {
     context_.is_at_top = context_.is_above_own_header = notes_.line_number < header_line_;
-    const LineKind kind = classify(line, context_);
+    const LineKind kind = classify(line, context_).kind;
+    if (kind == LineKind::kEntry || kind == LineKind::kUnselected)
+      context_.selection.count(*line.cells);
     if (kind == LineKind::kEmpty) ++notes_.empty;
     const Treatment treatment = treatments_of(kind).take;
-    if (treatment == Treatment::kDrop) return {};
+    // The cell that --where compares may be the one that is cut.
+    if (treatment == Treatment::kDrop && kind != LineKind::kUnselected) return {};
     if (treatment == Treatment::kFail || !fits_columns(line)) return refusal(line, kind);
     if (text_.is_at_end() && !text_.ends_with_newline() && !is_whole(line.cells->back())) {
       return Error{
           "the last line does not end with a newline, so it may be truncated. If it is complete, "
           "add the newline"};
     }
-    return read_row(*line.row);
+    return treatment == Treatment::kRead ? read_row(*line.row) : Status();
   }
 
   Error refusal(const ListLine& line, LineKind kind) const {
@@ -214,6 +219,9 @@ class TakeReader {
 
   Status finish() {
     if (!notes_.errors.empty()) return Error{notes_.errors.text()};
+    if (const std::string why = context_.selection.unmatched(); !why.empty()) return Error{why};
+    if (Status selected = context_.selection.check(); !selected) return selected;
+    context_.selection.describe(file_.notes);
     if (file_.lines.empty() && header_line_ == 0)
       return Error{"the file has no reference: check the command that wrote it"};
     if (!unlike_.empty()) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text/text_file.h"
+#include "base/utf8.h"
 #include "cli/lists/layout.h"
 
 namespace ticketd::cli {
@@ -24,6 +25,7 @@ Result<std::string_view> ListText::beginning() {
   while (!is_complete_ && std::ranges::count(text_, '\n') < kLayoutLines) {
     if (Status more = read_more(); !more) return more.error();
   }
+  is_latin1_ = !is_utf8(rest().substr(0, rest().rfind('\n')));
   return rest();
 }
 
@@ -40,6 +42,7 @@ Status ListText::read_records(const ListColumns& columns, std::size_t title_line
       continue;
     }
     consumed_ = text_.size() - below.size();
+    is_latin1_ = is_latin1_ || !is_utf8(record);
     ++notes.line_number;
     if (Status used = read(record); !used) notes.errors.add(notes.at_line(used.error().message));
     notes.line_number += static_cast<std::size_t>(std::ranges::count(record, '\n'));
@@ -62,14 +65,14 @@ Result<std::string> ListText::read_first() {
   Result<std::string> saved = source_(kPartBytes);
   if (!saved) return saved;
   is_complete_ = saved->size() < kPartBytes;
-  if (!is_complete_ && is_utf16(*saved)) {
+  if (!is_complete_ && (is_utf16(*saved) || !encoding_.empty())) {
     Result<std::string> rest = source_(std::string::npos);
     if (!rest) return rest;
     saved = std::move(rest->insert(0, *saved));
     is_complete_ = true;
   }
   ends_with_carriage_return_ = saved->ends_with('\r');
-  return table_text(*saved);
+  return table_text(*saved, encoding_);
 }
 
 Result<std::string> ListText::read_next(std::size_t bytes) {

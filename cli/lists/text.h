@@ -13,13 +13,15 @@
 
 namespace ticketd::cli {
 
-/// Gives the same text as table_text(). Only UTF-16 is read as a whole.
+/// Gives the same text as table_text(). Only a file that must be converted is read as a whole.
 class ListText {
  public:
   /// Returns the next bytes of the file as it was saved, and fewer than requested only at its end.
   using Source = std::function<Result<std::string>(std::size_t bytes)>;
 
-  explicit ListText(Source source) : source_(std::move(source)) {}
+  /// `encoding` may be empty.
+  ListText(Source source, std::string encoding)
+      : source_(std::move(source)), encoding_(std::move(encoding)) {}
 
   /// `saved` must outlive the source.
   static Source source_of(std::string_view saved);
@@ -33,6 +35,8 @@ class ListText {
   /// Returns true from the last record on.
   bool is_at_end() const { return is_complete_ && rest().empty(); }
   bool ends_with_newline() const { return ends_with_newline_; }
+  /// Returns true if the text so far is not all UTF-8.
+  bool is_latin1() const { return is_latin1_; }
 
  private:
   std::string_view rest() const { return std::string_view(text_).substr(consumed_); }
@@ -42,8 +46,10 @@ class ListText {
   Result<std::string> read_next(std::size_t bytes);
 
   const Source source_;
+  const std::string encoding_;
   std::string text_;
   std::size_t consumed_ = 0;
+  bool is_latin1_ = false;
   bool has_begun_ = false;
   bool is_complete_ = false;
   bool ends_with_carriage_return_ = false;

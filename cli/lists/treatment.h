@@ -1,8 +1,9 @@
 // What each command does with each kind of line. docs/lists.md has this table for users.
 #pragma once
 
-#include <algorithm>
+#include <cstddef>
 #include <cstdint>
+#include <iterator>
 
 #include "cli/lists/line_kind.h"
 
@@ -30,6 +31,8 @@ struct Treatments {
   Treatment sequences;
   /// The actions of `ticketd series`.
   Treatment take, import, check, resume;
+  /// `check` and `resume` with --strict.
+  Treatment strict;
 };
 
 inline const Treatments& treatments_of(LineKind kind) {
@@ -39,29 +42,34 @@ inline const Treatments& treatments_of(LineKind kind) {
   // error that cut the export short, and another format may be one that the recovery has lost.
   // clang-format off
   static constexpr Treatments kTable[] = {
-      //                          sequences  take    import  check   resume
-      {kEmpty,            "line",    kDrop,  kDrop,  kDrop,  kDrop,  kDrop},
-      {kDecoration,       "line",    kDrop,  kDrop,  kDrop,  kDrop,  kDrop},
-      {kComment,          "comment", kNote,  kFail,  kDrop,  kDrop,  kDrop},
-      {kCommentedRow,     "comment", kNote,  kFail,  kFail,  kFail,  kFail},
-      {kHeader,           "header",  kRead,  kFail,  kRead,  kRead,  kRead},
-      {kUnknownHeader,    "header",  kNote,  kFail,  kNote,  kNote,  kNote},
-      {kTitle,            "title",   kNote,  kFail,  kNote,  kNote,  kNote},
-      {kSum,              "sum",     kRead,  kFail,  kNote,  kNote,  kNote},
-      {kUnreadable,       "line",    kFail,  kFail,  kFail,  kFail,  kFail},
-      {kMisshapen,        "line",    kFail,  kFail,  kFail,  kFail,  kFail},
-      {kJoinedRows,       "line",    kFail,  kFail,  kFail,  kFail,  kFail},
-      {kUnnumbered,       "line",    kFail,  kRead,  kRead,  kRead,  kRead},
-      {kCopy,             "line",    kRead,  kRead,  kDrop,  kRead,  kRead},
-      {kEntry,            "line",    kRead,  kRead,  kRead,  kRead,  kRead},
-      {kHeading,          "title",   kFail,  kRead,  kNote,  kNote,  kRead},
-      {kCount,            "sum",     kRead,  kFail,  kNote,  kNote,  kNote},
-      {kPlaceholder,      "line",    kFail,  kRead,  kNote,  kNote,  kNote},
-      {kOtherFormat,      "line",    kRead,  kRead,  kDoubt, kNote,  kRead},
-      {kItem,             "line",    kRead,  kRead,  kDrop,  kDrop,  kDrop},
+      //                          sequences  take    import  check   resume  strict
+      {kEmpty,            "line",    kDrop,  kDrop,  kDrop,  kDrop,  kDrop,  kDrop},
+      {kDecoration,       "line",    kDrop,  kDrop,  kDrop,  kDrop,  kDrop,  kDrop},
+      {kComment,          "comment", kNote,  kFail,  kDrop,  kDrop,  kDrop,  kDrop},
+      {kCommentedRow,     "comment", kNote,  kFail,  kFail,  kFail,  kFail,  kFail},
+      {kHeader,           "header",  kRead,  kFail,  kRead,  kRead,  kRead,  kRead},
+      {kUnknownHeader,    "header",  kNote,  kFail,  kNote,  kNote,  kNote,  kNote},
+      {kTitle,            "title",   kNote,  kFail,  kNote,  kNote,  kNote,  kNote},
+      {kSum,              "sum",     kRead,  kFail,  kNote,  kNote,  kNote,  kNote},
+      {kUnreadable,       "line",    kFail,  kFail,  kFail,  kFail,  kFail,  kFail},
+      {kMisshapen,        "line",    kFail,  kFail,  kFail,  kFail,  kFail,  kFail},
+      {kJoinedRows,       "line",    kFail,  kFail,  kFail,  kFail,  kFail,  kFail},
+      {kUnselected,       "line",    kDrop,  kDrop,  kDrop,  kDrop,  kDrop,  kDrop},
+      {kAboveHeader,      "line",    kFail,  kFail,  kFail,  kRead,  kRead,  kRead},
+      {kUnnumbered,       "line",    kFail,  kRead,  kRead,  kRead,  kRead,  kRead},
+      {kCopy,             "line",    kRead,  kRead,  kDrop,  kRead,  kRead,  kRead},
+      {kEntry,            "line",    kRead,  kRead,  kRead,  kRead,  kRead,  kRead},
+      {kHeading,          "title",   kFail,  kFail,  kNote,  kNote,  kRead,  kRead},
+      {kCount,            "sum",     kRead,  kFail,  kNote,  kDoubt, kDoubt, kRead},
+      {kPlaceholder,      "line",    kFail,  kRead,  kNote,  kNote,  kNote,  kRead},
+      {kOtherFormat,      "line",    kRead,  kRead,  kDoubt, kDoubt, kRead,  kRead},
+      {kItem,             "line",    kRead,  kRead,  kDrop,  kDoubt, kDoubt, kRead},
+      {kHidesNumber,      "line",    kFail,  kFail,  kDoubt, kDoubt, kDoubt, kFail},
+      {kMentionsNumber,   "line",    kNote,  kFail,  kNote,  kDoubt, kDoubt, kFail},
   };
   // clang-format on
-  return *std::ranges::find(kTable, kind, &Treatments::kind);
+  static_assert(std::size(kTable) == static_cast<std::size_t>(kMentionsNumber) + 1);
+  return kTable[static_cast<std::size_t>(kind)];
 }
 
 }  // namespace ticketd::cli

@@ -49,7 +49,7 @@ const std::vector<ActionRow>& action_rows() {
       {kCreate, "create", 1, 1, {"format", "start", "max", "restart", "dates", "output"},
        "NAME [--format FORMAT] [--start N] [--max N] [--restart WHEN] [--dates ordered]"},
       {kTake, "take", 2, 2, {"date", "fingerprint", "period", "highest", "output", "file",
-                             "no_header", "column", "date_order", "separator"},
+                             "no_header", "column", "date_order", "where", "encoding", "separator"},
        "NAME REFERENCE [--date YYYY-MM-DD] [--fingerprint TEXT] [--period LABEL] [--highest TEXT]"
        ", or take NAME --file FILE [--no-header | --column ROLE=TITLE...]"},
       {kGet, "get", 1, 2, {"number", "output"}, "NAME [REFERENCE | --number TEXT]"},
@@ -259,7 +259,8 @@ ListOptions list_options(Values& values) {
 void read_options_of_take(SeriesCommand& command, Values& values) {
   const Given& given = values.given;
   if (!given.has("file")) {
-    constexpr Option kOfFiles[] = {"no_header", "column", "date_order", "separator"};
+    constexpr Option kOfFiles[] = {"no_header", "column",   "date_order",
+                                   "where",     "encoding", "separator"};
     for (const Option option : kOfFiles) {
       if (given.has(option))
         values.wrong("series take does not take " + spelled(option) + " without --file");

@@ -10,6 +10,7 @@
 
 #include "base/text/escaped.h"
 #include "cli/console.h"
+#include "cli/lists/advice.h"
 #include "cli/lists/format_proposal.h"
 #include "cli/progress.h"
 #include "cli/series/commands_series.h"
@@ -135,9 +136,10 @@ class Insertion {
             "the list has contradictions (" + std::to_string(plan.contradiction_count) + "):";
         for (const auto& each : plan.contradictions | std::views::take(kNamedMax))
           text += "\n  " + each.text;
-        if (verdict)
-          verdict = Error{prefix(name) + text +
-                          (is_import_ && command_.list.titles.empty() ? list_.advice : "")};
+        if (is_import_)
+          text +=
+              command_.list.titles.empty() ? std::string_view(list_.advice) : kAdviceForMixedSeries;
+        if (verdict) verdict = Error{prefix(name) + text};
         if (command_.json) continue;
         break;
       }

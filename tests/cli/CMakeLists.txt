@@ -4,7 +4,8 @@ ticketd_test(cli SLOW_CASES
           leave_test.cpp log_format_test.cpp nearest_test.cpp suggested_commands_test.cpp options_test.cpp pid_file_test.cpp credentials_test.cpp
           reload_test.cpp sequences_test.cpp security_options_test.cpp option_sources_test.cpp spelling_test.cpp
           comparison_test.cpp line_sender_test.cpp series_options_test.cpp lock_options_test.cpp units_test.cpp usage_errors_test.cpp
-          plan_test.cpp take_file_test.cpp recovery_distance_test.cpp
+          plan_test.cpp take_batches_test.cpp recovery_distance_test.cpp
+          strict_check_test.cpp
   LINKS cli)
 target_compile_definitions(test_cli PRIVATE TICKETD_DOCS="${PROJECT_SOURCE_DIR}/docs")
 ticketd_script_test(cli_generated

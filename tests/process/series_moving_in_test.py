@@ -96,6 +96,7 @@ class MovingIn(SeriesTest):
 
     def suggestions(self, file):
         error = self.assert_exit(1, self.series(self.node, "import", file)).err
+        error = error.replace("date=TITLE", "date=Date#1")  # the user's choice among equals
         return [shlex.split(each) for each in re.findall(r"^  ticketd (.*)$", error, re.M)]
 
     def register(self):

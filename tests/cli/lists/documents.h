@@ -3,11 +3,13 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "cli/lists/document_list.h"
+#include "tests/cli/parsed.h"
 
 namespace ticketd::cli {
 
@@ -48,6 +50,47 @@ inline void check_refused(const std::vector<std::pair<std::string, std::string>>
     const std::string result = documents_in(each.first, rules);
     CAPTURE(result);
     CHECK(result.find(each.second) != std::string::npos);
+  }
+}
+
+/// `command` is an action with its options, such as "check --strict".
+inline ListRules rules_of(const std::string& command, const std::string& format = "R{number}") {
+  const std::string action = command.substr(0, command.find(' '));
+  ListRules rules = rules_for({format});
+  rules.use = action == "check"    ? ListUse::kCheck
+              : action == "import" ? ListUse::kImport
+                                   : ListUse::kResume;
+  rules.options = parsed<SeriesCommand>("series " + command + " invoices file").list;
+  return rules;
+}
+
+struct ListCase {
+  std::string command, saved;
+  /// The documents, and the kind of each skipped line and question. Or else "refused".
+  std::string outcome;
+  /// A part of any message.
+  std::string said{};
+};
+
+inline void check_outcomes(const std::vector<ListCase>& cases,
+                           const std::string& format = "R{number}") {
+  for (const ListCase& each : cases) {
+    const ListRules rules = rules_of(each.command, format);
+    const Result<DocumentList> list = parse_documents(each.saved, rules);
+    std::string outcome = list ? documents_in(each.saved, rules) : "refused";
+    std::string said = list ? "" : list.error().message;
+    const auto add = [&](const auto& remark) {
+      outcome.append(" ").append(remark.kind);
+      said += remark.text;
+    };
+    if (list) {
+      std::ranges::for_each(list->skipped, add);
+      std::ranges::for_each(list->questions, add);
+      for (const std::string& warning : list->warnings) said += warning;
+    }
+    INFO(each.command, "\n", each.saved, said);
+    CHECK(outcome == each.outcome);
+    CHECK(said.find(each.said) != std::string::npos);
   }
 }
 

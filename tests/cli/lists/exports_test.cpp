@@ -55,7 +55,8 @@ TEST_CASE("an import asks about lines that may not be issued documents") {
   CHECK(doubt_with("12,2025-03-02,\n").empty());
   CHECK(doubt_with("CN-1,2025-03-02,\n").find("'CN-1' is skipped") != std::string::npos);
   CHECK(doubt_with("1,,\n").ends_with("may be a sum"));
-  CHECK(doubt_with("12,2025-03-02,2025-03-09\n").ends_with("'Voided At' would count as issued."));
+  CHECK(doubt_with("12,2025-03-02,2025-03-09\n").find("'Voided At' would count") !=
+        std::string::npos);
 }
 
 TEST_CASE("the advice is not misled by similar columns and states") {
@@ -68,6 +69,67 @@ TEST_CASE("the advice is not misled by similar columns and states") {
        {"No,a,b\nR1,x,y,\n", "number=No"},
        {"R1\nR2\n", "need the header number"}},
       rules_for({"R{number}"}));
+}
+
+TEST_CASE("a column is suggested only if no other one fits as well") {
+  const std::string days = "R1,2025-03-01,2025-03-02\n";
+  const std::string uuid = "6f1c2a7e-5b0d-4c3e-9a41-2d8e7f60b1c9";
+  check_outcomes(
+      {{"import", "No,Datum plnění,Vystaveno\n" + days, "refused", "date=TITLE"},
+       {"import", "No,Versanddatum,Ausgestellt\n" + days, "refused",
+        "one of 'Ausgestellt', 'Versanddatum'"},
+       {"import", "No,Invoice sent,Date\n" + days, "refused", "date=Date"},
+       {"import", "No,Created,Date of issue\n" + days, "refused", "date='Date of issue'"},
+       {"import", "Doklad,Vazba,x\nR1,R2,a\n", "refused", "number=TITLE"},
+       {"resume", "No,key,x\nR1," + uuid + ",a\n", "refused", "reference=key"},
+       {"resume", "No,key,id\nR1," + uuid + ",7\n", "refused", "reference=TITLE"}});
+  check_outcomes({{"import", "Nr,Doklad,x\n1,41,a\n", "refused", "number=TITLE"},
+                  {"import", "Memo,Invoice,x\nrent,41,a\n7,42,a\n", "refused", "number=Invoice"}},
+                 "{number}");
+}
+
+TEST_CASE("an import takes printed numbers or bare counters, and keeps leading zeros") {
+  check_outcomes({{"import", "number\nR001\n2\n", "refused", "only one of '2' and 'R001'"},
+                  {"import", "number\n2\nR001\n", "refused", "only one of"},
+                  {"import", "number\n1\n002\n", "/1= /2=", "the counter '1' is R001"},
+                  {"import", "number\n1\nreference,number\nb,R002\n", "/1= /2=b"}},
+                 "R{number:3}");
+  check_outcomes({{"import", "number\n099\n100\n", "/99= /100="},
+                  {"import", "number\n99\n100\n", "/99= /100="},
+                  {"import", "number\n098\n99\n", "refused", "only one of"},
+                  {"import", "number\n01\n", "refused", "{number:2}"},
+                  {"import", "number\n000041\n", "refused", "{number:6}"}},
+                 "{number:3}");
+}
+
+TEST_CASE("an import asks if a canceled document may count as issued") {
+  const std::string command = "import --column number=No --column state=";
+  const std::string header = "No,Status,Canceled\nR1,paid,\n";
+  const std::string voided = "/1= /2= (void: " + std::string(kDefaultReason) + ")";
+  check_outcomes(
+      {{command + "Status", header + "R2,open,2025-03-04\n", "/1= /2= unclear-columns", "any-date"},
+       {command + "Status", header + "R2,open,yes\n", "/1= /2= unclear-columns"},
+       {command + "Status", header + "R2,void,2025-03-04\nR2,,2025-03-04\n", voided},
+       {command + "Canceled --void any-date", header + "R2,open,2025-03-04\n", voided},
+       {command + "Status --void gone", header, "/1= unmatched-option", "issued: 'paid'"},
+       {command + "Status --void gone", "No,Status\nR1,\nR2,issued\n", "/1= /2="},
+       {"import --column number=No --void gone", header, "/1= unmatched-option", "state=TITLE"}});
+}
+
+TEST_CASE("a list that is not Unicode has the encoding that the user names, or else Latin-1") {
+  const std::string command = "import --void Ruš", header = "reference,number,state,reason\n";
+  const std::string czech = header + "a,R1,Ru\x9a,\xe8\n";
+  check_outcomes(
+      {{command, czech, "/1=a unmatched-option", "read as Latin-1"},
+       {command + " --encoding windows-1250", czech, "/1=a (void: č)"},
+       {command + " --encoding windows-1250", header + "a,R1,Ruš,č\n", "/1=a (void: č)"},
+       {command + " --encoding utf-8", czech, "refused", "line 2 is not in the encoding"},
+       {command + " --encoding czech", czech, "refused", "iconv --list"},
+       {"import --column number=č", "\xe8,a,b\nR1,,\n", "refused", "--encoding"},
+       // The second bytes of these letters are a backslash and a bar in ASCII.
+       {"import --encoding cp932",
+        "reference|number|x\na|R1|" + std::string(70'000, 'x') + "\n\x95\x5c\x83\x7c|R2|\n",
+        "/1=a /2=表ポ"}});
 }
 
 }  // namespace

@@ -1,0 +1,21 @@
+// Signs in the columns of a list that `import` or `resume` would misread it.
+#pragma once
+
+#include <string>
+
+#include "cli/lists/profile.h"
+
+namespace ticketd::cli {
+
+// Each function returns sentences for the user, or an empty string if it finds no such sign.
+
+/// Some documents look canceled, but are read as issued.
+std::string overlooked_voids(const ListProfile& profile);
+/// A --void matches no line, although the list has states that no option explains.
+std::string unmatched_voids(const ListProfile& profile);
+/// The list has invoices and other types of lines, and their numbers do not tell them apart.
+std::string mixed_types(const ListProfile& profile);
+/// No column is the reference, but an unused one may be.
+std::string overlooked_references(const ListProfile& profile);
+
+}  // namespace ticketd::cli

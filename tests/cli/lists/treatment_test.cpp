@@ -1,0 +1,87 @@
+// What each command does with a line that is not a plain entry.
+#include "cli/lists/treatment.h"
+
+#include <doctest/doctest.h>
+
+#include "tests/cli/lists/documents.h"
+
+namespace ticketd::cli {
+namespace {
+
+TEST_CASE("the table has the kinds of lines in their order") {
+  for (int value = 0; value <= static_cast<int>(LineKind::kMentionsNumber); ++value) {
+    const auto kind = static_cast<LineKind>(value);
+    CHECK(treatments_of(kind).kind == kind);
+  }
+}
+
+TEST_CASE("only an import skips or merges a line that may be a document without a warning") {
+  struct OddLine {
+    std::string above, below, kind, strict;
+    bool resume_refuses = false;
+  };
+  const std::string columns = " --column number=No --column reference=Id";
+  for (const OddLine& each :
+       std::vector<OddLine>{{"", "Oak,b,R2\n", "repeated", "/1=a /2=b /2=b"},
+                            {"", "Oak,,R2\n", "repeated", "/1=a /2= /2=b"},
+                            {"", "Oak,a,R1\n", "repeated", "/1=a /1=a /2=b"},
+                            {"", "Oak,c,C3\n", "other-format", "refused", true},
+                            {"", "Total,,3\n", "not-a-row", "/1=a /2=b /3="},
+                            {"", "Total,R3\n", "not-a-row", "refused"},
+                            {"", "R3,c,Oak\n", "not-a-row", "refused"},
+                            {"", "# c,R3\n", "not-a-row", "refused"},
+                            {"", "Oak c R3\n", "not-a-row", "refused", true},
+                            {"uuid;bill\nc;R3\n", "", "not-a-row", "refused"},
+                            {"c;3\n", "", "not-a-row", "refused"}}) {
+    const std::string saved = each.above + "Name,Id,No\nElm,a,R1\nFir,b,R2\n" + each.below;
+    const std::string resumed = each.resume_refuses ? "refused" : "/1=a /2=b skipped-lines";
+    check_outcomes({{"check" + columns, saved, "/1=a /2=b " + each.kind, "line "},
+                    {"resume" + columns, saved, resumed},
+                    {"check --strict" + columns, saved, each.strict},
+                    {"resume --strict" + columns, saved, each.strict}});
+  }
+}
+
+TEST_CASE("a strict list may have titles, sums, drafts and any words for its states") {
+  check_outcomes(
+      {{"check --strict --draft new",
+        "Sales of 2026\nreference,number,state,amount\na,R1,paid,5\nb,tbd,new,R1\nTotal,,,5\n",
+        "/1=a"}});
+}
+
+TEST_CASE("an import reads nothing above the header, except a joined list of pairs") {
+  const std::string command = "import --column number=No", table = "Name,No,Sum\nElm,R21,5\n";
+  check_outcomes(
+      {{command, "Buyers,Count,\n1,20,5\n" + table, "/21=", "skipped the title '1,20,5'"},
+       {command, "1,20,5\n" + table, "refused", "above the header"},
+       {command, "Sales\nNext,R22,\n" + table, "refused", "above the header"},
+       {command, "x;R20\n" + table, "/21= unclear-columns"},
+       {"import", "Next,R22\nreference,number\na,R21\n", "refused", "above the header"},
+       {"import", "a-1,R1\nreference,number\na-2,R2\n", "/1=a-1 /2=a-2"},
+       {"check --column number=No", "Fir,R20,5\n" + table, "/20= /21="}});
+  check_outcomes(
+      {{command, "Buyers,Count\n1,20\nName,No\nElm,21\n", "refused", "above the header"}},
+      "{number}");
+}
+
+TEST_CASE("a list without documents may have any title above an unknown header") {
+  for (const char* command : {"import", "check", "resume"})
+    check_outcomes({{command, "Elm, Oak, and Sons\nid,no\n", ""},
+                    {command, "All;open;items\n id | no\n----+----\n(0 rows)\n", ""}});
+}
+
+TEST_CASE("resume asks if no column is the reference, and an unused one may be") {
+  const std::string command = "resume --strict --column number=No";
+  check_outcomes({{command, "No,Key\nR1,\nR2,\nR3,k\n", "/1= /2= /3= unused-references", "'Key'"},
+                  {command, "No,Key\nR1,k\nreference,number\nb,R2\n", "/1= /2=b unused-references"},
+                  {command, "No,Name,Day\nR1,Elm,2025-03-01\nR2,Elm,2025-03-02\n", "/1= /2="}});
+}
+
+TEST_CASE("options do not change the meaning of a register that is joined to a list") {
+  const std::string saved = "number,text,state,reference,void_time\n1,R1,before,,\n";
+  check_outcomes({{"check --void gone", "reference,number\nb,R2\n" + saved, "/1=(before) /2=b"},
+                  {"check --column number=No", "No\nR2\n" + saved, "/1=(before) /2="}});
+}
+
+}  // namespace
+}  // namespace ticketd::cli
