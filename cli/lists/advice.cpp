@@ -37,13 +37,31 @@ ListOptions current_options(const ListProfile& profile) {
   return options;
 }
 
+/// Like candidates(). But in a language that the advice does not know, any column of recurring
+/// words may have the states.
+std::set<std::string> possible_titles(const ListProfile& profile, ColumnRole role) {
+  std::set<std::string> titles;
+  for (const ColumnProfile* column : profile.candidates(role)) titles.insert(column->title);
+  const auto is_understood = [](const ColumnProfile& column) {
+    return column.named_as || has_stem(column.words, kNumberStems) ||
+           has_stem(column.words, kOtherNumberStems) || has_stem(column.words, " invoice | date ");
+  };
+  if (role != ColumnRole::kState || !titles.empty() ||
+      std::ranges::any_of(profile.columns(), is_understood))
+    return titles;
+  for (const ColumnProfile& column : profile.columns()) {
+    if (column.has_categories()) titles.insert(column.title);
+  }
+  return titles;
+}
+
 /// The user must replace TITLE, so a wrong column is never just copied.
 ListOptions suggested_options(const ListProfile& profile) {
   ListOptions options = profile.options();
   options.titles.clear();
   for (const ColumnRole role : all_roles()) {
     const ColumnProfile* chosen = profile.choice(role);
-    if (role == ColumnRole::kNumber || !profile.candidates(role).empty())
+    if (role == ColumnRole::kNumber || !possible_titles(profile, role).empty())
       options.titles[role] = chosen != nullptr ? chosen->title : "TITLE";
   }
   const ColumnProfile* states = profile.choice(ColumnRole::kState);
@@ -93,17 +111,16 @@ std::string table_of_columns(const ListProfile& profile) {
 /// Says what the user must still decide about a role.
 std::string open_choice(const ListProfile& profile, ColumnRole role) {
   using enum ColumnRole;
-  std::set<std::string> titles;
-  for (const ColumnProfile* column : profile.candidates(role)) titles.insert(column->title);
-  if (titles.size() > 1) {
-    return "\nSeveral columns may be the " + name_of(role) +
-           ". Replace its TITLE below with one of " + series::some_names(titles) + ".";
-  }
   if (profile.choice(role) != nullptr) return {};
+  const std::set<std::string> titles = possible_titles(profile, role);
+  if (titles.size() > (role == kNumber ? 1U : 0U)) {
+    return "\nChoose the " + name_of(role) + ": replace its TITLE below with one of " +
+           series::some_names(titles) + (role == kNumber ? "." : ", or remove that option.");
+  }
   if (role == kNumber) {
     return "\nNo column clearly has the numbers. Replace TITLE below. If they do not fit the "
            "format, "
-           "create the series with theirs first.";
+           "import them with --replace --format FORMAT.";
   }
   if (role == kDate)
     return "\nNo column clearly has readable dates of issue, so the command names none.";

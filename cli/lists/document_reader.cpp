@@ -17,7 +17,7 @@ namespace {
 constexpr const char* kAllNeedsSeries =
     "--all needs a header with the names series, reference and number";
 
-/// Classifies each line, and treats it as the table says. A RowReader gets those that are read.
+/// Classifies each line, and treats it as the table says. A RowReader gets the rows to read.
 class DocumentReader {
  public:
   DocumentReader(ListText::Source source, const ListRules& rules, bool is_one_of_several,
@@ -194,7 +194,7 @@ class DocumentReader {
     if (kind == kUnselected && rules_.use == ListUse::kResume &&
         context_.numbers.has_number(*line.row))
       notes_.doubts.add(notes_.at_line(note_on_skipping(line, kind, context_)));
-    // It may be a void that never had a number.
+    // The line may be a void that never had a number.
     return kind == kPlaceholder ? rows_.read(*line.row, false) : Status();
   }
 

@@ -136,7 +136,8 @@ std::optional<std::size_t> column_of_numbers(const SampleRows& rows, const ListC
                                              const ListOptions& options) {
   using enum ListProfile::Fit;
   const ListProfile::NumberTest by_title = [](std::string_view cell) {
-    return read_date(cell) && !is_digits(cell) ? kNone : kDigits;
+    const bool is_word = cell.find(' ') == std::string_view::npos;
+    return is_digits(cell) || (is_word && !read_date(cell)) ? kDigits : kNone;
   };
   const ListProfile::NumberTest by_prefix = [](std::string_view cell) {
     const bool is_word = cell.find(' ') == std::string_view::npos;

@@ -79,7 +79,7 @@ bool is_heading(const ListLine& line, const LineContext& context) {
       first.is_blank() || !has_one_cell(line) || context.numbers.is_number(first))
     return false;
   if (line.row && !has_digit(line.row->number.text)) return false;
-  // It must not be a row with another separator.
+  // The cell must not be a row with another separator.
   const std::string_view text = content_of(first);
   if (text.find_first_of(";|\t") != std::string_view::npos) return false;
   return !has_digit(text) ||

@@ -20,7 +20,7 @@ enum class LineKind : std::uint8_t {
   kComment,
   /// Begins like a comment, but has the cells of an entry.
   kCommentedRow,
-  /// Has the default titles, or those that --column names.
+  /// Has the default titles, or the titles that --column names.
   kHeader,
   /// Has other titles.
   kUnknownHeader,
@@ -31,7 +31,7 @@ enum class LineKind : std::uint8_t {
   kUnreadable,
   /// Has more or fewer cells than the header.
   kMisshapen,
-  /// A stray quote has joined several rows.
+  /// An unescaped quote has joined several rows.
   kJoinedRows,
   /// Is left out by --where.
   kUnselected,
@@ -51,7 +51,7 @@ enum class LineKind : std::uint8_t {
   kCount,
   /// Has a word or a sign in place of the number.
   kPlaceholder,
-  /// Its number begins with other letters than the format, as that of a credit note may.
+  /// Has a number with another prefix than the format, such as a credit note.
   kOtherFormat,
   /// Repeats an entry, perhaps for another item of the same document.
   kItem,
@@ -94,7 +94,7 @@ struct LineContext {
   /// True before the first header or entry.
   bool is_at_top = true;
   bool follows_title = false;
-  /// True if a kHeader is still to come.
+  /// True if a kHeader comes further down.
   bool awaits_header = false;
   /// True if `columns` come from a header further down.
   bool is_above_own_header = false;

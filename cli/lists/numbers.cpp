@@ -87,13 +87,15 @@ Status ExactNumbers::check(std::string_view cell, const Listed& listed,
   if (!listed.is_bare && digits == counter) return {};  // it is both
   if (listed.is_bare && digits != counter && digits.size() != numbering.format().width()) {
     return Error{in_quotes(cell) + " would be recorded as " + listed.text(numbering) +
-                 ": give the series a format with {number:" + std::to_string(digits.size()) + "}"};
+                 ": add --replace, and a --format with {number:" + std::to_string(digits.size()) +
+                 "}"};
   }
   if (const std::string& other = listed.is_bare ? first_printed_ : first_counter_; !other.empty()) {
-    return Error{"only one of " + in_quotes(cell) + " and " + in_quotes(other) +
-                 " has the format " + numbering.definition().format +
-                 ". If the other is no document of this series, delete its line, or leave it out "
-                 "with --where"};
+    return Error{
+        "only one of " + in_quotes(cell) + " and " + in_quotes(other) + " has the format " +
+        numbering.definition().format +
+        ". If the other is not a document of this series, delete its line, or leave it out "
+        "with --where"};
   }
   if (std::string& first = listed.is_bare ? first_counter_ : first_printed_; first.empty()) {
     first = cell;

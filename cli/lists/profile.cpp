@@ -10,8 +10,8 @@
 namespace ticketd::cli {
 namespace {
 
-// A rank says how well a column fits a role. Columns of one rank fit equally well, and those of
-// rank 0 do not fit.
+// A rank says how well a column fits a role. Columns of one rank fit equally well. Rank 0
+// means that the column does not fit.
 
 /// Returns the highest count of printed numbers in a column.
 std::size_t most_texts_in(const std::vector<ColumnProfile>& columns) {
@@ -133,6 +133,8 @@ void ListProfile::add(const std::vector<Cell>& cells, bool is_issued) {
 }
 
 void ListProfile::add_cell(const Cell& written, bool is_issued, ColumnProfile& column) const {
+  if (is_issued && equals_ignoring_case(written.text, "voided"))
+    column.has_voided_for_issued = true;
   const bool is_sampled = column.hashes.size() < kSampleRows;
   const bool has_few_values = column.values.size() <= kValuesMax;
   if (!is_sampled && !has_few_values && column.order.empty()) return;

@@ -17,7 +17,7 @@
 namespace ticketd::cli {
 
 struct ColumnProfile {
-  /// The lines that have a value, and those of them that are read as issued documents.
+  /// Counts the lines with a value, and the issued documents among them.
   struct Uses {
     std::size_t all = 0, issued = 0;
   };
@@ -35,6 +35,8 @@ struct ColumnProfile {
   bool has_texts = false;
   DateColumn order{};
   bool has_date_for_issued = false;
+  /// True if an issued document has the cell "Voided", however many different cells there are.
+  bool has_voided_for_issued = false;
   /// The first different cells.
   std::map<std::string, Uses, std::less<>> values{};
 

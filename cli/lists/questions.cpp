@@ -54,6 +54,7 @@ std::string overlooked_voids(const ListProfile& profile) {
       if (column.values.at(word).issued > 0 && !is_among(word, profile.options().draft_words))
         return "Documents with " + in_quotes(word) + counted;
     }
+    if (column.has_voided_for_issued) return "Documents with 'Voided'" + counted;
     if (has_void_title && column.has_date_for_issued) {
       return "Documents with a date" + counted +
              " If they are void, use --column state=" + series::shell_word(column.title) +

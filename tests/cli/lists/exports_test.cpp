@@ -80,6 +80,7 @@ TEST_CASE("a column is suggested only if no other one fits as well") {
         "one of 'Ausgestellt', 'Versanddatum'"},
        {"import", "No,Invoice sent,Date\n" + days, "refused", "date=Date"},
        {"import", "No,Created,Date of issue\n" + days, "refused", "date='Date of issue'"},
+       {"import", "Doklad,Stav,x\nR1,Hotovo,\nR2,Hotovo,\nR3,Zrušena,\n", "refused", "state=TITLE"},
        {"import", "Doklad,Vazba,x\nR1,R2,a\n", "refused", "number=TITLE"},
        {"resume", "No,key,x\nR1," + uuid + ",a\n", "refused", "reference=key"},
        {"resume", "No,key,id\nR1," + uuid + ",7\n", "refused", "reference=TITLE"}});
@@ -114,6 +115,15 @@ TEST_CASE("an import asks if a canceled document may count as issued") {
        {command + "Status --void gone", header, "/1= unmatched-option", "issued: 'paid'"},
        {command + "Status --void gone", "No,Status\nR1,\nR2,issued\n", "/1= /2="},
        {"import --column number=No --void gone", header, "/1= unmatched-option", "state=TITLE"}});
+}
+
+TEST_CASE("an import notices a voided document among many different memos") {
+  std::string saved = "No,Memo\n";
+  for (int number = 1; number < 600; ++number)
+    saved += "R" + std::to_string(number) + "," + std::to_string(number) + "\n";
+  const ListRules rules = rules_of("import --column number=No");
+  CHECK(parse_documents(saved, rules)->questions.empty());
+  CHECK(parse_documents(saved + "R600,Voided\n", rules)->questions.size() == 1);
 }
 
 TEST_CASE("a list that is not Unicode has the encoding that the user names, or else Latin-1") {

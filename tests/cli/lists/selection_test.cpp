@@ -1,4 +1,4 @@
-// Which lines a list has: those of all its files that --where selects.
+// Lists of several files, and lines that --where selects.
 #include <doctest/doctest.h>
 
 #include <fstream>
