@@ -166,8 +166,7 @@ class DocumentReader {
       const auto state = state_in(row, options_);
       return state && *state != series::State::kVoid;
     };
-    const bool is_document = kind == kEntry || kind == kItem || kind == kCopy;
-    profile_->add(*line.cells, is_document && is_issued(context_.above));
+    profile_->add(*line.cells, kind == kEntry && is_issued(*line.row));
   }
 
   Status skip(const ListLine& line, LineKind kind, Treatment treatment) {
