@@ -38,7 +38,7 @@ void doubt_dates(const Survey& survey, const Plan& plan, Doubts& all) {
   }
 }
 
-/// With the wrong `restart`, gaps between periods stay hidden, and the next period begins anew.
+/// With the wrong `restart`, gaps between periods stay hidden, and the next period begins at 1.
 void doubt_restart(const Survey& survey, const Plan& plan, Doubts& all) {
   if (!survey.numbering.restarts()) return;
   const series::Definition& definition = survey.summary().definition;

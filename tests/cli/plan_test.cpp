@@ -174,7 +174,7 @@ TEST_CASE("resume adds what the register has lost, and doubts a list that looks 
   check_plans(series::Source::kList, cases);
 }
 
-TEST_CASE("a list need not have the imported documents, but those that it has are compared") {
+TEST_CASE("an imported document is compared only if the list has it") {
   const std::vector<PlanCase> cases{
       {"abCde", "e,5", "", Condition::kPaused, 4},
       {"abcd", "e,5", "e=5", Condition::kPaused, 4},

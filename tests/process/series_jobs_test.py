@@ -89,6 +89,24 @@ class Jobs(SeriesTest):
         self.assertEqual(5, self.report((0, "done", False), "check", "")["counts"]["ignored"])
         self.report((1, "failed", False), "check", "a,one,,\n")
 
+    def test_check_names_the_lines_that_only_a_strict_check_fails_on(self):
+        self.report((0, "done", True), "import", "old,1,,\nolder,2,,\n")
+        self.take_all(self.node, "a")
+        lines, options = "old,1,,\nold,1,,\na,3,,\na,3,,\n", ("--void", "gone", "--ignore-last", 0)
+        report = self.report((0, "done", False), "check", lines, *options)
+        self.assertEqual(1, report["counts"]["unlisted_imports"])
+        [skipped] = report["skipped_lines"]  # an imported document may have a line for each item
+        self.assertEqual(("repeated", 5), (skipped["kind"], skipped["line"]))
+        self.assert_exit(0, self.series(self.node, "check", skipped["file"], *options),
+                         "(?s)line 5.*add --strict")
+        self.report((1, "done", False), "check", lines, *options, "--strict")
+
+        second = self.cluster.directory / "second.csv"
+        second.write_text("number;reference\n3;a\n", "utf-8")
+        [twice] = self.report((1, "done", False), "check", "a,3,,\n", second)["differences"]
+        self.assertEqual([skipped["file"], str(second)],
+                         [twice[side]["file"] for side in ("twin", "list")])
+
     def test_an_import_reports_each_way_in_which_it_ends(self):
         lines = "a,1,,\nb,50,void,\n"
         self.report((1, "failed", False), "import", "a,one,,\n")

@@ -187,6 +187,14 @@ class MovingIn(SeriesTest):
         self.succeed("import", self.write(self.node, "number,state\nR3,void\n"), "--yes")
         self.assertEqual([False, True, False], [each[2] for each in self.register()])
 
+    def test_the_messages_lead_to_the_right_definition_and_show_the_gaps_before_a_closing(self):
+        file = self.write(self.node, "number\nR2020-0041\nR2020-0042\nR2021-0045\n")
+        missing = self.assert_exit(1, self.series(self.node, "import", file)).err
+        self.assertIn("R{year}-{number:4}", follow(missing, "series create", self.node).out)
+        self.assert_exit(1, self.series(self.node, "import", file), "--replace --restart never")
+        self.succeed("import", file, "--replace", "--restart", "never", "--yes")
+        self.assert_exit(1, self.series(self.node, "close", "--last", 45), "(?s)gaps: 2,.*--yes")
+
     def test_closed_books_refuse_imports_and_tolerate_later_cancellations(self):
         self.succeed("create", "--format", "{year}-{number}")
         self.take_all(self.node, ("a?date=2020-06-01", "b?date=2021-01-05"))

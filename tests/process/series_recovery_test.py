@@ -142,11 +142,10 @@ class AfterARestore(SeriesTest):
         self.assert_exit(0, run(node, "resume unused --yes", export))
         self.assert_exit(1, run(node, "resume --all --strict", export),
                          "(?s)to be voided: INV-6, INV-5.*repeat that closing.*--yes")
-        stale = cluster.directory / "stale.csv"
-        stale.write_text("series,reference,number\ninvoices,c,INV-7\n", "utf-8")
-        os.utime(stale, (time.time() - 3_600,) * 2)
-        for files in ((export, stale), (stale, export)):
-            self.assert_exit(1, run(node, "resume --all", *files), "stale.csv' was written")
+        last_night.write_text("series,reference,number\ninvoices,c,INV-7\n", "utf-8")
+        os.utime(last_night, (time.time() - 3_600,) * 2)
+        for files in ((export, last_night), (last_night, export)):
+            self.assert_exit(1, run(node, "resume --all", *files), f"{last_night}' was written")
         self.assertEqual("numbers added from the list: 1\nnumbers recorded as lost: 0\n"
                          "voids added from the list: 3\ninvoices: last number: INV-6\n"
                          "no series is paused\n",
