@@ -178,6 +178,8 @@ class Ticketd(Server):
     protocol = "HTTP"
     # The programs for the nodes, and for `ticketd bench`.
     binary = generator = Path()
+    # A command that runs each new node, such as a profiler.
+    launcher: tuple[str, ...] = ()
     size = 3
     # An option that older binaries may lack.
     needed_option = "--http-port"
@@ -224,7 +226,8 @@ class Ticketd(Server):
         for front_end, port in (("redis", redis_port), ("zookeeper", zookeeper_port)):
             if front_end in self.front_ends and self.has_option(f"--{front_end}-port"):
                 options += [f"--{front_end}-port", port]
-        process = self.processes.start(label, [self.binary, *begin, "--id", node, *options])
+        process = self.processes.start(
+            label, [*self.launcher, self.binary, *begin, "--id", node, *options])
         self._options.append(options)
         self.http.append(name(http_port))
         self.peer.append(name(peer_port))
