@@ -1,6 +1,7 @@
 // A parsed request, or the reason why it was rejected.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -24,10 +25,14 @@ struct Request {
   bool persistent = false;
   /// Either "*", or the path and query as sent, starting with '/'. Visible ASCII without '#'.
   std::string_view target{};
+  /// Length of `target` without its query. set_target() keeps it up to date.
+  std::size_t path_bytes = std::min(target.find('?'), target.size());
   /// HOST or HOST:PORT as sent. May be empty. Contains no control characters, spaces or '/'.
   std::string_view host{};
   /// True if the request arrived over TLS.
   bool secure = false;
+  /// See CrossSiteCheck::is_cross_site().
+  bool of_foreign_page = false;
   Accept accept{};
   /// True if the body is a form or has no content type.
   bool form = true;
@@ -36,22 +41,21 @@ struct Request {
   std::string_view idempotency_key{};
   /// The value of the last Authorization header.
   std::string_view authorization{};
-  /// See CrossSiteCheck::is_cross_site().
-  bool of_foreign_page = false;
   /// See CrossSiteCheck::origin().
   std::string_view origin{};
   /// Empty if the parser discarded the body.
   std::string_view body{};
 
+  void set_target(std::string_view text) {
+    target = text;
+    path_bytes = std::min(text.find('?'), text.size());
+  }
   /// Returns true if a route that offers plain text and JSON should respond with JSON.
   bool prefers_json() const { return accept.prefers(Media::kJson, Media::kText); }
   /// The target without its query.
-  std::string_view path() const { return target.substr(0, target.find('?')); }
+  std::string_view path() const { return target.substr(0, path_bytes); }
   /// The part after the '?'.
-  std::string_view query() const {
-    const std::size_t mark = target.find('?');
-    return mark == std::string_view::npos ? std::string_view() : target.substr(mark + 1);
-  }
+  std::string_view query() const { return target.substr(std::min(path_bytes + 1, target.size())); }
 };
 
 /// Why a request was rejected: the status and text of the response. Close the connection

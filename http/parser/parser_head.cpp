@@ -101,7 +101,7 @@ bool Parser::read_target(std::string_view target) {
     return refuse(Status::kBadRequest, std::string("malformed target: ") + advice);
   }
   if (target.starts_with('/') || target == "*") {
-    fields_.request.target = target;
+    fields_.request.set_target(target);
     return true;
   }
   const std::size_t colon = target.find("://");
@@ -116,11 +116,11 @@ bool Parser::read_target(std::string_view target) {
     return refuse(Status::kBadRequest, "malformed host");
   }
   if (target.starts_with('/')) {
-    fields_.request.target = target;
+    fields_.request.set_target(target);
   } else {
     target_ = "/";
     target_.append(target);
-    fields_.request.target = target_;
+    fields_.request.set_target(target_);
   }
   return true;
 }

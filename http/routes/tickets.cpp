@@ -148,13 +148,14 @@ class Handler {
     if (waits && !exchange.begin_waiting()) return exchange.answer(no_room_to_wait());
     auto* change = std::get_if<ticket::Request>(&asked.what);
     const bool has_key = change != nullptr && !change->key.empty();
-    Answerer done{exchange.later(waits ? nullptr : route_.counted, bytes_at_most(asked)),
-                  asked.shape, redirect_status(exchange.request().method, mode_), has_key,
-                  report_ignored(exchange.request())};
-    if (change != nullptr && done.shape == Shape::kNumber && !redirects && done.ignored.empty()) {
-      return has_key ? ask_for_number<true>(std::move(*change), done.reply)
-                     : ask_for_number<false>(std::move(*change), done.reply);
+    const Reply reply = exchange.later(waits ? nullptr : route_.counted, bytes_at_most(asked));
+    std::string ignored = report_ignored(exchange.request());
+    if (change != nullptr && asked.shape == Shape::kNumber && !redirects && ignored.empty()) {
+      return has_key ? ask_for_number<true>(std::move(*change), reply)
+                     : ask_for_number<false>(std::move(*change), reply);
     }
+    Answerer done{reply, asked.shape, redirect_status(exchange.request().method, mode_), has_key,
+                  std::move(ignored)};
     std::visit([&](auto& what) { service_.ask(std::move(what), if_follower, std::move(done)); },
                asked.what);
   }

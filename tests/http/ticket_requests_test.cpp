@@ -22,7 +22,7 @@ std::variant<ParsedRequest, Response> parse(Method method, const std::string& ta
                                             const Sent& sent = {}) {
   Request request;
   request.method = method;
-  request.target = target;
+  request.set_target(target);
   request.host = "h";
   if (sent.json) request.accept.add("application/json");
   request.form = sent.form;
