@@ -10,7 +10,7 @@ namespace ticketd::http {
 
 namespace {
 
-/// The buffers for heads and bodies are freed after use if they are larger than this.
+/// The buffer for bodies is freed after use if it is larger than this.
 constexpr std::size_t kBytesKept = 1024;
 /// Tells llhttp to stop with an error.
 constexpr int kStop = -1;
@@ -52,7 +52,14 @@ const llhttp_settings_t& Parser::callbacks() {
 
 Parsed Parser::next(std::string_view& input) {
   ENSURE(phase_ != Phase::kFailed);
-  return phase_ == Phase::kHead ? next_head(input) : next_body(input);
+  if (phase_ == Phase::kBody) return next_body(input);
+  // Pipelines usually repeat one request. Equal bytes have the same result, so parse them once.
+  const bool holds_last_request = head_was_read_ && !head_.empty() && !fields_.has_body;
+  if (holds_last_request && input.starts_with(head_)) {
+    input.remove_prefix(head_.size());
+    return fields_.request;
+  }
+  return next_head(input);
 }
 
 [[gnu::flatten]] Parsed Parser::next_head(std::string_view& input) {
@@ -79,7 +86,8 @@ Parsed Parser::next(std::string_view& input) {
     const bool whole = found == LineScanner::Found::kEmptyLine;
     const std::string_view taken = seen.substr(0, offset);
     input.remove_prefix(offset);
-    if (!whole || !head_.empty()) {
+    const bool is_repeated = input.starts_with(taken);
+    if (!whole || !head_.empty() || is_repeated) {
       head_.append(taken);
     }
     if (whole) {
@@ -96,7 +104,7 @@ Parsed Parser::next(std::string_view& input) {
 void Parser::forget_request() {
   head_was_read_ = false;
   fields_ = {};
-  clear_keeping(head_, kBytesKept);
+  if (!head_.empty()) clear_keeping(head_, 0);
   clear_keeping(body_, kBytesKept);
 }
 
@@ -167,7 +175,7 @@ void Parser::keep_views() {
   Request& request = fields_.request;
   if (request.target.data() != target_.data()) {
     target_ = request.target;
-    request.target = target_;
+    request.set_target(target_);
   }
   host_ = request.host;
   request.host = host_;

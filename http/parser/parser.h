@@ -124,8 +124,8 @@ class Parser {
   Phase phase_ = Phase::kHead;
   LineScanner lines_;
   bool seen_line_ = false;
-  /// Buffer for a head that arrives in several pieces. After parsing, the views in the request
-  /// point into it.
+  /// Buffer for a head that arrives in several pieces, or that the next request repeats. After
+  /// parsing, the views in the request point into it.
   std::string head_;
   bool head_was_read_ = false;
   /// Storage for the request's strings when they cannot point into the input: the body arrives in a

@@ -20,6 +20,46 @@ TEST_CASE("a simple request is parsed, however it is split") {
                   {"POST /?a=b host=h:80 keep"});
 }
 
+TEST_CASE("a repeated request is parsed once, and outlives the buffer that it arrived in") {
+  const std::string request = "POST /a HTTP/1.1\r\nHost: h\r\nIdempotency-Key: k\r\n\r\n";
+  Parser parser({});
+  std::string buffer = request + request;
+  std::string_view input = buffer;
+  const void* target = std::get<Request>(parser.next(input)).target.data();
+  buffer.assign(buffer.size(), 'x');
+  input = request;
+  const Request second = std::get<Request>(parser.next(input));
+  CHECK(describe(second) == "POST /a host=h keep 1 keys 'k'");
+  CHECK(static_cast<const void*>(second.target.data()) == target);
+  CHECK(input.empty());
+  CHECK_FALSE(parser.in_request());
+}
+
+TEST_CASE("a request that differs from a repeated one in any byte is parsed by itself") {
+  const std::string request = "POST /a HTTP/1.1\r\nHost: h\r\nIdempotency-Key: k\r\n\r\n";
+  for (std::size_t at = 0; at < request.size(); ++at) {
+    std::string twin = request;
+    twin[at] = 'z';
+    std::vector<std::string> expected = parse_whole(twin + request);
+    expected.insert(expected.begin(), 2, parse_whole(request).at(0));
+    CHECK(parse_whole(request + request + twin + request) == expected);
+  }
+}
+
+TEST_CASE("requests with equal heads keep their own bodies, however they are split") {
+  const std::string bare = "PUT http://h?q HTTP/1.1\r\nHost: x\r\n\r\n";
+  const std::string sized = "PUT /body HTTP/1.1\r\nHost: h\r\nContent-Length: 1\r\n\r\n";
+  const std::string chunked = "PUT /body HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n";
+  std::string pipeline;
+  std::vector<std::string> expected;
+  for (const std::string& request : {bare, bare, sized + "1", sized + "2", chunked + "0\r\n\r\n",
+                                     chunked + "1\r\n3\r\n0\r\n\r\n", bare, bare, "\r\n" + bare}) {
+    pipeline += request;
+    expected.push_back(parse_whole(request).at(0));
+  }
+  check_every_cut(pipeline, expected);
+}
+
 TEST_CASE("consecutive requests are parsed, with and without a body") {
   check_every_cut(
       "POST /1 HTTP/1.1\r\nHost: h\r\n\r\n"

@@ -91,6 +91,16 @@ TEST_CASE_FIXTURE(GuardedServer, "new access rules also apply to open connection
   CHECK(status_of(client->received.substr(client->received.rfind("HTTP/1.1"))) == "200 OK");
 }
 
+TEST_CASE_FIXTURE(GuardedServer, "a repeated request is refused once its permission is revoked") {
+  const std::string request = "POST /seq/orders HTTP/1.1\r\nHost: h\r\n" + bearer() + "\r\n";
+  auto client = connect();
+  client->send(request + request);
+  REQUIRE(until([&] { return client->count("200 OK") == 2; }));
+  install("read:orders*");
+  client->send(request);
+  CHECK(client->wait_for("403 Forbidden"));
+}
+
 TEST_CASE_FIXTURE(GuardedServer, "a connection is closed after five wrong tokens") {
   std::string requests;
   for (int i = 0; i < 7; ++i) {
