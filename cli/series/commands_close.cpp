@@ -43,13 +43,14 @@ Result<series::Outcome> show_closed(SeriesClient& client, const series::CloseUnt
 }
 
 /// Returns what sha256sum prints for the period's CSV.
-Result<std::string> digest_of(SeriesClient& client, const series::Summary& summary,
+Result<std::string> digest_of(SeriesClient& client, const series::Outcome& shown,
                               const series::Period& period) {
   const series::RegisterCsv csv({&period, 1});
   Sha256 hash;
   hash.add(csv.header());
-  const Status read = client.for_lines({.series = {summary}, .periods = {period}},
-                                       [&](const auto& line) { hash.add(csv.row(line)); });
+  const Status read =
+      client.for_lines({.details = shown.details, .series = shown.series, .periods = {period}},
+                       [&](const auto& line) { hash.add(csv.row(line)); });
   if (!read) return read.error();
   return hexadecimal(hash.finish());
 }
@@ -209,7 +210,7 @@ class Restoration {
     const Result<series::Outcome> shown = show_closed(client_, close_);
     if (!shown) return shown.error();
     if (shown->periods.empty()) return false;
-    const Result<std::string> digest = digest_of(client_, summary_, shown->periods.front());
+    const Result<std::string> digest = digest_of(client_, *shown, shown->periods.front());
     if (!digest) return digest.error();
     return *digest == digest_;
   }
@@ -236,7 +237,7 @@ int print_digests(const SeriesCommand& command, SeriesClient& client,
   Json periods = Json::array();
   std::string text;
   for (const series::Period& period : shown->periods) {
-    const Result<std::string> digest = digest_of(client, summary, period);
+    const Result<std::string> digest = digest_of(client, *shown, period);
     if (!digest) return unread(digest.error());
     Json json = json_for(period);
     json.add("sha256", *digest);
@@ -255,8 +256,7 @@ int print_digests(const SeriesCommand& command, SeriesClient& client,
 }
 
 /// Prints all periods that end by the day, so that a repeated command prints the same digests.
-int close_books(const SeriesCommand& command, const series::CloseUntil& close,
-                SeriesClient& client) {
+int close_books(const SeriesCommand& command, series::CloseUntil close, SeriesClient& client) {
   const Result<series::Outcome> shown = show_closed(client, close);
   if (!shown) return fail_unchanged(shown.error());
   warn_of_missing_documents(*shown);
@@ -266,6 +266,7 @@ int close_books(const SeriesCommand& command, const series::CloseUntil& close,
                close.date.text() + ".");
     if (Status agreed = ask_to_go_ahead(false); !agreed) return fail(agreed.error());
   }
+  close.may_wait = shown->series.front().is_paused;
   if (Status closed = client.change(close); !closed) return fail(closed.error());
   Result<series::Outcome> sealed = show_closed(client, close);
   if (sealed && sealed->detail(series::kSealedUntilDetail)) {

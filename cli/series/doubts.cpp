@@ -116,6 +116,16 @@ void doubt_lost_import(const Survey& survey, const Plan& plan, Doubts& all) {
                      " with that system's export."});
 }
 
+/// The application's list need not have the imported documents, so it cannot reveal this.
+void doubt_incomplete_import(const Survey& survey, Doubts& all) {
+  if (!survey.summary().is_paused || !survey.shown.detail(series::kIncompleteDetail)) return;
+  all.push_back({"import-incomplete",
+                 "The recovered data is from the middle of `import --replace`, so numbers of the "
+                 "other system could be issued again. If you have not yet done so, first run " +
+                     series::command_for("import", survey.summary().name, " FILE") +
+                     " with that system's export."});
+}
+
 void doubt_resume(const Survey& survey, const Plan& plan, bool has_states, Doubts& all) {
   std::map<std::string, std::string> unused_last = survey.unused_last;
   std::string previous;
@@ -140,6 +150,7 @@ void doubt_resume(const Survey& survey, const Plan& plan, bool has_states, Doubt
              ", because the list says that the numbers up to it are from before ticketd."});
   }
   doubt_lost_import(survey, plan, all);
+  doubt_incomplete_import(survey, all);
   doubt_below_import(survey, all);
   // An export without states often leaves out canceled documents, although they were sent.
   const std::uint64_t unlisted = survey.unused.count + (has_states ? 0 : survey.unlisted_voids);

@@ -10,6 +10,8 @@ namespace ticketd::cli {
 namespace {
 
 std::uint64_t generation_for(const Survey& survey) {
+  // A plain import must not join another command's replacement.
+  if (survey.shown.detail(series::kIncompleteDetail)) return 0;
   return survey.source == series::Source::kImport ? generation_in(survey.shown) : 0;
 }
 

@@ -178,6 +178,8 @@ Status SeriesClient::for_register(const series::Outcome& shown, const std::strin
     for (series::Numbers numbers{name, labels[i]};;) {
       const Result<series::Outcome> page = ask(numbers);
       if (!page) return page.error();
+      if (generation_in(*page) != generation_in(shown))
+        return Error{"another command has just replaced the import. Run the same command again"};
       if (Status used = on_page(*page); !used) return used;
       done += page->documents.size();
       if (!page->more) break;

@@ -35,13 +35,19 @@ class CsvDownload : public std::enable_shared_from_this<CsvDownload> {
   struct Measured {
     std::uint64_t bytes = 0;
     std::uint64_t end = 0;
+    std::optional<std::string> generation{};
   };
 
   void add(const series::Outcome& page, const Reply& reply) {
     const series::RegisterCsv csv(page.periods, file_.separator);
-    if (header_.empty()) unsent_ = header_ = csv.header();
-    // The period has got its first date, fingerprint or import.
-    if (csv.header() != header_) return has_begun_ ? reply.break_off() : start_over(reply, {});
+    const std::optional<std::string> generation = page.detail(series::kGenerationDetail);
+    if (header_.empty()) {
+      unsent_ = header_ = csv.header();
+      generation_ = measured_ ? measured_->generation : generation;
+    }
+    // The period has got its first date, fingerprint or import, or the import was replaced.
+    if (csv.header() != header_ || generation != generation_)
+      return has_begun_ ? reply.break_off() : start_over(reply, {});
     for (const series::Document& document : page.documents) {
       if (measured_ && *document.number >= measured_->end) break;
       unsent_ += csv.row(document);
@@ -54,7 +60,7 @@ class CsvDownload : public std::enable_shared_from_this<CsvDownload> {
     bytes_ += unsent_.size();
     std::string part = std::exchange(unsent_, {});
     if (!needs_size_ || measured_) return send(std::move(part), ends, reply);
-    ends ? start_over(reply, Measured{bytes_, next_.from}) : ask(reply);
+    ends ? start_over(reply, Measured{bytes_, next_.from, generation_}) : ask(reply);
   }
 
   void start_over(const Reply& reply, std::optional<Measured> measured) {
@@ -85,6 +91,7 @@ class CsvDownload : public std::enable_shared_from_this<CsvDownload> {
   series::Numbers next_;
   const bool needs_size_;
   std::optional<Measured> measured_;
+  std::optional<std::string> generation_;
   std::string header_;
   std::string unsent_;
   /// The size of the parts before `unsent_`.

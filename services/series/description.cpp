@@ -50,8 +50,8 @@ struct Descriptions {
   static Description of(const Delete&) { return {kDelete, kAlways, kOnce, kServed, kNothing}; }
   static Description of(const Continue&) { return {kAdvance, kAlways, kOnce, kRefused, kSeries}; }
   static Description of(const Correct&) { return {kAdvance, kDates, kOnce, kRefused, kSeries}; }
-  static Description of(const CloseUntil&) {
-    return {kAdvance, kMoving, kRepeatable, kRefused, kSeries};
+  static Description of(const CloseUntil& close) {
+    return {kAdvance, close.may_wait ? kReplacing : kMoving, kRepeatable, kRefused, kSeries};
   }
   static Description of(const SetOperatorPause&) {
     return {kAdvance, kDates, kOnce, kServed, kSeries};

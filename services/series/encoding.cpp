@@ -175,6 +175,7 @@ void fields(auto& io, Is<CloseUntil> auto& close) {
   io.name(close.series);
   io.nested(close.date);
   io.text(close.user);
+  io.added(close.may_wait);
 }
 
 void fields(auto& io, Is<BeginReplacement> auto& request) {
@@ -315,6 +316,7 @@ void fields(auto& io, Typed& outcome) {
 bool rewrite_for(raft::LogFormat format, Request& request) {
   if (describe(request).first_log_format <= format) return true;
   if (auto* declare = std::get_if<Declare>(&request)) declare->omitted = {};
+  if (auto* close = std::get_if<CloseUntil>(&request)) close->may_wait = false;
   if (const auto* show = std::get_if<ShowPause>(&request)) request = Show{show->series, "", 1};
   const auto* insert = std::get_if<Insert>(&request);
   if (insert != nullptr && insert->source == Source::kList) request = as_legacy(*insert);

@@ -46,8 +46,7 @@ void fields(auto& io, Is<EmptyPeriod> auto& period) {
 
 void fields(auto& io, Is<Move> auto& move) {
   io.number(move.pauses_before);
-  io.choice(move.replacement, Replacement::kDone);
-  io.flags({&move.has_own_voids, &move.stays_paused});
+  io.flags({&move.has_own_voids, &move.is_incomplete, &move.stays_paused});
 }
 
 void fields(auto& io, Is<Closing> auto& closing) {

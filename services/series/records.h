@@ -80,15 +80,14 @@ struct EmptyPeriod {
   bool operator==(const EmptyPeriod&) const = default;
 };
 
-enum class Replacement : std::uint8_t { kNone, kRunning, kDone };
-
 /// Records whether the import of a series can be replaced.
 struct Move {
   /// Number of recoveries whose pause had ended when the series was created.
   std::uint64_t pauses_before = 0;
   /// True after a void that was not part of an import.
   bool has_own_voids = false;
-  Replacement replacement = Replacement::kNone;
+  /// True from a BeginReplacement until its end, or until the series is resumed after a recovery.
+  bool is_incomplete = false;
   /// True if an operator had paused the series before the replacement.
   bool stays_paused = false;
 
@@ -174,8 +173,8 @@ struct StoredSeries {
     return totals.pauses != (past.move ? past.move->pauses_before : 0);
   }
   /// A recovery ends a replacement, because the lost time may have had its end, and takes.
-  Replacement replacement(const Totals& totals) const {
-    return past.move && !was_recovered(totals) ? past.move->replacement : Replacement::kNone;
+  bool is_being_replaced(const Totals& totals) const {
+    return past.move && past.move->is_incomplete && !was_recovered(totals);
   }
   /// Includes a closing that still waits.
   Date closed_until() const {

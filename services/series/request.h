@@ -196,11 +196,13 @@ struct Close {
 
 /// Refuses all later takes, voids and imports of documents with a date up to this one, and closes
 /// the periods that end by then. Changes nothing if the series is closed until a later date.
-/// During a recovery's pause, the closing waits for the series' EndRecoveryPause.
 struct CloseUntil {
   std::string series;
   Date date{};
   std::string user{};
+  /// If true, a recovery's pause does not refuse the closing, but delays it until the series'
+  /// EndRecoveryPause. Clients of release 1.1.0 would take the periods for sealed.
+  bool may_wait = false;
 };
 
 /// Discards a register that has only another system's numbers, and begins a new generation. Until
@@ -315,9 +317,11 @@ struct Detail {
 /// shut: the oldest such period, and that continued one.
 inline constexpr const char* kFirstOpenDetail = "first_open";
 inline constexpr const char* kNewestContinuedDetail = "newest_continued";
-/// Detail of a Show or a BeginReplacement: a number that identifies the series' current register.
+/// Detail of a Show, a Numbers or a BeginReplacement: identifies the series' current register.
 /// An import sends it back, so that a delayed request cannot change a later register.
 inline constexpr const char* kGenerationDetail = "generation";
+/// Detail of a Show, without a value: a replacement has begun, and has not ended.
+inline constexpr const char* kIncompleteDetail = "incomplete";
 /// Detail of a Show while a CloseUntil waits: the date of the closing before it, or an empty
 /// string. Documents after that date can still be brought back.
 inline constexpr const char* kSealedUntilDetail = "sealed_until";

@@ -57,12 +57,13 @@ class Pages(SeriesTest):
         return pages
 
     def fill_long(self, node):
-        """Makes a register of 10 MB, which is more than a socket holds."""
+        """Makes a register of 10 MB, which is more than a socket holds. Returns its list."""
         long = r"\x01" * 250  # each takes one byte in the database, but four in the CSV
         file = self.write(node, "reference,number\n" + "".join(
             f"{long}{number},{number}\n" for number in range(1, 10_001) if number != GAP))
         self.ask("PUT", node)
         self.assert_exit(0, self.series(node, "import", file))
+        return file
 
     def test_all_links_work_and_users_text_stays_text(self):
         node = self.new_cluster(1)[1]
@@ -195,7 +196,8 @@ class Pages(SeriesTest):
 
     def test_a_download_fails_if_it_would_be_wrong_or_incomplete(self):
         node = self.new_cluster(1)[1]
-        self.fill_long(node)
+        replace = ("import", self.fill_long(node), "--replace", "--yes")
+        self.assert_breaks_off(node, "1.1", lambda: self.series(node, *replace))
         self.assert_breaks_off(node, "1.0",
                                lambda: self.ask("PUT", node, "/numbers/9999/void", reason="late"))
         shorter = self.write(node, f"reference,number\nr,{GAP}\n")

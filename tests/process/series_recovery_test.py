@@ -171,6 +171,7 @@ class AfterARestore(SeriesTest):
             file = self.write(node, "series,reference,number,state\n" + text)
             return node.ticketd("series", "resume", "--all", file, "--yes")
 
+        self.assert_answer(503, "paused", self.ask("PUT", node, "/close", until="2021-12-31"))
         close = (node, "close", "--until=2021-12-31", "--yes")
         self.assertEqual(f"{self.name} is closed until 2021-12-31\n", self.series(*close).out)
         self.assert_exit(1, resume_with("early,2019-1,"), "its period is closed")

@@ -51,7 +51,7 @@ NOT_FOLLOWED = {
     "the tests of series run it": {
         "commands_series": "series void", "commands_continue": "series continue",
         "doubts": "series import", "series": "upgrade", "commands_resume": "series create",
-        "refusals": "series create, series list"},
+        "refusals": "series create, series list", "replacement": "series import"},
     "the data is damaged or lost": {
         "founding": "drop", "lmdb_disk": "drop", "peers": "drop, join", "schema": "drop",
         "suggested_commands": "drop"},

@@ -270,7 +270,7 @@ class Execution {
     StoredSeries& stored = series.stored;
     if (close.date <= stored.closed_until()) return with_summary(Verdict::kRepeated, series);
     if (stored.closed) return closed(series, "");
-    if (batch_.version < 4 && stored.is_paused(totals_)) return paused(series);
+    if (!close.may_wait && stored.is_paused(totals_)) return paused(series);
     if (close.date > Date::at(batch_.wall_clock_s + kZoneAheadMaxS)) {
       return {Verdict::kDateInFuture,
               "the day " + close.date.text() +
@@ -312,6 +312,8 @@ class Execution {
   Outcome apply(OpenSeries& series, const SetOperatorPause& request) {
     if (series.stored.is_paused(totals_) && !request.is_paused)
       return {Verdict::kListRequired, pause_text(series.summary(totals_))};
+    std::optional<Move>& move = series.stored.past.move;
+    if (move && !request.is_paused) move->is_incomplete = false;
     const bool is_new = edits_.set_operator_pause(series, request.is_paused);
     return with_summary(is_new ? Verdict::kDone : Verdict::kRepeated, series);
   }
@@ -331,8 +333,8 @@ class Execution {
     // One entry cannot seal the periods of any number of series.
     if (totals_.waiting_closings > 0) {
       return {Verdict::kListRequired,
-              "first resume each series that was closed during the pause, with `ticketd series "
-              "resume NAME FILE`"};
+              "a series was closed during the pause. Repeat this command, with a command line that "
+              "is newer than 1.1.0"};
     }
     totals_.paused_series = totals_.series_paused_by_operator;
     return {std::exchange(totals_.is_paused, false) ? Verdict::kDone : Verdict::kRepeated};

@@ -41,9 +41,11 @@ Status check_unused(Edits& edits, const OpenSeries& series) {
   const StoredSeries& stored = series.stored;
   if (stored.has_closed) return Error{"it has closed numbers"};
   const LabeledPeriods periods = edits.periods_of(series);
-  if (std::ranges::any_of(periods, [](const auto& each) { return each.second.has_own_numbers(); }))
+  if (stored.counts.lost > 0 ||
+      std::ranges::any_of(periods, [](const auto& each) { return each.second.has_own_numbers(); }))
     return Error{"ticketd has issued numbers in it"};
-  if (periods.size() > kPeriodsReadMax)
+  // An interrupted replacement has admitted no take, and only another one can end its pause.
+  if (periods.size() > kPeriodsReadMax && !stored.is_being_replaced(edits.totals()))
     return Error{"it has more than " + grouped(kPeriodsReadMax) + " periods"};
   if (!stored.past.move) return check_older_series(edits, stored);
   if (stored.was_recovered(edits.totals())) {
@@ -55,12 +57,12 @@ Status check_unused(Edits& edits, const OpenSeries& series) {
 
 StoredSeries successor_of(const StoredSeries& old, const Definition& definition,
                           const Totals& totals) {
-  const bool takes_over = old.replacement(totals) == Replacement::kRunning;
+  const bool takes_over = old.is_being_replaced(totals);
   StoredSeries next{.id = totals.next_id, .definition = definition, .is_paused_by_operator = true};
   if (definition == old.definition) next.earlier = old.earlier;
   next.past.move =
       Move{.pauses_before = totals.pauses,
-           .replacement = Replacement::kRunning,
+           .is_incomplete = true,
            .stays_paused = takes_over ? old.past.move->stays_paused : old.is_paused_by_operator};
   return next;
 }
@@ -85,13 +87,13 @@ Outcome begin_replacement(Edits& edits, OpenSeries& series, const BeginReplaceme
 
 Outcome end_replacement(Edits& edits, OpenSeries& series) {
   StoredSeries& stored = series.stored;
-  if (stored.replacement(edits.totals()) != Replacement::kRunning) {
+  if (!stored.is_being_replaced(edits.totals())) {
     return {.verdict = Verdict::kRepeated, .series = {series.summary(edits.totals())}};
   }
   if (!stored.highest) {
     return {Verdict::kConflict, name_of(series) + " stays paused, because its import is empty"};
   }
-  stored.past.move->replacement = Replacement::kDone;
+  stored.past.move->is_incomplete = false;
   edits.set_operator_pause(series, stored.past.move->stays_paused);
   return {.series = {series.summary(edits.totals())}};
 }
@@ -104,22 +106,15 @@ std::optional<Outcome> refuse_generation(const OpenSeries& series, const Totals&
     return Outcome{Verdict::kConflict,
                    "another command has replaced " + name_of(series) + " in the meantime"};
   }
-  const Replacement replacement = series.stored.replacement(totals);
-  if (replacement == Replacement::kNone || is_one_of<BeginReplacement>(change)) return std::nullopt;
-  if (replacement == Replacement::kRunning) {
-    const auto* declare = std::get_if<Declare>(&change);
-    if (declare != nullptr && series.has_had(*declare)) return std::nullopt;
-    Outcome refusal = paused(series.summary(totals));
-    refusal.message = name_of(series) +
-                      " is paused while its import is replaced. If that was interrupted, repeat " +
-                      command_for("import", series.name, " FILE", " --replace");
-    return refusal;
-  }
-  const auto* insert = std::get_if<Insert>(&change);
-  if (insert == nullptr || insert->source != Source::kImport) return std::nullopt;
-  return Outcome{Verdict::kConflict,
-                 "the import of " + name_of(series) +
-                     " was replaced, and this command began earlier or is from an older ticketd"};
+  if (!series.stored.is_being_replaced(totals) || is_one_of<BeginReplacement>(change))
+    return std::nullopt;
+  const auto* declare = std::get_if<Declare>(&change);
+  if (declare != nullptr && series.has_had(*declare)) return std::nullopt;
+  Outcome refusal = paused(series.summary(totals));
+  refusal.message = name_of(series) +
+                    " is paused while its import is replaced. If that was interrupted, repeat " +
+                    command_for("import", series.name, " FILE", " --replace");
+  return refusal;
 }
 
 services::Range examined_links(std::uint64_t id) {

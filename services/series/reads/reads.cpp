@@ -208,6 +208,12 @@ void end_page(std::vector<T>& all, std::uint64_t limit, Outcome& outcome) {
   if (outcome.more) all.resize(limit);
 }
 
+/// Lets a reader of several pages notice a replacement between them.
+void add_generation(const StoredSeries& stored, Outcome& outcome) {
+  if (stored.past.move)
+    outcome.details.push_back({kGenerationDetail, std::to_string(stored.generation())});
+}
+
 Outcome answer_with(const services::StateStore& state, const OpenSeries& series, const Find& find) {
   Outcome outcome;
   for (const std::string& reference : find.references) {
@@ -246,15 +252,15 @@ Outcome answer_with(const services::StateStore& state, const OpenSeries& series,
         series.document(numbers.period, number, decode_record<Line>(value).value()));
   }
   end_page(outcome.documents, numbers.limit, outcome);
+  add_generation(series.stored, outcome);
   return outcome;
 }
 
 Outcome answer_with(const services::StateStore& state, const OpenSeries& series, const Show& show) {
   Outcome outcome{.details = series.details()};
   const Past& past = series.stored.past;
-  // A plain import must not join a replacement.
-  if (past.move && series.stored.replacement(totals_of(state)) != Replacement::kRunning)
-    outcome.details.push_back({kGenerationDetail, std::to_string(series.stored.generation())});
+  add_generation(series.stored, outcome);
+  if (past.move && past.move->is_incomplete) outcome.details.push_back({kIncompleteDetail, ""});
   if (past.waiting_closing) {
     outcome.details.push_back(
         {kSealedUntilDetail, past.closed_until.is_set() ? past.closed_until.text() : ""});

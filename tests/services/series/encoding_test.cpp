@@ -135,12 +135,12 @@ TEST_CASE("the records of log format 9 keep their bytes") {
       batch.requests.end(),
       {Declare{"m"}, BeginReplacement{"m", {"M{number}"}, 5}, Continue{"m", "", 7, "ann", 6},
        Void{"m", "a", "why", "ann", "", 6}, EndReplacement{"m", 6}, BeginRecoveryPause{},
-       CloseUntil{"m", Date::of(2025, 12, 31), "cy"}});
-  CHECK(hash64(encode(batch)) == 14'962'613'341'400'632'350U);
+       CloseUntil{"m", Date::of(2025, 12, 31), "cy", true}});
+  CHECK(hash64(encode(batch)) == 9'299'095'914'778'290'728U);
   Applied<> series;
   for (const Outcome& outcome : series.apply_entry(encode(batch)))
     CHECK_MESSAGE(outcome.verdict == Verdict::kDone, outcome.message);
-  CHECK(series.state.position().digest == 7'279'929'766'555'622'356U);
+  CHECK(series.state.position().digest == 345'163'811'709'318'399U);
   for (const auto& record : series.records.records)
     CHECK(series.machine.accepts(record.first, record.second));
 }

@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "services/series/reads/reads.h"
 #include "services/series/series.h"
 #include "tests/services/tree/alone.h"
 #include "tests/sim/series/one_series_model.h"
@@ -169,6 +170,13 @@ TEST_CASE_FIXTURE(TwoMembers, "the part of the status that earlier releases read
   CHECK(released == encode(Totals{.next_id = 1, .series = 1, .paused_series = 1}));
   const Totals whole = decode_record<Totals>(released + leader.series.added_status()).value();
   CHECK(whole.series_paused_by_operator == 1);
+
+  leader.format = raft::kNewestLogFormat;
+  leader.change(BeginRecoveryPause{});
+  const std::string paused = leader.series.status() + leader.series.added_status();
+  leader.change(CloseUntil{"s", Date::of(1969, 12, 31), "", true});
+  REQUIRE(totals_of(leader.state()).waiting_closings == 1);
+  CHECK(leader.series.status() + leader.series.added_status() == paused);
 }
 
 TEST_CASE_FIXTURE(TwoMembers, "closing a leader answers its queued group once") {

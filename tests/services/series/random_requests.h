@@ -47,7 +47,7 @@ class RandomRequests {
       if (!decode_request(encode(drawn)) || version < version_in(describe(drawn).first_log_format))
         continue;
       const bool may_end_pause =
-          one_->replacement == Replacement::kRunning && is_one_of<Continue, EndReplacement>(drawn);
+          one_->is_being_replaced && is_one_of<Continue, EndReplacement>(drawn);
       if ((kinds >> drawn.index() & 1) != 0 || is_one_of<Declare>(drawn) || may_end_pause)
         return drawn;
     }
@@ -241,8 +241,7 @@ class RandomRequests {
     const std::uint64_t next = one_->next(period_);
     std::uint64_t number =
         usually() ? next - std::min(next, random_.below(3)) : base_ + random_.below(6);
-    if (random_.chance(1, one_->replacement == Replacement::kRunning ? 3 : 64))
-      return EndReplacement{name_};
+    if (random_.chance(1, one_->is_being_replaced ? 3 : 64)) return EndReplacement{name_};
     if (random_.chance(1, 16)) {
       return BeginReplacement{name_, usually() ? declaration().definition : one_->definition};
     }
@@ -295,7 +294,7 @@ class RandomRequests {
       const std::string day =
           one_of(random_, {"2025-12-31", "2026-01-14", "2026-01-15", "2026-01-31", "2026-12-01",
                            "2026-12-31", "2027-01-01"});
-      return CloseUntil{name_, Date::parse(day).value(), user};
+      return CloseUntil{name_, Date::parse(day).value(), user, version > 3 && usually()};
     }
     return take(user, number, version);
   }

@@ -44,7 +44,7 @@ TEST_CASE("an interrupted replacement admits no other change, and the next one t
       CHECK(books.verdict(other) == Verdict::kPaused);
     }
     CHECK(books.verdict(Declare{"s"}) == Verdict::kRepeated);
-    CHECK_FALSE(books.ask(Show{"s"}).detail(kGenerationDetail));
+    CHECK(books.ask(Show{"s"}).detail(kIncompleteDetail));
 
     const std::vector<Request> second = books.replacement(6);
     for (const Request& request : second) {
@@ -52,9 +52,9 @@ TEST_CASE("an interrupted replacement admits no other change, and the next one t
       for (const Request& late : first) CHECK(books.verdict(late) == Verdict::kConflict);
     }
     books.apply_all(second);
-    CHECK(books.verdict(books.old_documents(7, 7)) == Verdict::kConflict);
-    CHECK(books.take("old1") == "7");
-    CHECK(books.lines() == "4:before 5=old5 6=old6 7=old1");
+    books.accept(books.old_documents(7, 7));  // release 1.1.0 names no generation
+    CHECK(books.take("old1") == "8");
+    CHECK(books.lines() == "4:before 5=old5 6=old6 7=old7 8=old1");
   }
 }
 
@@ -97,6 +97,15 @@ TEST_CASE("any use of a series makes its import final, even after the replacemen
   }
 }
 
+TEST_CASE("another definition does not make a final import replaceable") {
+  for (const Request& use : std::vector<Request>{Void{"s", "new", "why"}, BeginRecoveryPause{}}) {
+    Books books{Definition{}};
+    books.accept(use);
+    books.accept(Declare{.series = "s", .definition = kByMonth, .names_restart = true});
+    CHECK(books.verdict(BeginReplacement{"s"}) == Verdict::kSeriesInUse);
+  }
+}
+
 TEST_CASE("only log format 9 can tell that a void was imported, or that a recovery came earlier") {
   Insert canceled{"s", "", Source::kImport, {{State::kVoid, "old", "", 1, "1"}}};
   canceled.documents.front().reason = "canceled";
@@ -118,8 +127,10 @@ TEST_CASE("after a recovery, an interrupted replacement is resumed like an inter
   CHECK(books.trial().verdict == Verdict::kSeriesInUse);
   CHECK(books.verdict(SetOperatorPause{"s", false}) == Verdict::kListRequired);
   books.accept(books.old_documents(1, 6));
+  CHECK(books.ask(Show{"s"}).detail(kIncompleteDetail));
   books.accept(EndRecoveryPause{"s"});
   books.accept(SetOperatorPause{"s", false});
+  CHECK_FALSE(books.ask(Show{"s"}).detail(kIncompleteDetail));
   CHECK(books.take("new") == "7");
 }
 

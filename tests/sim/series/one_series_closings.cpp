@@ -30,7 +30,7 @@ series::Outcome OneSeriesModel::change(const series::CloseUntil& request,
   using enum series::Verdict;
   if (request.date <= summary().closed_until) return {.verdict = kRepeated, .series = {summary()}};
   if (closed_) return {kSeriesClosed};
-  if (is_paused && entry.version < 4) return {kPaused};
+  if (is_paused && !request.may_wait) return {kPaused};
   // A day begins first at UTC+14.
   if (request.date > series::Date::at(entry.wall_clock_s + 14UL * 3'600)) return {kDateInFuture};
   waiting_closing = series::Closing{request.date, {entry.wall_clock_s, request.user}};

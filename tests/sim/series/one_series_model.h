@@ -110,7 +110,7 @@ class OneSeriesModel {
   bool is_old = false;
   /// True after a void outside an import, or if a recovery may have paused the series.
   bool is_import_final = false;
-  series::Replacement replacement = series::Replacement::kNone;
+  bool is_being_replaced = false;
   /// Has only periods with a number.
   std::map<std::string, Period> periods;
   /// References that were voided before they had a number.

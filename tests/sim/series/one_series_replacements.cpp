@@ -6,8 +6,6 @@
 
 namespace ticketd::sim {
 
-using series::Replacement;
-
 series::Verdict OneSeriesModel::judge_generation(const series::Request& change) const {
   using enum series::Verdict;
   std::uint64_t named = 0;
@@ -20,10 +18,7 @@ series::Verdict OneSeriesModel::judge_generation(const series::Request& change) 
   const auto* declare = std::get_if<series::Declare>(&change);
   const bool changes_nothing = series::is_one_of<series::BeginReplacement>(change) ||
                                (declare != nullptr && decided(*declare));
-  if (replacement == Replacement::kRunning && !changes_nothing) return kPaused;
-  const auto* insert = std::get_if<series::Insert>(&change);
-  const bool is_import = insert != nullptr && insert->source == series::Source::kImport;
-  return replacement == Replacement::kDone && is_import ? kConflict : kDone;
+  return is_being_replaced && !changes_nothing ? kPaused : kDone;
 }
 
 bool OneSeriesModel::is_replaceable() const {
@@ -45,11 +40,10 @@ series::Outcome OneSeriesModel::replace(const series::BeginReplacement& request,
   fresh.paused_s = paused_s;
   fresh.definition = request.definition;
   if (fresh.definition == definition) fresh.earlier = earlier;
-  fresh.replacement = Replacement::kRunning;
+  fresh.is_being_replaced = true;
   fresh.is_paused_by_operator_ = true;
-  fresh.was_paused_before_replacement_ = replacement == Replacement::kRunning
-                                             ? was_paused_before_replacement_
-                                             : is_paused_by_operator_;
+  fresh.was_paused_before_replacement_ =
+      is_being_replaced ? was_paused_before_replacement_ : is_paused_by_operator_;
   if (request.generation == 0) return {.verdict = kRepeated, .series = {fresh.summary()}};
   fresh.generation = ++generations;
   *this = std::move(fresh);
@@ -59,9 +53,9 @@ series::Outcome OneSeriesModel::replace(const series::BeginReplacement& request,
 series::Outcome OneSeriesModel::change(const series::EndReplacement& /*request*/,
                                        const series::Batch& /*entry*/) {
   using enum series::Verdict;
-  if (replacement != Replacement::kRunning) return {.verdict = kRepeated, .series = {summary()}};
+  if (!is_being_replaced) return {.verdict = kRepeated, .series = {summary()}};
   if (periods.empty()) return {kConflict};
-  replacement = Replacement::kDone;
+  is_being_replaced = false;
   is_paused_by_operator_ = was_paused_before_replacement_;
   return {.series = {summary()}};
 }

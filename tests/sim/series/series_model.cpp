@@ -113,7 +113,7 @@ series::Outcome SeriesModel::pause_all(const series::Batch& entry) {
   for (auto& [name, one] : series_) {
     one.is_paused = one.is_import_final = true;
     one.paused_s = paused_s_;
-    one.replacement = series::Replacement::kNone;
+    one.is_being_replaced = false;
   }
   return {};
 }

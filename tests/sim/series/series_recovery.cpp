@@ -55,7 +55,7 @@ class RecoveredSeries {
     check_kept(name, kept);
     repeat_definitions(latest, kept);
     if (latest.closed_until.is_set() && !latest.is_closed(""))
-      accept(series::CloseUntil{name, latest.closed_until});
+      accept(series::CloseUntil{.series = name, .date = latest.closed_until, .may_wait = true});
     std::vector<series::Insert> lists;
     for (const auto& [label, period] : latest.periods) {
       repeat_migration(latest, kept, label);
