@@ -41,7 +41,7 @@ Applier::Applier(const services::StateMachines& machines, store::Disk& disk, Loo
       may_decode_(kDecodedMax) {}
 
 std::optional<raft::Time> Applier::caching_since() const {
-  return stage_ == Stage::kCaching ? std::optional(caching_since_) : std::nullopt;
+  return stage_ == Stage::kCaching && !after_save_ ? std::optional(caching_since_) : std::nullopt;
 }
 
 void Applier::add(const raft::Entries& committed) {
@@ -50,6 +50,20 @@ void Applier::add(const raft::Entries& committed) {
     entries_.push_back(entry);
   }
   run();
+}
+
+void Applier::begin_save(const raft::Entries& saved) {
+  std::size_t bytes = 0;
+  for (const raft::Entry& entry : saved) bytes += entry.charge();
+  is_saving_little_ = bytes <= bytes_per_turn_;
+}
+
+void Applier::end_save() {
+  is_saving_little_ = false;
+  if (!after_save_) return;
+  // One turn makes the acknowledgment, and the next one sends it.
+  loop_.defer(
+      lifetime_.guard([this, next = std::exchange(after_save_, {})] { loop_.defer(next); }));
 }
 
 void Applier::begin_install() {
@@ -80,7 +94,14 @@ void Applier::run() {
       loop_.defer(lifetime_.guard(begin_caching()));
       break;
     }
-    if (!decode_next() || cache_first()) break;
+    // On a full disk the save may never end, and reads must go on.
+    const bool yields = !fits && !decoded_ && is_saving_little_ && !disk_.space().low;
+    if (!decode_next()) break;
+    if (yields && next_ != nullptr && bytes_ <= kWaitingBytesMax) {
+      after_save_ = lifetime_.guard(begin_caching());
+      break;
+    }
+    if (cache_first()) break;
     applied_bytes += entries_.front().charge();
     apply_next();
   }

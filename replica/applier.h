@@ -34,7 +34,8 @@ class Applier {
   enum class Stage {
     /// Entries are applied as soon as they are added.
     kReady,
-    /// The next entry waits for records from the disk, or for the next turn of the loop.
+    /// The next entry waits for records from the disk, for a save, or for the next turn of the
+    /// loop.
     kCaching,
     /// A snapshot is replacing the state.
     kInstalling,
@@ -77,6 +78,12 @@ class Applier {
   std::optional<raft::Time> caching_since() const;
 
   void add(const raft::Entries& committed);
+  /// A follower learns that an entry is committed when the next one arrives. That one's client
+  /// should not wait while the follower applies a large entry. So a large entry waits for one small
+  /// save.
+  void begin_save(const raft::Entries& saved);
+  /// Call this after scheduling the turn that acknowledges the save.
+  void end_save();
   void begin_install();
   void installed(const store::AppliedState& state);
   void install_failed();
@@ -88,7 +95,7 @@ class Applier {
 
   void check_invariants() const;
   bool holds_nothing() const {
-    return entries_.empty() && bytes_ == 0 && keys_.empty() && ranges_.empty();
+    return entries_.empty() && bytes_ == 0 && keys_.empty() && ranges_.empty() && !after_save_;
   }
 
  private:
@@ -109,6 +116,9 @@ class Applier {
   raft::ConfigurationAt configuration_;
   Stage stage_ = Stage::kReady;
   raft::Time caching_since_;
+  bool is_saving_little_ = false;
+  /// Set while the first entry waits for the save.
+  std::function<void()> after_save_;
   /// Committed entries that are not applied yet.
   std::deque<raft::Entry> entries_;
   std::size_t bytes_ = 0;

@@ -155,6 +155,7 @@ void Replica::begin_save() {
   raft::Save save = *std::exchange(next_save_, std::nullopt);
   ENSURE(!machine_.disk().is_saving());
   machine_.disk().begin_save();
+  applier_.begin_save(save.entries);
   auto saved = report_as<Saved>(save.id, node_.last_index());
   context_.disk.save(std::move(save), std::move(saved));
 }
@@ -183,6 +184,8 @@ void Replica::handle(const Saved& saved) {
   machine_.disk().end_save(now);
   entry_latency_.saved(saved.last_index, now);
   node_.saved(now, saved.id);
+  wake();
+  applier_.end_save();
 }
 
 void Replica::handle(EntriesFetched fetched) {

@@ -24,13 +24,21 @@ void BulkGate::add(std::size_t weight, raft::Time deadline, Turn turn) {
 
 void BulkGate::admit(raft::Time now) {
   if (std::exchange(has_seen_small_request_, false)) shared_until_ = now + kSharedFor;
+  if (now < std::min(shared_until_, rests_until_)) return postpone(now);
   const std::size_t limit = now < shared_until_ ? kSharedWeightMax : kAdmittedWeightMax;
   while (!waiting_.empty()) {
     const std::size_t weight = waiting_.begin()->second.weight;
     if (admitted_weight_ > 0 && admitted_weight_ + weight > limit) return;
     admitted_weight_ += weight;
+    admitted_at_ = now;
     end_first(std::nullopt);
   }
+}
+
+void BulkGate::finished(std::size_t weight, raft::Time now) {
+  admitted_weight_ -= weight;
+  if (weight <= kSharedWeightMax) return;
+  rests_until_ = now + std::min(kRestPerTimeAdmitted * (now - admitted_at_), kRestMax);
 }
 
 void BulkGate::postpone(raft::Time now) {

@@ -26,6 +26,9 @@ class BulkGate {
   /// The limit for some time after a small request. Large ones then share fewer flushes.
   static constexpr std::size_t kSharedWeightMax = 128 << 10;
   static constexpr raft::Micros kSharedFor = 250'000, kRepeatedFor = 60'000'000;
+  /// During that time, a still heavier request is followed by a rest, in which all members apply
+  /// and store it. Otherwise a small request would wait for that and for the next one too.
+  static constexpr raft::Micros kRestPerTimeAdmitted = 2, kRestMax = 50'000;
   static constexpr std::size_t kWaitingWeightMax = 64 << 20, kWaitingMax = 4'096;
 
   void add(std::size_t weight, raft::Time deadline, Turn turn);
@@ -34,7 +37,7 @@ class BulkGate {
   void note_small_request() { has_seen_small_request_ = true; }
   /// Call this instead of admit() while the disk is busy. next_deadline() asks for another try.
   void postpone(raft::Time now);
-  void finished(std::size_t weight) { admitted_weight_ -= weight; }
+  void finished(std::size_t weight, raft::Time now);
   /// Call this if an admitted request has timed out. Its client will probably send it again.
   void note_timeout(raft::Time now) { repetitions_until_ = now + kRepeatedFor; }
   bool expects_repetitions(raft::Time now) const { return now < repetitions_until_; }
@@ -59,7 +62,7 @@ class BulkGate {
   std::size_t waiting_weight_ = 0, admitted_weight_ = 0;
   std::optional<raft::Time> retry_at_;
   bool has_seen_small_request_ = false;
-  raft::Time shared_until_, repetitions_until_;
+  raft::Time admitted_at_, rests_until_, shared_until_, repetitions_until_;
 };
 
 }  // namespace ticketd::services

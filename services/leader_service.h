@@ -362,7 +362,7 @@ class LeaderService : public Proposer<Request, Outcome> {
                  done = std::move(done)](const std::optional<Refusal>& refusal) mutable {
       if (refusal) return done({*refusal});
       GroupDone finished = [this, weight, done = std::move(done)](Answers answers) {
-        bulk_.finished(weight);
+        bulk_.finished(weight, host().now());
         if (is_unknown(answers.front())) bulk_.note_timeout(host().now());
         host().wake();
         done(std::move(answers));

@@ -112,6 +112,34 @@ TEST_CASE("two installations at any step of an entry leave nothing behind, even 
   }
 }
 
+TEST_CASE("a large entry waits for one small save, unless space is low") {
+  constexpr std::size_t kSmall = 10, kLarge = 40 << 10;
+  LoneApplier lone;
+  const auto waits = [&](std::size_t entry_bytes, std::size_t save_bytes) {
+    const raft::Entries saved{{lone.last + 2, raft::Term(1), raft::EntryType::kCommand,
+                               raft::Payload(std::string(save_bytes, ' '))}};
+    lone.applier.begin_save(saved);
+    lone.commit(1, 0, entry_bytes);
+    lone.world.run_for(10 * lone.disk.prefetch_time);
+    const bool has_waited = lone.steps.empty();
+    CHECK_FALSE(lone.applier.caching_since().has_value());
+    lone.applier.end_save();
+    lone.applier.begin_save(saved);
+    lone.finish();
+    lone.applier.end_save();
+    return has_waited;
+  };
+  for (int round = 0; round < 2; ++round) {
+    CHECK(waits(kLarge, kSmall));
+    CHECK_FALSE(waits(kLarge, kLarge));
+    CHECK_FALSE(waits(kSmall, kSmall));
+    lone.commit(1, 0, kLarge);
+    lone.finish();
+  }
+  lone.disk.set_database_full(true);
+  CHECK_FALSE(waits(kLarge, kSmall));
+}
+
 TEST_CASE("loading ahead is limited by records and by bytes, and a huge queue does not wait") {
   LoneApplier lone;
   for (int round = 0; round < 2; ++round) {

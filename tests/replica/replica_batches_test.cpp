@@ -100,7 +100,7 @@ TEST_CASE_FIXTURE(Batches, "a busy disk holds back only batches, and only while 
   CHECK(await(1) == Lines{"x: 1"});
   world.run_for(5'000);
   at(1).disk->busy = false;
-  world.run_for(6'000);
+  world.run_for(10'000);
   CHECK(await(0) == Lines{"ab: 2 3", "cd: 4 5"});
 }
 

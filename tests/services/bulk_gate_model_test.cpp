@@ -34,10 +34,10 @@ class GateModel {
     REQUIRE(gate_.next_deadline().value_or(kNever) == due);
   }
 
-  int overloads = 0;
+  int overloads = 0, rests = 0;
 
  private:
-  static constexpr raft::Micros kTick = BulkGate::kSharedFor / 5;
+  static constexpr raft::Micros kTick = BulkGate::kSharedFor / 25;
   static constexpr raft::Time kNever{UINT64_MAX};
   struct Batch {
     int id = 0;
@@ -67,6 +67,11 @@ class GateModel {
   void admit() {
     gate_.admit(now_);
     if (std::exchange(has_small_request_, false)) shared_until_ = now_ + BulkGate::kSharedFor;
+    if (now_ < shared_until_ && now_ < rests_until_) {
+      ++rests;
+      retry_at_ = std::min(retry_at_, now_ + 2'000);
+      return;
+    }
     const std::size_t limit =
         now_ < shared_until_ ? BulkGate::kSharedWeightMax : BulkGate::kAdmittedWeightMax;
     for (; !waiting_.empty(); waiting_.erase(waiting_.begin())) {
@@ -75,11 +80,16 @@ class GateModel {
           std::accumulate(admitted_.begin(), admitted_.end(), next.weight) > limit)
         break;
       admitted_.push_back(next.weight);
+      admitted_at_ = now_;
       expected_.push_back(next.id);
     }
   }
   void finish(std::size_t kept) {
-    for (; admitted_.size() > kept; admitted_.pop_back()) gate_.finished(admitted_.back());
+    for (; admitted_.size() > kept; admitted_.pop_back()) {
+      gate_.finished(admitted_.back(), now_);
+      if (admitted_.back() <= BulkGate::kSharedWeightMax) continue;
+      rests_until_ = now_ + std::min<raft::Micros>(2 * (now_ - admitted_at_), 50'000);
+    }
   }
   void note_small_request() {
     gate_.note_small_request();
@@ -105,7 +115,7 @@ class GateModel {
 
   Random random_{1};
   BulkGate gate_;
-  raft::Time now_, shared_until_, retry_at_ = kNever;
+  raft::Time now_, admitted_at_, rests_until_, shared_until_, retry_at_ = kNever;
   bool has_small_request_ = false;
   int last_id_ = 0;
   std::vector<Batch> waiting_;
@@ -118,6 +128,7 @@ TEST_CASE("the gate admits and refuses the same batches as a model") {
   GateModel model;
   for (int step = 0; step < 10'000; ++step) model.step();
   CHECK(model.overloads > 100);
+  CHECK(model.rests > 100);
 }
 
 }  // namespace
