@@ -2,6 +2,7 @@
 
 #include <exception>
 #include <future>
+#include <new>
 #include <utility>
 
 #include "base/check.h"
@@ -27,6 +28,8 @@ void do_or_end(const Executor::Job& job) {
     job();
   } catch (const DatabaseError& error) {
     error.end_process();
+  } catch (const std::bad_alloc&) {
+    fatal("out of memory: raise the memory limit of the node, or give its machine more memory");
   } catch (const std::exception& error) {
     fatal(error.what());
   }
