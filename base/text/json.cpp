@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <nlohmann/json.hpp>
 
+#include "base/bytes.h"
 #include "base/check.h"
 #include "base/utf8.h"
 
@@ -77,6 +78,26 @@ Json Json::object() { return Json(std::initializer_list<std::pair<std::string_vi
 Json Json::array() {
   Json json;
   json.text_ = "[]";
+  return json;
+}
+
+[[gnu::flatten]] Json Json::array(std::span<const std::string> texts) {
+  const auto is_plain = [](char c) { return c >= ' ' && c <= '~' && c != '"' && c != '\\'; };
+  ByteWriter out;
+  out.u8('[');
+  for (const std::string& text : texts) {
+    if (out.size() > 1) out.u8(',');
+    if (std::ranges::all_of(text, is_plain)) {
+      out.u8('"');
+      out.bytes(text);
+      out.u8('"');
+    } else {
+      out.bytes(Json(text).text_);
+    }
+  }
+  out.u8(']');
+  Json json;
+  json.text_ = out.take();
   return json;
 }
 

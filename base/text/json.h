@@ -6,6 +6,7 @@
 #include <functional>
 #include <initializer_list>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -34,6 +35,7 @@ class Json {
 
   static Json object();
   static Json array();
+  static Json array(std::span<const std::string> texts);
 
   /// Requires an object that has no field of this name.
   void add(std::string_view name, const Json& value);

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <cstddef>
+#include <forward_list>
 #include <string>
 #include <utility>
 
@@ -43,17 +44,11 @@ class Fields {
   const std::optional<dom::element>& at(std::size_t position) const { return values_[position]; }
 
   /// Returns nullopt if the field is missing or null. A whole number counts as its digits.
-  std::optional<std::string_view> text(std::size_t position) {
+  [[gnu::always_inline]] std::optional<std::string_view> text(std::size_t position) {
     const std::optional<dom::element>& value = at(position);
     if (!value || value->is_null()) return std::nullopt;
     if (std::string_view text; value->get(text) == simdjson::SUCCESS) return text;
-    if (value->is_int64() || value->is_uint64()) {
-      digits_[position] = value->is_int64() ? std::to_string(value->get_int64().value())
-                                            : std::to_string(value->get_uint64().value());
-      return digits_[position];
-    }
-    fail(std::string(names_[position]) + " must be a string or a whole number");
-    return std::nullopt;
+    return digits(*value, names_[position]);
   }
 
   const std::optional<Error>& error() const { return error_; }
@@ -69,6 +64,13 @@ class Fields {
     }
   }
 
+  std::optional<std::string_view> digits(dom::element value, std::string_view name) {
+    if (value.is_int64()) return digits_.emplace_front(std::to_string(value.get_int64().value()));
+    if (value.is_uint64()) return digits_.emplace_front(std::to_string(value.get_uint64().value()));
+    fail(std::string(name) + " must be a string or a whole number");
+    return std::nullopt;
+  }
+
   std::string unknown(std::string_view name) const {
     std::string list;
     for (const std::string_view each : names_) list.append(list.empty() ? "" : ", ").append(each);
@@ -82,7 +84,7 @@ class Fields {
 
   const Names& names_;
   std::array<std::optional<dom::element>, kCount> values_;
-  std::array<std::string, kCount> digits_;
+  std::forward_list<std::string> digits_;
   std::optional<Error> error_;
 };
 

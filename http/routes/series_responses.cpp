@@ -58,9 +58,7 @@ Response numbered(const Outcome& outcome, bool wants_json) {
 }
 
 Response numbered_batch(const Outcome& outcome, bool /*wants_json*/) {
-  Json all = Json::array();
-  for (const std::string& text : series::texts_of(outcome)) all.push_back(text);
-  return with_json({{"numbers", std::move(all)}});
+  return with_json({{"numbers", Json::array(series::texts_of(outcome))}});
 }
 
 Response voided(const Outcome& outcome, bool wants_json) {

@@ -19,6 +19,7 @@ TEST_CASE("a JSON value has the same text as the library's, whatever bytes its s
                      std::int64_t integer, std::uint64_t natural, double real, bool flag) {
     Json array = Json::array();
     for (const std::string& each : strings) array.push_back(each);
+    RC_ASSERT(Json::array(strings).text() == array.text());
     Json json{
         {"array", array}, {"integer", integer}, {"natural", natural}, {"empty", Json::object()}};
     json.add("-" + name, {{"real", real}, {"flag", flag}, {"none", std::optional<int>()}});

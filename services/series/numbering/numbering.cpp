@@ -26,6 +26,15 @@ Date date_of(std::string_view period) {
                   known > 7 ? first_day->day() : 0);
 }
 
+std::size_t bytes_after_number(const Format& format, std::string_view period) {
+  std::size_t bytes = 0;
+  for (auto piece = format.pieces().rbegin(); piece->part != Format::Part::kNumber; ++piece) {
+    const bool is_period = piece->part == Format::Part::kPeriod;
+    bytes += is_period ? period.size() : piece->text.size() + digits_of(piece->part);
+  }
+  return bytes;
+}
+
 }  // namespace
 
 Numbering::Numbering(Definition definition, std::span<const Definition> earlier)
@@ -87,9 +96,16 @@ std::optional<PrintedNumber> Numbering::read(std::string_view text) const {
 std::vector<std::string> texts_of(const Outcome& outcome) {
   const Numbering numbering(outcome.series.at(0).definition, outcome.series[0].earlier);
   std::vector<std::string> texts;
+  if (!outcome.runs.empty()) texts.reserve(outcome.runs.front().count);
   for (const NumberRun& run : outcome.runs) {
-    for (std::uint64_t i = 0; i < run.count; ++i) {
-      texts.push_back(numbering.text(run.period, run.first + i, {run.date, run.format}));
+    const std::size_t after = bytes_after_number(numbering.formats().at(run.format), run.period);
+    for (std::uint64_t number = run.first; number < run.first + run.count; ++number) {
+      if (number == run.first || number % 10 == 0) {
+        texts.push_back(numbering.text(run.period, number, {run.date, run.format}));
+      } else {  // only the last digit changes
+        std::string& text = texts.emplace_back(texts.back());
+        ++text[text.size() - after - 1];
+      }
     }
   }
   return texts;
