@@ -11,6 +11,8 @@
 
 namespace ticketd::services {
 
+class NewRecords;
+
 struct Record {
   std::string key;
   std::string value;
@@ -35,6 +37,8 @@ class Records {
   virtual std::optional<std::string> find(std::string_view key) = 0;
   virtual std::vector<Record> list(const Range& range) = 0;
   virtual void put(std::string_view key, std::string_view value) = 0;
+  /// Like a put() for each record.
+  virtual void put_all(const NewRecords& records);
   /// Does nothing if there is no such record.
   virtual void remove(std::string_view key) = 0;
   /// Returns true if find(key) will not block on the disk. Any record can be evicted at any time,
@@ -44,13 +48,18 @@ class Records {
   /// processor loads their memory in parallel.
   virtual void expect(std::string_view /*key*/) {}
   /// Returns the positions of the keys that may have a record, in order. The others have none. Much
-  /// faster than a find() for each key, and never blocks.
+  /// faster than a find() for each key, and never blocks. All keys have the same first byte.
   virtual std::vector<std::size_t> select_possible(std::span<const std::string_view> keys) {
     std::vector<std::size_t> possible;
     for (std::size_t i = 0; i < keys.size(); ++i) {
       if (!is_cached(keys[i]) || find(keys[i])) possible.push_back(i);
     }
     return possible;
+  }
+  /// Returns false only if no key from `first` to `last` has a record. Both have the same first
+  /// byte. Never blocks.
+  virtual bool may_have_between(std::string_view /*first*/, std::string_view /*last*/) {
+    return true;
   }
   /// Called if records contradict each other, which can happen while they have no checksums. The
   /// process aborts if this returns.

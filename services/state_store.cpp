@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/hash.h"
+#include "services/new_records.h"
 #include "services/state_machine.h"
 
 namespace ticketd::services {
@@ -68,6 +69,17 @@ void StateStore::change(std::string_view key, std::optional<std::string_view> be
 
 [[gnu::flatten]] void StateStore::insert(std::string_view key, std::string_view value) {
   change(key, std::nullopt, value);
+}
+
+void StateStore::insert_all(const NewRecords& records) {
+  if (recount_.until.empty()) {
+    position_.digest += records.digest();
+    return records_.put_all(records);
+  }
+  // A recount needs to know on which side of it each record lies.
+  for (const NewRecords::Place& place : records.places()) {
+    insert(records.key(place), records.value(place));
+  }
 }
 
 std::optional<std::uint64_t> StateStore::recount(const Range& range) {

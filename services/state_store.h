@@ -31,6 +31,9 @@ class StateStore {
   std::vector<std::size_t> select_possible(std::span<const std::string_view> keys) const {
     return records_.select_possible(keys);
   }
+  bool may_have_between(std::string_view first, std::string_view last) const {
+    return records_.may_have_between(first, last);
+  }
   /// See Records::found_damage().
   [[noreturn]] void found_damage(const std::string& what) const;
 
@@ -59,6 +62,7 @@ class StateStore {
               std::optional<std::string_view> after);
   /// Like change(), for a record that does not exist.
   void insert(std::string_view key, std::string_view value);
+  void insert_all(const NewRecords& records);
   /// Sets Position::counters. `hash_change` is the hash of the new counters minus the hash of the
   /// old ones.
   void set_counters(const std::array<std::uint64_t, 4>& counters, std::uint64_t hash_change);

@@ -2,10 +2,13 @@
 
 #include <algorithm>
 #include <bit>
+#include <span>
 #include <utility>
 
 #include "base/bytes.h"
-#include "store/records/key_order.h"
+#include "base/check.h"
+#include "base/key_order.h"
+#include "services/new_records.h"
 
 namespace ticketd::store {
 namespace {
@@ -83,12 +86,32 @@ void Changes::Kind::hash_the_rest() const {
     hashed_ = 0;
   }
   const std::size_t mask = slots_.size() - 1;
+  std::array<std::uint32_t, kLoadedAhead> hashes;
   while (hashed_ < entries.size()) {
-    const auto hash = static_cast<std::uint32_t>(HashedKey(entries[hashed_].key).hash());
-    std::size_t at = hash & mask;
-    while (slots_[at].entry != 0) at = (at + 1) & mask;
-    slots_[at] = {hash, static_cast<std::uint32_t>(++hashed_)};
+    const std::span next(hashes.data(), std::min(hashes.size(), entries.size() - hashed_));
+    for (std::size_t i = hashed_; std::uint32_t & hash : next) {
+      hash = static_cast<std::uint32_t>(HashedKey(entries[i++].key).hash());
+      load_early(&slots_[hash & mask]);
+    }
+    for (const std::uint32_t hash : next) {
+      std::size_t at = hash & mask;
+      while (slots_[at].entry != 0) at = (at + 1) & mask;
+      slots_[at] = {hash, static_cast<std::uint32_t>(++hashed_)};
+    }
   }
+}
+
+Changes::Entry& Changes::Kind::add(std::string_view key) {
+  if (entries.empty()) lowest = key;
+  if (kKeyLess(highest, key)) {
+    highest = key;
+  } else {
+    is_sorted = false;
+    if (kKeyLess(key, lowest)) lowest = key;
+  }
+  Entry& entry = entries.emplace_back();
+  entry.key = key;
+  return entry;
 }
 
 void Changes::reserve_like(const Changes& similar) {
@@ -118,28 +141,44 @@ void Changes::expect(const HashedKey& key) const {
 
 void Changes::set(const HashedKey& key, Value value) {
   Kind& kind = open_kind(static_cast<unsigned char>(key.text.front()));
-  const bool is_highest = kKeyLess(kind.highest, key.text);
-  std::size_t position = is_highest ? 0 : kind.position_of(key);
+  std::size_t position = kind.position_of(key);
   if (position == 0) {
     char* const room = allocate(key.text.size());
-    const std::string_view copy(room, copy_bytes(key.text, room));
-    if (kind.entries.empty() || (!is_highest && kKeyLess(key.text, kind.lowest)))
-      kind.lowest = copy;
-    if (is_highest) kind.highest = copy;
-    kind.is_sorted = kind.is_sorted && is_highest;
-    kind.entries.emplace_back().key = copy;
-    kind.entries.back().room = room;
+    kind.add({room, copy_bytes(key.text, room)}).room = room;
     position = kind.entries.size();
     ++size_;
   }
   Entry& entry = kind.entries[position - 1];
   entry.value_bytes = value ? static_cast<std::uint32_t>(value->size()) : Entry::kRemoved;
+  kind.has_removals_ = kind.has_removals_ || !value;
   if (!value) return;
   if (entry.value_bytes > entry.room_bytes) {
     entry.room_bytes = std::max(entry.value_bytes, 2 * entry.room_bytes);
     entry.room = allocate(entry.room_bytes);
   }
   copy_bytes(*value, entry.room);
+}
+
+[[gnu::flatten]] void Changes::set_all(const services::NewRecords& records) {
+  Kind& kind = open_kind(records.first_byte());
+  if (kind.has_removals_) {  // only then can a new record have an entry already
+    for (const auto& at : records.places()) set(HashedKey(records.key(at)), records.value(at));
+    return;
+  }
+  char* const copy = allocate(records.bytes().size());
+  copy_bytes(records.bytes(), copy);
+  for (const auto [key, value, end] : records.places()) {
+    Entry& entry = kind.add({copy + key, copy + value});
+    entry.room = copy + value;
+    entry.value_bytes = entry.room_bytes = end - value;
+  }
+  ENSURE_EQ(kind.lowest.front(), kind.highest.front());
+  size_ += records.places().size();
+}
+
+bool Changes::may_have_between(std::string_view first, std::string_view last) const {
+  const Kind* kind = kind_of(first);
+  return kind != nullptr && kind->lowest <= last && first <= kind->highest;
 }
 
 char* Changes::allocate(std::size_t bytes) {

@@ -56,11 +56,14 @@ class Changes {
     /// Returns the key's position in `entries` plus one, or 0.
     std::size_t position_of(const HashedKey& key) const;
     void hash_the_rest() const;
+    /// Adds an entry for a new key, which must outlive this object.
+    Entry& add(std::string_view key);
 
     /// The size is a power of two, and at most half of the slots are used.
     mutable std::vector<Slot> slots_;
     /// How many entries are in slots_, and in Changes::sorted_.
     mutable std::size_t hashed_ = 0, in_sorted_ = 0;
+    bool has_removals_ = false;
   };
 
   /// Reserves room for as many keys as `similar` has.
@@ -69,6 +72,9 @@ class Changes {
   /// Returns null if the key has not changed. The result is valid until set().
   const Entry* find(const HashedKey& key) const;
   void set(const HashedKey& key, Value value);
+  void set_all(const services::NewRecords& records);
+  /// See Records::may_have_between().
+  bool may_have_between(std::string_view first, std::string_view last) const;
   /// Lets the processor load the memory that set() will need for this key.
   void expect(const HashedKey& key) const;
   std::size_t size() const { return size_; }

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "services/limits.h"
+#include "services/new_records.h"
 #include "store/files/durable.h"
 #include "store/records/merged_walk.h"
 
@@ -21,6 +22,12 @@ DeferredChanges deferred_in(const StateView& view) {
   Result<DeferredChanges> loaded = DeferredChanges::load(*view.walk(DeferredChanges::rows()));
   if (!loaded) fatal_damage("the database is damaged: " + loaded.error().message);
   return *std::move(loaded);
+}
+
+void ensure_storable(std::string_view key, std::string_view value) {
+  ENSURE(!key.empty() && key.front() != kReservedKind && !key.starts_with(kSegmentRows));
+  ENSURE_LE(key.size(), services::kMaxKeyBytes);
+  ENSURE_LE(value.size(), services::kMaxValueBytes);
 }
 
 }  // namespace
@@ -68,15 +75,20 @@ std::optional<std::string> Overlay::find_stored(const HashedKey& key) {
 }
 
 [[gnu::flatten]] void Overlay::put(std::string_view key, std::string_view value) {
-  ENSURE_LE(value.size(), services::kMaxValueBytes);
   change(key, value);
+}
+
+[[gnu::flatten]] void Overlay::put_all(const services::NewRecords& records) {
+  for (const auto& at : records.places()) ensure_storable(records.key(at), records.value(at));
+  unsettled_ = true;
+  known_keys_.add_all(records);
+  current_->set_all(records);
 }
 
 void Overlay::remove(std::string_view key) { change(key, std::nullopt); }
 
 void Overlay::change(std::string_view key, Changes::Value value) {
-  ENSURE(!key.empty() && key.front() != kReservedKind && !key.starts_with(kSegmentRows));
-  ENSURE_LE(key.size(), services::kMaxKeyBytes);
+  ensure_storable(key, value.value_or(""));
   unsettled_ = true;
   const HashedKey hashed(key);
   value ? known_keys_.add(hashed) : known_keys_.remove(key);
@@ -121,15 +133,17 @@ void Overlay::expect(std::string_view key) {
 
 [[gnu::flatten]] std::vector<std::size_t> Overlay::select_possible(
     std::span<const std::string_view> keys) {
-  const std::vector<HashedKey> hashed(keys.begin(), keys.end());
-  std::vector<std::size_t> possible;
-  for (std::size_t i = 0; i < hashed.size(); ++i) {
-    if (i + kLoadedAhead < hashed.size()) known_keys_.expect(hashed[i + kLoadedAhead]);
-    const bool is_absent = known_keys_.is_absent(hashed[i]) ||
-                           (is_in_gap(keys[i]) && find_change(hashed[i]) == nullptr);
-    if (!is_absent) possible.push_back(i);
-  }
+  std::vector<std::size_t> possible = known_keys_.select_possible(keys);
+  std::erase_if(possible, [&](std::size_t i) {
+    return is_in_gap(keys[i]) && find_change(HashedKey(keys[i])) == nullptr;
+  });
   return possible;
+}
+
+bool Overlay::may_have_between(std::string_view first, std::string_view last) {
+  const auto has_both = [&](const Gap& gap) { return gap.contains(first) && gap.contains(last); };
+  return std::ranges::none_of(gaps_, has_both) || current_->may_have_between(first, last) ||
+         (frozen_ != nullptr && frozen_->may_have_between(first, last));
 }
 
 Lookup Overlay::begin_lookup(std::vector<std::string> keys) {

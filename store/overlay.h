@@ -35,11 +35,13 @@ class Overlay : public services::Records {
 
   std::optional<std::string> find(std::string_view key) override;
   void put(std::string_view key, std::string_view value) override;
+  void put_all(const services::NewRecords& records) override;
   void remove(std::string_view key) override;
   std::vector<services::Record> list(const services::Range& range) override;
   bool is_cached(std::string_view key) override;
   void expect(std::string_view key) override;
   std::vector<std::size_t> select_possible(std::span<const std::string_view> keys) override;
+  bool may_have_between(std::string_view first, std::string_view last) override;
   void found_damage(const std::string& what) override;
 
   /// Each result must be passed to end_lookup().

@@ -50,7 +50,7 @@ class RecordCache {
     /// Call this after adding the key to the map.
     void added(const HashedKey& key);
     Map::iterator find(const HashedKey& key) {
-      return filter.may_contain(key.hash()) ? map.find(key) : map.end();
+      return !map.empty() && filter.may_contain(key.hash()) ? map.find(key) : map.end();
     }
 
     Map map;

@@ -94,16 +94,14 @@ Status check_own(const Take& take) { return check_date(take.date); }
 /// A TakeList has only texts of a valid length and encoding.
 Status check_own(const TakeMany& request) {
   if (request.takes.size() == 0) return Error{"the batch is empty: it needs at least one take"};
-  PackedTake last;
-  for (const PackedTake& take : request.takes.read()) {
-    Status valid;
-    if (take.reference.starts_with('.')) valid = check_reference(take.reference);
-    if (valid && take.date != last.date) valid = check_date(take.date);
-    if (valid && !take.period.empty() && take.period != last.period) {
-      valid = check_period(take.period);
+  for (std::size_t i = 0; const auto& [date, period, end] : request.takes.stretches()) {
+    Status valid = check_date(date);
+    if (valid && !period.empty()) valid = check_period(period);
+    for (; valid && i < end; ++i) {
+      const std::string_view reference = request.takes.reference(i);
+      if (reference.starts_with('.')) valid = check_reference(reference);
     }
     if (!valid) return valid;
-    last = take;
   }
   return {};
 }
@@ -231,13 +229,14 @@ Status check(const Request& request) {
   return std::visit([](const auto& typed) { return check_typed(typed); }, request);
 }
 
-Result<bool> add_take(TakeList& takes, std::string_view reference, Date date,
-                      std::string_view fingerprint, std::string_view period) {
+[[gnu::flatten]] Result<bool> add_take(TakeList& takes, std::string_view reference, Date date,
+                                       std::string_view fingerprint, std::string_view period) {
   Status valid = check_reference(reference);
   if (valid && !fingerprint.empty()) valid = check_fingerprint(fingerprint);
   if (valid && !period.empty()) valid = check_period(period);
   if (!valid) return valid.error();
-  return takes.add({packed(reference), date, PackedFingerprint::of(fingerprint).bytes, period});
+  return takes.add(
+      {link_key(0, reference).rest(), date, PackedFingerprint::of(fingerprint).bytes, period});
 }
 
 Error too_large(const TakeList& takes) {
@@ -254,11 +253,8 @@ std::vector<std::string> uncomposed_periods(const std::vector<Request>& requests
     if constexpr (requires { typed.period; }) {
       if (!is_composed(typed.period)) labels.insert(typed.period);
     } else if constexpr (requires { typed.takes; }) {
-      std::string_view last;
-      for (const PackedTake& take : typed.takes.read()) {
-        if (std::exchange(last, take.period) != take.period && !is_composed(take.period)) {
-          labels.emplace(take.period);
-        }
+      for (const TakeList::Stretch& stretch : typed.takes.stretches()) {
+        if (!is_composed(stretch.period)) labels.insert(stretch.period);
       }
     }
   };

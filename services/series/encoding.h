@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -10,6 +11,7 @@
 #include "base/result.h"
 #include "raft/log_format.h"
 #include "services/call_encoding.h"
+#include "services/records.h"
 #include "services/series/description.h"
 #include "services/series/records.h"
 
@@ -60,9 +62,12 @@ std::string encode(const StoredSeries& series);
 std::string encode(const StoredPeriod& period);
 std::string encode(const Link& link);
 std::string encode(const Line& line);
-/// Both replace the contents of `out`, and so need no new memory.
-void encode(const Link& link, services::FieldWriter& out);
-void encode(const Line& line, services::FieldWriter& out);
+/// Both add a record for each take, with the numbers from `first` on, and keys that begin with
+/// `prefix`. The lines are like `issued`, except for their reference and fingerprint.
+void add_lines(std::string_view prefix, std::uint64_t first, std::span<const PackedTake> takes,
+               Line issued, services::NewRecords& records);
+void add_links(std::string_view prefix, std::uint64_t first, std::span<const PackedTake> takes,
+               std::string_view period, services::NewRecords& records);
 
 // The decoders accept untrusted bytes.
 Result<Batch> decode_batch(std::string_view entry);

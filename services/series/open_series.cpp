@@ -191,17 +191,20 @@ std::optional<Outcome> OpenSeries::refuse_period_of_take(std::string_view period
                      "have a date instead of a period"};
 }
 
-std::vector<std::size_t> select_possibly_known(const services::StateStore& state, std::uint64_t id,
-                                               std::span<const PackedTake> takes) {
+[[gnu::flatten]] std::vector<std::size_t> select_possibly_known(const services::StateStore& state,
+                                                                std::uint64_t id,
+                                                                const TakeList& takes) {
   const std::string prefix(Key(kLinkTag, id));
-  std::size_t bytes = 0;
-  for (const PackedTake& take : takes) bytes += prefix.size() + take.reference.size();
-  std::string memory(bytes, '\0');
-  std::vector<std::string_view> keys;
-  keys.reserve(takes.size());
-  for (char* next = memory.data(); const PackedTake& take : takes) {
-    keys.emplace_back(next, prefix.size() + take.reference.size());
-    next = copy_bytes(take.reference, copy_bytes(prefix, next));
+  if (takes.is_ascending() &&
+      !state.may_have_between(link_key(id, takes[0]), link_key(id, takes[takes.size() - 1]))) {
+    return {};
+  }
+  std::string memory(takes.size() * prefix.size() + takes.bytes().size(), '\0');
+  std::vector<std::string_view> keys(takes.size());
+  char* next = memory.data();
+  for (std::size_t i = 0; std::string_view & key : keys) {
+    char* const end = copy_bytes(takes.reference(i++), copy_bytes(prefix, next));
+    key = {std::exchange(next, end), end};
   }
   return state.select_possible(keys);
 }

@@ -79,7 +79,7 @@ struct OpenSeries {
 
 /// Returns the positions of the takes whose references may be known to the series with this id.
 std::vector<std::size_t> select_possibly_known(const services::StateStore& state, std::uint64_t id,
-                                               std::span<const PackedTake> takes);
+                                               const TakeList& takes);
 
 Document void_without_number(std::string_view reference, const Link& link);
 /// Refuses a batch because the take at `index` was refused.

@@ -1,4 +1,5 @@
 // The part of encoding.h that concerns records.
+#include "services/new_records.h"
 #include "services/series/encoding.h"
 #include "services/series/shared_fields.h"
 
@@ -90,9 +91,7 @@ void fields(auto& io, Is<Link> auto& link) {
   io.nested(link.voided);
 }
 
-void fields(auto& io, Is<Line> auto& line) {
-  io.choice(line.state, State::kGap);
-  if (line.state <= State::kVoid) io.bytes(line.packed_reference);
+void fields_after_reference(auto& io, Is<Line> auto& line) {
   io.nested(line.recorded);
   io.flag(line.is_recovered);
   if (line.state == State::kVoid) {
@@ -100,6 +99,12 @@ void fields(auto& io, Is<Line> auto& line) {
     io.nested(line.voided);
   }
   io.added(line.imprint.date, line.imprint.format, line.fingerprint, line.is_imported);
+}
+
+void fields(auto& io, Is<Line> auto& line) {
+  io.choice(line.state, State::kGap);
+  if (line.state <= State::kVoid) io.bytes(line.packed_reference);
+  fields_after_reference(io, line);
 }
 
 /// Follows the function above. Only the first byte of added() says whether the line is imported.
@@ -120,14 +125,41 @@ std::string encode(const StoredPeriod& period) { return encoded(period); }
 std::string encode(const Link& link) { return encoded(link); }
 std::string encode(const Line& line) { return encoded(line); }
 
-[[gnu::flatten]] void encode(const Link& link, services::FieldWriter& out) {
-  out.out.clear();
-  out.nested(link);
+static char* write_string(std::string_view text, char* to) {
+  return copy_bytes(text, services::write_varint(text.size(), to));
 }
 
-[[gnu::flatten]] void encode(const Line& line, services::FieldWriter& out) {
-  out.out.clear();
-  out.nested(line);
+/// Follows fields() of a Line. Most lines of a batch are equal after their reference.
+[[gnu::flatten]] void add_lines(std::string_view prefix, std::uint64_t first,
+                                std::span<const PackedTake> takes, Line issued,
+                                services::NewRecords& records) {
+  services::FieldWriter rest;
+  for (std::uint64_t number = first; const PackedTake& take : takes) {
+    if (number == first || issued.fingerprint.bytes != take.fingerprint) {
+      issued.fingerprint.bytes = take.fingerprint;
+      rest.out.clear();
+      fields_after_reference(rest, std::as_const(issued));
+    }
+    const std::string_view reference = take.reference, after = rest.out.view();
+    const std::size_t bytes_max = 1 + kVarintBytesMax + reference.size() + after.size();
+    records.add(prefix, NumberInKey(number++), bytes_max, [&](char* to) {
+      *to = static_cast<char>(State::kIssued);
+      return copy_bytes(after, write_string(reference, to + 1));
+    });
+  }
+}
+
+/// Follows fields() of a Link.
+[[gnu::flatten]] void add_links(std::string_view prefix, std::uint64_t first,
+                                std::span<const PackedTake> takes, std::string_view period,
+                                services::NewRecords& records) {
+  constexpr char kHasNumber = 1;
+  for (std::uint64_t number = first; const PackedTake& take : takes) {
+    records.add(prefix, take.reference, 1 + 2 * kVarintBytesMax + period.size(), [&](char* to) {
+      *to = kHasNumber;
+      return write_string(period, services::write_varint(number++, to + 1));
+    });
+  }
 }
 
 template <class Record>

@@ -105,14 +105,15 @@ Key lines_prefix(std::uint64_t id, std::string_view period) {
   return key;
 }
 
-/// A number is its length, then its bytes with the highest first, so that keys sort like numbers.
+NumberInKey::NumberInKey(std::uint64_t number)
+    : length_(static_cast<std::size_t>(64 - std::countl_zero(number) + 7) / 8) {
+  bytes_[0] = static_cast<char>(length_);
+  for (std::size_t i = length_; i > 0; --i, number >>= 8) bytes_[i] = static_cast<char>(number);
+}
+
 [[gnu::flatten]] Key line_key(std::uint64_t id, std::string_view period, std::uint64_t number) {
-  std::array<char, 1 + sizeof number> encoded{};
-  const auto length = static_cast<std::size_t>((64 - std::countl_zero(number) + 7) / 8);
-  encoded[0] = static_cast<char>(length);
-  for (std::size_t i = length; i > 0; --i, number >>= 8) encoded[i] = static_cast<char>(number);
   Key key = lines_prefix(id, period);
-  key.append({encoded.data(), 1 + length});
+  key.append(NumberInKey(number));
   return key;
 }
 

@@ -263,6 +263,20 @@ class Key {
   std::size_t id_end_ = 0;
 };
 
+/// The end of a line's key: the length of its number, then the bytes with the highest first, so
+/// that keys sort like numbers.
+class NumberInKey {
+ public:
+  explicit NumberInKey(std::uint64_t number);
+  operator std::string_view() const {
+    return {bytes_.data(), std::min(1 + length_, bytes_.size())};
+  }
+
+ private:
+  std::array<char, 1 + sizeof(std::uint64_t)> bytes_{};
+  std::size_t length_;
+};
+
 std::string series_key(std::string_view name);
 std::string period_key(std::uint64_t id, std::string_view period);
 Key link_key(std::uint64_t id, std::string_view reference);

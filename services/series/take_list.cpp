@@ -2,6 +2,7 @@
 
 #include <cstdint>
 
+#include "base/key_order.h"
 #include "base/utf8.h"
 #include "services/series/records.h"
 
@@ -12,75 +13,84 @@ namespace {
 constexpr unsigned kHasNewDate = 1, kHasFingerprint = 2, kHasNewPeriod = 4;
 /// The bits, the date, and three lengths.
 constexpr std::size_t kListedFramingBytesMax = 10;
+constexpr std::size_t kListedUuidBytes = 19;
+static_assert(kTextBytesMax <= UINT8_MAX && TakeList::kTakesMax <= UINT16_MAX);
 
-/// Turns `take` into the next one. Returns its bits.
-[[gnu::always_inline]] inline unsigned read_next(ByteReader& in, PackedTake& take) {
-  const unsigned bits = in.u8();
-  take.reference = in.string(kTextBytesMax);
-  if ((bits & kHasNewDate) != 0) take.date.packed = in.varint();
-  take.fingerprint = (bits & kHasFingerprint) != 0 ? in.string(kFingerprintBytesMax) : "";
-  if ((bits & kHasNewPeriod) != 0) take.period = in.string(kPeriodBytesMax);
-  return bits;
-}
-
-unsigned bits_of(const PackedTake& take, Date last_date, std::string_view last_period) {
-  return (take.date != last_date ? kHasNewDate : 0) |
-         (take.fingerprint.empty() ? 0 : kHasFingerprint) |
-         (take.period != last_period ? kHasNewPeriod : 0);
+/// Returns the bits for the fields in which a take differs from the one before.
+unsigned changed_bits(const TakeList::Stretch& last, Date date, std::string_view period) {
+  return (date != last.date ? kHasNewDate : 0) | (period != last.period ? kHasNewPeriod : 0);
 }
 
 }  // namespace
 
 [[gnu::flatten]] std::optional<TakeList> TakeList::decode(std::string_view bytes) {
   TakeList list;
-  PackedTake take;
-  ByteReader in(bytes);
-  do {
-    const PackedTake last = take;
-    const unsigned bits = read_next(in, take);
-    const bool is_valid = in.ok() && bits == bits_of(take, last.date, last.period) &&
-                          take.date <= Date::of(Date::kYearMax, 12, 31) &&
-                          is_packed_reference(take.reference) &&
-                          is_packed_fingerprint(take.fingerprint) &&
-                          ((bits & kHasNewPeriod) == 0 || is_utf8(take.period));
-    if (!is_valid || ++list.size_ > kTakesMax) return std::nullopt;
-  } while (!in.at_end());
   list.out_.bytes(bytes);
-  list.last_date_ = take.date;
-  list.last_period_ = take.period;
+  list.places_.reserve(bytes.size() / kListedUuidBytes);
+  ByteReader in(list.bytes());
+  Date date;
+  std::string_view period;
+  do {
+    const unsigned bits = in.u8(), changed = bits & ~kHasFingerprint;
+    const std::string_view reference = in.string(kTextBytesMax);
+    std::string_view fingerprint = reference.substr(0, 0);
+    if ((bits & kHasNewDate) != 0) date.packed = in.varint();
+    if ((bits & kHasFingerprint) != 0) {
+      fingerprint = in.string(kFingerprintBytesMax);
+      if (fingerprint.empty() || !is_packed_fingerprint(fingerprint)) in.fail();
+    }
+    if (changed != 0 || list.places_.empty()) {
+      if ((bits & kHasNewPeriod) != 0) period = in.string(kPeriodBytesMax);
+      if (changed != changed_bits(list.last_stretch(), date, period)) in.fail();
+      if (date > Date::of(Date::kYearMax, 12, 31) || !is_utf8(period)) in.fail();
+      list.stretches_.push_back({date, std::string(period), list.size()});
+    }
+    if (!in.ok() || !is_packed_reference(reference) || list.size() == kTakesMax)
+      return std::nullopt;
+    list.add_place(reference, fingerprint);
+  } while (!in.at_end());
   return list;
 }
 
 bool TakeList::add(const PackedTake& take) {
   const std::size_t texts = take.reference.size() + take.fingerprint.size() + take.period.size();
-  if (size_ == kTakesMax || out_.size() + texts + kListedFramingBytesMax > kBytesMax) return false;
-  const unsigned bits = bits_of(take, last_date_, last_period_);
-  out_.u8(static_cast<std::uint8_t>(bits));
+  if (size() == kTakesMax || out_.size() + texts + kListedFramingBytesMax > kBytesMax) return false;
+  const unsigned changed = changed_bits(last_stretch(), take.date, take.period);
+  out_.u8(static_cast<std::uint8_t>(changed | (take.fingerprint.empty() ? 0 : kHasFingerprint)));
   out_.string(take.reference);
-  if ((bits & kHasNewDate) != 0) out_.varint(take.date.packed);
-  if ((bits & kHasFingerprint) != 0) out_.string(take.fingerprint);
-  if ((bits & kHasNewPeriod) != 0) {
-    out_.string(take.period);
-    last_period_ = take.period;
+  const std::size_t reference_at = out_.size() - take.reference.size();
+  if ((changed & kHasNewDate) != 0) out_.varint(take.date.packed);
+  if (!take.fingerprint.empty()) out_.string(take.fingerprint);
+  const std::size_t fingerprint_at = out_.size() - take.fingerprint.size();
+  if ((changed & kHasNewPeriod) != 0) out_.string(take.period);
+  if (changed != 0 || places_.empty()) {
+    stretches_.push_back({take.date, std::string(take.period), size()});
   }
-  last_date_ = take.date;
-  ++size_;
+  add_place({bytes().data() + reference_at, take.reference.size()},
+            {bytes().data() + fingerprint_at, take.fingerprint.size()});
   return true;
 }
 
-[[gnu::flatten]] std::vector<PackedTake> TakeList::read() const {
-  std::vector<PackedTake> takes;
-  takes.reserve(size_);
-  PackedTake take;
-  for (ByteReader in(bytes()); in.remaining() > 0;) {
-    read_next(in, take);
-    // Field by field, because a copy of the whole would wait for the stores that made it.
-    takes.push_back({{take.reference.data(), take.reference.size()},
-                     take.date,
-                     {take.fingerprint.data(), take.fingerprint.size()},
-                     {take.period.data(), take.period.size()}});
-  }
+std::vector<PackedTake> TakeList::read() const {
+  std::vector<PackedTake> takes(size());
+  for (std::size_t i = 0; i < size(); ++i) takes[i] = (*this)[i];
   return takes;
+}
+
+const TakeList::Stretch& TakeList::last_stretch() const {
+  static const Stretch kNone;
+  return stretches_.empty() ? kNone : stretches_.back();
+}
+
+void TakeList::add_place(std::string_view its_reference, std::string_view its_fingerprint) {
+  const std::size_t index = stretches_.back().end++;
+  if (is_ascending_ && index > 0) is_ascending_ = kKeyLess(reference(index - 1), its_reference);
+  Place& place = places_.emplace_back();
+  place.reference = static_cast<std::uint32_t>(its_reference.data() - bytes().data());
+  place.fingerprint = static_cast<std::uint32_t>(its_fingerprint.data() - bytes().data());
+  place.reference_bytes = static_cast<std::uint8_t>(its_reference.size());
+  place.fingerprint_bytes = static_cast<std::uint8_t>(its_fingerprint.size());
+  place.stretch = static_cast<std::uint16_t>(stretches_.size() - 1);
 }
 
 }  // namespace ticketd::series

@@ -7,12 +7,12 @@
 #include <new>
 
 #include "base/check.h"
+#include "base/key_order.h"
 #include "store/files/durable.h"
 #include "store/files/file.h"
 #include "store/files/layout.h"
 #include "store/files/page_cache.h"
 #include "store/files/seal.h"
-#include "store/records/key_order.h"
 
 namespace ticketd::store {
 namespace {
@@ -23,10 +23,12 @@ constexpr Table kFreeTable = 0;
 constexpr unsigned kTablesMax = 8;
 constexpr mdb_mode_t kFileMode = 0640;
 
+[[noreturn, gnu::noinline]] void throw_error(int code, const char* what) {
+  throw DatabaseError(code, what);
+}
+
 void check(int code, const char* what) {
-  if (code != MDB_SUCCESS) {
-    throw DatabaseError(code, what);
-  }
+  if (code != MDB_SUCCESS) throw_error(code, what);
 }
 
 bool is_for_want_of_space(int code) {

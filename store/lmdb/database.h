@@ -111,8 +111,6 @@ class Cursor {
   /// These functions return false at the end of the table.
   bool first() { return move(MDB_FIRST); }
   bool last() { return move(MDB_LAST); }
-  /// Lets key() and value() point into the table after put().
-  bool current() { return move(MDB_GET_CURRENT); }
   bool next() { return move(MDB_NEXT); }
   bool previous() { return move(MDB_PREV); }
   /// Moves to the first record whose key is at least `key`.

@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
+#include "base/key_order.h"
 #include "services/limits.h"
 #include "services/records.h"
 #include "store/records/change_format.h"
-#include "store/records/key_order.h"
 
 namespace ticketd::store {
 namespace {
@@ -18,7 +18,11 @@ namespace {
 constexpr unsigned kExaminedEvery = 16;
 /// LMDB adds at least this much to a record.
 constexpr std::size_t kNodeBytes = 10;
-constexpr std::size_t kOffsetBytes = 2;
+constexpr std::size_t kLeafHeaderBytes = 16;
+/// Filling pages one by one wastes about one page at the start, so it needs this many.
+constexpr std::size_t kFilledPagesMin = 24;
+/// After a search for such pages has failed, this many more records are put before the next one.
+constexpr std::size_t kPutBetweenSearches = 64;
 /// Covers the headers of a page and of a record.
 constexpr std::size_t kMarginBytes = 32;
 
@@ -64,7 +68,6 @@ std::vector<services::Record> followers(std::string_view key, const Transaction&
 /// Call this before `key` is written. If it continues half a page of consecutive keys, moves the
 /// records after it to another page, where they stay. Changes no record.
 void end_page_at(std::string_view key, WriteTransaction& transaction, Table table) {
-  if (static_cast<unsigned char>(key.back()) % kExaminedEvery != kExaminedEvery / 2) return;
   const std::size_t page_bytes = transaction.stat(table).ms_psize;
   const std::vector<services::Record> moved = followers(key, transaction, table, page_bytes);
   if (moved.empty()) return;
@@ -80,49 +83,70 @@ void end_page_at(std::string_view key, WriteTransaction& transaction, Table tabl
   for (const services::Record& record : moved) transaction.put(table, record.key, record.value);
 }
 
+/// Spares most keys the search of end_page_at(), because `cursor` is near them already.
+bool may_end_page(std::string_view key, Cursor& cursor) {
+  if (static_cast<unsigned char>(key.back()) % kExaminedEvery != kExaminedEvery / 2) return false;
+  return cursor.seek(key) && cursor.previous() &&
+         cursor.key().starts_with(key.substr(0, key.size() - 1));
+}
+
 std::size_t bytes_on_page(std::string_view key, std::string_view value) {
   return (key.size() + value.size() + kNodeBytes + 1) / 2 * 2;
 }
 
-/// LMDB gets the pages that it changes from malloc(). jemalloc aligns them, but not all others do.
-bool are_pages_aligned(std::size_t page_bytes) {
-  const std::vector samples(4, std::vector<char>(page_bytes));
-  return std::ranges::all_of(samples, [page_bytes](const std::vector<char>& sample) {
-    return reinterpret_cast<std::uintptr_t>(sample.data()) % page_bytes == 0;
-  });
+/// The encoded changes for one page of LMDB, and the part of them that is the last change.
+struct PageOfChanges {
+  std::string_view all, last;
+};
+
+/// Cuts the first changes into pages, as long as they add small records in ascending order between
+/// the keys `after` and `before`. Leaves out a last page that is not full.
+[[gnu::flatten]] std::vector<PageOfChanges> full_pages(std::string_view changes,
+                                                       std::string_view after,
+                                                       std::string_view before,
+                                                       std::size_t page_bytes) {
+  std::vector<PageOfChanges> pages;
+  const char *page = changes.data(), *previous = page;
+  std::size_t used = kLeafHeaderBytes;
+  for (ChangeCursor change(changes); change && !change.is_removal(); change.advance()) {
+    const std::size_t bytes = bytes_on_page(change.key(), change.value());
+    if (bytes > page_bytes / 16 || !kKeyLess(after, change.key())) break;
+    if (!kKeyLess(change.key(), before)) break;
+    if (used + bytes > page_bytes) {
+      pages.push_back({change.since(page), change.since(previous)});
+      page = change.position();
+      used = kLeafHeaderBytes;
+    }
+    used += bytes;
+    previous = change.position();
+    after = change.key();
+  }
+  return pages;
 }
 
-/// LMDB searches the whole tree for a key beyond the cursor's page, but only that page for a key
-/// within it. So if the record that was just put is the last of its page, this takes the next
-/// changes that fit there, and puts the highest first. Returns true if there were any.
-[[gnu::flatten]] bool fill_page(Cursor& cursor, ByteReader& in, std::size_t page_bytes) {
-  if (!cursor.current()) return false;
-  const auto address = reinterpret_cast<std::uintptr_t>(cursor.key().data());
-  // A page is filled from its end, and begins with a header and an offset for each record.
-  const std::size_t end_of_room = address % page_bytes;
-  const std::size_t records =
-      (page_bytes - end_of_room) / (bytes_on_page(cursor.key(), cursor.value()) - kOffsetBytes);
-  std::size_t used = kMarginBytes + records * kOffsetBytes;
-  Change highest{cursor.key(), std::nullopt};
-  if (!cursor.next() ||
-      (reinterpret_cast<std::uintptr_t>(cursor.key().data()) ^ address) < page_bytes) {
-    return false;
+[[gnu::flatten]] void put_all(Cursor& cursor, std::string_view changes) {
+  for (ChangeCursor change(changes); change; change.advance()) {
+    cursor.put(change.key(), change.value());
   }
-  std::size_t count = 0;
-  for (ByteReader ahead = in; const std::optional<Change> next = read_change(ahead); ++count) {
-    if (!next->value || !kKeyLess(highest.key, next->key) || !kKeyLess(next->key, cursor.key()))
-      break;
-    used += bytes_on_page(next->key, *next->value);
-    if (used > end_of_room) break;
-    highest = *next;
+}
+
+/// LMDB copies all records of a page when it splits it, and searches the whole tree for a key that
+/// is not between the first and the last one of the cursor's page. So each page first gets only
+/// these two keys, and is split off before it is filled. A temporary value of half a page for each
+/// first key forces that split.
+void fill_pages(Cursor& cursor, const std::vector<PageOfChanges>& pages, std::size_t page_bytes) {
+  const std::string half_page((page_bytes - kLeafHeaderBytes) / 2 - kNodeBytes, '\0');
+  const auto begin = [&](const PageOfChanges& page) {
+    const std::string_view key = ChangeCursor(page.all).key();
+    cursor.put(key, std::string_view(half_page).substr(key.size()));
+    put_all(cursor, page.last);
+  };
+  put_all(cursor, pages.back().last);  // LMDB splits elsewhere if no record follows
+  begin(pages.front());
+  for (std::size_t i = 0; i < pages.size(); ++i) {
+    if (i + 1 < pages.size()) begin(pages[i + 1]);
+    put_all(cursor, {pages[i].all.data(), pages[i].last.data()});
   }
-  if (count == 0) return false;
-  cursor.put(highest.key, *highest.value);
-  while (const std::optional<Change> next = read_change(in)) {
-    if (--count == 0) break;
-    cursor.put(next->key, *next->value);
-  }
-  return true;
 }
 
 }  // namespace
@@ -130,19 +154,28 @@ bool are_pages_aligned(std::size_t page_bytes) {
 void put_changes(WriteTransaction& transaction, Table table, std::string_view changes) {
   const std::size_t page_bytes = transaction.stat(table).ms_psize;
   Cursor cursor(transaction, table);
-  const bool may_fill = are_pages_aligned(page_bytes);
-  std::size_t since_filled = 0;
-  for (ByteReader in(changes); const std::optional<Change> change = read_change(in);) {
-    if (!change->value) {
-      transaction.remove(table, change->key);
-      continue;
+  std::size_t until_search = kPutBetweenSearches;
+  for (ChangeCursor change(changes); change;) {
+    const std::string_view key = change.key();
+    if (change.is_removal()) {
+      transaction.remove(table, key);
+    } else {
+      if (may_end_page(key, cursor)) end_page_at(key, transaction, table);
+      cursor.put(key, change.value());
+      --until_search;
     }
-    end_page_at(change->key, transaction, table);
-    cursor.put(change->key, *change->value);
-    ++since_filled;
-    // After a filled page, the first or the second record begins the next one.
-    const bool is_examined = since_filled <= 2 || since_filled % kExaminedEvery == 0;
-    if (may_fill && is_examined && fill_page(cursor, in, page_bytes)) since_filled = 0;
+    change.advance();
+    if (until_search > 0) continue;
+    // At the end of the table, LMDB appends quickly and fills its pages without help.
+    const std::string_view next = cursor.next() ? cursor.key() : "";
+    const std::vector<PageOfChanges> pages = full_pages(change.rest(), key, next, page_bytes);
+    until_search = kPutBetweenSearches;
+    if (pages.size() < kFilledPagesMin) {
+      until_search *= 1 + pages.size();
+    } else {
+      fill_pages(cursor, pages, page_bytes);
+      change = ChangeCursor({pages.back().all.end(), changes.end()});
+    }
   }
 }
 

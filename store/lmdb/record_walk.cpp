@@ -22,16 +22,18 @@ StoredWalk::StoredWalk(const Transaction& transaction, Table table, const servic
   }
 }
 
-std::optional<Change> StoredWalk::next() {
-  if (!more_ || !cursor_.key().starts_with(prefix_)) return std::nullopt;
-  const std::string_view key = cursor_.key(), value = cursor_.value();
-  load_page_of(key.data());
+[[gnu::flatten]] std::optional<Change> StoredWalk::next() {
+  std::optional<Change> record;  // built in place, because a copy would wait for its stores
+  if (!more_ || !cursor_.key().starts_with(prefix_)) return record;
+  record.emplace().key = cursor_.key();
+  record->value = cursor_.value();
+  load_page_of(record->key.data());
   try {
     more_ = cursor_.next();
   } catch (const DatabaseError& error) {
     error.end_process();
   }
-  return Change{key, value};
+  return record;
 }
 
 /// The records of a page are in the order of their arrival, so the processor cannot predict a walk.

@@ -5,11 +5,11 @@
 #include <string_view>
 #include <utility>
 
+#include "base/key_order.h"
 #include "store/files/durable.h"
 #include "store/files/restart.h"
 #include "store/records/change_format.h"
 #include "store/records/deferred_changes.h"
-#include "store/records/key_order.h"
 
 namespace ticketd::store {
 namespace {

@@ -1,12 +1,14 @@
 #include "store/records/deferred_changes.h"
 
 #include <algorithm>
+#include <bit>
+#include <numeric>
 #include <span>
 #include <utility>
 
 #include "base/hash.h"
+#include "base/key_order.h"
 #include "store/records/change_format.h"
-#include "store/records/key_order.h"
 
 namespace ticketd::store {
 namespace {
@@ -59,22 +61,37 @@ std::optional<std::string> read_checked(const Change& first, RecordWalk& rows, s
 }
 
 /// Sorts by the first eight bytes in which the keys can differ, so that few comparisons read keys.
-std::vector<Changes::Entry> sorted_entries(const Changes::Kind& kind) {
+/// The first of these bits select a bucket, which leaves little to compare if keys are random.
+[[gnu::flatten]] std::vector<Changes::Entry> sorted_entries(const Changes::Kind& kind) {
   const auto shared = static_cast<std::size_t>(
       std::ranges::mismatch(kind.lowest, kind.highest).in1 - kind.lowest.begin());
-  std::vector<std::pair<std::uint64_t, const Changes::Entry*>> order;
-  order.reserve(kind.entries.size());
+  const auto rank = [&](const Changes::Entry& entry) { return rank_of(entry.key.substr(shared)); };
+  const int shift = std::countl_zero(kind.entries.size());
+  std::vector<std::uint32_t> places((UINT64_MAX >> shift) + 1);
+  for (const Changes::Entry& entry : kind.entries) ++places[rank(entry) >> shift];
+  std::exclusive_scan(places.begin(), places.end(), places.begin(), 0U);
+  std::vector<std::pair<std::uint64_t, const Changes::Entry*>> order(kind.entries.size());
   for (const Changes::Entry& entry : kind.entries) {
-    order.emplace_back(rank_of(entry.key.substr(shared)), &entry);
+    order[places[rank(entry) >> shift]++] = {rank(entry), &entry};
   }
-  std::ranges::sort(order, [](const auto& left, const auto& right) {
+  const auto is_less = [](const auto& left, const auto& right) {
     return left.first != right.first ? left.first < right.first
                                      : left.second->key < right.second->key;
-  });
-  std::vector<Changes::Entry> sorted;
-  sorted.reserve(order.size());
-  for (const auto& [rank, entry] : order) sorted.push_back(*entry);
+  };
+  for (std::uint32_t begin = 0; const std::uint32_t end : places) {
+    if (end > begin + 1) std::sort(order.begin() + begin, order.begin() + end, is_less);
+    begin = end;
+  }
+  std::vector<Changes::Entry> sorted(order.size());
+  std::ranges::transform(order, sorted.begin(), [](const auto& each) { return *each.second; });
   return sorted;
+}
+
+[[gnu::flatten]] void write_entries(std::span<const Changes::Entry> entries, ByteWriter& out) {
+  for (std::size_t i = 0; i < entries.size(); ++i) {
+    if (i + kLoadedAhead < entries.size()) load_early(entries[i + kLoadedAhead].key.data());
+    write_change(out, {entries[i].key, entries[i].value()});
+  }
 }
 
 /// Returns true if the sorted changes share few pages, like the new lines of a register.
@@ -152,6 +169,7 @@ bool DeferredChanges::has_key_between(std::string_view first, std::string_view l
 void DeferredChanges::Round::add(std::shared_ptr<const SortedRun> run) {
   std::size_t combined_bytes = run->bytes().size();
   bytes += combined_bytes;
+  merged_after.reset();
   Round combined{{std::move(run)}};
   while (!runs.empty() && runs.back()->bytes().size() <= combined_bytes &&
          runs.back()->bytes().size() + combined_bytes <= kCombinedBytesMax) {
@@ -184,13 +202,10 @@ std::string DeferredChanges::advance(const Changes& changes, const StateView& ta
     for (std::span rest(kind.is_sorted ? kind.entries : sorted); !rest.empty();) {
       const auto part = rest.size() < 2 * kJudgedTogether ? rest : rest.first(kJudgedTogether);
       rest = rest.subspan(part.size());
-      for (const Changes::Entry& entry : part) load_early(entry.key.data());
       // A change must not overtake a deferred change of its key.
       const bool defers =
           has_key_between(part.front().key, part.back().key) || !are_dense(part, table);
-      for (const Changes::Entry& entry : part) {
-        write_change(defers ? run : writes, {entry.key, entry.value()});
-      }
+      write_entries(part, defers ? run : writes);
       scattered += defers ? part.size() : 0;
     }
   }
@@ -200,6 +215,9 @@ std::string DeferredChanges::advance(const Changes& changes, const StateView& ta
   const bool begins =
       merging_.runs.empty() && (policy.hurry || is_quiet || collecting_.bytes >= policy.bytes_max);
   if (begins) merging_ = std::exchange(collecting_, {.runs = {}, .first_row = next_row_});
+  if (scattered == 0 && !collecting_.runs.empty() && !collecting_.merged_after) {
+    collecting_.merged_after = merged_until_;
+  }
   const std::uint64_t slice = std::max(policy.bytes_max / kSlices, kMergedPerDeferred * run.size());
   if (merge_slice(slice, writes)) {
     for (std::uint64_t row = merging_.first_row; row < collecting_.first_row; ++row) {
@@ -223,12 +241,17 @@ std::string DeferredChanges::advance(const Changes& changes, const StateView& ta
 }
 
 /// Writes a little more than `bytes` of merging_ into the table. Returns true if nothing remains.
-bool DeferredChanges::merge_slice(std::uint64_t bytes, ByteWriter& writes) {
+[[gnu::flatten]] bool DeferredChanges::merge_slice(std::uint64_t bytes, ByteWriter& writes) {
   Walks walks;
   merging_.add_walks({{}, merged_until_}, walks);
+  if (collecting_.merged_after) collecting_.add_walks({{}, merged_until_}, walks);
   MergedWalk rest(std::move(walks));
   const std::uint64_t end = writes.size() + bytes;
   while (const std::optional<Change> change = rest.next()) {
+    if (merging_.merged_after && !collecting_.merged_after &&
+        kKeyLess(*merging_.merged_after, change->key)) {
+      break;
+    }
     write_change(writes, *change);
     if (writes.size() > end) {
       merged_until_ = change->key;

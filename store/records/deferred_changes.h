@@ -63,6 +63,10 @@ class DeferredChanges {
     std::vector<std::shared_ptr<const SortedRun>> runs;
     std::uint64_t bytes = 0;
     std::uint64_t first_row = 0;
+    /// If no further run comes during a merge, that merge takes along this round's changes after
+    /// this key, so that their pages are written only once. Not stored: a restart only repeats
+    /// work.
+    std::optional<std::string> merged_after{};
 
     void add(std::shared_ptr<const SortedRun> run);
     void add_walks(const services::Range& range, Walks& walks) const;

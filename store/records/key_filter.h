@@ -49,7 +49,10 @@ class KeyFilter {
     const Block& block = blocks_[block_of(hash)];
     std::uint64_t missing = 0;
 #pragma GCC unroll 8
-    for (std::size_t i = 0; i < kWords; ++i) missing |= ~block.words[i] & bit_of(hash, i);
+    for (std::size_t i = 0; i < kWords; ++i) {
+      if (i == kWords / 2 && missing != 0) break;  // nearly all absent keys end here
+      missing |= ~block.words[i] & bit_of(hash, i);
+    }
     return missing == 0;
   }
 

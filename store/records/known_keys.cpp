@@ -1,8 +1,10 @@
 #include "store/records/known_keys.h"
 
 #include <algorithm>
+#include <numeric>
 #include <utility>
 
+#include "services/new_records.h"
 #include "services/records.h"
 #include "store/records/merged_walk.h"
 
@@ -62,12 +64,42 @@ bool KnownKeys::Scan::read(RecordWalk& walk, std::size_t limit,
   return true;
 }
 
+std::vector<std::size_t> KnownKeys::select_possible(std::span<const std::string_view> keys) const {
+  std::vector<std::size_t> possible;
+  if (keys.empty() || !covered_[kind_of(keys.front())]) {
+    possible.resize(keys.size());
+    std::iota(possible.begin(), possible.end(), 0);
+    return possible;
+  }
+  // While the next keys are hashed, the processor loads their parts of the filter.
+  std::array<std::uint64_t, kLoadedAhead> hashes{};
+  for (std::size_t i = 0; i < keys.size() + kLoadedAhead; ++i) {
+    std::uint64_t& hash = hashes[i % kLoadedAhead];
+    if (i >= kLoadedAhead && filter_.may_contain(hash)) possible.push_back(i - kLoadedAhead);
+    if (i < keys.size()) filter_.expect(hash = HashedKey(keys[i]).hash());
+  }
+  return possible;
+}
+
 void KnownKeys::add(const HashedKey& key) {
   if (scan_ != nullptr && scan_->kinds_[kind_of(key.text)]) added_.push_back(key.hash());
   if (is_absent(key)) {
     filter_.add(key.hash());
     ++keys_;
   }
+}
+
+void KnownKeys::add_all(const services::NewRecords& records) {
+  const bool is_covered = covered_[records.first_byte()];
+  const bool is_scanned = scan_ != nullptr && scan_->kinds_[records.first_byte()];
+  if (!is_covered && !is_scanned) return;
+  std::vector<std::uint64_t> hashes;
+  hashes.reserve(records.places().size());
+  for (const auto& at : records.places()) hashes.push_back(HashedKey(records.key(at)).hash());
+  if (is_scanned) added_.insert(added_.end(), hashes.begin(), hashes.end());
+  if (!is_covered) return;
+  filter_.add_all(hashes);
+  keys_ += hashes.size();
 }
 
 void KnownKeys::missed(std::string_view key) {

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -66,11 +67,14 @@ class KnownKeys {
   bool is_absent(const HashedKey& key) const {
     return covered_[kind_of(key.text)] && !filter_.may_contain(key.hash());
   }
+  /// Returns the positions of the keys that are not is_absent(). All must be of one kind.
+  std::vector<std::size_t> select_possible(std::span<const std::string_view> keys) const;
   void expect(const HashedKey& key) const {
     if (covered_[kind_of(key.text)]) filter_.expect(key.hash());
   }
   /// Call this for each record that is written, and remove() for each one that is removed.
   void add(const HashedKey& key);
+  void add_all(const services::NewRecords& records);
   void remove(std::string_view key) { removed_ += covered_[kind_of(key)] ? 1U : 0U; }
   /// Call this when a lookup in the table has found nothing.
   void missed(std::string_view key);

@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
+#include "base/key_order.h"
 #include "store/records/deferred_changes.h"
-#include "store/records/key_order.h"
 #include "store/records/known_keys.h"
 #include "store/state_view.h"
 

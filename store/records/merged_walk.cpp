@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "store/records/key_order.h"
+#include "base/key_order.h"
 
 namespace ticketd::store {
 

@@ -5,10 +5,10 @@
 #include <utility>
 
 #include "base/hash.h"
+#include "base/key_order.h"
 #include "base/text/hex.h"
 #include "services/limits.h"
 #include "store/records/change_format.h"
-#include "store/records/key_order.h"
 
 namespace ticketd::store {
 namespace {
@@ -42,54 +42,46 @@ std::string_view key_between(std::string_view low, std::string_view high) {
 [[gnu::flatten]] std::vector<std::string_view> sorted_lists(std::string_view changes) {
   std::vector<std::string_view> lists;
   std::string_view previous;
-  ByteReader in(changes);
-  for (std::size_t left = in.remaining(); const std::optional<Change> change = read_change(in);
-       left = in.remaining()) {
-    if (kKeyLess(std::exchange(previous, change->key), change->key)) continue;
-    lists.push_back(changes.substr(0, changes.size() - left));
-    changes.remove_prefix(changes.size() - left);
+  for (ChangeCursor change(changes); change; change.advance()) {
+    if (kKeyLess(std::exchange(previous, change.key()), change.key())) continue;
+    lists.push_back(change.since(changes.data()));
+    changes = change.rest();
   }
   if (!changes.empty()) lists.push_back(changes);
   return lists;
 }
 
-std::string_view first_key(std::string_view changes) {
-  return ByteReader(changes).string(services::kMaxKeyBytes);
-}
+std::string_view first_key(std::string_view changes) { return ChangeCursor(changes).key(); }
 
-bool is_too_heavy(std::string_view records) {
+[[gnu::flatten]] bool is_too_heavy(std::string_view records) {
   std::size_t weight = records.size();
-  for (ByteReader in(records); weight <= kSegmentWeightMax && read_change(in);) {
+  for (ChangeCursor record(records); record && weight <= kSegmentWeightMax; record.advance()) {
     weight += kRecordWeight;
   }
   return weight > kSegmentWeightMax;
 }
 
-/// Removes the records up to and including `key` from `records`. Returns the ones before `key`.
-std::string_view take_until(std::string_view key, std::string_view& records) {
-  const std::string_view all = records;
-  for (ByteReader in(all); const std::optional<Change> record = read_change(in);) {
-    const int order = compare_keys(record->key, key);
-    if (order > 0) break;
-    const std::string_view before = all.substr(0, all.size() - records.size());
-    records = all.substr(all.size() - in.remaining());
-    if (order == 0) return before;
-  }
-  return all.substr(0, all.size() - records.size());
+/// Copies changes up to the first removal, or the first key that is not below `bound`.
+void copy_below(std::string_view bound, ChangeCursor& change, ByteWriter& out) {
+  const char* const first = change.position();
+  while (change && !change.is_removal() && kKeyLess(change.key(), bound)) change.advance();
+  out.bytes(change.since(first));
 }
 
 /// Removes the changes up to the key `last` from the sorted list, and writes the records that
 /// result from applying them.
 [[gnu::flatten]] void write_changed(std::string_view records, std::string_view& list,
                                     std::string_view last, ByteWriter& out) {
-  for (ByteReader in(list); const std::optional<Change> change = read_change(in);) {
-    if (kKeyLess(last, change->key)) break;
-    if (!records.empty()) out.bytes(take_until(change->key, records));
-    const std::size_t size = list.size() - in.remaining();
-    if (change->value) copy_bytes(list.substr(0, size), out.extend(size));
-    list.remove_prefix(size);
+  ChangeCursor record(records), change(list);
+  while (change && !kKeyLess(last, change.key())) {
+    copy_below(change.key(), record, out);
+    if (record && compare_keys(record.key(), change.key()) == 0) record.advance();
+    if (!change.is_removal()) out.bytes(change.encoded());
+    change.advance();
+    copy_below(record ? record.key() : last, change, out);
   }
-  out.bytes(records);
+  out.bytes(record.rest());
+  list = change.rest();
 }
 
 /// Writes the records after `after` and up to `last`. Returns false if it stopped at `bytes_max`.
@@ -181,18 +173,16 @@ std::string_view Segments::append(std::string_view records, ByteWriter& rows) {
   if (!is_too_heavy(records)) return records;
   std::size_t weight = 0;
   std::string_view previous;
-  ByteReader in(records);
-  for (std::size_t left = in.remaining(); const std::optional<Change> record = read_change(in);
-       left = in.remaining()) {
-    const std::size_t added = left - in.remaining() + kRecordWeight;
+  for (ChangeCursor record(records); record; record.advance()) {
+    const std::size_t added = record.encoded().size() + kRecordWeight;
     if (weight > 0 && weight + added > kSegmentWeight) {
-      set(key_between(previous, record->key), records.substr(0, records.size() - left), rows);
-      records.remove_prefix(records.size() - left);
+      set(key_between(previous, record.key()), record.since(records.data()), rows);
+      records = record.rest();
       if (!is_too_heavy(records)) break;
       weight = 0;
     }
     weight += added;
-    previous = record->key;
+    previous = record.key();
   }
   return records;
 }

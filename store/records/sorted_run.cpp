@@ -4,8 +4,8 @@
 #include <iterator>
 
 #include "base/bytes.h"
+#include "base/key_order.h"
 #include "store/records/change_format.h"
-#include "store/records/key_order.h"
 
 namespace ticketd::store {
 namespace {
@@ -15,23 +15,28 @@ constexpr std::size_t kChangesPerOffset = 16;
 class RunWalk final : public RecordWalk {
  public:
   RunWalk(std::shared_ptr<const SortedRun> owner, std::string_view bytes)
-      : owner_(std::move(owner)), in_(bytes) {}
+      : owner_(std::move(owner)), at_(bytes) {}
 
   std::optional<Change> next() override {
     // The processor cannot follow as many streams as a merge has runs.
     constexpr std::size_t kAheadBytes = 256;
-    if (in_.remaining() > kAheadBytes) load_early(&in_.rest()[kAheadBytes]);
-    return read_change(in_);
+    if (at_.rest().size() > kAheadBytes) load_early(at_.position() + kAheadBytes);
+    std::optional<Change> change;
+    if (!at_) return change;
+    change.emplace().key = at_.key();
+    if (!at_.is_removal()) change->value = at_.value();
+    at_.advance();
+    return change;
   }
 
  private:
   const std::shared_ptr<const SortedRun> owner_;
-  ByteReader in_;
+  ChangeCursor at_;
 };
 
 }  // namespace
 
-std::shared_ptr<const SortedRun> SortedRun::of(std::string bytes) {
+[[gnu::flatten]] std::shared_ptr<const SortedRun> SortedRun::of(std::string bytes) {
   auto run = std::make_shared<SortedRun>(std::move(bytes));
   std::vector<std::uint64_t> hashes;
   std::string_view previous;

@@ -37,6 +37,9 @@ class MapRecords : public Records {
   }
   void remove(std::string_view key) override { records.erase(std::string(key)); }
   bool is_cached(std::string_view key) override { return !uncached.contains(key); }
+  bool may_have_between(std::string_view first, std::string_view last) override {
+    return records.lower_bound(first) != records.upper_bound(last) || !uncached.empty();
+  }
 
   /// Computes Position::digest from the records alone.
   std::uint64_t digest() const {

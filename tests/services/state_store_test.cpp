@@ -11,11 +11,18 @@
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "base/random.h"
+#include "services/new_records.h"
 #include "services/state_machine.h"
 #include "tests/services/map_records.h"
 
 namespace ticketd::services {
 namespace {
+
+NewRecords only_record(const std::string& key, const std::string& value) {
+  NewRecords one;
+  one.add(key, "", value.size(), [&](char* to) { return copy_bytes(value, to); });
+  return one;
+}
 
 /// A command that runs a function supplied by the test.
 class Scripted final : public Command {
@@ -88,7 +95,11 @@ TEST_CASE_FIXTURE(StoreFixture, "a recount finds the digest of the records while
   for (int recounts = 0; recounts < 200;) {
     const std::string key = std::to_string(random.below(30));
     const auto value = random.chance(2, 3) ? std::optional(std::to_string(recounts)) : std::nullopt;
-    apply(0, [&](StateStore& state) { state.change(key, state.find(key), value); });
+    apply(0, [&](StateStore& state) {
+      const bool inserts = value && !state.find(key) && random.chance(1, 2);
+      inserts ? state.insert_all(only_record(key, *value))
+              : state.change(key, state.find(key), value);
+    });
     if (random.chance(1, 50)) {  // a snapshot replaces the records
       records.records = {{"0", key}};
       state_store.reset(state_store.position());
@@ -108,6 +119,7 @@ TEST_CASE("the hash of a record of any size covers the key with its length, then
       record.string(key);
       record.bytes(value);
       CHECK(record_hash(key, value) == hash64(record.view()));
+      CHECK(only_record(key, value).digest() == record_hash(key, value));
     }
   }
 }

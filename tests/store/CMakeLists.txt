@@ -11,14 +11,11 @@ ticketd_test(store SLOW_CASES
 ticketd_test(store_formats
   SOURCES permissions_test.cpp backup_format_test.cpp journal_test.cpp overlay_test.cpp
           deferred_changes_test.cpp page_ends_test.cpp segments_test.cpp snapshot_format_test.cpp
-          storage_doc_test.cpp
+          keys_test.cpp storage_doc_test.cpp
   LINKS store_fixture store rapidcheck::rapidcheck
   LABELS store
   TIMEOUT 300)
 target_compile_definitions(test_store_formats PRIVATE TICKETD_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
-if(NOT TICKETD_SANITIZE)  # pages are filled in another way if they are aligned, as in ticketd
-  target_link_libraries(test_store_formats PRIVATE jemalloc::jemalloc)
-endif()
 
 ticketd_test(store_crash
   SOURCES crash_test.cpp damage_test.cpp durability_test.cpp files_test.cpp full_disk_test.cpp

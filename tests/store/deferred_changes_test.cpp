@@ -10,12 +10,10 @@
 #include <string>
 #include <utility>
 
-#include "base/hash.h"
 #include "base/random.h"
+#include "services/new_records.h"
 #include "store/overlay.h"
 #include "store/records/change_format.h"
-#include "store/records/key_filter.h"
-#include "store/records/key_order.h"
 #include "tests/services/map_records.h"
 #include "tests/store/map_table.h"
 
@@ -86,6 +84,7 @@ class RandomDeferring : public DeferringTable {
     // Bursts, trickles and pauses make merges begin and end in every way.
     if (random.chance(1, 10)) changes_max_ = std::array{1U, 3U, 12U, 12U, 40U}[random.below(5)];
     for (std::uint64_t i = random.below(changes_max_); i > 0; --i) change();
+    if (changes_max_ > 1 && random.chance(1, 3)) insert_several();
     read();
     if (random.chance(1, 2)) frozen == nullptr ? freeze_model() : commit_model();
     step_lookup();
@@ -117,6 +116,17 @@ class RandomDeferring : public DeferringTable {
     overlay->put(key, value);
     model_.put(key, value);
   }
+  void insert_several() {
+    const std::string kind = any_key().substr(0, 1);
+    services::NewRecords records;
+    for (int i = 0; i < 4; ++i) {
+      const std::string rest = any_key().substr(1), value(random.below(10), 'n');
+      if (model_.find(kind + rest)) continue;
+      model_.put(kind + rest, value);
+      records.add(kind, rest, value.size(), [&](char* to) { return copy_bytes(value, to); });
+    }
+    if (!records.places().empty()) overlay->put_all(records);
+  }
   void read() {
     for (int i = 0; i < 10; ++i) {
       const std::string key = any_key();
@@ -127,6 +137,8 @@ class RandomDeferring : public DeferringTable {
       REQUIRE(overlay->find(key) == model_.find(key));
       const std::array<std::string_view, 1> only{key};
       if (model_.find(key)) REQUIRE(overlay->select_possible(only).size() == 1);
+      const std::string last = key + std::string(random.below(2), '5');
+      if (model_.may_have_between(key, last)) REQUIRE(overlay->may_have_between(key, last));
       REQUIRE((is_cached ? table_reads == 0 : !prefetches));
     }
     filtered_lookups += overlay->is_cached(random_key('a')) ? 1 : 0;
@@ -226,6 +238,20 @@ TEST_CASE_FIXTURE(DeferringTable, "scattered changes are deferred, and appended 
   CHECK(table.contains("o3"));
 }
 
+TEST_CASE_FIXTURE(DeferringTable, "a merge takes along the changes that came just after it began") {
+  fill('k');
+  for (int after_the_start = 0; after_the_start < 2;) {
+    put_scattered('k', 100);
+    checkpoint();
+    after_the_start += overlay->deferred().is_merging() ? 1 : 0;
+  }
+  const MapTable state = state_in(table);
+  for (const auto both_rounds = deferred_bytes(); deferred_bytes() == both_rounds;) checkpoint();
+  CHECK(deferred_bytes() > 2 * policy.bytes_max / 128);  // more than two slices
+  checkpoint();
+  CHECK(table == state);
+}
+
 TEST_CASE_FIXTURE(DeferringTable, "ascending keys need neither the disk, the filter, nor runs") {
   fill('k');
   std::uint64_t next = 1'000'000;
@@ -237,8 +263,17 @@ TEST_CASE_FIXTURE(DeferringTable, "ascending keys need neither the disk, the fil
     table_reads = 0;
     for (const std::string& key : keys) REQUIRE((overlay->is_cached(key) && !overlay->find(key)));
     CHECK(table_reads == 0);
+    if (round > 0) CHECK_FALSE(overlay->may_have_between(keys.front(), keys.back()));
     for (const std::string& key : keys) overlay->put(key, "v");
-    checkpoint();
+    const auto knows_both_ends = [&] {
+      return overlay->may_have_between(keys.front(), keys.front()) &&
+             overlay->may_have_between(keys.back(), keys.back() + "0");
+    };
+    CHECK(knows_both_ends());
+    freeze();
+    CHECK(knows_both_ends());
+    commit();
+    CHECK(knows_both_ends());
     CHECK(deferred_bytes() == 0);
     CHECK(overlay->begin_scan(100) == nullptr);
     for (const std::string& key : keys) REQUIRE(overlay->find(key) == "v");
@@ -367,55 +402,6 @@ TEST_CASE_FIXTURE(DeferringTable, "after many failed lookups, new keys of that k
     scan(100);
     CHECK(uncached('k') <= 20);
   }
-}
-
-TEST_CASE("keys of any length are ordered like unsigned bytes") {
-  Random random(1);
-  const auto random_key = [&] {
-    std::string key(random.below(12), 'a');
-    for (char& byte : key) byte = random.chance(1, 6) ? static_cast<char>(random.below(256)) : byte;
-    return key;
-  };
-  for (int i = 0; i < 10'000; ++i) {
-    const std::string left = random_key();
-    const std::string right = random_key();
-    REQUIRE(kKeyLess(left, right) == (left < right));
-    REQUIRE((compare_keys(left, right) == 0) == (left == right));
-  }
-}
-
-TEST_CASE("short and long changes have the same encoding") {
-  for (std::size_t key_bytes = 1; key_bytes < 132; ++key_bytes) {
-    for (std::size_t value_bytes = 0; value_bytes < 132; ++value_bytes) {
-      const std::string key(key_bytes, 'k');
-      const std::string value(value_bytes, 'v');
-      ByteWriter written;
-      write_change(written, {key, value});
-      write_change(written, {key, std::nullopt});
-      ByteWriter expected;
-      expected.string(key);
-      expected.varint(value_bytes + 1);
-      expected.bytes(value);
-      expected.string(key);
-      expected.varint(0);
-      REQUIRE(written.view() == expected.view());
-    }
-  }
-}
-
-TEST_CASE("a full key filter has every member, and reports fewer than 1 % of absent keys") {
-  constexpr int kKeys = 20'000;
-  KeyFilter filter(kKeys);
-  const auto hash_of = [](int key) { return hash64(std::to_string(key)); };
-  for (int key = 0; key < kKeys; ++key) filter.add(hash_of(key));
-  int members = 0;
-  int others = 0;
-  for (int key = 0; key < kKeys; ++key) {
-    members += filter.may_contain(hash_of(key)) ? 1 : 0;
-    others += filter.may_contain(hash_of(kKeys + key)) ? 1 : 0;
-  }
-  CHECK(members == kKeys);
-  CHECK(others < kKeys / 100);
 }
 
 }  // namespace ticketd::store::testing

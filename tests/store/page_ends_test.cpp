@@ -20,13 +20,18 @@ namespace {
 struct NumberedTable {
   /// Writes the records in one transaction, as a checkpoint does.
   void write(const RecordMap& records) {
+    ByteWriter changes;
+    for (const auto& [key, value] : records) add({key, value}, changes);
+    commit(changes);
+  }
+  void add(const Change& change, ByteWriter& changes) {
+    write_change(changes, change);
+    expected.erase(std::string(change.key));
+    if (change.value) expected.emplace(change.key, *change.value);
+  }
+  void commit(const ByteWriter& changes) {
     WriteTransaction transaction(environment);
     table = transaction.open_table("state");
-    ByteWriter changes;
-    for (const auto& [key, value] : records) {
-      write_change(changes, {key, value});
-      expected[key] = value;
-    }
     put_changes(transaction, table, changes.view());
     transaction.commit();
   }
@@ -76,6 +81,40 @@ TEST_CASE("lines fill their pages, however many records follow them") {
     table.write(records);
     CHECK(table.stored() == table.expected);
     CHECK(table.fullness() > 0.92);
+  }
+}
+
+TEST_CASE("a long run of ascending keys fills its pages, however many records follow it") {
+  for (const std::uint64_t followers : {0U, 1U, 2U, 500U}) {
+    CAPTURE(followers);
+    NumberedTable table;
+    RecordMap records;
+    for (std::uint64_t i = 0; i < followers; ++i) records["s" + std::to_string(i)] = "sequence";
+    Random random(followers);
+    for (std::uint64_t number = 0; number < 16'000; ++number) {
+      if (number % 8'000 == 0) table.write(std::exchange(records, {}));
+      records[line_key('a', number) + std::to_string(random.next())].resize(random.below(60));
+    }
+    table.write(records);
+    CHECK(table.stored() == table.expected);
+    CHECK(table.fullness() > 0.9);
+  }
+}
+
+TEST_CASE("a long run is stored as it is, whatever interrupts it") {
+  const std::string small(200, 's'), large(3'000, 'l'), stored = line_key('a', 1'000);
+  const std::string early = line_key('a', 500), late = line_key('a', 1'500);
+  for (const Change& interruption :
+       {Change{stored, std::nullopt}, Change{early, std::nullopt}, Change{early, "again"},
+        Change{late, "too early"}, Change{stored, large}}) {
+    NumberedTable table;
+    table.write({{line_key('a', 1'900), "old"}, {"s", "sequence"}});
+    ByteWriter changes;
+    for (std::uint64_t number = 0; number < 3'000; ++number) {
+      table.add(number == 1'000 ? interruption : Change{line_key('a', number), small}, changes);
+    }
+    table.commit(changes);
+    CHECK(table.stored() == table.expected);
   }
 }
 

@@ -15,7 +15,10 @@ constexpr std::uint64_t kSampleAgeS = 86'400;
 /// random order.
 constexpr std::uint64_t kRecordOverheadBytes = 11;
 constexpr std::uint64_t kLinkPagePercent = 69;
-constexpr std::size_t kExpectedAhead = 4;
+
+std::uint64_t bytes_in_database(std::size_t record_bytes, std::uint64_t page_percent) {
+  return (record_bytes + kRecordOverheadBytes) * 100 / page_percent;
+}
 
 /// A document may be voided, or get what it lacks.
 void ensure_same_document(const Line& known, const Line& changed) {
@@ -196,31 +199,25 @@ void Edits::append_lines(OpenSeries& series, const Place& first, std::span<const
   ENSURE_EQ(first.number, next_number(series, first.period));
   ENSURE(series.stored.issues_numbers(totals_));
   ENSURE(!date.is_up_to(series.stored.past.closed_until));
-  Line line{.recorded = stamp(user), .imprint = {date, series.numbering.current_format()}};
+  const Line line{.recorded = stamp(user), .imprint = {date, series.numbering.current_format()}};
   StoredPeriod& period =
       set_last(series, {first.period, first.number + takes.size() - 1}, line.imprint, true);
   if (series.stored.definition.has_ordered_dates) ENSURE(date >= period.contents.latest_date);
-  Link link{first.number, first.period};
-  for (std::size_t i = 0; i < takes.size(); ++i) {
-    const PackedTake& take = takes[i];
+  for (const PackedTake& take : takes) {
     ENSURE(take.date == date && (take.period.empty() || take.period == first.period));
-    if (i + kExpectedAhead < takes.size()) state_.expect(link_key(id, takes[i + kExpectedAhead]));
-    line.packed_reference = take.reference;
-    if (line.fingerprint.bytes != take.fingerprint) line.fingerprint.bytes = take.fingerprint;
-    encode(line, record_);
-    insert(line_key(id, link.period, *link.number), record_.out.view());
-    insert_link(link_key(id, take), link);
-    count(series, period, line, true);
-    ++*link.number;
+    if (!take.fingerprint.empty()) period.contents.has_fingerprints = true;
   }
-  ENSURE_EQ(*link.number, period.last + 1);
+  add_lines(lines_prefix(id, first.period), first.number, takes, line, new_records_);
+  insert_new_records<100>();
+  add_links(Key(kLinkTag, id), first.number, takes, first.period, new_records_);
+  insert_new_records<kLinkPagePercent>();
+  count(series, period, line, true, takes.size());
   ensure_no_hole(series, period);
   taken_ += takes.size();
 }
 
 void Edits::insert_link(std::string_view key, const Link& link) {
-  encode(link, record_);
-  insert(key, record_.out.view(), kLinkPagePercent);
+  insert(key, encode(link), kLinkPagePercent);
 }
 
 void Edits::write(std::string_view key, const std::optional<std::string>& value) {
@@ -237,14 +234,24 @@ void Edits::write_periods(const std::string& prefix) {
 }
 
 void Edits::insert(std::string_view key, std::string_view value, std::uint64_t page_percent) {
-  totals_.bytes += (key.size() + value.size() + kRecordOverheadBytes) * 100 / page_percent;
+  totals_.bytes += bytes_in_database(key.size() + value.size(), page_percent);
   state_.insert(key, value);
 }
 
-void Edits::count(OpenSeries& series, StoredPeriod& period, const Line& line, bool is_added) {
-  const auto change = [is_added](std::uint64_t& count) {
-    ENSURE(is_added || count > 0);
-    is_added ? ++count : --count;
+template <std::uint64_t kPagePercent>
+void Edits::insert_new_records() {
+  for (const auto& at : new_records_.places()) {
+    totals_.bytes += bytes_in_database(at.end - at.key, kPagePercent);
+  }
+  state_.insert_all(new_records_);
+  new_records_.clear();
+}
+
+void Edits::count(OpenSeries& series, StoredPeriod& period, const Line& line, bool is_added,
+                  std::uint64_t lines) {
+  const auto change = [is_added, lines](std::uint64_t& count) {
+    ENSURE(is_added || count >= lines);
+    count = is_added ? count + lines : count - lines;
   };
   if (is_added) {
     period.contents.latest_date = std::max(period.contents.latest_date, line.date());

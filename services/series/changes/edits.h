@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "services/fields.h"
+#include "services/new_records.h"
 #include "services/series/open_series.h"
 #include "services/state_store.h"
 
@@ -81,7 +81,12 @@ class Edits {
   void write_periods(const std::string& prefix);
   /// Writes a record that is known not to exist.
   void insert(std::string_view key, std::string_view value, std::uint64_t page_percent = 100);
-  void count(OpenSeries& series, StoredPeriod& period, const Line& line, bool is_added);
+  /// Writes new_records_, and empties it.
+  template <std::uint64_t kPagePercent>
+  void insert_new_records();
+  /// Counts `lines` like this one as added, or as removed.
+  void count(OpenSeries& series, StoredPeriod& period, const Line& line, bool is_added,
+             std::uint64_t lines = 1);
   void take_sample();
 
   services::StateStore& state_;
@@ -90,7 +95,7 @@ class Edits {
   const std::uint64_t bytes_before_;
   std::uint64_t taken_ = 0;
   /// Kept to reuse its memory.
-  services::FieldWriter record_;
+  services::NewRecords new_records_;
   SeriesByName series_;
   std::map<std::string, std::optional<StoredPeriod>> periods_;
   std::map<std::uint64_t, std::optional<Past>> completed_pasts_;

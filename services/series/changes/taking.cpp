@@ -63,29 +63,50 @@ void issue(Edits& edits, OpenSeries& series, const Place& first, std::span<const
   note_own_number(series, first.period);
 }
 
+/// Issues the numbers of the run to the takes from `index` on.
+void issue_run(Edits& edits, OpenSeries& series, const TakeMany& request, std::size_t index,
+               const NumberRun& run) {
+  // The records of this many takes fit into the processor's fastest cache.
+  constexpr std::uint64_t kIssuedTogether = 256;
+  std::vector<PackedTake> part;
+  for (std::uint64_t done = 0; done < run.count; done += part.size()) {
+    part.resize(std::min(run.count - done, kIssuedTogether));
+    for (PackedTake& take : part) take = request.takes[index++];
+    issue(edits, series, {run.period, run.first + done}, part, request.user);
+  }
+}
+
 /// Finds the numbers of a batch without changing a record.
 class BatchPlan {
  public:
-  BatchPlan(Edits& edits, const OpenSeries& series, const TakeMany& request,
-            std::span<const PackedTake> takes)
+  BatchPlan(Edits& edits, const OpenSeries& series, const TakeMany& request)
       : edits_(edits),
         series_(series),
         request_(request),
-        takes_(takes),
-        new_takes_(std::bit_ceil(2 * takes.size()), kNoTake),
-        numbers_(takes.size()),
-        may_be_known_(takes.size()) {
-    for (const std::size_t i : select_possibly_known(edits.state(), series.stored.id, takes)) {
-      may_be_known_[i] = true;
+        new_takes_(takes_.is_ascending() ? 0 : std::bit_ceil(2 * takes_.size()), kNoTake),
+        numbers_(takes_.size()),
+        is_known_(takes_.size()) {
+    const std::uint64_t id = series.stored.id;
+    for (const std::size_t i : select_possibly_known(edits.state(), id, takes_)) {
+      is_known_[i] = edits.state().find(link_key(id, takes_[i])).has_value();
     }
+  }
+
+  /// Adds the next take to the run of the one before, if both are new. They must be in one stretch.
+  bool extend(std::size_t index, NumberRun& run) {
+    if (!run.is_new || end_->next > series_.stored.definition.max) return false;
+    if (is_known_[index] || first_with_reference(index) != index) return false;
+    ++run.count;
+    numbers_[index] = end_->next++;
+    return true;
   }
 
   /// Adds the number of the next take to `runs`, or returns its refusal.
   std::optional<Outcome> add(std::size_t index, std::vector<NumberRun>& runs) {
-    const PackedTake& take = takes_[index];
-    if (may_be_known_[index]) {
+    const PackedTake take = takes_[index];
+    if (is_known_[index]) {
       const auto link = find_record<Link>(edits_.state(), link_key(series_.stored.id, take));
-      if (link) return series_.add_known(edits_.state(), take, *link, runs);
+      return series_.add_known(edits_.state(), take, link.value(), runs);
     }
     const std::size_t first = first_with_reference(index);
     if (first == index) return add_new(index, runs);
@@ -104,30 +125,25 @@ class BatchPlan {
   static_assert(TakeList::kTakesMax <= kNoTake);
 
   std::size_t first_with_reference(std::size_t index) {
-    for (std::size_t at = quick_hash(takes_[index].reference);; ++at) {
+    if (takes_.is_ascending()) return index;
+    for (std::size_t at = quick_hash(takes_.reference(index));; ++at) {
       std::uint16_t& slot = new_takes_[at & (new_takes_.size() - 1)];
       if (slot == kNoTake) slot = static_cast<std::uint16_t>(index);
-      if (slot == index || takes_[slot].reference == takes_[index].reference) return slot;
+      if (slot == index || takes_.reference(slot) == takes_.reference(index)) return slot;
     }
   }
 
   std::optional<Outcome> add_new(std::size_t index, std::vector<NumberRun>& runs) {
-    const PackedTake& take = takes_[index];
-    const bool continues_run = index > 0 && runs.back().is_new &&
-                               take.date == takes_[index - 1].date &&
-                               take.period == takes_[index - 1].period;
-    if (!continues_run) {
-      if (auto refusal = series_.refuse_period_of_take(take.period)) return refusal;
-      std::string label = series_.period_of(take);
-      if (auto refusal = refuse_new_take(edits_, series_, label, take.date, request_.highest)) {
-        return refusal;
-      }
-      end_ = &ends_.try_emplace(label, edits_, series_, label).first->second;
-      runs.push_back(
-          {std::move(label), end_->next, 0, take.date, series_.numbering.current_format(), true});
+    const PackedTake take = takes_[index];
+    if (auto refusal = series_.refuse_period_of_take(take.period)) return refusal;
+    std::string label = series_.period_of(take);
+    if (auto refusal = refuse_new_take(edits_, series_, label, take.date, request_.highest)) {
+      return refusal;
     }
-    if (auto refusal = refuse_after(*end_, series_, runs.back().period, take.date)) return refusal;
-    ++runs.back().count;
+    end_ = &ends_.try_emplace(label, edits_, series_, label).first->second;
+    if (auto refusal = refuse_after(*end_, series_, label, take.date)) return refusal;
+    runs.push_back(
+        {std::move(label), end_->next, 1, take.date, series_.numbering.current_format(), true});
     numbers_[index] = end_->next++;
     end_->latest_date = std::max(end_->latest_date, take.date);
     return std::nullopt;
@@ -136,11 +152,11 @@ class BatchPlan {
   Edits& edits_;
   const OpenSeries& series_;
   const TakeMany& request_;
-  const std::span<const PackedTake> takes_;
+  const TakeList& takes_ = request_.takes;
   /// A hash table with linear probing, from a new reference to the index of its first take.
   std::vector<std::uint16_t> new_takes_;
   std::vector<std::uint64_t> numbers_;
-  std::vector<bool> may_be_known_;
+  std::vector<bool> is_known_;
   /// The periods after the planned takes, and the one of the last new take.
   std::map<std::string, PeriodEnd> ends_;
   PeriodEnd* end_ = nullptr;
@@ -165,21 +181,23 @@ Decision apply_take(Edits& edits, OpenSeries& series, const Take& take) {
 }
 
 Outcome apply_takes(Edits& edits, OpenSeries& series, const TakeMany& request) {
-  const std::vector<PackedTake> takes = request.takes.read();
+  const TakeList& takes = request.takes;
   Outcome outcome{Verdict::kRepeated};
-  BatchPlan plan(edits, series, request, takes);
-  for (std::size_t i = 0; i < takes.size(); ++i) {
-    if (auto refusal = plan.add(i, outcome.runs)) {
-      return refuse_batch(*std::move(refusal), i, unpacked(takes[i].reference));
+  BatchPlan plan(edits, series, request);
+  for (std::size_t i = 0; const TakeList::Stretch& stretch : takes.stretches()) {
+    for (const std::size_t first = i; i < stretch.end; ++i) {
+      if (i > first && plan.extend(i, outcome.runs.back())) continue;
+      if (auto refusal = plan.add(i, outcome.runs)) {
+        return refuse_batch(*std::move(refusal), i, unpacked(takes.reference(i)));
+      }
     }
   }
-  std::span rest(takes);
-  for (const NumberRun& run : outcome.runs) {
+  for (std::size_t i = 0; const NumberRun& run : outcome.runs) {
     if (run.is_new) {
-      issue(edits, series, {run.period, run.first}, rest.first(run.count), request.user);
+      issue_run(edits, series, request, i, run);
       outcome.verdict = Verdict::kDone;
     }
-    rest = rest.subspan(run.count);
+    i += run.count;
   }
   outcome.series.push_back(series.summary(edits.totals()));
   return outcome;

@@ -44,7 +44,7 @@ class MissingRecords {
     if constexpr (std::is_same_v<Typed, Take>) {
       add_take(request.period, request.date, request.highest);
     } else if constexpr (std::is_same_v<Typed, TakeMany>) {
-      add_takes(request.takes.read(), request.highest);
+      add_takes(request.takes, request.highest);
     } else if constexpr (requires { request.period; }) {
       add_period(request.period);
       // An earlier request of the entry may continue the period that a Correct removes.
@@ -133,13 +133,9 @@ class MissingRecords {
     if (const Place* place = numbering().place_of(highest)) add_period(place->period);
   }
 
-  void add_takes(const std::vector<PackedTake>& takes, std::string_view highest) {
-    for (std::size_t i = 0; i < takes.size(); ++i) {
-      const PackedTake& take = takes[i];
-      if (i == 0 || take.date != takes[i - 1].date || take.period != takes[i - 1].period) {
-        add_take(take.period, take.date, highest);
-      }
-    }
+  void add_takes(const TakeList& takes, std::string_view highest) {
+    for (const TakeList::Stretch& each : takes.stretches())
+      add_take(each.period, each.date, highest);
     for (const std::size_t i : select_possibly_known(state_, *id_, takes)) {
       follow_link(*id_, link_key(*id_, takes[i]));
     }
@@ -282,7 +278,7 @@ Outcome answer_with(const services::StateStore& state, const OpenSeries& /*serie
 std::optional<Outcome> repeat_batch(const services::StateStore& state, const OpenSeries& series,
                                     const TakeMany& request) {
   Outcome outcome{.verdict = Verdict::kRepeated, .series = {series.summary(totals_of(state))}};
-  const std::vector<PackedTake> takes = request.takes.read();
+  const TakeList& takes = request.takes;
   for (std::size_t i = 0; i < takes.size(); ++i) {
     const auto link = find_record<Link>(state, link_key(series.stored.id, takes[i]));
     if (!link) return std::nullopt;

@@ -31,8 +31,9 @@ BUGS = (
     Bug("list-ignores-size-of-period", "a period does not count toward the bytes of a batch", (
         Edit("services/series/take_list.cpp", "take.period.size();", "0;"),
         ), test="test_series"),
-    Bug("decoded-list-forgets-its-date", "a take after decoding inherits the date before it", (
-        Edit("services/series/take_list.cpp", "list.last_date_ = take.date;", ""),
+    Bug("decoded-list-forgets-its-date", "a take has no date after decoding", (
+        Edit("services/series/take_list.cpp", "list.stretches_.push_back({date,",
+             "list.stretches_.push_back({Date(),"),
         ), test="test_series"),
     Bug("snapshot-keeps-keys-to-load",
         "after a snapshot, the records of a dropped entry are loaded", (

@@ -11,8 +11,8 @@ TAKING = "services/series/changes/taking.cpp"
 
 BUGS = (
     Bug("series-link-forgotten", "a repeated take gets a second number", (
-        Edit("services/series/changes/edits.cpp", "    insert_link(link_key(id, take),",
-             "    if (false) insert_link(link_key(id, take),"),), SERIES_CLIENTS),
+        Edit("services/series/changes/edits.cpp", "insert_new_records<kLinkPagePercent>();",
+             "new_records_.clear();"),), SERIES_CLIENTS),
     Bug("series-early-void-forgotten", "a void of a reference without a number is not recorded", (
         Edit(CHANGES, "    edits_.insert_link(link_key(series.stored.id, request.reference),\n"
              "                       {.reason = request.reason, "

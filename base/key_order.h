@@ -10,7 +10,7 @@
 #include <cstring>
 #include <string_view>
 
-namespace ticketd::store {
+namespace ticketd {
 
 /// Returns eight bytes as a number that sorts like them.
 inline std::uint64_t ordered_word(const char* bytes) {
@@ -19,18 +19,32 @@ inline std::uint64_t ordered_word(const char* bytes) {
   return be64toh(word);
 }
 
+/// The same for four to eight bytes, among texts of this size. The two halves may overlap.
+inline std::uint64_t ordered_ends(const char* bytes, std::size_t size) {
+  std::uint32_t first = 0, last = 0;
+  std::memcpy(&first, bytes, sizeof first);
+  std::memcpy(&last, bytes + size - sizeof last, sizeof last);
+  return std::uint64_t{be32toh(first)} << 32 | be32toh(last);
+}
+
 /// Like std::string_view::compare(), whose call takes longer than comparing short keys.
 [[gnu::always_inline]] inline int compare_keys(std::string_view left, std::string_view right) {
   const std::size_t common = std::min(left.size(), right.size());
-  std::size_t at = 0;
-  for (; at + sizeof(std::uint64_t) <= common; at += sizeof(std::uint64_t)) {
-    const std::uint64_t one = ordered_word(&left[at]), other = ordered_word(&right[at]);
-    if (one != other) return one < other ? -1 : 1;
+  std::uint64_t one = 0, other = 0;
+  if (common > 8) {
+    for (std::size_t at = 0; at < common - 8; at += 8) {
+      one = ordered_word(&left[at]), other = ordered_word(&right[at]);
+      if (one != other) return one < other ? -1 : 1;
+    }
+    one = ordered_word(&left[common - 8]), other = ordered_word(&right[common - 8]);
+  } else if (common >= 4) {
+    one = ordered_ends(left.data(), common), other = ordered_ends(right.data(), common);
+  } else {
+    for (std::size_t at = 0; at < common && one == other; ++at) {
+      one = static_cast<unsigned char>(left[at]), other = static_cast<unsigned char>(right[at]);
+    }
   }
-  for (; at < common; ++at) {
-    const int order = static_cast<unsigned char>(left[at]) - static_cast<unsigned char>(right[at]);
-    if (order != 0) return order;
-  }
+  if (one != other) return one < other ? -1 : 1;
   return left.size() < right.size() ? -1 : static_cast<int>(left.size() > right.size());
 }
 
@@ -51,4 +65,4 @@ inline constexpr auto kKeyLess = [](std::string_view left, std::string_view righ
   return compare_keys(left, right) < 0;
 };
 
-}  // namespace ticketd::store
+}  // namespace ticketd
