@@ -91,17 +91,18 @@ std::string sample_of(const ColumnProfile& column, bool is_counted) {
 std::string table_of_columns(const ListProfile& profile) {
   const ListProfile::Columns states = profile.candidates(ColumnRole::kState);
   const ColumnProfile* references = profile.choice(ColumnRole::kReference);
+  const ColumnProfile* types = profile.mixed_types();
   std::string text = "\nThe columns, with a sample of each:";
   std::size_t count = 0, hidden = 0;
   for (const ColumnProfile& column : profile.columns()) {
-    const bool has_states = std::ranges::binary_search(states, &column);
+    const bool is_counted = std::ranges::binary_search(states, &column) || &column == types;
     const std::string mark = column.is_mostly(column.in_format) ? "  <- fits the format"
                              : column.is_mostly(column.dates)   ? "  <- dates"
                                                                 : "";
-    if (++count > kColumnsShownMax && mark.empty() && !has_states && &column != references) {
+    if (++count > kColumnsShownMax && mark.empty() && !is_counted && &column != references) {
       ++hidden;
     } else {
-      text += "\n  " + sample_of(column, has_states || column.has_categories()) + mark;
+      text += "\n  " + sample_of(column, is_counted || column.has_categories()) + mark;
     }
   }
   if (hidden == 0) return text;
@@ -119,8 +120,7 @@ std::string open_choice(const ListProfile& profile, ColumnRole role) {
   }
   if (role == kNumber) {
     return "\nNo column clearly has the numbers. Replace TITLE below. If they do not fit the "
-           "format, "
-           "import them with --replace --format FORMAT.";
+           "format, import them with --replace --format FORMAT.";
   }
   if (role == kDate)
     return "\nNo column clearly has readable dates of issue, so the command names none.";
@@ -145,6 +145,12 @@ std::string advice_on_columns(const ListProfile& profile) {
     text += kAdviceForMixedSeries;
   if (options.titles.contains(ColumnRole::kState))
     text += "\nEach state that means void needs a --void. The others count as issued.";
+  if (const ColumnProfile* types = profile.mixed_types()) {
+    text +=
+        "\nChoose the type of the series: replace VALUE below, or remove --where if all types "
+        "share it.";
+    options.command_tail.insert(0, " --where " + series::shell_word(types->title) + "=VALUE");
+  }
   if (has_one_order)
     return text + "\nIf these are the right columns, run:\n  " + command_with(options);
   for (const DateOrder each : order.orders()) {

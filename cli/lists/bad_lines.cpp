@@ -29,7 +29,7 @@ Error wrong_columns(std::string_view line, std::size_t size, const LineContext& 
 
 Error refusal_of(const ListLine& line, LineKind kind, const LineContext& context) {
   using enum LineKind;
-  if (kind == kHidesNumber || kind == kMentionsNumber) {
+  if (kind == kMayBeEntry) {
     return Error{in_quotes(line.text) +
                  " may be a document, but is not a row below the header: delete it, or give each "
                  "table as a file of its own"};

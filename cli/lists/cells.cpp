@@ -46,8 +46,7 @@ Result<std::string> reference_in(const ListRow& row, bool is_register) {
   if (has_raw_bytes(written)) {
     return refusal(
         "has control characters or is not UTF-8: save the list as UTF-8 or add --encoding, and "
-        "write a control "
-        "character as \\xHH");
+        "write a control character as \\xHH");
   }
   if (doubt != nullptr) {
     return refusal(doubt + std::string(". If it is right, write the doubtful byte as \\xHH"));

@@ -51,8 +51,6 @@ struct ListFile {
   std::string path{};
   /// The time at which the file was written. Unset for a pipe.
   std::optional<std::uint64_t> written_s{};
-  /// True if all its documents come from the CSV of a register.
-  bool is_register = true;
 };
 
 /// A sign that the list is misread. `import` and `resume` ask before they go on.
@@ -89,6 +87,8 @@ struct DocumentList {
   std::vector<std::string> warnings;
   /// Only for `import` and `resume`.
   std::vector<ListQuestion> questions;
+  /// True if a line that may be a further document was left out.
+  bool may_lack_documents = false;
   /// Only for a `check` without --strict.
   std::vector<SkippedLine> skipped;
   /// Lines to append to an error: the columns, and a better command. May be empty.

@@ -127,13 +127,14 @@ class DocumentReader {
     if (notes_.line_number == layout_.header_line) return use_header(layout_.columns, line.text);
     context_.is_at_top = is_at_top();
     context_.is_above_own_header = notes_.line_number < layout_.header_line;
-    const auto [kind, if_skipped] = classify(line, context_);
+    const auto [kind, if_skipped, hidden_number] = classify(line, context_);
     observe(line, kind);
     if (layout_.kind == ListLayout::Kind::kUnknown) return {};
     const LineKind decisive =
         treatment_of(kind) == Treatment::kRead ? kind : if_skipped.value_or(kind);
     const Treatment treatment = treatment_of(decisive);
     if (treatment == Treatment::kFail) return refusal_of(line, decisive, context_);
+    if (is_import_ && !hidden_number.empty()) rows_.expect(hidden_number);
     if (treatment != Treatment::kRead) return skip(line, kind, treatment);
     if (kind == kHeader)
       return use_header(ListColumns::of_further_header(line.text, options_).value(), line.text);
@@ -171,13 +172,14 @@ class DocumentReader {
 
   Status skip(const ListLine& line, LineKind kind, Treatment treatment) {
     using enum LineKind;
+    if (kind == kUnselected || (treatment == Treatment::kDoubt && kind != kItem))
+      list_.may_lack_documents = true;
     if (kind == kCopy || kind == kItem) {
       rows_.merge(treatment);
     } else if (treatment == Treatment::kDoubt) {
-      rows_.doubt(
-          {.kind = kind == kOtherFormat ? "other-format" : "not-a-row",
-           .line = notes_.line_number,
-           .text = note_on_skipping(line, kind == kPlaceholder ? kHidesNumber : kind, context_)});
+      rows_.doubt({.kind = kind == kOtherFormat ? "other-format" : "not-a-row",
+                   .line = notes_.line_number,
+                   .text = note_on_skipping(line, kind, context_)});
     } else if (treatment == Treatment::kNote) {
       notes_.skipped.add(notes_.at_line(note_on_skipping(line, kind, context_)));
     }
@@ -260,7 +262,9 @@ class DocumentReader {
     if (!profile_ || !asks_about_columns()) return;
     if (!is_import_) return ask("unused-references", overlooked_references(*profile_));
     ask("unclear-columns", overlooked_voids(*profile_));
-    ask("unclear-columns", mixed_types(*profile_));
+    if (const ColumnProfile* types = profile_->mixed_types())
+      list_.warnings.push_back("Warning: the lines differ in the column " +
+                               in_quotes(types->title) + "." + std::string(kAdviceForMixedSeries));
     ask("unmatched-option", unmatched_voids(*profile_));
   }
 

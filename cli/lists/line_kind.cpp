@@ -120,7 +120,7 @@ bool is_draft(const ListRow& row, const LineContext& context) {
 bool is_joined_pair(const ListRow& row, const LineContext& context) {
   const std::string_view id = content_of(row.reference);
   return !context.is_above_own_header && has_digit(id) && id.find(' ') == std::string_view::npos &&
-         !(is_digits(id) && is_digits(content_of(row.number)));
+         !(context.follows_title && is_digits(id) && is_digits(content_of(row.number)));
 }
 
 bool has_other_format(const ListRow& row, const LineContext& context) {
@@ -170,31 +170,37 @@ bool may_hide_number(const ListLine& line, LineKind kind, const LineContext& con
          kind == kHeading;
 }
 
-bool has_piece(std::string_view text, std::string_view separators,
-               const std::function<bool(std::string_view)>& fits) {
+/// Returns the first piece between separators that has a digit and fits, or an empty text.
+std::string_view find_piece(std::string_view text, std::string_view separators,
+                            const std::function<bool(std::string_view)>& fits) {
   while (!text.empty()) {
     const std::string_view piece = text.substr(0, text.find_first_of(separators));
-    if (has_digit(piece) && fits(without_padding(piece))) return true;
+    if (has_digit(piece) && fits(without_padding(piece))) return without_padding(piece);
     text.remove_prefix(std::min(piece.size() + 1, text.size()));
   }
-  return false;
+  return {};
 }
 
 /// The line may belong to a table with other columns, so its own cells prove nothing.
-std::optional<LineKind> trace_of_number(const ListLine& line, LineKind kind,
-                                        const LineContext& context) {
+LineClass with_trace_of_number(const ListLine& line, LineKind kind, const LineContext& context) {
   using enum LineKind;
   constexpr std::string_view kAroundCells = ",;|\t\"'", kAroundWords = ",;|\t\"' ";
   const auto is_printed = [&context](std::string_view piece) {
     return !is_digits(piece) && context.numbers.is_text(piece);
   };
-  if (has_piece(line.text, kAroundCells, is_printed)) return kHidesNumber;
-  const bool is_like_entry = line.row && has_digit(line.row->number.text) && !has_one_cell(line);
-  // The digits of a sum are amounts.
+  if (const auto number = find_piece(line.text, kAroundCells, is_printed); !number.empty())
+    return {kind, kMayBeEntry, number};
+  // A word such as #REF! may have replaced the number.
+  const bool is_like_entry =
+      kind == kPlaceholder || (line.row && has_digit(line.row->number.text) && !has_one_cell(line));
+  // The digits of a sum are amounts, and a quoted title such as "May 1, 2025" has no cells.
+  const bool is_prose =
+      kind == kSum || (line.cells && has_one_cell(line) && line.cells->front().is_quoted);
   const bool has_counter =
-      kind != kSum && (is_like_entry || has_piece(line.text, kAroundCells, is_digits));
-  if (has_counter || has_piece(line.text, kAroundWords, is_printed)) return kMentionsNumber;
-  return std::nullopt;
+      !is_prose && (is_like_entry || !find_piece(line.text, kAroundCells, is_digits).empty());
+  if (has_counter || !find_piece(line.text, kAroundWords, is_printed).empty())
+    return {kind, kMayBeEntry};
+  return {kind};
 }
 
 }  // namespace
@@ -207,8 +213,8 @@ ListLine ListLine::of(std::string_view text, const ListColumns& columns) {
 
 LineClass classify(const ListLine& line, const LineContext& context) {
   const LineKind kind = kind_of_line(line, context);
-  return {kind, may_hide_number(line, kind, context) ? trace_of_number(line, kind, context)
-                                                     : std::nullopt};
+  return may_hide_number(line, kind, context) ? with_trace_of_number(line, kind, context)
+                                              : LineClass{kind};
 }
 
 }  // namespace ticketd::cli

@@ -56,18 +56,16 @@ enum class LineKind : std::uint8_t {
   /// Repeats an entry, perhaps for another item of the same document.
   kItem,
 
-  // A line that would be skipped may also have one of these kinds, which then takes precedence.
-
-  /// One of its cells is a printed number, if it is split at any separator.
-  kHidesNumber,
-  /// Has a printed number among its words, or a cell that may be a counter.
-  kMentionsNumber,
+  /// A line that would be skipped has this kind too, if it has any trace of a number.
+  kMayBeEntry,
 };
 
 struct LineClass {
   LineKind kind;
-  /// kHidesNumber, kMentionsNumber or nothing.
+  /// kMayBeEntry or nothing. It takes precedence.
   std::optional<LineKind> if_skipped{};
+  /// A printed number that is a cell of such a line, if it is split at any separator.
+  std::string_view hidden_number{};
 };
 
 struct ListLine {

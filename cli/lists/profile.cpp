@@ -70,6 +70,13 @@ bool identifies_documents(const ColumnProfile& column, const ColumnProfile& numb
   return &column != &numbers;
 }
 
+bool has_types_of_documents(const ColumnProfile& column) {
+  // Items, customers and payments have types too.
+  return has_stem(column.words, "typ|tipo|belegart") &&
+         !has_stem(column.words, kOtherNumberStems) && !has_stem(column.words, kOtherDateStems) &&
+         !column.named_as;
+}
+
 ListProfile::Columns best_of(const std::vector<ColumnProfile>& columns,
                              const std::function<int(const ColumnProfile&)>& rank_of) {
   ListProfile::Columns best;
@@ -227,6 +234,21 @@ std::optional<std::size_t> ListProfile::likeliest_numbers() const {
   });
   if (best.empty()) return std::nullopt;
   return static_cast<std::size_t>(best.front() - columns_.data());
+}
+
+const ColumnProfile* ListProfile::mixed_types() const {
+  const std::optional<std::size_t> numbers = likeliest_numbers();
+  if (!numbers || columns_[*numbers].has_texts || !options_.where.empty()) return nullptr;
+  for (const ColumnProfile& column : columns_) {
+    if (column.values.size() < 2 || !has_types_of_documents(column)) continue;
+    std::set<std::size_t> types;
+    for (std::size_t row = 0; row < column.hashes.size(); ++row) {
+      if (columns_[*numbers].hashes[row] != 0 && column.hashes[row] != 0)
+        types.insert(column.hashes[row]);
+    }
+    if (types.size() > 1 || column.hashes.size() == kSampleRows) return &column;
+  }
+  return nullptr;
 }
 
 }  // namespace ticketd::cli

@@ -76,6 +76,8 @@ class ListProfile {
   const ColumnProfile* choice(ColumnRole role) const;
   /// Returns the position of the column that looks most like numbers, even if it has rivals.
   std::optional<std::size_t> likeliest_numbers() const;
+  /// Returns a column with several types of documents that the numbers do not tell apart, or null.
+  const ColumnProfile* mixed_types() const;
 
  private:
   void add_cell(const Cell& written, bool is_issued, ColumnProfile& column) const;

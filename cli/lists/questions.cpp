@@ -12,19 +12,6 @@
 namespace ticketd::cli {
 namespace {
 
-std::set<std::string> values_of_issued(const ColumnProfile& column) {
-  std::set<std::string> values;
-  for (const auto& [value, uses] : column.values) {
-    if (uses.issued > 0) values.insert(value);
-  }
-  return values;
-}
-
-bool is_type_of_invoice(const std::string& value) {
-  const std::string words = words_of_title(value);
-  return std::ranges::count(words, ' ') <= 3 && has_stem(words, kInvoiceTypeStems);
-}
-
 /// A reference differs from document to document. Imported ones may have none.
 bool may_have_references(const ColumnProfile& column, const ColumnProfile& numbers) {
   if (column.example.empty() || (column.is_mostly(column.dates) && !is_digits(column.example)))
@@ -45,21 +32,21 @@ std::string overlooked_voids(const ListProfile& profile) {
   const ColumnProfile* states = profile.used_as(ColumnRole::kState);
   for (const ColumnProfile& column : profile.columns()) {
     const bool has_void_title = has_stem(column.words, kVoidStems);
-    const bool may_have_states = states == nullptr || has_void_title || column.has_state_title();
+    const bool may_have_states = states == nullptr || has_void_title;
     if (&column != states && (!may_have_states || has_stem(column.words, kOtherStatusStems)))
       continue;
-    const std::string counted =
-        " in the column " + in_quotes(column.title) + " would count as issued.";
+    const auto question = [&column](const std::string& mark, const std::string& word) {
+      return "Documents with " + mark + " in the column " + in_quotes(column.title) +
+             " would count as issued. If they are void, use --column state=" +
+             series::shell_word(column.title) + " --void " + series::shell_word(word) + ".";
+    };
     for (const std::string& word : column.values_that_say(kVoidStems)) {
       if (column.values.at(word).issued > 0 && !is_among(word, profile.options().draft_words))
-        return "Documents with " + in_quotes(word) + counted;
+        return question(in_quotes(word), word);
     }
-    if (column.has_voided_for_issued) return "Documents with 'Voided'" + counted;
-    if (has_void_title && column.has_date_for_issued) {
-      return "Documents with a date" + counted +
-             " If they are void, use --column state=" + series::shell_word(column.title) +
-             " --void " + std::string(kAnyDate) + ".";
-    }
+    if (column.has_voided_for_issued) return question("'Voided'", "Voided");
+    if (has_void_title && column.has_date_for_issued)
+      return question("a date", std::string(kAnyDate));
   }
   return {};
 }
@@ -71,33 +58,17 @@ std::string unmatched_voids(const ListProfile& profile) {
     if (options.void_words.empty() || profile.header().uses_all()) return {};
     return "--void matches no line, because no column is the state: add --column state=TITLE.";
   }
-  std::set<std::string> unexplained = values_of_issued(*states);
-  std::erase_if(unexplained, [&options](const std::string& word) {
-    return equals_ignoring_case(word, "issued") || is_missing(word) ||
-           is_among(word, options.draft_words);
-  });
+  std::set<std::string> unexplained;
+  for (const auto& [word, uses] : states->values) {
+    if (uses.issued > 0 && !equals_ignoring_case(word, "issued") && !is_missing(word) &&
+        !is_among(word, options.draft_words))
+      unexplained.insert(word);
+  }
   for (const std::string& word : options.void_words) {
     if (unexplained.empty() || profile.has_state(word)) continue;
     return "--void " + series::shell_word(word) +
            " matches no line, and these states would count as issued: " +
            series::some_names(unexplained) + ".";
-  }
-  return {};
-}
-
-std::string mixed_types(const ListProfile& profile) {
-  const ColumnProfile* numbers = profile.used_as(ColumnRole::kNumber);
-  if (numbers == nullptr || numbers->has_texts || !profile.options().where.empty()) return {};
-  for (const ColumnProfile& column : profile.columns()) {
-    if (column.with_digits > 0 || column.named_as || column.has_state_title() ||
-        column.values.size() > kValuesMax)
-      continue;
-    const std::set<std::string> types = values_of_issued(column);
-    const auto invoice = std::ranges::find_if(types, is_type_of_invoice);
-    if (types.size() < 2 || invoice == types.end()) continue;
-    return "The column " + in_quotes(column.title) + " has " + series::some_names(types) +
-           ". If these do not share one series, add an option such as --where " +
-           series::shell_word(column.title) + "=" + series::shell_word(*invoice) + ".";
   }
   return {};
 }

@@ -13,8 +13,6 @@ namespace ticketd::cli {
 std::string overlooked_voids(const ListProfile& profile);
 /// A --void matches no line, although the list has states that no option explains.
 std::string unmatched_voids(const ListProfile& profile);
-/// The list has invoices and other types of lines, and their numbers do not tell them apart.
-std::string mixed_types(const ListProfile& profile);
 /// No column is the reference, but an unused one may be.
 std::string overlooked_references(const ListProfile& profile);
 

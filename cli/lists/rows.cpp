@@ -44,7 +44,6 @@ void RowReader::count_row(const ListRow& row) {
   is_aligned_ = row.is_padded && columns_.is_drawn();
   list_.has_states = list_.has_states && columns_.has(ColumnRole::kState);
   list_.is_register = list_.is_register && columns_.is_register();
-  if (!columns_.is_register()) list_.files.back().is_register = false;
   ++count_;
   if (has_digit(row.number.text)) last_series_ = nullptr;
 }
@@ -164,6 +163,19 @@ void RowReader::doubt(SkippedLine line) {
   list_.skipped.push_back(std::move(line));
 }
 
+void RowReader::expect(std::string_view number) {
+  if (const auto printed = series_.begin()->second.numbering.read(number))
+    expected_.emplace(
+        std::pair(printed->place.period, printed->place.number),
+        notes_.at_line(in_quotes(number) + " would not be imported, because its line is skipped"));
+}
+
+void RowReader::doubt_expected(const PackedList& documents) {
+  for (std::size_t i = 0; i < documents.size() && !expected_.empty(); ++i)
+    expected_.erase({documents.place(i).period, documents.place(i).number});
+  for (const auto& [place, text] : expected_) notes_.doubts.add(text);
+}
+
 void RowReader::reject_details(OneSeries& one, const std::string& why) {
   (is_import_ || !options_.titles.empty() ? notes_.errors : one.bad_details).add(why);
 }
@@ -179,6 +191,7 @@ void RowReader::finish(Treatment of_repetitions) {
     if (!one.bad_details.empty()) one.list.bad_details = Error{one.bad_details.text()};
     one.list.documents.set_date_order(orders.front());
     one.list.documents.sort();
+    doubt_expected(one.list.documents);
     if (of_repetitions == Treatment::kRead) continue;
     one.list.documents.remove_repetitions([&](const Listed& listed) {
       ++notes_.repeated;

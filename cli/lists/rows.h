@@ -30,6 +30,8 @@ class RowReader {
   void merge(Treatment treatment);
   /// Reports a line whose treatment is kDoubt.
   void doubt(SkippedLine line);
+  /// For an import: finish() doubts the current line, unless a row has this printed number too.
+  void expect(std::string_view number);
   /// Decides what the dates mean, and sorts the documents.
   void finish(Treatment of_repetitions);
   /// Adds warnings that say how dates and states were understood.
@@ -54,6 +56,7 @@ class RowReader {
   bool is_swapped(const ListRow& row, const OneSeries& one) const;
   void add_numbered(const ListRow& row, series::State state, Listed& listed, OneSeries& one);
   void doubt_repetition(const OneSeries& one, const Listed& listed, std::size_t line);
+  void doubt_expected(const PackedList& documents);
   void reject_details(OneSeries& one, const std::string& why);
   std::string_view period_of(const ListRow& row) const { return context_.numbers.period_of(row); }
 
@@ -69,6 +72,8 @@ class RowReader {
   std::map<std::string_view, OneSeries> series_;
   DateColumn dates_{options_.date_order};
   ExactNumbers exact_;
+  /// The message for the period and counter of each number of expect().
+  std::map<std::pair<std::string, std::uint64_t>, std::string> expected_;
   /// The document of the last row, and its series. The pointer is null if the row added none.
   Listed last_;
   const OneSeries* last_series_ = nullptr;

@@ -9,7 +9,6 @@ namespace ticketd::cli {
 // Parts of titles and states. A space stands for the beginning or the end of a word.
 inline constexpr std::string_view kInvoiceStems =
     "invoice|rechnung|beleg|factu|fattur|faktur|doc|issue|posting|finalized|txn|emis|émis|wystaw";
-inline constexpr std::string_view kInvoiceTypeStems = " invoice |rechnung | factur| fattur| faktur";
 inline constexpr std::string_view kNumberStems = " num|nummer|number|nr | no |#|n°|núm";
 inline constexpr std::string_view kOtherNumberStems =
     " po |order|customer|client|kunde|account|phone|item|line|tax|vat "

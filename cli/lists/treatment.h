@@ -64,11 +64,10 @@ inline const Treatments& treatments_of(LineKind kind) {
       {kPlaceholder,      "line",    kFail,  kRead,  kNote,  kNote,  kNote,  kRead},
       {kOtherFormat,      "line",    kRead,  kRead,  kDoubt, kDoubt, kRead,  kRead},
       {kItem,             "line",    kRead,  kRead,  kDrop,  kDoubt, kDoubt, kRead},
-      {kHidesNumber,      "line",    kFail,  kFail,  kDoubt, kDoubt, kDoubt, kFail},
-      {kMentionsNumber,   "line",    kNote,  kFail,  kNote,  kDoubt, kDoubt, kFail},
+      {kMayBeEntry,       "line",    kNote,  kFail,  kNote,  kDoubt, kDoubt, kFail},
   };
   // clang-format on
-  static_assert(std::size(kTable) == static_cast<std::size_t>(kMentionsNumber) + 1);
+  static_assert(std::size(kTable) == static_cast<std::size_t>(kMayBeEntry) + 1);
   return kTable[static_cast<std::size_t>(kind)];
 }
 

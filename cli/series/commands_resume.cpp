@@ -89,10 +89,23 @@ class Insertion {
     Result<DocumentList> list = read_documents(command_.files, rules);
     if (!list) return list.error();
     list_ = *std::move(list);
-    for (const ListQuestion& each : list_.questions) doubt({each.kind, each.text});
     const Status planned = plan_all();
+    if (is_import_ || !planned || !lists_only_imports()) {
+      for (const ListQuestion& each : list_.questions) doubt({each.kind, each.text});
+    }
     if (planned && replacement_) return doubt_replacement();
     return planned && !paused_.empty() ? doubt_list() : planned;
+  }
+
+  /// The old system's export needs no references, and may have a line for each item.
+  bool lists_only_imports() const {
+    return !list_.may_lack_documents && std::ranges::all_of(plans_, [](const auto& each) {
+      const Survey& survey = each.first;
+      std::uint64_t imported = 0;
+      for (const series::Period& period : survey.shown.periods)
+        imported += period.contents.imported;
+      return survey.list.documents.size() + survey.unlisted_imports == imported;
+    });
   }
 
   Result<Survey> fetch(const std::string& name, const SeriesList& list) {

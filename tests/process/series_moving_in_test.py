@@ -120,6 +120,19 @@ class MovingIn(SeriesTest):
                                    "--highest", invoices[-1].text).out
                 self.assertIn(f"next number {new}", said)
 
+    def test_resume_asks_about_items_and_references_unless_all_documents_are_imported(self):
+        self.name = "items"
+        self.succeed("create", "--format", "R{number}")
+        file = self.node.directory.parent / "items.csv"
+        export, words = "No,Item\nR1,nail\nR1,saw\nR2,axe\n", (file, "--column", "number=No")
+        file.write_text(export)
+        self.succeed("import", *words)
+        self.succeed("resume", *words)
+        self.succeed("take", "new")
+        for line in ("R3,drill\n", "drill,R4\n"):
+            file.write_text(export + line)
+            self.assert_exit(1, self.series(self.node, "resume", *words), "Check these lines")
+
     def blunder(self, invoices):
         """Takes one step of a move, probably a wrong one, and ignores what ticketd says."""
         some = self.random.choice((invoices[-1], self.random.choice(invoices)))

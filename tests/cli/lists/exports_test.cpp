@@ -109,7 +109,9 @@ TEST_CASE("an import asks if a canceled document may count as issued") {
   const std::string voided = "/1= /2= (void: " + std::string(kDefaultReason) + ")";
   check_outcomes(
       {{command + "Status", header + "R2,open,2025-03-04\n", "/1= /2= unclear-columns", "any-date"},
-       {command + "Status", header + "R2,open,yes\n", "/1= /2= unclear-columns"},
+       {command + "Status", header + "R2,open,yes\n", "/1= /2= unclear-columns",
+        "state=Canceled --void yes"},
+       {command + "Status", "No,Status,Payment status\nR1,sent,canceled\n", "/1="},
        {command + "Status", header + "R2,void,2025-03-04\nR2,,2025-03-04\n", voided},
        {command + "Canceled --void any-date", header + "R2,open,2025-03-04\n", voided},
        {command + "Status --void gone", header, "/1= unmatched-option", "issued: 'paid'"},

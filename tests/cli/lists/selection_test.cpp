@@ -33,10 +33,28 @@ TEST_CASE("a file that mixes series gets the advice to select lines") {
   check_outcomes({{"import", "Type,No,x\nSale,R1,a\nBill,B1,a\n", "refused", "--where"},
                   {command, "Type,No\nSale,R1\nBill,R1/B\n", "refused", "--where"},
                   {command, "Type,No\nSale,R1\nBill,B1\n", "/1= unclear-columns", "--where"}});
-  check_outcomes({{command, "Type,No\nInvoice,1\nPayment,2\n", "/1= /2= unclear-columns",
-                   "--where Type=Invoice"},
-                  {command, "Type,No\nInvoice,1\nPayment,\n", "/1="}},
-                 "{number}");
+}
+
+TEST_CASE("if counters have several types, the advice lets the user choose, and an import warns") {
+  const std::string command = "import --column number=No";
+  std::string sorted = "Type,No,x\n";
+  for (int number = 1; number < 600; ++number) sorted += "Sale," + std::to_string(number) + ",\n";
+  check_outcomes(
+      {{"import", "Type,No,x\nSales,1,\nReceipt,2,\n", "refused", "--where Type=VALUE"},
+       {"import", "Belegart,No,x\nRechnung,1,\nAngebot,2,\n", "refused", "--where Belegart=VALUE"},
+       {"import", sorted + "Bill,7,\n", "refused", "--where Type=VALUE"},
+       {command, "Type,No\nInvoice,1\nCredit,2\n", "/1= /2=", "differ in the column 'Type'"}},
+      "{number}");
+  for (const char* saved :
+       {"Type,No,x\nInvoice,1,\nPayment,,\n", "Payment type,No,x\nInvoice,1,\nCash,2,\n"})
+    CHECK(documents_in(saved, rules_of("import", "{number}")).ends_with("--column number=No"));
+}
+
+TEST_CASE("each of several joined tables has its own positions for all options") {
+  check_outcomes({{"check --strict --column number=No --column reference=Id --where Type=Sale",
+                   "Type,No,Id\nSale,R1,a\nBill,R7,x\nId;Type;No\nb;Sale;R2\ny;Bill;R8\nreference,"
+                   "number\nc,R3\n",
+                   "/1=a /2=b /3=c", "all lines are read"}});
 }
 
 TEST_CASE("each of several files has its own header and its own order of dates") {

@@ -9,7 +9,7 @@ namespace ticketd::cli {
 namespace {
 
 TEST_CASE("the table has the kinds of lines in their order") {
-  for (int value = 0; value <= static_cast<int>(LineKind::kMentionsNumber); ++value) {
+  for (int value = 0; value <= static_cast<int>(LineKind::kMayBeEntry); ++value) {
     const auto kind = static_cast<LineKind>(value);
     CHECK(treatments_of(kind).kind == kind);
   }
@@ -29,6 +29,8 @@ TEST_CASE("only an import skips or merges a line that may be a document without 
                             {"", "Total,,3\n", "not-a-row", "/1=a /2=b /3="},
                             {"", "Total,R3\n", "not-a-row", "refused"},
                             {"", "R3,c,Oak\n", "not-a-row", "refused"},
+                            {"", "Oak,c,#REF!\n", "not-a-row", "refused"},
+                            {"", "bill,key,note\nR3,c,\n", "not-a-row", "refused"},
                             {"", "# c,R3\n", "not-a-row", "refused"},
                             {"", "Oak c R3\n", "not-a-row", "refused", true},
                             {"uuid;bill\nc;R3\n", "", "not-a-row", "refused"},
@@ -43,10 +45,10 @@ TEST_CASE("only an import skips or merges a line that may be a document without 
 }
 
 TEST_CASE("a strict list may have titles, sums, drafts and any words for its states") {
-  check_outcomes(
-      {{"check --strict --draft new",
-        "Sales of 2026\nreference,number,state,amount\na,R1,paid,5\nb,tbd,new,R1\nTotal,,,5\n",
-        "/1=a"}});
+  check_outcomes({{"check --strict --draft new",
+                   "Sales of 2026\n\"May 1-31, 2026\"\n"
+                   "reference,number,state,amount\na,R1,paid,5\nb,tbd,new,R1\nTotal,,,5\n",
+                   "/1=a"}});
 }
 
 TEST_CASE("an import reads nothing above the header, except a joined list of pairs") {
@@ -57,6 +59,9 @@ TEST_CASE("an import reads nothing above the header, except a joined list of pai
        {command, "Sales\nNext,R22,\n" + table, "refused", "above the header"},
        {command, "x;R20\n" + table, "/21= unclear-columns"},
        {"import", "Next,R22\nreference,number\na,R21\n", "refused", "above the header"},
+       {command, "From,,R21\n" + table + "Refund of,/,R21\n", "/21="},
+       {"import", "17,1\n18,2\nreference,number\n19,3\n", "/1=17 /2=18 /3=19"},
+       {"import", "Buyers,Count\n1,20\nreference,number\na,21\n", "refused", "above the header"},
        {"import", "a-1,R1\nreference,number\na-2,R2\n", "/1=a-1 /2=a-2"},
        {"check --column number=No", "Fir,R20,5\n" + table, "/20= /21="}});
   check_outcomes(
@@ -75,6 +80,24 @@ TEST_CASE("resume asks if no column is the reference, and an unused one may be")
   check_outcomes({{command, "No,Key\nR1,\nR2,\nR3,k\n", "/1= /2= /3= unused-references", "'Key'"},
                   {command, "No,Key\nR1,k\nreference,number\nb,R2\n", "/1= /2=b unused-references"},
                   {command, "No,Name,Day\nR1,Elm,2025-03-01\nR2,Elm,2025-03-02\n", "/1= /2="}});
+}
+
+TEST_CASE("the questions about columns do not depend on the length of the list") {
+  const ListRules resume = rules_of("resume --column number=No");
+  const ListRules move = rules_of("import --column number=No --column state=Key --void gone");
+  for (const int count : {3, 30, 600}) {
+    std::string keys = "No,Key\n", blanks = keys;
+    for (int number = 1; number <= count; ++number) {
+      keys += "R" + std::to_string(number) + ",k" + std::to_string(number) + "\n";
+      blanks += "R" + std::to_string(number) + ",\n";
+    }
+    CAPTURE(count);
+    CHECK(parse_documents(keys, resume)->questions.size() == 1);
+    CHECK(parse_documents(blanks, resume)->questions.empty());
+    CHECK(parse_documents(blanks + "R601,k\n", resume)->questions.size() == 1);
+    CHECK(parse_documents(keys, move)->questions.size() == 1);
+    CHECK(parse_documents(keys + "R601,gone\n", move)->questions.empty());
+  }
 }
 
 TEST_CASE("options do not change the meaning of a register that is joined to a list") {
