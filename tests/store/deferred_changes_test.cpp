@@ -252,6 +252,23 @@ TEST_CASE_FIXTURE(DeferringTable, "a merge takes along the changes that came jus
   CHECK(table == state);
 }
 
+TEST_CASE_FIXTURE(DeferringTable, "a round that was taken along takes along all of the next one") {
+  const std::string whole_slice(800, 'v');
+  MapTable expected;
+  // The first round fills the table. The last two are too small to end the running merge.
+  for (const int step : {1, 10, 50, 500}) {
+    for (int i = step; i <= 1'000; i += step) {
+      const std::string key = "k" + std::to_string(1'000 + i);
+      overlay->put(key, expected[key] = whole_slice + std::to_string(step));
+    }
+    checkpoint();
+    while (overlay->deferred().is_merging()) checkpoint();
+    checkpoint();
+  }
+  while (deferred_bytes() > 0) checkpoint();
+  CHECK(table == expected);
+}
+
 TEST_CASE_FIXTURE(DeferringTable, "ascending keys need neither the disk, the filter, nor runs") {
   fill('k');
   std::uint64_t next = 1'000'000;

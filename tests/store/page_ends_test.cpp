@@ -118,6 +118,17 @@ TEST_CASE("a long run is stored as it is, whatever interrupts it") {
   }
 }
 
+TEST_CASE("the last change of a key wins, wherever it falls on a page of a long run") {
+  NumberedTable table;
+  table.write({{"s", "sequence"}});
+  ByteWriter changes;
+  for (std::uint64_t i = 0; i < 3'000; ++i) {
+    table.add({line_key('a', i / 7), std::string(200, static_cast<char>(i))}, changes);
+  }
+  table.commit(changes);
+  CHECK(table.stored() == table.expected);
+}
+
 TEST_CASE("ending a page changes no record, whatever follows the lines") {
   Random random(1);
   NumberedTable table;
