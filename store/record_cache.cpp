@@ -47,7 +47,8 @@ void RecordCache::keep(const HashedKey& key, std::optional<std::string> value) {
   place->second = std::move(value);
 }
 
-[[gnu::flatten]] void RecordCache::renew(const HashedKey& key, std::optional<std::string_view> value) {
+[[gnu::flatten]] void RecordCache::renew(const HashedKey& key,
+                                         std::optional<std::string_view> value) {
   const auto held = find_recent(key);
   if (held == recent_.map.end()) return;
   recent_.bytes -= bytes_of(key.text, held->second);
