@@ -303,6 +303,8 @@ void Replica::count_term() {
 void Replica::on_alarm() {
   const raft::Time now = context_.now();
   machine_.expire(now);  // first, so that a node with a hung disk does not campaign
+  // A save that may never end must not keep a committed entry from being applied.
+  if (machine_.disk().hangs() || context_.disk.space().low) applier_.end_save();
   const bool led = leads();
   if (node_.next_deadline() <= now) node_.tick(now);
   if (led && !leads() && node_.left_for_disk() && !machine_.disk().hangs()) {

@@ -94,6 +94,24 @@ TEST_CASE_FIXTURE(Batches, "a single take passes the batches that wait") {
   CHECK(is_gate_empty());
 }
 
+TEST_CASE_FIXTURE(Batches, "a follower's large entry waits for a small save, unless that hangs") {
+  series::TakeMany batch{"s"};
+  for (int i = 0; i < 60; ++i) {
+    const std::string reference = std::to_string(i) + std::string(250, 'r');
+    REQUIRE(add_take(batch.takes, reference, {}, std::string(128, 'x')).value());
+    REQUIRE(add_take(batch.takes, reference + "2").value());
+  }
+  send(1, "large", std::move(batch));
+  await(1);
+  const raft::Index large = applied_at(1);
+  at(2).disk->hang();
+  send(1, "x", series::Take{"s", "x"});
+  CHECK(await(1) == Lines{"x: 121"});
+  CHECK(applied_at(2) < large);
+  world.run_for(10 * kSecond);
+  CHECK(applied_at(2) == large);
+}
+
 TEST_CASE_FIXTURE(Batches, "a busy disk holds back only batches, and only while it is busy") {
   hold_two_batches();
   send(2, "x", series::Take{"s", "x"});
