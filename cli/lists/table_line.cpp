@@ -115,8 +115,9 @@ bool is_decoration(std::string_view line) {
   if (space != std::string_view::npos && is_digits(count.substr(0, space))) {
     const std::string_view words = count.substr(space + 1);
     // psql translates its footer, so accept any words there.
-    return is_in_parentheses ? !has_digit(words)
-                             : words.starts_with("rows in set") || words.starts_with("row in set");
+    if (is_in_parentheses) return !has_digit(words);
+    const bool is_mysql = words.starts_with("rows in set") || words.starts_with("row in set");
+    return is_mysql && (!has_digit(words) || words.ends_with(')'));
   }
   if (line.find("--") == std::string_view::npos && line.find("==") == std::string_view::npos &&
       line.find("\u2500") == std::string_view::npos) {

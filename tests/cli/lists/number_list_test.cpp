@@ -186,6 +186,7 @@ TEST_CASE("the output of list is refused if a key is ambiguous, and the advice m
     CHECK(list_of("\t0\n" + line).numbers == Numbers{{"", 0}, {key, 5}});
   }
   CHECK(list_of("7 rows in set\t1\nb\t1\n").numbers.size() == 2);
+  CHECK(list_of("b,1\n7 rows in set,1\n").numbers.size() == 2);
   CHECK(list_of("\t0\n# a\t1\n").numbers.contains("# a"));
 }
 
