@@ -1,4 +1,4 @@
-// `ticketd series take --file`: what is sent.
+// The batches that `ticketd series take --file` sends.
 #include <doctest/doctest.h>
 
 #include "cli/series/commands_series.h"
