@@ -93,7 +93,7 @@ class DocumentReader {
 
   /// Among several tables, one that has nothing but documents needs no selection.
   Status select_by(const ListColumns& titles) {
-    const Status known = context_.selection.use_header(titles);
+    Status known = context_.selection.use_header(titles);
     if (known || !(is_one_of_several_ || is_joined_) || !titles.uses_all()) return known;
     list_.warnings.push_back("Warning: all lines are read. " + known.error().message);
     return {};

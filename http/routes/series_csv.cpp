@@ -65,7 +65,7 @@ class CsvDownload : public std::enable_shared_from_this<CsvDownload> {
 
   void start_over(const Reply& reply, std::optional<Measured> measured) {
     const auto again = std::make_shared<CsvDownload>(service_, file_, needs_size_);
-    again->measured_ = measured;
+    again->measured_ = std::move(measured);
     again->ask(reply);
   }
 
