@@ -19,7 +19,7 @@ inline std::uint64_t ordered_word(const char* bytes) {
   return be64toh(word);
 }
 
-/// The same for four to eight bytes, among texts of this size. The two halves may overlap.
+/// Like ordered_word(), for texts of equal size with four to eight bytes. The halves may overlap.
 inline std::uint64_t ordered_ends(const char* bytes, std::size_t size) {
   std::uint32_t first = 0, last = 0;
   std::memcpy(&first, bytes, sizeof first);

@@ -60,7 +60,7 @@ struct ListQuestion {
   std::string text{};
 };
 
-/// A line that may be a document, but was skipped or merged with another one.
+/// A line that may be a document, but was skipped or merged with an earlier line.
 struct SkippedLine {
   /// A stable name for programs: repeated, other-format or not-a-row.
   const char* kind = "";
