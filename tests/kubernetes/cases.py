@@ -2,6 +2,13 @@
 the register must equal its list. Each case has a namespace of its own.
 
 Usage: scripts/kubernetes [CASE...]
+
+  pipeline   the namespace is deleted, the pipeline runs again, and a fetched backup is restored
+  upgrade    from the last release's chart and program; then the nightly check, TLS, a removed user
+  oldest     the same, from 1.0.0
+  tenant     permissions for one namespace, a foreign ConfigMap, a tainted machine, a hung backup
+  rendered   `helm template` and `kubectl apply`, with IPv6 Services and an assigned user id
+  life       other sizes, rollbacks, lost volumes and a restore
 """
 
 import os

@@ -1,6 +1,8 @@
 #!/usr/bin/python3
 """Claims in each state, with each operation, and with failures at each step. Everything happens
-twice, and in two series whose numbers have the same texts."""
+twice, and in two series whose numbers have the same texts.
+
+To add a state, add a row to STATES and to TRANSITIONS."""
 
 import contextlib
 import itertools

@@ -1,6 +1,12 @@
 #!/usr/bin/env python3
 """Damages one file of one node in each trial, and checks the promise of docs/recovery.md: no client
-gets a wrong answer, the others keep serving, and the node repairs itself. See README.md."""
+gets a wrong answer, the others keep serving, and the node repairs itself.
+
+A trial starts three nodes with cold caches and old data in every service. After the damage, an
+application repeats all of its requests at that node, while a bystander takes numbers at the others.
+Some damage is harmless and goes unnoticed, such as that of a free page. A failed trial prints the
+command that repeats its choices, but the layout of the pages depends on timing. For a long run,
+pass --count 1000."""
 
 import argparse
 import contextlib

@@ -1,5 +1,7 @@
 #!/usr/bin/python3
-"""The code of docs/django.md works in a new project, and so do the cases in django_programs/."""
+"""The code of docs/django.md works in a new project, and so do the cases in django_programs/.
+
+To add a state of a document, add a row to django_programs/states.py."""
 
 import re
 import shlex

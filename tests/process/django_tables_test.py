@@ -1,6 +1,8 @@
 #!/usr/bin/python3
 """The tables of Django's models keep their numbers on PostgreSQL and SQLite: whatever writes a row,
-and after migrations."""
+and after migrations.
+
+To add a way to write, add a row and a method to django_programs/writes.py."""
 
 from support.django_project import PROGRAMS, DjangoProject
 from support.harness import main

@@ -1,6 +1,8 @@
 #!/usr/bin/python3
 """Whatever is wrong with one machine, the others issue numbers, and no client gets a wrong answer.
-Each trouble lasts until clients were served, so these tests do not depend on speed."""
+Each trouble lasts until clients were served, so these tests do not depend on speed.
+
+To add a case, add a trouble to support/troubles.py."""
 
 import shutil
 import time

@@ -1,7 +1,10 @@
 """Decides whether a test is skipped or fails when this machine lacks something that it needs.
 
 A test that is run by hand is skipped. scripts/test sets TICKETD_TEST_PACKAGES=1, which makes it
-fail instead, unless its packages are listed in TICKETD_TEST_OPTIONAL_PACKAGES."""
+fail instead, unless its packages are listed in TICKETD_TEST_OPTIONAL_PACKAGES.
+
+If scripts/setup finds micromamba, it also installs the newest PostgreSQL, and the newest Python
+with Django and SQLAlchemy. To use both, run a test with build/newest/bin/python."""
 
 import os
 import shutil

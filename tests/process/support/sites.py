@@ -1,4 +1,6 @@
-"""A cluster with one node on each host of a Network, and what tests and benchmarks do with it."""
+"""A cluster with one node on each host of a Network, and what tests and benchmarks do with it.
+
+Set the distances before the nodes start."""
 
 import base64
 import contextlib
