@@ -1,4 +1,4 @@
-"""Predicts `ticketd series check` and `ticketd series resume`, by the rules in docs/register.md.
+"""Predicts `ticketd series check` and `ticketd series resume`, by the rules in the manual.
 
 A series' register is ticketd's record of the numbers that it gave to references."""
 
