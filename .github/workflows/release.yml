@@ -1,5 +1,4 @@
-# Builds a release, and attaches its files to the run. tests/package/release_test.py runs the
-# commands of each job.
+# Builds a release, and publishes it. tests/package/publish_test.py runs the commands of each job.
 name: release
 
 on:
@@ -8,6 +7,8 @@ on:
 
 permissions:
   contents: read
+
+concurrency: release-${{ github.ref }}
 
 jobs:
   chart:
@@ -19,10 +20,20 @@ jobs:
       - run: scripts/release check "$GITHUB_REF_NAME"
       - run: scripts/release chart
       - uses: actions/upload-artifact@v4
-        with: {name: chart, path: build/dist, if-no-files-found: error}
+        with: {name: chart, path: build/dist, if-no-files-found: error, overwrite: true}
 
-  # A package needs the libraries of the Debian release that built it. The tarball from Debian 12
-  # also runs on newer systems.
+  libraries:
+    needs: chart
+    runs-on: ubuntu-24.04  # has pip and npm
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v4
+        with: {persist-credentials: false}
+      - run: scripts/release libraries
+      - uses: actions/upload-artifact@v4
+        with: {name: libraries, path: build/dist, if-no-files-found: error, overwrite: true}
+
+  # A package needs the libraries of the Debian release that built it.
   packages:
     needs: chart
     runs-on: ${{ matrix.runner }}
@@ -49,6 +60,7 @@ jobs:
             build/release/ticketd-dbgsym_*.ddeb
             build/release/ticketd-*.tar.gz
           if-no-files-found: error
+          overwrite: true
 
   image:
     needs: chart
@@ -62,4 +74,24 @@ jobs:
         with: {fetch-depth: 0, persist-credentials: false}
       - run: scripts/release image
       - uses: actions/upload-artifact@v4
-        with: {name: "image-${{ runner.arch }}", path: build/dist, if-no-files-found: error}
+        with:
+          name: image-${{ runner.arch }}
+          path: build/dist
+          if-no-files-found: error
+          overwrite: true
+
+  publish:
+    needs: [chart, libraries, packages, image]
+    runs-on: ubuntu-24.04  # has gh
+    timeout-minutes: 30
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/checkout@v4
+        with: {persist-credentials: false}
+      - uses: actions/download-artifact@v4
+        with: {path: build/artifacts}
+      - run: scripts/release publish build/artifacts
+        env:
+          GH_REPO: ${{ github.repository }}
+          GH_TOKEN: ${{ github.token }}

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
-"""The workflow for a tag is valid and builds what it uploads, and all parts of a release have the
-same version."""
+"""The workflows are valid, and all parts of a release have the same version."""
 
+import importlib.util
 import os
 import re
 import shutil
@@ -15,16 +15,15 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests/process"))
 
-import releases  # pylint: disable=import-error,wrong-import-position
-from support.packages import require  # pylint: disable=import-error,wrong-import-position
+# pylint: disable=import-error,wrong-import-position
+import releases
+from support.packages import absent, require
 
 WORKFLOW = ROOT / ".github/workflows/release.yml"
-# Stand-ins for the slow tools, which other tests run. Each only creates its files.
-TOOLS = {"setup": "",
-         "helm": 'mkdir -p "$4" && touch "$4/ticketd-1.tgz"',
-         "cmake": "mkdir -p build/release && touch build/release/ticketd-1-linux.tar.gz",
-         "cpack": "touch ticketd_1.deb ticketd-dbgsym_1.ddeb",
-         "buildah": '[ "$1" != push ] || touch "$(echo "$3" | cut -d: -f2)"'}
+OFFLINE = {"PIP_NO_INDEX": "1",
+           "PIP_NO_BUILD_ISOLATION": "0",  # despite the 0, this makes pip use the installed flit
+           "npm_config_offline": "true", "npm_config_audit": "false",
+           "npm_config_update_notifier": "false"}
 
 
 def find(pattern, file):
@@ -54,34 +53,6 @@ class Release(unittest.TestCase):
         wrong.write_text(WORKFLOW.read_text("utf-8").replace("matrix.debian", "matrix.os"), "utf-8")
         self.assertIn('property "os" is not defined', run("actionlint", wrong).stdout)
 
-    def run_job(self, job, tag):
-        """Runs the commands of a job in a new checkout. Returns that, or None if one fails."""
-        checkout = Path(tempfile.mkdtemp(dir=self.directory))
-        scripts = shutil.copytree(ROOT / "scripts", checkout / "scripts")
-        shutil.copy(ROOT / "CMakeLists.txt", checkout)
-        for name, command in TOOLS.items():
-            (scripts / name).write_text(f"#!/bin/sh\n{command}\n", "ascii")
-            (scripts / name).chmod(0o755)
-        commands = "\n".join(['cd "$0"', *re.findall(r"\brun: (.*)", job)])
-        done = run("bash", "-ec", commands, checkout, GITHUB_REF_NAME=tag, TICKETD_DIST="",
-                   PATH=f"{scripts}:{os.environ['PATH']}")
-        return checkout if done.returncode == 0 else None
-
-    def test_each_job_uploads_what_it_builds_and_none_succeeds_with_a_wrong_tag(self):
-        jobs = dict(re.findall(r"(?m)^  (\w+):\n((?:    .*\n)+)",
-                               WORKFLOW.read_text("utf-8").partition("\njobs:")[2]))
-        refusing = {name for name, job in jobs.items() if not self.run_job(job, "v0.1.0")}
-        kinds = set()
-        for name, job in jobs.items():
-            self.assertTrue(refusing & {name, *re.findall(r"needs: (\w+)", job)}, name)
-            self.assertIsNotNone(checkout := self.run_job(job, f"v{VERSION}"), name)
-            uploaded = {path for pattern in re.findall(r"\bbuild/[^\s,]+", job)
-                        for path in checkout.glob(pattern)}
-            for file in checkout.glob("build/*/*"):
-                self.assertTrue(uploaded & {file, file.parent}, file)
-                kinds.add(file.suffix)
-        self.assertEqual({".tgz", ".gz", ".deb", ".ddeb", ".tar"}, kinds)
-
     def test_a_tag_is_refused_unless_it_names_the_version(self):
         self.assertEqual(0, run("scripts/release", "check", f"v{VERSION}").returncode)
         for tag in ("v0.1.0", f"v{VERSION}1", VERSION, ""):
@@ -101,9 +72,25 @@ class Release(unittest.TestCase):
         rendered = run("helm", "template", chart).stdout
         self.assertEqual({f"ticketd:{VERSION}"}, set(re.findall(r'image: "?([^"\s]+)', rendered)))
 
+    def test_the_packaged_libraries_can_be_installed_and_have_all_their_files(self):
+        require("npm", "npm")
+        if not all(map(importlib.util.find_spec, ("flit_core", "pip"))):
+            self.skipTest(absent("flit", "python3-pip"))
+        script = f"""
+            TICKETD_DIST=$HOME/dist scripts/release libraries
+            cd
+            python3 -m pip install --target site dist/ticketd-{VERSION}-py3-none-any.whl
+            diff -r -x __pycache__ site/ticketd "$OLDPWD/clients/python/ticketd"
+            npm install --prefix . ./dist/ticketd-node-{VERSION}.tgz
+            diff -r node_modules/ticketd/clients/node "$OLDPWD/clients/node"
+            node -e 'new (require("ticketd").Client)(); require.resolve("ticketd/guard.sql")'"""
+        done = run("bash", "-ec", script, HOME=str(self.directory), **OFFLINE,
+                   PATH=f"{Path(sys.executable).parent}:{os.environ['PATH']}")
+        self.assertEqual(0, done.returncode, done.stdout)
+
     def test_the_libraries_and_the_api_have_the_version_of_the_program(self):
         for file in ("clients/node/package.json", "clients/python/pyproject.toml",
-                     "http/openapi.json"):
+                     "package.json", "http/openapi.json"):
             self.assertEqual(VERSION, find(r'^ *"?version(?:":| =) "(.*)"', file), file)
 
     def test_the_table_of_releases_has_this_version_and_its_formats(self):
