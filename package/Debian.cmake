@@ -8,13 +8,11 @@ set(CPACK_PROJECT_CONFIG_FILE ${CMAKE_CURRENT_SOURCE_DIR}/debian/identity.cmake)
 set(CPACK_TICKETD ${PROJECT_BINARY_DIR}/ticketd)
 set(CPACK_TICKETD_SOURCE ${PROJECT_SOURCE_DIR})
 set(CPACK_PACKAGE_CONTACT "a local build <nobody@ticketd.invalid>")
-set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "invoice numbers, sequences and locks from a Raft cluster")
+set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "numbers that never repeat, for ids, invoices and locks")
 set(CPACK_PACKAGE_DESCRIPTION
-    "A cluster of three or five nodes that issues consecutive numbers for invoices
-and other documents. Every document has one number, and every number is
-accounted for, even if a node fails. It also has plain sequences, and locks
-with fencing numbers. Clients use HTTP, or the protocols of Redis and
-ZooKeeper.")
+    "A Raft cluster of three or five nodes that issues ascending ids, consecutive
+invoice numbers with a permanent register, and locks with fencing numbers.
+Clients use HTTP, or the protocols of Redis and ZooKeeper.")
 # Moves the debug symbols to a package of their own.
 set(CPACK_DEBIAN_DEBUGINFO_PACKAGE ON)
 # Absolute paths such as /etc need DESTDIR instead of a prefix.

@@ -126,7 +126,7 @@ class Package(unittest.TestCase):
         shown_lines, assignments = [], ""
         for step in transcripts.steps((ROOT / "README.md").read_text("utf-8")):
             command = step.command
-            if command.startswith("kill"):
+            if command.startswith(("kill", "ticketd lock")):  # the latter needs /proc
                 break
             if command.startswith("curl"):
                 shown = subprocess.run(["bash", "-ec", f"{assignments}{command} -sS"],
