@@ -1,18 +1,20 @@
 # The fault-injection harness. All but main() is a library, so that tests can link it.
 ticketd_library(jepsen TEST
-  SOURCES availability.cpp blocking_client.cpp clients.cpp command.cpp plugin.cpp run.cpp stream.cpp
+  SOURCES availability.cpp blocking_client.cpp clients.cpp command.cpp plugin.cpp run.cpp
+          run_result.cpp stream.cpp
           cluster/cluster.cpp cluster/host_namespace.cpp cluster/link.cpp cluster/network.cpp
           cluster/node_shim.cpp cluster/node_status.cpp cluster/power_cut.cpp cluster/process.cpp
           cluster/router.cpp cluster/security.cpp
           history/edn_writer.cpp history/event.cpp history/event_parser.cpp history/fault_times.cpp
           history/fault_window.cpp history/history.cpp history/history_file.cpp history/names.cpp
-          history/recorder.cpp history/step.cpp history/step_history.cpp history/step_recorder.cpp
+          history/outage.cpp history/recorder.cpp history/step.cpp history/step_history.cpp
+          history/step_recorder.cpp
           lock/check.cpp lock/plugin.cpp lock/protocol.cpp lock/workload.cpp
           nemesis/choose.cpp nemesis/damage_nemesis.cpp nemesis/log_nemesis.cpp
           nemesis/machine_nemeses.cpp nemesis/nemesis.cpp nemesis/peer_frames.cpp
           nemesis/snapshot_nemesis.cpp nemesis/voter_nemesis.cpp
-          report/report_charts.cpp report/report_data.cpp report/report_page.cpp
-          report/run_facts.cpp
+          report/headline.cpp report/report_charts.cpp report/report_data.cpp
+          report/report_page.cpp report/run_facts.cpp
           series/batch_check.cpp series/check.cpp series/evidence.cpp series/history.cpp
           series/operations.cpp series/plugin.cpp series/protocols.cpp series/workload.cpp
           ticket/check.cpp ticket/clients.cpp ticket/commands.cpp ticket/connection.cpp

@@ -35,6 +35,7 @@ class Clients {
  public:
   virtual ~Clients() = default;
 
+  virtual const Subject& subject() const = 0;
   virtual Status start(std::chrono::milliseconds timeout) = 0;
 
   virtual Tally tally() const = 0;
@@ -60,6 +61,7 @@ class StepClients : public Clients {
  public:
   StepClients(const Plugin& plugin, const ClientSetup& setup);
 
+  const Subject& subject() const override;
   Tally tally() const override { return {ok_, failed_, unknown_}; }
   void fault(const std::string& name, const std::string& what) override {
     recorder_.fault(name, what);

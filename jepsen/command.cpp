@@ -11,6 +11,7 @@
 #include <filesystem>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/text/escaped.h"
@@ -31,6 +32,8 @@ struct RunArguments {
   RunOptions options;
   std::string nemeses, workloads;
   std::string network = "hosts";
+  /// The faults that --network auto had to leave out.
+  std::string left_out;
   std::string results = "results";
   /// The command line that repeats the run, including the seed.
   std::string command;
@@ -126,15 +129,36 @@ Status choose_nemeses(RunArguments& arguments) {
   return {};
 }
 
+/// Resolves --network auto. Without virtual hosts, leaves out the faults that need them.
+Status choose_network(RunArguments& arguments) {
+  RunOptions& options = arguments.options;
+  options.loopback = !can_create_hosts();
+  arguments.network = options.loopback ? "loopback" : "hosts";
+  if (!options.loopback) return {};
+  for (const Nemesis* const nemesis : std::exchange(options.nemeses, {})) {
+    if (nemesis->needs_network) {
+      arguments.left_out += (arguments.left_out.empty() ? "" : ", ") + std::string(nemesis->name);
+    } else {
+      options.nemeses.push_back(nemesis);
+    }
+  }
+  if (arguments.left_out.empty() || !options.nemeses.empty()) return {};
+  return Error{"all of these faults need virtual hosts: run this as root, or choose other faults"};
+}
+
 /// Fills in `arguments.options` from the other arguments. Returns an error if they are invalid.
 Status complete(RunArguments& arguments, const Plugins& plugins) {
   RunOptions& options = arguments.options;
-  if (arguments.network != "hosts" && arguments.network != "loopback") {
-    return Error{"--network must be hosts or loopback"};
+  if (arguments.network != "hosts" && arguments.network != "loopback" &&
+      arguments.network != "auto") {
+    return Error{"--network must be hosts or loopback, or auto to use hosts where possible"};
   }
   options.loopback = arguments.network == "loopback";
   if (Status chosen = choose_workloads(arguments, plugins); !chosen.ok()) return chosen;
   if (Status chosen = choose_nemeses(arguments); !chosen.ok()) return chosen;
+  if (arguments.network == "auto") {
+    if (Status chosen = choose_network(arguments); !chosen.ok()) return chosen;
+  }
   const auto program_directory = std::filesystem::read_symlink("/proc/self/exe").parent_path();
   if (options.program.empty()) options.program = program_directory / "ticketd";
   options.shim = program_directory / "libticketd-shim.so";
@@ -176,11 +200,22 @@ RunFacts facts_of(const RunArguments& arguments, const Plugins& plugins, const R
   facts.parameters.insert(facts.parameters.end(), result.totals.begin(), result.totals.end());
   facts.command = arguments.command;
   facts.election_timeout = options.election_timeout;
+  facts.left_out = arguments.left_out;
+  facts.judgments = result.judgments;
   facts.failures = result.failures;
   for (const std::string& finding : result.findings) {
     if (facts.failures.size() < kFailuresMax) facts.failures.push_back(finding);
   }
   return facts;
+}
+
+void print_result(const RunResult& result, const std::string& left_out) {
+  std::printf("%s", result.summary.c_str());
+  for (const std::string& failure : result.failures) std::printf("FAILED: %s\n", failure.c_str());
+  std::printf("\n%s\nlongest time without an answer: %s\n", describe(result.judgments).c_str(),
+              result.outage.c_str());
+  if (left_out.empty()) return;
+  std::printf("left out, because they need root or namespaces: %s\n", left_out.c_str());
 }
 
 int execute_run(RunArguments& arguments, const Plugins& plugins) {
@@ -195,8 +230,7 @@ int execute_run(RunArguments& arguments, const Plugins& plugins) {
     std::fprintf(stderr, "%s\n", result.error().message.c_str());
     return kFailed;
   }
-  std::printf("%s", result->summary.c_str());
-  for (const std::string& failure : result->failures) std::printf("FAILED: %s\n", failure.c_str());
+  print_result(*result, arguments.left_out);
   const RunFacts facts = facts_of(arguments, plugins, *result);
   for (const auto& plugin : plugins) {
     if (Status written = plugin->write_results(arguments.options.directory, facts); !written.ok()) {
@@ -240,7 +274,8 @@ void describe_run(CLI::App& command, RunArguments& arguments, const Plugins& plu
       ->check(CLI::Range(50, 60'000));
   command.add_option("--network", arguments.network,
                      "hosts (default) runs each node on its own virtual host; loopback runs all "
-                     "nodes on the loopback interface, without network faults");
+                     "nodes on the loopback interface, without network faults; auto uses hosts "
+                     "where possible, and otherwise leaves those faults out");
   command.add_flag("--tls", arguments.options.tls,
                    "Use TLS between nodes and for clients (requires openssl)");
   command.add_flag("--access", arguments.options.access,

@@ -35,10 +35,11 @@ enum class OptionGroup : std::uint8_t {
 class Plugin {
  public:
   /// `workloads` are the names that --workload accepts for this service.
-  Plugin(HistoryFormat format, std::vector<std::string_view> workloads)
-      : format_(format), workloads_(std::move(workloads)) {}
+  Plugin(Subject subject, HistoryFormat format, std::vector<std::string_view> workloads)
+      : subject_(subject), format_(format), workloads_(std::move(workloads)) {}
   virtual ~Plugin() = default;
 
+  const Subject& subject() const { return subject_; }
   const HistoryFormat& format() const { return format_; }
   const std::vector<std::string_view>& workloads() const { return workloads_; }
   /// Adds a workload to the run. Returns false if this plug-in has no workload of that name.
@@ -81,6 +82,7 @@ class Plugin {
   }
 
  private:
+  const Subject subject_;
   const HistoryFormat format_;
   const std::vector<std::string_view> workloads_;
   std::vector<std::ptrdiff_t> chosen_;

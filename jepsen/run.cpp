@@ -1,5 +1,8 @@
 #include "jepsen/run.h"
 
+#include <sys/wait.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <cstdio>
 #include <fstream>
@@ -83,10 +86,18 @@ const Nemesis& next_nemesis(const RunOptions& options, std::size_t injected, Ran
                                           : static_cast<std::size_t>(random.below(count))];
 }
 
+/// Heals all faults, and records what the nodes did wrong.
+Status heal_nodes(FaultContext& context, RunResult& result, const std::function<void()>& healed) {
+  std::vector<std::string> failures;
+  Status done = heal(context, failures, healed);
+  result.add_failures(kNodesSubject, failures);
+  return done;
+}
+
 /// Injects and heals one fault after another. After each fault, pauses long enough for the cluster
 /// to recover. RunOptions::in_turn shortens faults and pauses, so that every fault gets its turn.
 Status inject_faults(const ClientSetup& setup, FaultContext& context, const AllClients& clients,
-                     std::vector<std::string>& failures) {
+                     RunResult& result) {
   const RunOptions& options = setup.options;
   const Clock::time_point end = Clock::now() + options.time;
   Progress progress(clients, end);
@@ -106,8 +117,8 @@ Status inject_faults(const ClientSetup& setup, FaultContext& context, const AllC
   };
   calm_until(timeouts(2, 4), "calm");
   const std::size_t due = options.in_turn ? options.nemeses.size() : 0;
-  for (std::size_t injected = 0; !options.nemeses.empty() && (injected < due || Clock::now() < end);
-       ++injected) {
+  std::size_t injected = 0;
+  for (; !options.nemeses.empty() && (injected < due || Clock::now() < end); ++injected) {
     const Nemesis& nemesis = next_nemesis(options, injected, context.random);
     const std::string name(nemesis.name);
     record(std::string(kBeginFault) + name, "");
@@ -116,12 +127,13 @@ Status inject_faults(const ClientSetup& setup, FaultContext& context, const AllC
     const Nodes well = well_nodes(context, nemesis, setup.begin + begin);
     record(name, what);
     const std::string turn =
-        options.in_turn ? " (" + std::to_string(injected + 1) + " of " + std::to_string(due) + ")"
-                        : "";
-    progress.wait_until(timeouts(1, options.in_turn ? 4 : 8), name + ": " + what + turn);
+        injected < due ? " (" + std::to_string(injected + 1) + " of " + std::to_string(due) + ")"
+                       : "";
+    progress.wait_until(timeouts(1, options.in_turn ? 4 : 8),
+                        name + ": " + without_details(what) + turn);
     probes.wait_served(well);
     const auto healed = [&] { record(std::string(kHealedFault) + name, what); };
-    if (Status done = heal(context, failures, healed); !done.ok()) return done;
+    if (Status done = heal_nodes(context, result, healed); !done.ok()) return done;
     probes.add({name + " of " + what, begin, probes.now(), well});
     const std::string outcome = std::exchange(context.outcome, {});
     if (!outcome.empty()) record(std::string(kOutcomeEvent), outcome);
@@ -130,8 +142,10 @@ Status inject_faults(const ClientSetup& setup, FaultContext& context, const AllC
                outcome.empty() ? "calm" : "calm; the node " + outcome);
   }
   calm_until(end, "calm");
-  for (std::string& outage : probes.outages()) failures.push_back(std::move(outage));
-  return heal(context, failures, [] {});
+  result.rate(kAvailabilitySubject, Rating::kValid,
+              quantity(injected, "fault") + ", with a client at each node");
+  result.add_failures(kAvailabilitySubject, probes.outages());
+  return heal_nodes(context, result, [] {});
 }
 
 /// Creates the virtual network. Returns null if the run uses the loopback interface.
@@ -179,8 +193,12 @@ Status fill_database(const RunOptions& options, Cluster& cluster) {
   }
 }
 
-/// Stops all nodes, and adds a failure for each whose data is not intact.
-void verify_nodes(Cluster& cluster, std::vector<std::string>& failures) {
+/// Compares the nodes, stops them, and verifies their data.
+void verify_nodes(Cluster& cluster, RunResult& result) {
+  std::vector<std::string> failures;
+  if (Status equal = cluster.wait_converged(kPatience); !equal.ok()) {
+    failures.push_back(equal.error().message);
+  }
   for (std::uint32_t node = 1; node <= cluster.size(); ++node) {
     cluster.stop(node);
     const auto done = cluster.command({"verify", "--path", cluster.data(node)}, kPatience);
@@ -188,6 +206,9 @@ void verify_nodes(Cluster& cluster, std::vector<std::string>& failures) {
     failures.push_back(node_names({node}) + " is not intact at the end: " +
                        (done.ok() ? done->output : done.error().message));
   }
+  result.rate(kNodesSubject, Rating::kValid,
+              quantity(cluster.size(), "node") + ", compared and verified at the end");
+  result.add_failures(kNodesSubject, failures);
 }
 
 /// Starts the first plug-in's clients last, so that their load does not delay the setup of the
@@ -205,6 +226,19 @@ Result<AllClients> start_clients(const Plugins& plugins, const ClientSetup& setu
 
 }  // namespace
 
+bool can_create_hosts() {
+  const pid_t child = ::fork();  // a process cannot leave a user namespace again
+  if (child == 0) {
+    const Status allowed = allow_namespaces();
+    const auto host = allowed.ok() ? Network::create(1, 1) : allowed.error();
+    if (!host.ok())
+      ::dprintf(STDOUT_FILENO, "no virtual hosts: %s\n", host.error().message.c_str());
+    ::_exit(host.ok() ? 0 : 1);
+  }
+  int status = 1;
+  return child > 0 && ::waitpid(child, &status, 0) == child && status == 0;
+}
+
 Result<RunResult> run(const RunOptions& options, const Plugins& plugins) {
   auto network = make_network(options);
   if (!network.ok()) return network.error();
@@ -213,6 +247,7 @@ Result<RunResult> run(const RunOptions& options, const Plugins& plugins) {
     return Error{"cannot create " + options.directory.string() + ": " +
                  (error ? error.message() : "it already exists")};
   }
+  std::printf("starting %s\n", quantity(options.nodes, "node").c_str());
   Cluster cluster(cluster_options(options, plugins), network->get());
   if (Status begun = cluster.bootstrap(kPatience); !begun.ok()) return begun.error();
   if (Status filled = fill_database(options, cluster); !filled.ok()) return filled.error();
@@ -231,19 +266,17 @@ Result<RunResult> run(const RunOptions& options, const Plugins& plugins) {
   FaultContext context{cluster, network->get(), cut_clients, random};
   context.election_timeout = options.election_timeout;
   RunResult result;
-  if (Status done = inject_faults(setup, context, clients, result.failures); !done.ok()) {
+  for (const auto& plugin : plugins) result.judgment(plugin->subject());
+  result.judgment(kAvailabilitySubject);
+  if (Status done = inject_faults(setup, context, clients, result); !done.ok()) {
     return done.error();
   }
 
+  std::printf("checking the nodes and the histories\n");
   for (const auto& each : clients) each->wind_down();
-  for (const auto& each : clients) {
-    for (std::string& wrong : each->finish(kPatience)) result.failures.push_back(std::move(wrong));
-  }
-  if (Status healed = heal(context, result.failures, [] {}); !healed.ok()) return healed.error();
-  if (Status equal = cluster.wait_converged(kPatience); !equal.ok()) {
-    result.failures.push_back(equal.error().message);
-  }
-  verify_nodes(cluster, result.failures);
+  for (const auto& each : clients) result.add_failures(each->subject(), each->finish(kPatience));
+  if (Status healed = heal_nodes(context, result, [] {}); !healed.ok()) return healed.error();
+  verify_nodes(cluster, result);
   for (const auto& each : clients) {
     if (Status checked = each->check_history(result); !checked.ok()) return checked.error();
   }

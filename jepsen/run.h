@@ -5,13 +5,11 @@
 #include <cstdint>
 #include <filesystem>
 #include <memory>
-#include <string>
-#include <utility>
 #include <vector>
 
 #include "base/result.h"
-#include "jepsen/history/verdict.h"
 #include "jepsen/nemesis/nemesis.h"
+#include "jepsen/run_result.h"
 
 namespace ticketd::jepsen {
 
@@ -42,27 +40,9 @@ struct RunOptions {
   bool access = false;
 };
 
-/// The result of a run, or of checking a saved history.
-struct RunResult {
-  /// True if all histories are valid.
-  bool valid = true;
-  /// Totals, decision and findings of each history, as lines to print.
-  std::string summary;
-  /// Names and values that the report lists after the parameters of the run.
-  std::vector<std::pair<std::string, std::string>> totals;
-  /// One line for each finding that the report lists next to the failures.
-  std::vector<std::string> findings;
-  /// Failures that the verdicts do not cover, such as a slow recovery.
-  std::vector<std::string> failures;
-
-  /// Adds the findings of one history. `subject` is text such as "the tree".
-  void add_findings(const std::string& subject, const std::vector<Finding>& found) {
-    valid = valid && found.empty();
-    for (const Finding& finding : found) findings.push_back(subject + ": " + finding.what);
-  }
-
-  bool good() const { return valid && failures.empty(); }
-};
+/// Returns true if this process can create virtual hosts, and otherwise prints why not. Call this
+/// before starting other threads.
+bool can_create_hosts();
 
 /// Performs a run, and prints a progress line every second. Returns an error if the run could not
 /// be completed. Call this on the main thread, before starting other threads.

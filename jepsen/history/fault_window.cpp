@@ -25,8 +25,8 @@ std::optional<std::int64_t> recovery_from(const History& history, std::int64_t h
   return first_ns == kNever ? kNever : first_ns - healed_ns;
 }
 
-std::optional<std::int64_t> longest_outage(const History& history, std::int64_t from_ns,
-                                           std::int64_t to_ns) {
+std::optional<std::int64_t> longest_recovery(const History& history, std::int64_t from_ns,
+                                             std::int64_t to_ns) {
   std::optional<std::int64_t> longest_ns;
   auto at = std::ranges::lower_bound(history.operations, from_ns, {}, &Operation::invoked_ns);
   for (; at != history.operations.end() && at->invoked_ns <= to_ns; ++at) {
@@ -67,7 +67,7 @@ std::vector<FaultWindow> fault_windows(const History& history) {
     }
     if (name == kOutcomeEvent) window.what += "; " + event.value;
     if (name == "end-damage") {
-      window.recovery_ns = longest_outage(history, injected_ns, event.time_ns);
+      window.recovery_ns = longest_recovery(history, injected_ns, event.time_ns);
     }
     if (name.starts_with(kEndFault)) window.end_ns = event.time_ns;
     if (name.starts_with(kHealedFault)) {
@@ -75,7 +75,18 @@ std::vector<FaultWindow> fault_windows(const History& history) {
       window.recovery_ns = recovery_from(history, event.time_ns);
     }
   }
+  const auto outages = outages_of(history);
+  for (FaultWindow& window : windows) {
+    window.outage = longest_outage(outages, window.begin_ns, window.end_ns);
+  }
   return windows;
+}
+
+const FaultWindow* fault_during(const Outage& outage, const std::vector<FaultWindow>& windows) {
+  const auto found = std::ranges::find_if(windows, [&](const FaultWindow& window) {
+    return window.begin_ns < outage.end_ns && outage.begin_ns < window.end_ns;
+  });
+  return found == windows.end() ? nullptr : &*found;
 }
 
 std::vector<double> recoveries_ms(const std::vector<FaultWindow>& windows) {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "jepsen/history/history.h"
+#include "jepsen/history/outage.h"
 
 namespace ticketd::jepsen {
 
@@ -32,6 +33,9 @@ struct FaultWindow {
   /// A running node may find damage at any time, so that fault has the longest such time between
   /// its injection and its end.
   std::optional<std::int64_t> recovery_ns;
+  /// The longest outage between the beginning and the end. It is often over before the healing,
+  /// so `recovery_ns` says nothing about it.
+  std::optional<Outage> outage;
 
   /// Returns the time from the beginning of the fault to its healing, or kNever if it was not
   /// healed.
@@ -40,6 +44,14 @@ struct FaultWindow {
 
 /// Returns the faults in the order of the history.
 std::vector<FaultWindow> fault_windows(const History& history);
+
+/// Returns the first fault that overlaps the outage, or null if none does.
+const FaultWindow* fault_during(const Outage& outage, const std::vector<FaultWindow>& windows);
+
+/// Shortens the description of a fault to the part before its first semicolon.
+inline std::string without_details(const std::string& what) {
+  return what.substr(0, what.find(';'));
+}
 
 /// Returns all recovery times in ascending order. Infinity means that service never recovered.
 std::vector<double> recoveries_ms(const std::vector<FaultWindow>& windows);

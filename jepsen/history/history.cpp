@@ -135,4 +135,13 @@ History HistoryBuilder::finish() {
   return std::exchange(history_, History());
 }
 
+std::int64_t span_ns(const History& history) {
+  std::int64_t span = 1;
+  for (const Operation& operation : history.operations) {
+    span = std::max(span, moment_of(operation));
+  }
+  for (const FaultEvent& fault : history.faults) span = std::max(span, fault.time_ns);
+  return span;
+}
+
 }  // namespace ticketd::jepsen

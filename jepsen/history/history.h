@@ -61,6 +61,15 @@ struct History {
   std::vector<FaultEvent> faults;
 };
 
+/// Returns the time at which an operation is counted: its return, or its invocation if the outcome
+/// is unknown.
+inline std::int64_t moment_of(const Operation& operation) {
+  return operation.outcome == Outcome::kUnknown ? operation.invoked_ns : operation.returned_ns;
+}
+
+/// Returns the time of the last event, but at least 1.
+std::int64_t span_ns(const History& history);
+
 /// Returns text such as "process 3 took 4-6 of "orders" from 1.200000000 to 3.400000000 s (line
 /// 17)".
 std::string describe(const History& history, const Operation& operation);

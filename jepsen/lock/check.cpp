@@ -9,6 +9,7 @@
 #include <optional>
 
 #include "jepsen/history/fault_times.h"
+#include "jepsen/run_result.h"
 
 namespace ticketd::jepsen::lock {
 
@@ -202,7 +203,7 @@ Verdict check(const StepHistory& history) {
   const FaultTimes clock_faults(history, FaultTimes::Filter::kClocks, 0);
   for (const auto& [name, steps] : locks) LockChecker(history, clock_faults, verdict).run(steps);
   if (verdict.handovers == 0) {
-    verdict.findings.push_back({"no lock changed hands, so the run proves nothing", {}});
+    verdict.findings.push_back(proves_nothing("no lock changed hands"));
   }
   return verdict;
 }
@@ -213,9 +214,8 @@ std::string describe(const StepHistory& history, const Verdict& verdict) {
   return std::to_string(verdict.requests) + " lock requests: " + std::to_string(verdict.failed) +
          " failed, " + std::to_string(verdict.unknown) + " unknown; locks changed hands " +
          std::to_string(verdict.handovers) + " times; " + std::to_string(verdict.rejected) +
-         " writes with an old number were rejected\n" +
-         (verdict.good() ? "the locks: valid\n" : "the locks: VIOLATED\n") +
-         describe(history, verdict.findings);
+         " writes with an old number were rejected\nthe locks: " +
+         name_of(rating_of(verdict.findings)) + "\n" + describe(history, verdict.findings);
 }
 
 }  // namespace ticketd::jepsen::lock

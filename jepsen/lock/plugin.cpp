@@ -7,9 +7,12 @@ namespace ticketd::jepsen::lock {
 
 namespace {
 
+constexpr Subject kSubject = {"locks",
+                              "A lock has one holder at a time, and its fencing numbers grow."};
+
 class LockPlugin : public Plugin {
  public:
-  LockPlugin() : Plugin(kFormat, {"locks"}) {}
+  LockPlugin() : Plugin(kSubject, kFormat, {"locks"}) {}
 
   void configure(const RunOptions& /*run*/, ClusterOptions& cluster) const override {
     // Versions of ticketd that predate locks reject an access file with this permission.
@@ -25,7 +28,13 @@ class LockPlugin : public Plugin {
     if (!history.ok()) return history.error();
     const Verdict verdict = check(*history);
     result.summary += describe(*history, verdict);
-    result.add_findings("the locks", verdict.findings);
+    if (verdict.is_supported) {
+      result.rate(kSubject, *history, verdict.findings,
+                  quantity(verdict.requests, "request") + ", " +
+                      quantity(verdict.handovers, "change") + " of holder");
+    } else {
+      result.rate(kSubject, Rating::kNotChecked, "this cluster has no locks");
+    }
     return {};
   }
 };

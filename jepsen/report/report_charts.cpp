@@ -5,7 +5,6 @@
 #include <cstdio>
 #include <map>
 #include <optional>
-#include <set>
 
 #include "jepsen/nemesis/nemesis.h"
 #include "jepsen/report/report_data.h"
@@ -25,9 +24,10 @@ std::string format(const char* pattern, Arguments... arguments) {
 }
 
 std::string svg(double height, const std::string& name, const std::string& content) {
-  return format("<svg viewBox=\"0 0 %.0f %.0f\" role=\"img\" aria-label=\"%s\">", kWidth, height,
+  return "<div class=\"scroll\">" +
+         format("<svg viewBox=\"0 0 %.0f %.0f\" role=\"img\" aria-label=\"%s\">", kWidth, height,
                 name.c_str()) +
-         content + "</svg>\n";
+         content + "</svg></div>\n";
 }
 
 std::string text_at(double x, double y, const char* style, std::string_view text) {
@@ -87,8 +87,8 @@ std::string title_of(const FaultWindow& window) {
   }
   if (window.recovery_ns) {
     text += *window.recovery_ns == kNever
-                ? "\nservice never recovered"
-                : "\nservice recovered after " +
+                ? "\nno answer after healing"
+                : "\nfirst answer after healing: " +
                       duration_text(static_cast<double>(*window.recovery_ns) / 1e6);
   }
   return "<title>" + escaped_html(text) + "</title>";
@@ -120,6 +120,25 @@ std::string shades(const std::vector<FaultWindow>& windows, const TimeAxis& axis
     free_from = x + width + kLetter;
   }
   return result;
+}
+
+/// Returns a row of the fault chart. Only the longest outage of the run has a label.
+std::string outage_row(const std::vector<FaultWindow>& windows, const Outage& longest,
+                       const TimeAxis& axis, double top) {
+  const auto bar = [&](const Outage& outage) {
+    const double x = axis.x(outage.begin_ns);
+    return format("<rect class=\"bar outage\" x=\"%.1f\" y=\"%.1f\" width=\"%.1f\" height=\"12\">",
+                  x, top + 4, std::max(0.5, axis.x(outage.end_ns) - x)) +
+           "<title>" + duration_text(outage.length_ms()) + "</title></rect>";
+  };
+  std::string result = line(kLeft, top, kRight, top, "grid") +
+                       text_at(kLeft - 8, top + 14, "label strong end", "no answer") + bar(longest);
+  for (const FaultWindow& window : windows) {
+    if (window.outage && window.outage != longest) result += bar(*window.outage);
+  }
+  const double middle = std::min(axis.x((longest.begin_ns + longest.end_ns) / 2), kRight - 20);
+  return result +
+         text_at(middle, top + 30, "label strong middle", duration_text(longest.length_ms()));
 }
 
 /// Assigns a chart row to each process that has one of the `chosen` operations.
@@ -166,12 +185,15 @@ std::string duration_text(double ms) {
   return ms < 1000 ? format("%.1f ms", ms) : format("%.2f s", ms / 1000);
 }
 
-std::string fault_chart(const std::vector<FaultWindow>& windows, std::int64_t span_ns) {
+std::string fault_chart(const std::vector<FaultWindow>& windows,
+                        const std::optional<Outage>& longest, std::int64_t span_ns) {
   constexpr double kRow = 20, kTop = 6;
   if (windows.empty()) return "";
-  std::set<std::string> names;
-  for (const FaultWindow& window : windows) names.insert(window.fault);
-  const double bottom = kTop + kRow * static_cast<double>(names.size());
+  std::vector<std::string> names;
+  for (const FaultWindow& window : windows) {
+    if (std::ranges::find(names, window.fault) == names.end()) names.push_back(window.fault);
+  }
+  const double bottom = kTop + kRow * static_cast<double>(names.size() + (longest ? 2 : 0));
   const TimeAxis axis(span_ns);
   std::string result = axis.draw(kTop, bottom);
   double top = kTop;
@@ -183,6 +205,7 @@ std::string fault_chart(const std::vector<FaultWindow>& windows, std::int64_t sp
     }
     top += kRow;
   }
+  if (longest) result += outage_row(windows, *longest, axis, top);
   return svg(bottom + 24, "Faults over time", result);
 }
 
@@ -230,7 +253,7 @@ std::string latency_chart(const History& history, const std::vector<FaultWindow>
     result += text_at(kLeft - 8, y + 4, "end",
                       ms < 1000 ? format("%g ms", ms) : format("%g s", ms / 1000));
   }
-  result += text_at(kLeft - 8, kUnknown + 4, "end", "no answer");
+  result += text_at(kLeft - 8, kUnknown + 4, "end", "outcome unknown");
   const Latencies cells(history);
   // Draw the rare outcomes last, so that the common one does not hide them.
   for (const std::size_t outcome : {0U, 1U, 2U}) {

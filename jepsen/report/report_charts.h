@@ -1,6 +1,7 @@
 // Charts of report.html, as inline SVG. The style sheet sets their colors.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -10,8 +11,10 @@
 
 namespace ticketd::jepsen {
 
-/// Returns a chart with a row for each kind of fault, or an empty string if there were no faults.
-std::string fault_chart(const std::vector<FaultWindow>& windows, std::int64_t span_ns);
+/// Returns a chart with a row for each kind of fault, and one for the longest outage of each fault
+/// and of the run. Returns an empty string if there were no faults.
+std::string fault_chart(const std::vector<FaultWindow>& windows,
+                        const std::optional<Outage>& longest, std::int64_t span_ns);
 
 std::string throughput_chart(const History& history, const std::vector<FaultWindow>& windows);
 

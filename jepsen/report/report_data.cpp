@@ -10,12 +10,6 @@ namespace ticketd::jepsen {
 
 namespace {
 
-/// Returns the time at which an operation is counted: its return, or its invocation if the outcome
-/// is unknown.
-std::int64_t moment_of(const Operation& operation) {
-  return operation.outcome == Outcome::kUnknown ? operation.invoked_ns : operation.returned_ns;
-}
-
 /// Rounds up to 1, 2 or 5 times a power of ten.
 std::int64_t round_up(std::int64_t enough) {
   for (std::int64_t power = 1;; power *= 10) {
@@ -31,15 +25,6 @@ std::int64_t gap(const Operation& a, const Operation& b) {
 }
 
 }  // namespace
-
-std::int64_t span_ns(const History& history) {
-  std::int64_t span = 1;
-  for (const Operation& operation : history.operations) {
-    span = std::max(span, moment_of(operation));
-  }
-  for (const FaultEvent& fault : history.faults) span = std::max(span, fault.time_ns);
-  return span;
-}
 
 double Throughput::per_second(std::size_t bucket, Outcome outcome) const {
   return static_cast<double>(buckets.at(bucket)[static_cast<std::size_t>(outcome)]) * 1e9 /
@@ -90,6 +75,10 @@ std::vector<FaultSummary> summarize_faults(const History& history,
     FaultSummary& summary = by_name[window.fault];
     summary.fault = window.fault;
     ++summary.count;
+    if (window.outage &&
+        window.outage->length_ms() >= summary.outage.value_or(Outage{}).length_ms()) {
+      summary.outage = window.outage;
+    }
     windows_of[window.fault].push_back(window);
     auto at =
         std::ranges::lower_bound(history.operations, window.begin_ns, {}, &Operation::invoked_ns);

@@ -17,9 +17,6 @@ namespace ticketd::jepsen {
 /// Number of values of Outcome.
 inline constexpr std::size_t kOutcomes = 3;
 
-/// Returns the time of the last event, but at least 1.
-std::int64_t span_ns(const History& history);
-
 /// Number of operations of each outcome, per time bucket. An operation is counted at the time of
 /// its completion, or of its invocation if its outcome is unknown.
 struct Throughput {

@@ -6,6 +6,8 @@
 #include <vector>
 
 #include "jepsen/history/fault_window.h"
+#include "jepsen/history/tally.h"
+#include "jepsen/report/headline.h"
 #include "jepsen/report/report_charts.h"
 #include "jepsen/report/report_data.h"
 #include "jepsen/report/report_style.h"
@@ -15,13 +17,7 @@ namespace ticketd::jepsen {
 namespace {
 
 constexpr std::size_t kFindingsDrawn = 5, kWindowsListed = 500;
-
-/// Returns 12,345 for 12345.
-std::string grouped(std::uint64_t number) {
-  std::string text = std::to_string(number);
-  for (std::size_t at = text.size(); at > 3; at -= 3) text.insert(at - 3, ",");
-  return text;
-}
+constexpr const char* kOutageHeading = "Longest time<br>without an answer";
 
 std::string percent(std::uint64_t part, std::uint64_t all) {
   if (all == 0) return "-";
@@ -45,74 +41,86 @@ std::string legend(const std::vector<std::pair<const char*, const char*>>& entri
   return result + "</p>\n";
 }
 
-const char* decision_text(Decision decision) {
-  switch (decision) {
-    case Decision::kValid:
-      return "The tickets are linearizable";
-    case Decision::kViolated:
-      return "The tickets are not linearizable";
-    default:
-      return "The checker could not decide whether the tickets are linearizable";
-  }
+std::string outcome_legend() {
+  return legend({{"ok", "succeeded"}, {"failed", "failed"}, {"unknown", "outcome unknown"}});
 }
 
-std::string verdict_box(const Verdict& verdict, const RunFacts& facts) {
-  const bool good = verdict.decision == Decision::kValid && facts.failures.empty();
-  std::string result = good ? "<div class=\"verdict good\"><strong>VALID</strong>"
-                            : "<div class=\"verdict bad\"><strong>FAILED</strong>";
-  result += std::string("<ul><li>") + decision_text(verdict.decision) + "</li>";
-  for (const std::string& failure : facts.failures) {
-    result += "<li>" + escaped_html(failure) + "</li>";
-  }
-  if (facts.failures.empty()) {
-    result += facts.parameters.empty() ? "<li>Recovery, replica and node checks: not recorded</li>"
-                                       : "<li>Recovery, replica and node checks: no failures</li>";
-  }
-  return result + "</ul></div>\n";
+std::string note(const std::string& text) {
+  return "<p class=\"soft\">" + escaped_html(text) + "</p>\n";
 }
 
-std::string tile(const std::string& value, const std::string& name) {
-  return "<div><b>" + escaped_html(value) + "</b><span>" + escaped_html(name) + "</span></div>\n";
+/// Returns a table whose first columns hold text, and the others numbers.
+std::string table_of(const std::vector<std::string>& texts, const std::vector<std::string>& numbers,
+                     const std::string& rows) {
+  std::string result = "<div class=\"scroll\"><table><tr>";
+  for (const std::string& heading : texts) result += "<th>" + heading + "</th>";
+  for (const std::string& heading : numbers) result += "<th class=\"number\">" + heading + "</th>";
+  return result + "</tr>\n" + rows + "</table></div>\n";
 }
 
-std::string tiles(const Verdict& verdict, const std::vector<FaultWindow>& windows,
-                  const RunFacts& facts) {
-  const std::uint64_t ok = verdict.operations - verdict.failed - verdict.unknown;
-  std::string result = "<div class=\"tiles\">";
-  result += tile(grouped(verdict.operations), "operations");
-  result += tile(percent(ok, verdict.operations), "answered");
-  result += tile(percent(verdict.failed, verdict.operations), "failed");
-  result += tile(percent(verdict.unknown, verdict.operations), "unknown outcome");
-  result += tile(grouped(windows.size()), "faults");
-  if (const auto recoveries = recoveries_ms(windows); !recoveries.empty()) {
-    result += tile(duration_text(quantile(recoveries, 0.5)), "recovery, p50");
-    result += tile(duration_text(quantile(recoveries, 0.99)), "recovery, p99");
-    result += tile(duration_text(recoveries.back()), "recovery, max");
-  }
-  if (facts.election_timeout.count() > 0) {
-    result += tile(duration_text(static_cast<double>(facts.election_timeout.count() * 2)),
-                   "limit for p99");
-  }
-  return result + "</div>\n";
+// --- The verdicts --------------------------------------------------------------------------------
+
+std::string style_of(Rating rating) {
+  return rating == Rating::kNotChecked ? "none" : rating == Rating::kValid ? "good" : "bad";
 }
 
-std::string parameters(const RunFacts& facts) {
-  if (facts.parameters.empty()) return "";
-  std::string result = "<h2>Run</h2>\n<table>";
-  for (const auto& [name, value] : facts.parameters) {
-    result += "<tr><th scope=\"row\">" + escaped_html(name) + "</th>" + text_cell(value) + "</tr>";
+std::string run_verdict(Rating worst) {
+  return worst == Rating::kNotChecked ? "NOT CHECKED"
+         : worst == Rating::kValid    ? "VALID"
+                                      : "FAILED";
+}
+
+/// Returns text such as "Did not pass: locks. Not checked: series, tree."
+std::string exceptions(const std::vector<Judgment>& judgments) {
+  std::string failed, unchecked;
+  for (const Judgment& each : judgments) {
+    if (each.rating == Rating::kValid) continue;
+    std::string& names = each.rating == Rating::kNotChecked ? unchecked : failed;
+    names += (names.empty() ? "" : ", ") + each.name;
   }
-  result += "</table>\n";
-  if (!facts.command.empty()) {
-    result += "<p>To repeat the run: <code>" + escaped_html(facts.command) + "</code></p>\n";
+  if (failed.empty() && unchecked.empty()) return "Every promise below held.";
+  return (failed.empty() ? "" : "Did not pass: " + failed + ". ") +
+         (unchecked.empty() ? "" : "Not checked: " + unchecked + ".");
+}
+
+std::string card(const std::string& style, const std::string& label, const std::string& value,
+                 const std::string& text) {
+  return "<div class=\"" + style + "\">" + note(label) + "<strong>" + value + "</strong><p>" +
+         escaped_html(text) + "</p></div>\n";
+}
+
+std::string headline(const std::vector<Judgment>& judgments, const std::optional<Outage>& outage,
+                     const std::vector<FaultWindow>& windows, const RunFacts& facts) {
+  const Rating worst = worst_rating(judgments);
+  std::string text = exceptions(judgments);
+  if (!facts.left_out.empty()) {
+    text += " Faults left out, because they need root or namespaces: " + facts.left_out + ".";
   }
-  return result;
+  return "<div class=\"headline\">" +
+         card(style_of(worst), "Verdict after " + quantity(windows.size(), "fault"),
+              run_verdict(worst), text) +
+         card(outage ? "outage" : "none", "Longest time without an answer", outage_length(outage),
+              outage_circumstances(outage, windows)) +
+         "</div>\n";
+}
+
+std::string verdict_table(const std::vector<Judgment>& judgments) {
+  std::string rows;
+  for (const Judgment& each : judgments) {
+    const std::string name = escaped_html(each.name), rating = name_of(each.rating);
+    rows +=
+        "<tr><th scope=\"row\">" + name + "</th><td class=\"rating " + style_of(each.rating) +
+        "\">" +
+        (each.rating > Rating::kValid ? "<a href=\"#" + name + "\">" + rating + "</a>" : rating) +
+        "</td>" + text_cell(each.promise) + text_cell(each.basis) + "</tr>\n";
+  }
+  return "<div class=\"verdicts\">" +
+         table_of({"Subject", "Verdict", "Promise", "Based on"}, {}, rows) + "</div>\n";
 }
 
 std::string findings(const History& history, const Verdict& verdict) {
   if (verdict.findings.empty()) return "";
-  std::string result = "<h2>Findings</h2>\n";
-  result += legend({{"ok", "answered"}, {"failed", "failed"}, {"unknown", "outcome unknown"}});
+  std::string result = outcome_legend();
   result +=
       "<p class=\"soft\">Each row is a process, and each bar an operation from its invocation to "
       "its return. Outlined bars belong to the finding. Faint bars are other operations on the "
@@ -126,41 +134,110 @@ std::string findings(const History& history, const Verdict& verdict) {
          escaped_html(describe(history, verdict)) + "</pre></details>\n";
 }
 
-std::string charts(const History& history, const std::vector<FaultWindow>& windows) {
-  std::string result = "<h2>Over time</h2>\n";
-  if (!windows.empty()) {
-    result += "<h3>Faults, from injection to healing</h3>\n";
-    result += legend({{"process", "processes and members"},
-                      {"network", "network"},
-                      {"machine", "disks and clocks"}});
-    result += fault_chart(windows, span_ns(history));
+std::string problems(const std::vector<Judgment>& judgments, const History& history,
+                     const Verdict& verdict) {
+  std::string result;
+  for (const Judgment& each : judgments) {
+    if (each.rating <= Rating::kValid) continue;
+    const std::string name = escaped_html(each.name);
+    result += "<h2 id=\"" + name + "\">What went wrong: " + name + "</h2>\n";
+    if (each.rating == Rating::kUndecided) {
+      result += note("The history neither confirms nor refutes the promise.");
+    }
+    if (!each.problems.empty()) result += "<pre>" + escaped_html(each.problems) + "</pre>\n";
+    if (each.name == kSequencesSubject.name) result += findings(history, verdict);
   }
-  result += "<h3>Operations per second</h3>\n";
-  result += legend({{"ok", "answered"}, {"failed", "failed"}, {"unknown", "outcome unknown"}});
-  result += throughput_chart(history, windows);
-  result += "<h3>Latency by time of the answer</h3>\n" + latency_chart(history, windows);
   return result;
 }
 
-std::string fault_table(const History& history, const std::vector<FaultWindow>& windows) {
+// --- The course of the run -----------------------------------------------------------------------
+
+std::string tile(const std::string& value, const std::string& name) {
+  return "<div><b>" + escaped_html(value) + "</b><span>" + escaped_html(name) + "</span></div>\n";
+}
+
+std::string tiles(const Verdict& verdict) {
+  const std::uint64_t all = verdict.operations, ok = all - verdict.failed - verdict.unknown;
+  return "<div class=\"tiles\">" + tile(grouped(all), "requests, each to a random node") +
+         tile(percent(ok, all), "succeeded") +
+         tile(percent(verdict.failed, all), "failed, and took no number") +
+         tile(percent(verdict.unknown, all), "unknown: may have taken a number") + "</div>\n";
+}
+
+std::string parameters(const RunFacts& facts) {
+  if (facts.parameters.empty()) return "";
+  std::string result = "<h2>Run</h2>\n<table class=\"run\">";
+  for (const auto& [name, value] : facts.parameters) {
+    result += "<tr><th scope=\"row\">" + escaped_html(name) + "</th>" + text_cell(value) + "</tr>";
+  }
+  result += "</table>\n";
+  if (!facts.command.empty()) {
+    result += "<p>To repeat the run: <code>" + escaped_html(facts.command) + "</code></p>\n";
+  }
+  return result;
+}
+
+std::string timeline(const History& history, const std::vector<FaultWindow>& windows,
+                     const std::optional<Outage>& outage) {
   if (windows.empty()) return "";
-  std::string result =
-      "<h2>Faults</h2>\n<div class=\"scroll\"><table><tr><th>Fault</th><th class=\"number\">Count"
-      "</th><th class=\"number\">Operations</th><th class=\"number\">Answered</th><th "
-      "class=\"number\">Unknown</th><th class=\"number\">Recovery p50</th><th class=\"number\">p99"
-      "</th><th class=\"number\">Longest</th></tr>\n";
+  return "<h2>Faults, from injection to healing</h2>\n" +
+         legend({{"process", "processes and members"},
+                 {"network", "network"},
+                 {"machine", "disks and clocks"},
+                 {"outage", "longest time in which no client got a number"}}) +
+         fault_chart(windows, outage, span_ns(history));
+}
+
+std::string charts(const History& history, const Verdict& verdict,
+                   const std::vector<FaultWindow>& windows) {
+  if (history.operations.empty()) return "";
+  return "<h2>What the clients of sequences saw</h2>\n" +
+         note(
+             "Failed and unknown requests are expected, because clients also ask nodes that are "
+             "down.") +
+         tiles(verdict) + "<h3>Requests per second</h3>\n" + outcome_legend() +
+         throughput_chart(history, windows) +
+         "<h3>Latency of each request, at the time of its answer</h3>\n" +
+         latency_chart(history, windows);
+}
+
+std::string outage_cell(const std::optional<Outage>& outage) {
+  return number_cell(outage ? outage_length(outage) : "-");
+}
+
+std::string explain_times(const RunFacts& facts) {
+  const auto limit_ms = static_cast<double>(facts.election_timeout.count() * 2);
+  return note("Without an answer: clients asked sequences for numbers, and none of them got one.") +
+         note(
+             "After healing: from the moment at which the harness undoes the fault, until a new "
+             "request succeeds. A new leader often serves long before that. Damage has no such "
+             "moment, so its longest wait counts." +
+             (limit_ms > 0 ? " The limit for 99 % of the faults is " + duration_text(limit_ms) + "."
+                           : ""));
+}
+
+std::string fault_table(const History& history, const std::vector<FaultWindow>& windows,
+                        const RunFacts& facts) {
+  if (windows.empty() || history.operations.empty()) return "";
+  std::string rows;
   for (const FaultSummary& fault : summarize_faults(history, windows)) {
     const auto& sorted = fault.recoveries_ms;
     const auto recovery = [&](double share) {
       return number_cell(sorted.empty() ? "-" : duration_text(quantile(sorted, share)));
     };
-    result += "<tr>" + text_cell(fault.fault) + number_cell(grouped(fault.count)) +
-              number_cell(grouped(fault.operations)) +
-              number_cell(percent(fault.ok, fault.operations)) +
-              number_cell(grouped(fault.unknown)) + recovery(0.5) + recovery(0.99) + recovery(1) +
-              "</tr>\n";
+    rows += "<tr>" + text_cell(fault.fault) + number_cell(grouped(fault.count)) +
+            number_cell(grouped(fault.operations)) +
+            number_cell(percent(fault.ok, fault.operations)) +
+            number_cell(percent(fault.unknown, fault.operations)) + outage_cell(fault.outage) +
+            recovery(0.5) + recovery(1) + "</tr>\n";
   }
-  return result + "</table></div>\n";
+  return "<h2>What each kind of fault cost</h2>\n" +
+         table_of({"Fault"},
+                  {"Times<br>injected", "Requests<br>meanwhile", "Succeeded", "Outcome<br>unknown",
+                   kOutageHeading, "First answer after<br>healing, median",
+                   "First answer after<br>healing, slowest"},
+                  rows) +
+         explain_times(facts);
 }
 
 std::string seconds_text(std::int64_t ns) {
@@ -172,10 +249,7 @@ std::string seconds_text(std::int64_t ns) {
 
 std::string window_list(const std::vector<FaultWindow>& windows, const RunFacts& facts) {
   if (windows.empty()) return "";
-  std::string result =
-      "<details><summary>All faults</summary><div class=\"scroll\"><table><tr>"
-      "<th>Fault</th><th>Affected</th><th class=\"number\">Start</th><th "
-      "class=\"number\">Duration</th><th class=\"number\">Recovery</th></tr>\n";
+  std::string rows;
   for (std::size_t at = 0; at < std::min(kWindowsListed, windows.size()); ++at) {
     const FaultWindow& window = windows[at];
     const bool slow = window.recovery_ns && facts.election_timeout.count() > 0 &&
@@ -185,11 +259,16 @@ std::string window_list(const std::vector<FaultWindow>& windows, const RunFacts&
         : *window.recovery_ns == kNever
             ? "never"
             : duration_text(static_cast<double>(*window.recovery_ns) / 1e6);
-    result += std::string(slow ? "<tr class=\"slow\">" : "<tr>") + text_cell(window.fault) +
-              text_cell(window.what) + number_cell(seconds_text(window.begin_ns)) +
-              number_cell(seconds_text(window.length_ns())) + number_cell(recovery) + "</tr>\n";
+    rows += std::string(slow ? "<tr class=\"slow\">" : "<tr>") + text_cell(window.fault) +
+            text_cell(window.what) + number_cell(seconds_text(window.begin_ns)) +
+            number_cell(seconds_text(window.length_ns())) + outage_cell(window.outage) +
+            number_cell(recovery) + "</tr>\n";
   }
-  result += "</table></div>";
+  std::string result =
+      "<details><summary>All faults, in order</summary>" +
+      table_of({"Fault", "Affected"},
+               {"Injected at", "Healed after", kOutageHeading, "First answer<br>after healing"},
+               rows);
   if (windows.size() > kWindowsListed) {
     result += "<p class=\"soft\">... and " + grouped(windows.size() - kWindowsListed) + " more</p>";
   }
@@ -200,13 +279,19 @@ std::string window_list(const std::vector<FaultWindow>& windows, const RunFacts&
 
 std::string report_page(const History& history, const Verdict& verdict, const RunFacts& facts) {
   const auto windows = fault_windows(history);
+  const auto outage = longest_outage(outages_of(history));
+  const auto judgments = judgments_of(verdict, facts);
   return std::string("<!DOCTYPE html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">\n") +
-         "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n" +
-         "<title>ticketd under faults</title>\n<style>" + kReportStyle + "</style></head>\n" +
-         "<body>\n<h1>ticketd under faults</h1>\n" + verdict_box(verdict, facts) +
-         tiles(verdict, windows, facts) + findings(history, verdict) + charts(history, windows) +
-         fault_table(history, windows) + window_list(windows, facts) + parameters(facts) +
-         "</body></html>\n";
+         "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n" + "<title>" +
+         run_verdict(worst_rating(judgments)) + ": ticketd under faults</title>\n<style>" +
+         kReportStyle + "</style></head>\n" + "<body>\n<h1>ticketd under faults</h1>\n" +
+         note(
+             "Real nodes served clients while faults were injected. Every request and answer was "
+             "recorded, and then checked.") +
+         headline(judgments, outage, windows, facts) + verdict_table(judgments) +
+         problems(judgments, history, verdict) + timeline(history, windows, outage) +
+         charts(history, verdict, windows) + fault_table(history, windows, facts) +
+         window_list(windows, facts) + parameters(facts) + "</body></html>\n";
 }
 
 Status write_report(const std::filesystem::path& path, const History& history,

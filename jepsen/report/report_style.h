@@ -16,14 +16,21 @@ inline constexpr char kReportStyle[] = R"(
 body { margin: 0 auto; padding: 24px; max-width: 1280px; background: var(--ground);
   color: var(--ink); font: 15px/1.5 system-ui, "DejaVu Sans", sans-serif;
   font-variant-numeric: tabular-nums; }
-h1 { font-size: 22px; margin: 0 0 16px; } h2 { font-size: 17px; margin: 32px 0 8px; }
+h1 { font-size: 22px; margin: 0 0 4px; } h2 { font-size: 17px; margin: 32px 0 8px; }
 h3 { font-size: 15px; margin: 20px 0 6px; }
 p { margin: 4px 0; } .soft { color: var(--soft); }
-.verdict { border: 2px solid; border-radius: 8px; padding: 14px 18px; }
-.verdict strong { font-size: 20px; } .verdict ul { margin: 6px 0 0; padding-left: 20px; }
-.verdict.good { border-color: var(--good); } .verdict.good strong { color: var(--good); }
-.verdict.bad { border-color: var(--bad); } .verdict.bad strong { color: var(--bad); }
-.tiles { display: grid; grid-template-columns: repeat(auto-fit, minmax(120px, 1fr)); gap: 12px;
+.good { --colour: var(--good); } .bad { --colour: var(--bad); } .none { --colour: var(--soft); }
+.outage { --colour: var(--ink); }
+.headline { display: flex; flex-wrap: wrap; gap: 12px; margin: 16px 0; }
+.headline div { flex: 1 1 320px; padding: 12px 18px; border-radius: 8px; background: var(--panel);
+  border-left: 6px solid var(--colour); }
+.headline strong { font-size: 28px; line-height: 1.2; color: var(--colour); }
+.verdicts td, .verdicts th { padding-block: 7px; } .verdicts th[scope] { color: var(--ink); }
+.rating { color: var(--colour); font-weight: 700; white-space: nowrap; }
+.rating.good::before { content: "✓ "; } .rating.bad::before { content: "✗ "; }
+.rating.none { font-weight: 400; } .rating a { color: inherit; }
+@media (max-width: 700px) { body { padding: 12px; } .verdicts tr > :nth-child(4) { display: none; } }
+.tiles { display: grid; grid-template-columns: repeat(auto-fit, minmax(200px, 1fr)); gap: 12px;
   margin: 16px 0; }
 .tiles div { background: var(--panel); border-radius: 8px; padding: 10px 14px; }
 .tiles b { display: block; font-size: 18px; white-space: nowrap; }
@@ -33,10 +40,12 @@ th, td { padding: 4px 12px 4px 0; border-bottom: 1px solid var(--rule); text-ali
   vertical-align: top; }
 th { color: var(--soft); font-weight: 600; } .number { text-align: right; }
 tr.slow td { color: var(--bad); font-weight: 600; }
-.scroll { overflow-x: auto; }
+td.number { white-space: nowrap; } .run td { overflow-wrap: anywhere; }
+.scroll svg { min-width: 800px; } .scroll { overflow-x: auto; }
 code, pre { font: 13px/1.45 ui-monospace, "DejaVu Sans Mono", monospace; background: var(--panel);
   border-radius: 6px; }
-pre { padding: 10px 14px; overflow-x: auto; white-space: pre-wrap; overflow-wrap: anywhere; }
+pre { padding: 10px 14px; max-height: 360px; overflow: auto; white-space: pre-wrap;
+  overflow-wrap: anywhere; }
 code { padding: 2px 5px; overflow-wrap: anywhere; }
 svg { width: 100%; height: auto; display: block; }
 svg text { font-size: 12px; fill: var(--soft); } svg .small { font-size: 10px; }

@@ -11,6 +11,7 @@
 #include <set>
 #include <utility>
 
+#include "jepsen/run_result.h"
 #include "jepsen/series/batch_check.h"
 #include "jepsen/series/evidence.h"
 
@@ -53,7 +54,9 @@ class SeriesChecker {
       if (reference.has_new_format) ++verdict_.reformatted;
     }
     for (const auto& [label, period] : evidence_.periods) check_end(label, period);
-    if (evidence_.owners.empty()) report("no number was issued, so the run proves nothing", "", {});
+    if (evidence_.owners.empty()) {
+      verdict_.findings.push_back(proves_nothing("no number was issued"));
+    }
     verdict_.numbers = evidence_.owners.size();
     verdict_.with_highest = evidence_.with_highest;
     verdict_.closed_days = evidence_.closed_until.size();
@@ -322,8 +325,8 @@ std::string describe(const StepHistory& history, const Verdict& verdict) {
          " numbers lost in " + std::to_string(verdict.disasters) + " disasters; " +
          std::to_string(verdict.with_highest) + " takes with highest, " +
          std::to_string(verdict.behind) + " stopped by it, " + std::to_string(verdict.closed_days) +
-         " closings by date\nbatches: " + describe(verdict.batches) + "\n" +
-         (verdict.findings.empty() ? "the series: valid\n" : "the series: VIOLATED\n") +
+         " closings by date\nbatches: " + describe(verdict.batches) +
+         "\nthe series: " + name_of(rating_of(verdict.findings)) + "\n" +
          describe(history, verdict.findings);
 }
 

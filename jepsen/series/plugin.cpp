@@ -22,9 +22,12 @@ void enlarge_database(const RunOptions& run, std::vector<std::string>& options) 
   option[1] = std::to_string(std::stol(option[1]) + run.time / kTimePerMegabyte);
 }
 
+constexpr Subject kSubject = {"series",
+                              "Each invoice gets one number, and the register has no gaps."};
+
 class SeriesPlugin : public Plugin {
  public:
-  SeriesPlugin() : Plugin(kFormat, {"series"}) {}
+  SeriesPlugin() : Plugin(kSubject, kFormat, {"series"}) {}
 
   /// The ticket plug-in adds the other permissions that these clients need.
   void configure(const RunOptions& run, ClusterOptions& cluster) const override {
@@ -44,7 +47,14 @@ class SeriesPlugin : public Plugin {
     if (!verdict.ok()) return Error{file.string() + ":" + verdict.error().message};
     result.summary += describe(*history, *verdict);
     result.totals.emplace_back("Batches", describe(verdict->batches));
-    result.add_findings("the series", verdict->findings);
+    if (verdict->is_supported) {
+      result.rate(kSubject, *history, verdict->findings,
+                  quantity(verdict->requests, "request") + ", " +
+                      quantity(verdict->numbers, "number") + ", " +
+                      quantity(verdict->voids, "void"));
+    } else {
+      result.rate(kSubject, Rating::kNotChecked, "this cluster has no series");
+    }
     return {};
   }
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "jepsen/history/fault_window.h"
+#include "jepsen/report/headline.h"
 #include "jepsen/ticket/node_client.h"
 
 namespace ticketd::jepsen {
@@ -27,7 +28,8 @@ std::string describe_recoveries(const std::vector<FaultWindow>& windows) {
   if (recoveries.empty()) return "";
   char line[200];
   std::snprintf(line, sizeof line,
-                "%zu faults; service recovered after %.0f ms (p50), %.0f ms (p99), %.0f ms (max)\n",
+                "%zu faults; service recovered after %.0f ms (p50), %.0f ms (p99), %.0f ms (max), "
+                "counted from healing\n",
                 recoveries.size(), quantile(recoveries, 0.5), quantile(recoveries, 0.99),
                 recoveries.back());
   return line;
@@ -63,13 +65,16 @@ Status TicketClients::check_history(RunResult& result) {
   checked_.verdict = check(checked_.history);
   const Verdict& verdict = checked_.verdict;
   const auto windows = fault_windows(checked_.history);
+  const auto outage = longest_outage(outages_of(checked_.history));
+  result.outage = outage_length(outage) + ", " + outage_circumstances(outage, windows);
+  rate_sequences(verdict, result);
+  if (verdict.operations == 0) return {};
   result.summary += std::to_string(verdict.operations) + " operations: " +
                     describe_outcomes(verdict.operations, verdict.failed, verdict.unknown) + "\n" +
                     describe_recoveries(windows) + describe(checked_.history, verdict);
-  // The report draws the findings of this history, so they are not added to the list.
-  if (verdict.decision != Decision::kValid) result.valid = false;
-  if (auto slow = slow_recovery(windows, election_timeout_))
-    result.failures.push_back(*std::move(slow));
+  if (const auto slow = slow_recovery(windows, election_timeout_)) {
+    result.add_failures(kAvailabilitySubject, {*slow});
+  }
   return {};
 }
 

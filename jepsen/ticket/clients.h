@@ -28,6 +28,7 @@ class TicketClients : public Clients {
   TicketClients(const ClientSetup& setup, const std::filesystem::path& file,
                 WorkloadOptions options, const std::string& protocol, CheckedHistory& checked);
 
+  const Subject& subject() const override { return kSequencesSubject; }
   Status start(std::chrono::milliseconds /*timeout*/) override { return workload_.start(); }
   Tally tally() const override { return workload_.tally(); }
   void cut(double share) override { workload_.cut(share); }

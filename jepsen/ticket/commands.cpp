@@ -7,6 +7,7 @@
 #include "jepsen/command.h"
 #include "jepsen/history/history_file.h"
 #include "jepsen/history/tally.h"
+#include "jepsen/report/headline.h"
 #include "jepsen/report/report_page.h"
 #include "jepsen/report/run_facts.h"
 #include "jepsen/ticket/cross_check.h"
@@ -48,7 +49,8 @@ Status check_ticket_file(const std::filesystem::path& file, const CheckOptions& 
     text += "; " + std::to_string(verdict.searched) + " sequences needed the general checker";
   }
   text += "\n" + describe(*history, verdict);
-  if (verdict.decision != Decision::kValid) result.valid = false;
+  result.rate(kSequencesSubject, rating_of(verdict.decision),
+              quantity(verdict.operations, "request"));
   return {};
 }
 
@@ -71,7 +73,7 @@ int run_report(const std::filesystem::path& file, std::filesystem::path out) {
     return kUsage;
   }
   std::printf("%s\n", out.c_str());
-  return verdict.decision == Decision::kValid && facts->failures.empty() ? kPassed : kFailed;
+  return worst_rating(judgments_of(verdict, *facts)) <= Rating::kValid ? kPassed : kFailed;
 }
 
 int run_cross_check(std::uint64_t seed, std::uint64_t histories) {

@@ -34,7 +34,7 @@ class TicketPlugin : public Plugin {
  public:
   // The history has no title. The names are in the order of WorkloadKind.
   TicketPlugin()
-      : Plugin({"history.edn", "", "ticket"},
+      : Plugin(kSequencesSubject, {"history.edn", "", "ticket"},
                {"tickets", "sequences", "ranges", "retries", "pipelines"}) {}
 
   void configure(const RunOptions& run, ClusterOptions& cluster) const override {
@@ -119,9 +119,9 @@ class TicketPlugin : public Plugin {
   Status write_results(const std::filesystem::path& directory,
                        const RunFacts& facts) const override {
     const auto& [history, verdict] = checked_;
-    const auto faults = summarize_faults(history, fault_windows(history));
-    Status written =
-        write_run_facts(directory / "run.json", facts, name_of(verdict.decision), faults);
+    Status written = write_run_facts(directory / "run.json", facts, name_of(verdict.decision),
+                                     summarize_faults(history, fault_windows(history)),
+                                     longest_outage(outages_of(history)));
     if (!written.ok()) return written;
     return write_report(directory / "report.html", history, verdict, facts);
   }

@@ -104,6 +104,11 @@ class Workload::Client {
     ask({request}, true);
   }
 
+  /// Ends the pause before the next request. After a pipeline, that pause may last many seconds.
+  void wake() {
+    if (timer_.cancel() > 0) next();
+  }
+
   TicketClient& client() { return *client_; }
 
  private:
@@ -269,6 +274,7 @@ std::size_t Workload::finish(std::chrono::milliseconds timeout) {
     ending_ = true;
     resolve_until_ = Clock::now() + timeout;
     if (clients_.empty()) finished_.set_value(0);
+    for (const auto& client : clients_) client->wake();
   });
   const std::size_t left = finished_.get_future().get();
   work_.reset();

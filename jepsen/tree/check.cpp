@@ -2,6 +2,8 @@
 
 #include <set>
 
+#include "jepsen/run_result.h"
+
 namespace ticketd::jepsen::tree {
 
 Verdict check(const StepHistory& history) {
@@ -23,7 +25,7 @@ Verdict check(const StepHistory& history) {
 }
 
 std::string describe(const StepHistory& history, const Verdict& verdict) {
-  return (verdict.good() ? "the tree: valid\n" : "the tree: VIOLATED\n") +
+  return std::string("the tree: ") + name_of(rating_of(verdict.findings)) + "\n" +
          describe(history, verdict.findings);
 }
 

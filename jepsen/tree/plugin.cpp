@@ -10,10 +10,14 @@ namespace ticketd::jepsen::tree {
 
 namespace {
 
+constexpr Subject kSubject = {
+    "tree", "ZooKeeper clients see changes in order, and lose no write or watch."};
+
 class TreePlugin : public Plugin {
  public:
   // The names are in the order of Kind.
-  TreePlugin() : Plugin(kFormat, {"tree-order", "tree-locks", "tree-watches", "tree-sessions"}) {}
+  TreePlugin()
+      : Plugin(kSubject, kFormat, {"tree-order", "tree-locks", "tree-watches", "tree-sessions"}) {}
 
   void configure(const RunOptions& /*run*/, ClusterOptions& cluster) const override {
     if (is_chosen()) cluster.zookeeper = true;
@@ -27,12 +31,17 @@ class TreePlugin : public Plugin {
   Status check_file(const std::filesystem::path& file, RunResult& result) const override {
     const auto history = read_step_history(file, kFormat);
     if (!history.ok()) return history.error();
-    const Verdict verdict = check(*history);
+    Verdict verdict = check(*history);
+    if (verdict.requests == verdict.failed + verdict.unknown) {
+      verdict.findings.push_back(proves_nothing("no request succeeded"));
+    }
     result.summary +=
         std::to_string(verdict.requests) + " tree requests in " + std::to_string(verdict.sessions) +
         " sessions: " + describe_outcomes(verdict.requests, verdict.failed, verdict.unknown) +
         "\n" + describe(*history, verdict);
-    result.add_findings("the tree", verdict.findings);
+    result.rate(
+        kSubject, *history, verdict.findings,
+        quantity(verdict.requests, "request") + " in " + quantity(verdict.sessions, "session"));
     return {};
   }
 };

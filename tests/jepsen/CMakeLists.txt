@@ -1,5 +1,5 @@
 ticketd_test(jepsen
-  SOURCES availability_test.cpp issued_ids_test.cpp
+  SOURCES availability_test.cpp issued_ids_test.cpp outage_test.cpp run_result_test.cpp
           checker_test.cpp fault_window_test.cpp history_test.cpp http_answer_test.cpp link_test.cpp
           lock_check_test.cpp network_test.cpp node_client_test.cpp node_status_test.cpp
           peer_frames_test.cpp process_test.cpp redis_answer_test.cpp report_test.cpp

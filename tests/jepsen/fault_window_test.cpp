@@ -14,17 +14,6 @@ namespace {
 
 using std::chrono::milliseconds;
 
-History with_fault(History history, const std::string& name, std::int64_t begin_ms,
-                   std::int64_t healed_ms) {
-  for (const auto& [prefix, ms] : {std::pair<std::string, std::int64_t>{"begin-", begin_ms},
-                                   {"", begin_ms},
-                                   {"healed-", healed_ms},
-                                   {"end-", healed_ms}}) {
-    history.faults.push_back({ms * kMillisecond, prefix + name, prefix.empty() ? "node 1" : ""});
-  }
-  return history;
-}
-
 TEST_CASE("recovery ends when a request that was sent after healing succeeds") {
   Histories histories;
   histories.took(0, 1'000'000, 0).took(9'000'000, 12'000'000, 1);  // sent before healing

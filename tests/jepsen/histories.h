@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "jepsen/history/history.h"
 #include "jepsen/ticket/check.h"
@@ -95,5 +96,16 @@ class Histories {
 };
 
 inline constexpr std::int64_t kMillisecond = 1'000'000;
+
+inline History with_fault(History history, const std::string& name, std::int64_t begin_ms,
+                          std::int64_t healed_ms) {
+  for (const auto& [prefix, ms] : {std::pair<std::string, std::int64_t>{"begin-", begin_ms},
+                                   {"", begin_ms},
+                                   {"healed-", healed_ms},
+                                   {"end-", healed_ms}}) {
+    history.faults.push_back({ms * kMillisecond, prefix + name, prefix.empty() ? "node 1" : ""});
+  }
+  return history;
+}
 
 }  // namespace ticketd::jepsen

@@ -140,7 +140,8 @@ TEST_CASE("the report page escapes all text, and loads no other files") {
   RunFacts facts;
   facts.parameters = {{evil, evil}};
   facts.command = evil;
-  facts.failures = {evil};
+  facts.left_out = evil;
+  facts.judgments = {{evil, evil, Rating::kFailed, evil, evil}};
   const std::string page = report_page(history, check(history), facts);
   CHECK(page.find("FAILED") != std::string::npos);
   CHECK(page.find("issued twice") != std::string::npos);
@@ -168,8 +169,34 @@ TEST_CASE("the size of the report page does not grow with the length of the hist
   CHECK(page.size() < 1'000'000);
 }
 
-TEST_CASE("a report can be written for an empty history") {
-  CHECK(report_page(History(), Verdict(), {}).find("<svg") != std::string::npos);
+TEST_CASE("the report of an empty history claims nothing") {
+  const std::string page = report_page(History(), Verdict(), {});
+  CHECK(occurrences(page, "<strong>NOT CHECKED</strong>") == 1);
+  CHECK(occurrences(page, "<strong>not measured</strong>") == 1);
+  CHECK(occurrences(page, "rating good") == 0);
+}
+
+TEST_CASE("the report begins with each verdict, the longest outage, and what was left out") {
+  Histories histories;
+  histories.took(kSecond, 2010 * kMillisecond, 0).took(3 * kSecond, 3050 * kMillisecond, 1);
+  const History history = with_fault(histories.history(), "pause", 1000, 3000);
+  RunFacts facts;
+  facts.left_out = "partition";
+  facts.judgments = {{"locks", "", Rating::kViolated, "", "- two holders"},
+                     {"series"},
+                     {"tree", "", Rating::kUndecided}};
+  const std::string page = report_page(history, check(history), facts);
+  const std::string top = page.substr(0, page.find("<h2"));
+  for (const std::string expected :
+       {"<strong>FAILED</strong><p>Did not pass: locks, tree. Not checked: series.",
+        "namespaces: partition.", "<strong>1.01 s</strong><p>at 1.0 s, during pause (node 1)",
+        "sequences</th><td class=\"rating good\">valid",
+        "series</th><td class=\"rating none\">not checked", "bad\"><a href=\"#locks\">VIOLATED",
+        "bad\"><a href=\"#tree\">UNDECIDED"}) {
+    CHECK_MESSAGE(occurrences(top, expected) == 1, expected);
+  }
+  CHECK(occurrences(page, "locks</h2>\n<pre>- two holders") == 1);
+  CHECK(occurrences(page, "1.01 s</td><td class=\"number\">50.0 ms") == 2);
 }
 
 TEST_CASE("run.json can be written and read back, and is rejected if malformed") {
@@ -180,14 +207,21 @@ TEST_CASE("run.json can be written and read back, and is rejected if malformed")
   facts.command = "run 'it'";
   facts.election_timeout = std::chrono::milliseconds(500);
   facts.failures = {"bytes \xff of a node"};
+  facts.left_out = "partition";
+  for (const Rating rating : {Rating::kValid, Rating::kNotChecked, Rating::kUndecided,
+                              Rating::kFailed, Rating::kViolated}) {
+    facts.judgments.push_back({name_of(rating), "promise", rating, "basis", "problems"});
+  }
   FaultSummary fault;
   fault.fault = "kill";
   fault.recoveries_ms = {1.5, std::numeric_limits<double>::infinity()};
-  const Status written = write_run_facts(path, facts, "valid", {fault});
+  const Status written = write_run_facts(path, facts, "valid", {fault}, std::nullopt);
   REQUIRE(written.ok());
   const auto read = read_run_facts(path);
   REQUIRE(read.ok());
   CHECK(read->parameters == facts.parameters);
+  CHECK(read->judgments == facts.judgments);
+  CHECK(read->left_out == facts.left_out);
   CHECK(read->command == facts.command);
   CHECK(read->election_timeout == facts.election_timeout);
   CHECK(read->failures == std::vector<std::string>{"bytes \xef\xbf\xbd of a node"});

@@ -5,7 +5,11 @@ Usage: run_test.py PROGRAM [CLASS|CLASS.TEST...]
 """
 
 import json
+import os
 import re
+import select
+import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -13,6 +17,7 @@ import unittest
 from pathlib import Path
 
 PROGRAM = None
+SUBJECTS = ("sequences", "tree", "locks", "series", "availability", "nodes")
 
 
 class RunTest(unittest.TestCase):
@@ -20,9 +25,15 @@ class RunTest(unittest.TestCase):
         self.results = tempfile.TemporaryDirectory()
         self.addCleanup(self.results.cleanup)
 
+    def command(self):
+        return [PROGRAM, "run"]
+
+    def verdicts(self, out):
+        return dict(re.findall(r"(?m)^  (\w+) +(not checked|\w+)  ", out))
+
     def run_program(self, *arguments):
         # Use a long election timeout. Otherwise load alone would cause elections in slow builds.
-        done = subprocess.run([PROGRAM, "run", "--results", self.results.name,
+        done = subprocess.run([*self.command(), "--results", self.results.name,
                                "--election-timeout", "1000",
                                *map(str, arguments)],
                               capture_output=True, text=True, timeout=200, check=False)
@@ -63,6 +74,12 @@ class RunTest(unittest.TestCase):
         facts = json.loads((directory / "run.json").read_text(encoding="utf-8"))
         self.assertEqual([], facts["failures"])
         self.assertEqual(faults, [fault["fault"] for fault in facts["faults"]])
+        self.assertEqual(dict.fromkeys(SUBJECTS, "valid"), self.verdicts(out))
+        self.assertEqual(SUBJECTS, tuple(facts["verdicts"]))
+        for fault in facts["faults"]:
+            self.assertTrue(0 < fault["longest_outage_ms"] <= facts["longest_outage_ms"])
+        outage = re.search(r"longest time without an answer: ([\d.]+ m?s), at ", out).group(1)
+        self.assertIn(f"<strong>{outage}</strong>", page)
         self.assertIn("--seed", facts["command"])
         # `report` can regenerate the HTML page from the history.
         subprocess.run([PROGRAM, "report", directory / "history.edn", "--out",
@@ -77,13 +94,59 @@ class RunTest(unittest.TestCase):
 
 
 class Short(RunTest):
-    """The run of plain scripts/test, which needs no privileges."""
+    """The runs of plain scripts/test: scripts/fault-run, for a user without privileges."""
 
-    def test_a_run_on_the_loopback_interface_passes(self):
-        code, out, err = self.run_program("--time", 1, "--in-turn", "--nemesis",
-                                          "left-behind,power-cut", "--rate", 200, "--network",
-                                          "loopback", "--seed", 2)
+    def command(self):
+        """Copies the script into a clone in which installing and building do nothing."""
+        clone = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for name, target in (("scripts/setup", "/bin/true"), ("bin/cmake", "/bin/true"),
+                             ("build/release", Path(PROGRAM).resolve().parent)):
+            (clone / name).parent.mkdir()
+            (clone / name).symlink_to(target)
+        script = shutil.copy(Path(__file__).resolve().parents[2] / "scripts/fault-run",
+                             clone / "scripts")
+        # A user without an id in its namespace cannot create further namespaces.
+        restrict = ["unshare", "--user"]
+        if subprocess.run([*restrict, "true"], capture_output=True, check=False).returncode != 0:
+            restrict = []
+        return [*restrict, "env", "--default-signal", f"PATH={clone}/bin:{os.environ['PATH']}",
+                script]
+
+    def test_a_run_without_namespaces_passes_and_names_the_faults_that_it_left_out(self):
+        code, out, err = self.run_program("--time", 1, "--nodes=3", "--clients", 10, "--nemesis",
+                                          "left-behind,partition,power-cut", "--rate", 200,
+                                          "--seed", 2)
         self.check_run(code, out, err, ["left-behind", "power-cut"])
+        self.assertRegex(out, "(?m)^left out, .*: partition$")
+
+    def test_the_default_faults_exist_and_suit_the_network(self):
+        for network in ("auto", "loopback"):
+            code, _, err = self.run_program("--network", network, "--ticketd", "/nowhere/ticketd")
+            self.assertEqual(1, code, err)
+            self.assertIn("cannot execute /nowhere/ticketd", err)
+
+    def test_a_run_is_refused_if_none_of_its_faults_is_possible(self):
+        code, _, err = self.run_program("--nemesis", "partition")
+        self.assertEqual(2, code)
+        self.assertIn("all of these faults need virtual hosts", err)
+
+    def test_an_interrupted_run_leaves_only_earlier_results(self):
+        def children(pid):
+            return Path(f"/proc/{pid}/task/{pid}/children").read_text("ascii").split()
+
+        earlier = Path(self.results.name) / "earlier"
+        earlier.mkdir()
+        with subprocess.Popen([*self.command(), "--results", self.results.name, "--nodes", "1",
+                               "--nemesis", "none"],
+                              stdout=subprocess.PIPE, text=True, start_new_session=True) as script:
+            self.assertTrue(any("s left" in line for line in script.stdout))
+            (harness,) = children(script.pid)
+            node = os.pidfd_open(int(children(harness)[0]))
+            self.addCleanup(os.close, node)
+            os.killpg(script.pid, signal.SIGINT)
+            self.assertEqual(130, script.wait(60))
+        self.assertTrue(select.select([node], [], [], 60)[0], "the node still runs")
+        self.assertEqual([earlier], list(earlier.parent.iterdir()))
 
 
 class Run(RunTest):
@@ -99,6 +162,9 @@ class Run(RunTest):
                                           "--workload", "tree-locks,tree-order")
         self.assertEqual((0, ""), (code, err), out)
         self.assertIn("the tree: valid", out)
+        self.assertNotIn("linearizable", out)
+        self.assertEqual(["sequences", "locks", "series"],
+                         [name for name in SUBJECTS if self.verdicts(out)[name] == "not checked"])
 
     def test_a_needless_repair_and_damage_at_the_end_fail_the_run(self):
         wrapper = Path(self.results.name) / "ticketd"
@@ -113,6 +179,8 @@ class Run(RunTest):
         self.assertEqual(1, code)
         self.assertIn("FAILED: node 1 is intact, but tried to repair itself", out)
         self.assertIn("FAILED: node 3 is not intact at the end", out)
+        self.assertEqual(["nodes"],
+                         [name for name in SUBJECTS if self.verdicts(out)[name] == "FAILED"])
 
     def test_the_program_exits_with_1_if_ticketd_is_missing(self):
         code, _, err = self.run_program("--network", "loopback", "--ticketd", "/nowhere/ticketd")

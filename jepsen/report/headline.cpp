@@ -1,0 +1,46 @@
+#include "jepsen/report/headline.h"
+
+#include <cstdio>
+
+#include "jepsen/history/tally.h"
+#include "jepsen/report/report_charts.h"
+
+namespace ticketd::jepsen {
+
+void rate_sequences(const Verdict& verdict, RunResult& result) {
+  result.judgment(kSequencesSubject);
+  if (verdict.operations == 0) return;
+  const std::uint64_t ok = verdict.operations - verdict.failed - verdict.unknown;
+  result.rate(kSequencesSubject, ok == 0 ? Rating::kUndecided : rating_of(verdict.decision),
+              quantity(verdict.operations, "request") + ", of which " + grouped(ok) + " succeeded");
+}
+
+std::vector<Judgment> judgments_of(const Verdict& verdict, const RunFacts& facts) {
+  constexpr Subject kOthers = {"all others", "Those of locks, series, the tree and the cluster."};
+  RunResult result;
+  result.judgments = facts.judgments;
+  rate_sequences(verdict, result);
+  if (facts.judgments.empty()) {
+    result.rate(kOthers, Rating::kNotChecked, "their verdicts were not recorded");
+    result.add_failures(kOthers, facts.failures);
+  }
+  return result.judgments;
+}
+
+std::string outage_length(const std::optional<Outage>& outage) {
+  if (!outage) return "not measured";
+  return (outage->is_over ? "" : "at least ") + duration_text(outage->length_ms());
+}
+
+std::string outage_circumstances(const std::optional<Outage>& outage,
+                                 const std::vector<FaultWindow>& windows) {
+  if (!outage) return "because no client took numbers from a sequence";
+  char time[64];
+  std::snprintf(time, sizeof time, outage->is_over ? "at %.1f s, " : "from %.1f s to the end, ",
+                static_cast<double>(outage->begin_ns) / 1e9);
+  const FaultWindow* const window = fault_during(*outage, windows);
+  if (window == nullptr) return time + std::string("while no fault was active");
+  return time + ("during " + window->fault + " (" + without_details(window->what) + ")");
+}
+
+}  // namespace ticketd::jepsen
