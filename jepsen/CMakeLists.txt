@@ -25,7 +25,7 @@ ticketd_library(jepsen TEST
           tree/lock_checker.cpp tree/lock_client.cpp tree/message.cpp tree/order_checker.cpp
           tree/order_client.cpp tree/plugin.cpp tree/presence_checker.cpp tree/session.cpp
           tree/session_checker.cpp tree/watch_checker.cpp tree/workload.cpp
-  LINKS base client jute tls Asio::Asio CLI11::CLI11 nlohmann_json::nlohmann_json Threads::Threads)
+  LINKS base protocol_clients jute tls Asio::Asio CLI11::CLI11 nlohmann_json::nlohmann_json Threads::Threads)
 
 # GCC 12 reports a mismatched new and delete if it inlines only one of the two functions that allocate
 # and free an Asio coroutine. In a unity build, it also warns about local types in a coroutine.

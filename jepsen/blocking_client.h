@@ -11,9 +11,9 @@
 
 #include "base/address.h"
 #include "base/result.h"
-#include "client/http.h"
-#include "client/parsed.h"
-#include "client/redis.h"
+#include "cli/protocol_clients/http.h"
+#include "cli/protocol_clients/parsed.h"
+#include "cli/protocol_clients/redis.h"
 #include "jepsen/cluster/security.h"
 #include "jepsen/history/step.h"
 #include "jepsen/stream.h"

@@ -11,7 +11,7 @@
 
 #include "base/address.h"
 #include "base/result.h"
-#include "client/connection.h"
+#include "cli/protocol_clients/connection.h"
 
 namespace ticketd::jepsen {
 

@@ -1,4 +1,4 @@
 # Copies trees between servers that speak ZooKeeper's protocol; `ticketd copy-tree` (cli/) is its face.
 ticketd_library(copy COLD
   SOURCES copier.cpp messages.cpp passes.cpp removal.cpp session.cpp
-  LINKS base client jute store tls)
+  LINKS base protocol_clients jute store tls)

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "client/zookeeper.h"
+#include "cli/protocol_clients/zookeeper.h"
 
 namespace ticketd::copy {
 

@@ -17,7 +17,7 @@
 
 #include "base/result.h"
 #include "cli/copy/messages.h"
-#include "client/connection.h"
+#include "cli/protocol_clients/connection.h"
 
 namespace ticketd::copy {
 

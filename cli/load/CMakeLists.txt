@@ -2,4 +2,4 @@
 ticketd_library(load
   SOURCES clients.cpp cycles.cpp generator.cpp histogram.cpp locker.cpp nodes.cpp reply.cpp
           request.cpp tally.cpp uuid_writer.cpp
-  LINKS base client tls)
+  LINKS base protocol_clients tls)

@@ -15,7 +15,7 @@
 #include "cli/load/request.h"
 #include "cli/load/schedule.h"
 #include "cli/load/tally.h"
-#include "client/connection.h"
+#include "cli/protocol_clients/connection.h"
 
 namespace ticketd::load {
 

@@ -5,9 +5,9 @@
 
 #include "base/digest.h"
 #include "cli/load/request.h"
-#include "client/http.h"
-#include "client/redis.h"
-#include "client/zookeeper.h"
+#include "cli/protocol_clients/http.h"
+#include "cli/protocol_clients/redis.h"
+#include "cli/protocol_clients/zookeeper.h"
 
 namespace ticketd::load {
 namespace {

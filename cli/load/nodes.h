@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "client/connection.h"
+#include "cli/protocol_clients/connection.h"
 
 namespace ticketd::load {
 

@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "cli/load/work.h"
-#include "client/parsed.h"
+#include "cli/protocol_clients/parsed.h"
 
 namespace ticketd::load {
 

@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "base/check.h"
-#include "client/http.h"
-#include "client/redis.h"
-#include "client/zookeeper.h"
+#include "cli/protocol_clients/http.h"
+#include "cli/protocol_clients/redis.h"
+#include "cli/protocol_clients/zookeeper.h"
 
 namespace ticketd::load {
 namespace {

@@ -4,7 +4,7 @@
 #include <chrono>
 
 #include "base/result.h"
-#include "client/http.h"
+#include "cli/protocol_clients/http.h"
 #include "jepsen/blocking_client.h"
 #include "jepsen/lock/history.h"
 

@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "base/result.h"
-#include "client/http.h"
+#include "cli/protocol_clients/http.h"
 
 namespace ticketd::jepsen::series {
 

@@ -4,8 +4,8 @@
 #include <string>
 
 #include "base/result.h"
-#include "client/http.h"
-#include "client/redis.h"
+#include "cli/protocol_clients/http.h"
+#include "cli/protocol_clients/redis.h"
 #include "jepsen/blocking_client.h"
 #include "jepsen/series/history.h"
 

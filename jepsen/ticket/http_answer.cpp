@@ -4,7 +4,7 @@
 #include <limits>
 
 #include "base/check.h"
-#include "client/http.h"
+#include "cli/protocol_clients/http.h"
 #include "jepsen/ticket/protocol.h"
 
 namespace ticketd::jepsen {

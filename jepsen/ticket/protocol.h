@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "base/address.h"
-#include "client/parsed.h"
+#include "cli/protocol_clients/parsed.h"
 #include "jepsen/ticket/ticket_client.h"
 
 namespace ticketd::jepsen {

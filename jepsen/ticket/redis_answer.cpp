@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/check.h"
-#include "client/redis.h"
+#include "cli/protocol_clients/redis.h"
 #include "jepsen/ticket/protocol.h"
 
 namespace ticketd::jepsen {

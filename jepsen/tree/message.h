@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "base/result.h"
-#include "client/zookeeper.h"
+#include "cli/protocol_clients/zookeeper.h"
 #include "jepsen/tree/history.h"
 
 namespace ticketd::jepsen::tree {

@@ -39,13 +39,13 @@ ALLOWED = {
     "server": {"net/access", "base", "base/metrics", "raft", "services", *SERVICES, "store", "net",
                "net/tls", "net/serve", "http", "redis", "zookeeper", "replica"},
     # A client for the product's protocols. It shares only jute with the front ends.
-    "client": {"base", "net/tls", "zookeeper/jute"},
-    "cli/load": {"base", "client", "net/tls", "zookeeper/jute"},
-    "cli/copy": {"base", "client", "net/tls", "store", "zookeeper/jute"},
+    "cli/protocol_clients": {"base", "net/tls", "zookeeper/jute"},
+    "cli/load": {"base", "cli/protocol_clients", "net/tls", "zookeeper/jute"},
+    "cli/copy": {"base", "cli/protocol_clients", "net/tls", "store", "zookeeper/jute"},
     "cli": {"net/access", "base", "raft", "services", *BESIDES_TREE, "store", "net", "net/tls",
             "net/serve", "replica", "server", "cli/load", "cli/copy"},
     "tests/sim": {"base", "base/metrics", "raft", "services", *SERVICES, "store", "net", "replica"},
-    "jepsen": {"base", "client", "net/tls", "zookeeper/jute"},
+    "jepsen": {"base", "cli/protocol_clients", "net/tls", "zookeeper/jute"},
 }
 # The simulator also uses a table in memory, which is not in the product.
 TEST_HEADERS = {("tests/sim", "tests/store/map_table.h")}

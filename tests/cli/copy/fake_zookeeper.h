@@ -15,7 +15,7 @@
 
 #include "base/check.h"
 #include "cli/copy/messages.h"
-#include "tests/client/loopback.h"
+#include "tests/cli/protocol_clients/loopback.h"
 #include "zookeeper/jute/message.h"
 
 namespace ticketd::copy {

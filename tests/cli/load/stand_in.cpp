@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/check.h"
-#include "tests/client/loopback.h"
+#include "tests/cli/protocol_clients/loopback.h"
 
 namespace ticketd::load {
 

@@ -1,4 +1,4 @@
-#include "client/redis.h"
+#include "cli/protocol_clients/redis.h"
 
 #include <cstddef>
 

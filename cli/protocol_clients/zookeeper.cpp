@@ -1,4 +1,4 @@
-#include "client/zookeeper.h"
+#include "cli/protocol_clients/zookeeper.h"
 
 #include <cstddef>
 

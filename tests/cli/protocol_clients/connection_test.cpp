@@ -1,4 +1,4 @@
-#include "client/connection.h"
+#include "cli/protocol_clients/connection.h"
 
 #include <doctest/doctest.h>
 #include <poll.h>
@@ -7,7 +7,7 @@
 #include <array>
 #include <thread>
 
-#include "tests/client/loopback.h"
+#include "tests/cli/protocol_clients/loopback.h"
 
 namespace ticketd::client {
 namespace {

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "client/parsed.h"
+#include "cli/protocol_clients/parsed.h"
 
 namespace ticketd::client {
 

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "client/parsed.h"
+#include "cli/protocol_clients/parsed.h"
 
 namespace ticketd::client {
 

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "client/parsed.h"
+#include "cli/protocol_clients/parsed.h"
 #include "zookeeper/jute/message.h"
 #include "zookeeper/jute/op.h"
 

@@ -1,9 +1,9 @@
 // Parsing of server messages in all protocols.
 #include <doctest/doctest.h>
 
-#include "client/http.h"
-#include "client/redis.h"
-#include "client/zookeeper.h"
+#include "cli/protocol_clients/http.h"
+#include "cli/protocol_clients/redis.h"
+#include "cli/protocol_clients/zookeeper.h"
 
 namespace ticketd::client {
 namespace {

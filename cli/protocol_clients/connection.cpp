@@ -1,4 +1,4 @@
-#include "client/connection.h"
+#include "cli/protocol_clients/connection.h"
 
 #include <netdb.h>
 #include <netinet/in.h>

@@ -1,4 +1,4 @@
-#include "client/http.h"
+#include "cli/protocol_clients/http.h"
 
 #include <algorithm>
 #include <cstddef>

@@ -1,0 +1,3 @@
+ticketd_test(protocol_clients
+  SOURCES answers_test.cpp connection_test.cpp
+  LINKS protocol_clients)

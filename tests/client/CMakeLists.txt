@@ -1,3 +1,0 @@
-ticketd_test(client
-  SOURCES answers_test.cpp connection_test.cpp
-  LINKS client)
