@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "base/metrics/requests.h"
+#include "base/permission.h"
 #include "http/request.h"
 #include "http/response.h"
-#include "net/access/permission.h"
 
 namespace ticketd::http {
 

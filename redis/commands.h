@@ -8,8 +8,8 @@
 #include <span>
 #include <string_view>
 
+#include "base/permission.h"
 #include "base/text/ascii.h"
-#include "net/access/permission.h"
 #include "redis/call.h"
 #include "redis/requests.h"
 

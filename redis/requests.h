@@ -7,8 +7,8 @@
 #include <variant>
 #include <vector>
 
+#include "base/permission.h"
 #include "base/result.h"
-#include "net/access/permission.h"
 #include "redis/operations.h"
 #include "redis/parser.h"
 #include "services/ticket/api.h"

@@ -6,10 +6,10 @@
 #include <vector>
 
 #include "base/metrics/requests.h"
+#include "base/permission.h"
 #include "http/options.h"
 #include "http/router.h"
 #include "http/routes/ticket_requests.h"
-#include "net/access/permission.h"
 #include "services/ticket/api.h"
 
 namespace ticketd::http {

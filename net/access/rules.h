@@ -11,10 +11,14 @@
 #include <utility>
 #include <vector>
 
+#include "base/permission.h"
 #include "net/access/patterns.h"
-#include "net/access/permission.h"
 
 namespace ticketd::access {
+
+/// Returns the name of the permission in the access file.
+std::string_view name_of(Permission permission);
+std::optional<Permission> permission_named(std::string_view name);
 
 /// A set of permissions. Permissions for sequences and locks can be limited to some names.
 class Grants {

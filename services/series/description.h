@@ -1,7 +1,7 @@
 // Describes each request of series, for the members and all front ends.
 #pragma once
 
-#include "net/access/permission.h"
+#include "base/permission.h"
 #include "raft/log_format.h"
 #include "services/series/request.h"
 

@@ -11,6 +11,7 @@
 #include "http/openapi.h"
 #include "http/options.h"
 #include "http/status.h"
+#include "net/access/rules.h"
 #include "services/series/numbering/date.h"
 #include "services/series/register.h"
 #include "services/series/request.h"

@@ -24,8 +24,6 @@ ALLOWED = {
     "raft": {"base"},
     "services": {"base", "raft"},
     **{service: {"base", "base/metrics", "raft", "services"} for service in SERVICES},
-    # Its requests name their permissions.
-    "services/series": {"net/access", "base", "base/metrics", "raft", "services"},
     "store": {"base", "base/metrics", "raft", "services"},
     # Includes the ticket service's requests, because released versions send them as separate
     # messages.

@@ -1,10 +1,8 @@
-// The permissions that a user can have.
+// The permissions that a user can have. Services name them, and net/access enforces them.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
-#include <optional>
-#include <string_view>
 
 namespace ticketd::access {
 
@@ -27,9 +25,5 @@ inline constexpr std::size_t kPermissions = 8;
 
 /// Returns true if a grant of the permission can be limited to names and prefixes.
 constexpr bool takes_names(Permission permission) { return permission <= Permission::kLock; }
-
-/// Returns the name of the permission in the access file.
-std::string_view name_of(Permission permission);
-std::optional<Permission> permission_named(std::string_view name);
 
 }  // namespace ticketd::access
