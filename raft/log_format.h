@@ -23,7 +23,7 @@ inline constexpr LogFormat kCountersSince = 6;
 inline constexpr LogFormat kSeriesSince = 6;
 /// Older releases would not see the deferred changes in the database.
 inline constexpr LogFormat kDeferringSince = 6;
-/// Series commands of version 2 (see series::Batch).
+/// Series commands of version 2 (see series::LogEntry).
 inline constexpr LogFormat kSeriesDatesSince = 7;
 /// Older releases would not update the checksums of the database's segments.
 inline constexpr LogFormat kSegmentsSince = 7;

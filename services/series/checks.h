@@ -26,7 +26,7 @@ Result<bool> add_take(TakeList& takes, std::string_view reference, Date date = {
 /// Returns the error for a batch that does not end with this full list.
 Error too_large(const TakeList& takes);
 
-/// Returns the value of Batch::uncomposed_periods.
+/// Returns the value of LogEntry::uncomposed_periods.
 std::vector<std::string> uncomposed_periods(const std::vector<Request>& requests);
 
 /// The parts of a definition that a client has named, as it wrote them.

@@ -13,7 +13,7 @@ namespace ticketd::series {
 
 namespace {
 
-/// The newest Batch::version. The version is stored in the second byte of a log entry.
+/// The newest LogEntry::version. The version is stored in the second byte of a log entry.
 constexpr std::uint8_t kVersion = 4;
 /// Ample for a message with several escaped texts.
 constexpr std::size_t kMessageBytesMax = 8 << 10;
@@ -229,12 +229,12 @@ void fields(auto& io, Is<List> auto& list) {
 
 void fields(auto& io, Is<ShowPause> auto& show) { io.name(show.series); }
 
-void fields(auto& io, Is<Batch> auto& batch) {
-  io.number(batch.time_us);
-  io.number(batch.wall_clock_s);
-  io.list(batch.requests, services::RequestQueue<Request, Answer>::kMaxGroup);
-  if (batch.version > 2) {
-    io.list(batch.uncomposed_periods, batch.requests.size() * TakeList::kTakesMax);
+void fields(auto& io, Is<LogEntry> auto& entry) {
+  io.number(entry.time_us);
+  io.number(entry.wall_clock_s);
+  io.list(entry.requests, services::RequestQueue<Request, Answer>::kMaxGroup);
+  if (entry.version > 2) {
+    io.list(entry.uncomposed_periods, entry.requests.size() * TakeList::kTakesMax);
   }
 }
 
@@ -323,8 +323,8 @@ bool rewrite_for(raft::LogFormat format, Request& request) {
   return describe(request).first_log_format <= format;
 }
 
-std::string encode(const Batch& batch) {
-  return services::encoded_entry(kServiceNumber, batch.version, batch);
+std::string encode(const LogEntry& entry) {
+  return services::encoded_entry(kServiceNumber, entry.version, entry);
 }
 
 std::string encode(const Request& request) { return encoded(request); }
@@ -338,23 +338,23 @@ std::string encode_for_older_caller(const Outcome& outcome) {
   return encode(known);
 }
 
-Result<Batch> decode_batch(std::string_view entry) {
-  const auto version = static_cast<std::uint8_t>(entry.size() > 1 ? entry[1] : 0);
+Result<LogEntry> decode_entry(std::string_view bytes) {
+  const auto version = static_cast<std::uint8_t>(bytes.size() > 1 ? bytes[1] : 0);
   if (version > kVersion) {
     return Error{"a series command that a newer ticketd has written: upgrade this node"};
   }
-  auto batch = version > 0
-                   ? decoded<Batch>(entry.substr(2), Batch{.requests = {}, .version = version})
-                   : std::nullopt;
+  auto entry =
+      version > 0 ? decoded<LogEntry>(bytes.substr(2), LogEntry{.requests = {}, .version = version})
+                  : std::nullopt;
   const auto fits = [version](const Request& each) {
     const Description rules = describe(each);
     return !is_read(rules.effect) && version_in(rules.first_log_format) <= version &&
            is_applicable(each);
   };
-  if (!batch || !std::ranges::all_of(batch->requests, fits)) {
+  if (!entry || !std::ranges::all_of(entry->requests, fits)) {
     return Error{"a malformed series command"};
   }
-  return *std::move(batch);
+  return *std::move(entry);
 }
 
 std::optional<Request> decode_request(std::string_view bytes) {

@@ -25,7 +25,7 @@ namespace ticketd::series {
 inline constexpr std::uint8_t kServiceNumber = 's';
 
 /// The content of a log entry.
-struct Batch {
+struct LogEntry {
   std::uint64_t time_us = 0;
   /// The leader's wall clock, in seconds since 1970.
   std::uint64_t wall_clock_s = 0;
@@ -43,7 +43,7 @@ struct Batch {
   std::vector<std::string> uncomposed_periods{};
 };
 
-/// Returns the newest Batch::version that the log format allows.
+/// Returns the newest LogEntry::version that the log format allows.
 inline std::uint8_t version_in(raft::LogFormat format) {
   if (format >= raft::kOpenPeriodsSince) return 4;
   return format < raft::kSeriesDatesSince ? 1 : format < raft::kMovingInSince ? 2 : 3;
@@ -52,7 +52,7 @@ inline std::uint8_t version_in(raft::LogFormat format) {
 /// false if there is none.
 bool rewrite_for(raft::LogFormat format, Request& request);
 
-std::string encode(const Batch& batch);
+std::string encode(const LogEntry& entry);
 std::string encode(const Request& request);
 std::string encode(const Outcome& outcome);
 /// Leaves out what releases before raft::kNamedRefusalsSince cannot decode.
@@ -70,7 +70,7 @@ void add_links(std::string_view prefix, std::uint64_t first, std::span<const Pac
                std::string_view period, services::NewRecords& records);
 
 // The decoders accept untrusted bytes.
-Result<Batch> decode_batch(std::string_view entry);
+Result<LogEntry> decode_entry(std::string_view bytes);
 /// Also fails if check() does.
 std::optional<Request> decode_request(std::string_view bytes);
 std::optional<Outcome> decode_outcome(std::string_view bytes);

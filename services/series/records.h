@@ -121,7 +121,7 @@ struct Past {
   /// A CloseUntil that waits for the end of a recovery's pause. Needs log format 9.
   std::optional<Closing> waiting_closing{};
 
-  /// Returns true if an entry of this Batch::version needs no list of the periods.
+  /// Returns true if an entry of this LogEntry::version needs no list of the periods.
   bool is_complete_for(std::uint8_t version) const {
     return !(version > 3 ? shut_before : newest_continued).empty();
   }

@@ -153,30 +153,30 @@ Answer Series::read(const Request& request) {
 }
 
 Series::Entry Series::make_entry(Group& group, std::uint64_t time_us) {
-  Batch batch{time_us, options_.wall_clock_ms() / 1'000, std::move(group.requests),
-              version_in(host().log_format())};
-  batch.uncomposed_periods = uncomposed_periods(batch.requests);
-  return {encode(batch), std::make_unique<BatchCommand>(std::move(batch))};
+  LogEntry entry{time_us, options_.wall_clock_ms() / 1'000, std::move(group.requests),
+                 version_in(host().log_format())};
+  entry.uncomposed_periods = uncomposed_periods(entry.requests);
+  return {encode(entry), std::make_unique<EntryCommand>(std::move(entry))};
 }
 
 void Series::on_applied(services::LogPosition place, const services::Command& command) {
-  const auto& batch = static_cast<const BatchCommand&>(command);
-  const Effects& effects = batch.effects();
+  const auto& applied = static_cast<const EntryCommand&>(command);
+  const Effects& effects = applied.effects();
   totals_ = effects.totals;
   numbers_applied_ += effects.taken;
-  watch_refusals(batch);
-  shut_.follow(batch.batch(), effects);
+  watch_refusals(applied);
+  shut_.follow(applied.entry(), effects);
   answer_entry(place, effects.decisions, [&](std::span<const Decision> own) {
-    return batch.outcome(static_cast<std::size_t>(own.data() - effects.decisions.data()));
+    return applied.outcome(static_cast<std::size_t>(own.data() - effects.decisions.data()));
   });
 }
 
-void Series::watch_refusals(const BatchCommand& applied) {
-  const Batch& batch = applied.batch();
-  for (std::size_t i = 0; i < batch.requests.size(); ++i) {
+void Series::watch_refusals(const EntryCommand& applied) {
+  const LogEntry& entry = applied.entry();
+  for (std::size_t i = 0; i < entry.requests.size(); ++i) {
     const auto* outcome = std::get_if<Outcome>(&applied.effects().decisions[i]);
     if (outcome == nullptr || outcome->verdict != Verdict::kRegisterBehind) continue;
-    behind_.add(series_of(batch.requests[i]), outcome->message, batch.wall_clock_s,
+    behind_.add(series_of(entry.requests[i]), outcome->message, entry.wall_clock_s,
                 options_.wall_clock_ms() / 1'000);
   }
 }

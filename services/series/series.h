@@ -83,7 +83,7 @@ class Series final : public services::LeaderService<Request, Outcome> {
   Answer read(const Request& request) override;
   Entry make_entry(Group& group, std::uint64_t time_us) override;
   void on_applied(services::LogPosition place, const services::Command& command) override;
-  void watch_refusals(const BatchCommand& applied);
+  void watch_refusals(const EntryCommand& applied);
   void load_totals();
   void step_first_scan();
 

@@ -76,8 +76,8 @@ void ShutWatch::search_again(const Totals& totals) {
   proceed();
 }
 
-void ShutWatch::follow(const Batch& batch, const Effects& effects) {
-  const bool only_takes = std::ranges::all_of(batch.requests, is_one_of<Take, TakeMany>);
+void ShutWatch::follow(const LogEntry& entry, const Effects& effects) {
+  const bool only_takes = std::ranges::all_of(entry.requests, is_one_of<Take, TakeMany>);
   for (const auto& [name, series] : effects.series) {
     const auto known = findings_.find(name);
     if (known == findings_.end()) {

@@ -31,7 +31,7 @@ class ShutWatch {
   /// Call this at the start, and after a snapshot has replaced the records.
   void search_again(const Totals& totals);
   /// Notes the series that the entry may have shut or opened.
-  void follow(const Batch& batch, const Effects& effects);
+  void follow(const LogEntry& entry, const Effects& effects);
   /// Starts the next scan, if one is due. Also repeats one that has failed.
   void proceed();
 

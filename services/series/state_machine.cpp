@@ -5,15 +5,15 @@
 
 namespace ticketd::series {
 
-void BatchCommand::missing(const services::StateStore& state,
+void EntryCommand::missing(const services::StateStore& state,
                            std::vector<std::string>& keys) const {
-  ranges_ = add_missing(state, batch_.requests, keys, batch_.version);
+  ranges_ = add_missing(state, entry_.requests, keys, entry_.version);
 }
 
 Result<std::unique_ptr<services::Command>> StateMachine::decode(std::string_view entry) const {
-  auto batch = decode_batch(entry);
-  if (!batch) return batch.error();
-  return std::unique_ptr<services::Command>(std::make_unique<BatchCommand>(*std::move(batch)));
+  auto decoded = decode_entry(entry);
+  if (!decoded) return decoded.error();
+  return std::unique_ptr<services::Command>(std::make_unique<EntryCommand>(*std::move(decoded)));
 }
 
 bool StateMachine::accepts(std::string_view key, std::string_view value) const {
@@ -41,7 +41,7 @@ bool StateMachine::accepts(std::string_view key, std::string_view value) const {
 
 std::vector<std::string> StateMachine::recovery(const std::vector<services::Record>& /*records*/,
                                                 const services::Resumed& at) const {
-  return {encode(Batch{
+  return {encode(LogEntry{
       at.time_us, at.wall_clock_ms / 1'000, {BeginRecoveryPause{}}, version_in(at.log_format)})};
 }
 

@@ -16,22 +16,22 @@
 namespace ticketd::series {
 
 /// The requests that share a log entry.
-class BatchCommand final : public services::Command {
+class EntryCommand final : public services::Command {
  public:
-  explicit BatchCommand(Batch batch) : batch_(std::move(batch)) {}
+  explicit EntryCommand(LogEntry entry) : entry_(std::move(entry)) {}
 
-  std::uint64_t time_us() const override { return batch_.time_us; }
+  std::uint64_t time_us() const override { return entry_.time_us; }
   void missing(const services::StateStore& state, std::vector<std::string>& keys) const override;
   std::vector<services::Range> ranges() const override { return ranges_; }
-  void apply(services::StateStore& state) override { effects_ = apply_batch(state, batch_); }
-  const Batch& batch() const { return batch_; }
+  void apply(services::StateStore& state) override { effects_ = apply_entry(state, entry_); }
+  const LogEntry& entry() const { return entry_; }
   /// Empty until the command is applied.
   const Effects& effects() const { return effects_; }
   /// Returns the outcome of the request at `index`. Requires that the command was applied.
-  Outcome outcome(std::size_t index) const { return outcome_of(batch_, effects_, index); }
+  Outcome outcome(std::size_t index) const { return outcome_of(entry_, effects_, index); }
 
  private:
-  const Batch batch_;
+  const LogEntry entry_;
   mutable std::vector<services::Range> ranges_;
   Effects effects_;
 };

@@ -21,16 +21,16 @@ namespace {
 /// No time zone is further ahead of UTC.
 constexpr std::uint64_t kZoneAheadMaxS = 14UL * 3'600;
 
-/// Applies the requests of one batch.
+/// Applies the requests of one entry.
 class Execution {
  public:
-  Execution(services::StateStore& state, const Batch& batch)
-      : edits_(state, batch), state_(state), batch_(batch), totals_(edits_.totals()) {}
+  Execution(services::StateStore& state, const LogEntry& entry)
+      : edits_(state, entry), state_(state), entry_(entry), totals_(edits_.totals()) {}
 
   Effects run() {
     Effects effects;
-    effects.decisions.reserve(batch_.requests.size());
-    for (const Request& request : batch_.requests) {
+    effects.decisions.reserve(entry_.requests.size());
+    for (const Request& request : entry_.requests) {
       effects.decisions.push_back(
           std::visit([&](const auto& typed) { return dispatch(typed, request); }, request));
     }
@@ -80,7 +80,7 @@ class Execution {
       ++totals_.series;
       if (series->stored.is_paused(totals_)) ++totals_.paused_series;
       const std::uint64_t ended_pauses = totals_.pauses - (totals_.is_paused ? 1 : 0);
-      if (batch_.version > 3) series->stored.past.move = Move{.pauses_before = ended_pauses};
+      if (entry_.version > 3) series->stored.past.move = Move{.pauses_before = ended_pauses};
     }
     return define(*series, applied_to(series->stored.definition, declare));
   }
@@ -105,7 +105,7 @@ class Execution {
     } else {
       stored.earlier.push_back(stored.definition);
     }
-    stored.past.is_format_unused = batch_.version > 2;
+    stored.past.is_format_unused = entry_.version > 2;
     return define(series, wanted);
   }
 
@@ -117,9 +117,9 @@ class Execution {
       ENSURE_GE(definition.max, *stored.highest);
     }
     // Only a series without numbers gets another restart, so its first take need not list periods.
-    if (batch_.version > 2 && definition.restart != stored.definition.restart) {
+    if (entry_.version > 2 && definition.restart != stored.definition.restart) {
       stored.past = {.newest_continued = std::string(kNoneContinued), .move = stored.past.move};
-      if (batch_.version > 3) stored.past.shut_before = kNoneContinued;
+      if (entry_.version > 3) stored.past.shut_before = kNoneContinued;
     }
     stored.definition = definition;
     series.numbering = Numbering(definition, stored.earlier);
@@ -174,7 +174,7 @@ class Execution {
                        request.generation);
     }
     const std::optional<Place> place = series.number_like(request.reference);
-    if (batch_.version > 1 && place) {
+    if (entry_.version > 1 && place) {
       const std::optional<StoredPeriod>& period = edits_.period_of(series, place->period);
       if (period && place->number <= period->last) {
         return number_is_no_reference(series, request.reference, place->period);
@@ -215,7 +215,7 @@ class Execution {
     Line line = issued.value();
     if (auto refusal = refuse_closed_date(series, line.date())) return *std::move(refusal);
     // The recovery may have lost a closing, and a void would keep the period from being restored.
-    if (batch_.version > 2 && series.stored.is_paused(totals_)) return paused(series);
+    if (entry_.version > 2 && series.stored.is_paused(totals_)) return paused(series);
     line.state = State::kVoid;
     line.reason = reason;
     line.voided = edits_.stamp(user);
@@ -271,11 +271,11 @@ class Execution {
     if (close.date <= stored.closed_until()) return with_summary(Verdict::kRepeated, series);
     if (stored.closed) return closed(series, "");
     if (!close.may_wait && stored.is_paused(totals_)) return paused(series);
-    if (close.date > Date::at(batch_.wall_clock_s + kZoneAheadMaxS)) {
+    if (close.date > Date::at(entry_.wall_clock_s + kZoneAheadMaxS)) {
       return {Verdict::kDateInFuture,
               "the day " + close.date.text() +
                   " has not begun, so it cannot be closed: the leader's date is " +
-                  Date::at(batch_.wall_clock_s).text()};
+                  Date::at(entry_.wall_clock_s).text()};
     }
     stored.has_closed = true;
     const Closing closing{close.date, edits_.stamp(close.user)};
@@ -342,7 +342,7 @@ class Execution {
 
   Outcome apply(const BeginRecoveryPause& /*pause*/) {
     ++totals_.pauses;
-    if (batch_.version > 1) totals_.paused_s = batch_.wall_clock_s;
+    if (entry_.version > 1) totals_.paused_s = entry_.wall_clock_s;
     totals_.is_paused = true;
     totals_.paused_series = totals_.series;
     return {};
@@ -350,21 +350,21 @@ class Execution {
 
   Edits edits_;
   const services::StateStore& state_;
-  const Batch& batch_;
+  const LogEntry& entry_;
   Totals& totals_;
 };
 
 }  // namespace
 
-Effects apply_batch(services::StateStore& state, const Batch& batch) {
-  return Execution(state, batch).run();
+Effects apply_entry(services::StateStore& state, const LogEntry& entry) {
+  return Execution(state, entry).run();
 }
 
-Outcome outcome_of(const Batch& batch, const Effects& effects, std::size_t index) {
+Outcome outcome_of(const LogEntry& entry, const Effects& effects, std::size_t index) {
   const Decision& decision = effects.decisions.at(index);
   if (const auto* complete = std::get_if<Outcome>(&decision)) return *complete;
   const auto [number, format] = std::get<NewNumber>(decision);
-  const auto& take = std::get<Take>(batch.requests[index]);
+  const auto& take = std::get<Take>(entry.requests[index]);
   // A series that has issued a number keeps its periods and all its formats.
   const OpenSeries& series = effects.series.at(take.series).value();
   Outcome outcome;
@@ -373,7 +373,7 @@ Outcome outcome_of(const Batch& batch, const Effects& effects, std::size_t index
   document.period = series.period_of(take);
   document.number = number;
   document.text = series.numbering.text(document.period, number, {take.date, format});
-  document.recorded = {batch.wall_clock_s, take.user};
+  document.recorded = {entry.wall_clock_s, take.user};
   document.date = take.date;
   document.fingerprint = take.fingerprint;
   return outcome;

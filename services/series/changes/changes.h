@@ -22,8 +22,8 @@ struct Effects {
 };
 
 /// Applies the requests in order.
-Effects apply_batch(services::StateStore& state, const Batch& batch);
+Effects apply_entry(services::StateStore& state, const LogEntry& entry);
 /// Returns the outcome of the request at `index`.
-Outcome outcome_of(const Batch& batch, const Effects& effects, std::size_t index);
+Outcome outcome_of(const LogEntry& entry, const Effects& effects, std::size_t index);
 
 }  // namespace ticketd::series

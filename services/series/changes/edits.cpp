@@ -31,8 +31,8 @@ void ensure_same_document(const Line& known, const Line& changed) {
 
 }  // namespace
 
-Edits::Edits(services::StateStore& state, const Batch& batch)
-    : state_(state), batch_(batch), totals_(totals_of(state)), bytes_before_(totals_.bytes) {}
+Edits::Edits(services::StateStore& state, const LogEntry& entry)
+    : state_(state), entry_(entry), totals_(totals_of(state)), bytes_before_(totals_.bytes) {}
 
 Edits::SeriesByName Edits::finish() {
   if (totals_.bytes != bytes_before_) take_sample();
@@ -155,7 +155,7 @@ StoredPeriod& Edits::set_last(OpenSeries& series, const Place& place, Imprint im
 
 void Edits::watch_range(OpenSeries& series, const Place& last) {
   end_warnings(series, [&last](const Place& full) { return full.period == last.period; });
-  if (batch_.version == 1 || !is_nearly_full(series.stored.definition, last.number)) return;
+  if (entry_.version == 1 || !is_nearly_full(series.stored.definition, last.number)) return;
   std::vector<Place>& all = series.stored.nearly_full;
   if (all.empty()) ++totals_.nearly_full_series;
   if (all.size() == kNearlyFullPeriodsMax) all.erase(all.begin());
@@ -267,16 +267,16 @@ void Edits::count(OpenSeries& series, StoredPeriod& period, const Line& line, bo
 }
 
 void Edits::take_sample() {
-  const Sample now{batch_.wall_clock_s, bytes_before_};
+  const Sample now{entry_.wall_clock_s, bytes_before_};
   const bool was_clock_ahead =
       now.time_s < totals_.older.time_s ||
-      (batch_.version > 1 && now.time_s + kSampleAgeS < totals_.newer.time_s);
+      (entry_.version > 1 && now.time_s + kSampleAgeS < totals_.newer.time_s);
   if (now.bytes == 0 || was_clock_ahead) {
     totals_.older = totals_.newer = now;
     totals_.oldest = {};
   }
   if (now.time_s >= totals_.newer.time_s + kSampleAgeS) {
-    if (batch_.version > 1) totals_.oldest = totals_.older;
+    if (entry_.version > 1) totals_.oldest = totals_.older;
     totals_.older = std::exchange(totals_.newer, now);
   }
 }

@@ -19,24 +19,24 @@ namespace ticketd::series {
 
 /// Keeps the lines, the links and all counts consistent. Links and lines are written at once. Many
 /// requests share the totals, a series and a period, so these are decoded once, and written by
-/// finish(). Lives while one batch is applied.
+/// finish(). Lives while one entry is applied.
 ///
 /// Asserts the register's invariants, so callers must refuse any request that would break one.
 class Edits {
  public:
-  /// The keys point into the batch. A value is unset if the series does not exist.
+  /// The keys point into the entry. A value is unset if the series does not exist.
   using SeriesByName = std::map<std::string_view, std::optional<OpenSeries>>;
 
-  Edits(services::StateStore& state, const Batch& batch);
-  /// Writes the shared records, and returns the series that the batch has named.
+  Edits(services::StateStore& state, const LogEntry& entry);
+  /// Writes the shared records, and returns the series that the entry has named.
   SeriesByName finish();
 
   const services::StateStore& state() const { return state_; }
-  const Batch& batch() const { return batch_; }
+  const LogEntry& entry() const { return entry_; }
   Totals& totals() { return totals_; }
-  Stamp stamp(const std::string& user) const { return {batch_.wall_clock_s, user}; }
+  Stamp stamp(const std::string& user) const { return {entry_.wall_clock_s, user}; }
 
-  /// `name` must be part of the batch.
+  /// `name` must be part of the entry.
   std::optional<OpenSeries>& series_named(const std::string& name);
   std::optional<StoredPeriod>& period_of(const OpenSeries& series, std::string_view label);
   std::uint64_t next_number(const OpenSeries& series, std::string_view label);
@@ -90,7 +90,7 @@ class Edits {
   void take_sample();
 
   services::StateStore& state_;
-  const Batch& batch_;
+  const LogEntry& entry_;
   Totals totals_;
   const std::uint64_t bytes_before_;
   std::uint64_t taken_ = 0;

@@ -77,7 +77,7 @@ class Insertion {
   }
 
  private:
-  bool has_third_version() const { return edits_.batch().version > 2; }
+  bool has_third_version() const { return edits_.entry().version > 2; }
   std::uint64_t start() const { return series_.stored.definition.start; }
   std::uint64_t first_line() const { return period_ ? period_->first_line() : start(); }
   std::optional<Line> line_at(std::uint64_t number) const {

@@ -22,7 +22,7 @@ class Continuation {
         instead_of_(instead_of),
         label_(request.period),
         period_(edits.period_of(series, label_)),
-        has_third_version_(edits.batch().version > 2) {}
+        has_third_version_(edits.entry().version > 2) {}
 
   Outcome run() {
     const bool is_repeated = is_known();
@@ -216,16 +216,16 @@ std::optional<Outcome> refuse_if_behind(Edits& edits, const OpenSeries& series,
 
 std::optional<Outcome> refuse_new_label(Edits& edits, const OpenSeries& series,
                                         const std::string& label) {
-  const Batch& batch = edits.batch();
-  if (batch.version < 3 || edits.period_of(series, label) ||
+  const LogEntry& entry = edits.entry();
+  if (entry.version < 3 || edits.period_of(series, label) ||
       series.stored.is_paused(edits.totals()))
     return std::nullopt;
-  if (std::ranges::binary_search(batch.uncomposed_periods, label)) {
+  if (std::ranges::binary_search(entry.uncomposed_periods, label)) {
     return Outcome{Verdict::kInvalidPeriod, "the period " + in_single_quotes(label) +
                                                 " could print like another one, because it is not "
                                                 "in Unicode's composed form: normalize it to NFC"};
   }
-  const Status is_due = check_not_future(series.stored.definition, label, batch.wall_clock_s);
+  const Status is_due = check_not_future(series.stored.definition, label, entry.wall_clock_s);
   if (is_due) return std::nullopt;
   return Outcome{Verdict::kDateInFuture, is_due.error().message};
 }

@@ -127,7 +127,7 @@ std::optional<Outcome> refuse_collision(Edits& edits, const OpenSeries& series,
     lasts.clear();
     for (const auto& [label, period] : edits.periods_of(series))
       lasts.push_back({label, period.last});
-    const std::size_t limit = edits.batch().version > 2 ? kPeriodsReadMax : kPageMax;
+    const std::size_t limit = edits.entry().version > 2 ? kPeriodsReadMax : kPageMax;
     if (lasts.size() > limit) {
       return unfit_format(
           series, wanted,

@@ -57,12 +57,12 @@ void derive_shut_periods(Past& past, LabeledPeriods& periods, Restart restart, D
 }
 
 const Past& past_for_takes(Edits& edits, const OpenSeries& series) {
-  const Batch& batch = edits.batch();
-  if (series.stored.past.is_complete_for(batch.version)) return series.stored.past;
+  const LogEntry& entry = edits.entry();
+  if (series.stored.past.is_complete_for(entry.version)) return series.stored.past;
   std::optional<Past>& past = edits.completed_past(series);
   if (!past) {
     LabeledPeriods periods = edits.periods_of(series);
-    past = completed_past(series.stored, periods, batch.version, Date::at(batch.wall_clock_s));
+    past = completed_past(series.stored, periods, entry.version, Date::at(entry.wall_clock_s));
   }
   return *past;
 }
@@ -92,12 +92,12 @@ Past completed_past(const StoredSeries& series, LabeledPeriods& periods, std::ui
 }
 
 void complete_past(Edits& edits, OpenSeries& series) {
-  const Batch& batch = edits.batch();
-  if (!shuts_periods(edits, series) || series.stored.past.is_complete_for(batch.version)) return;
+  const LogEntry& entry = edits.entry();
+  if (!shuts_periods(edits, series) || series.stored.past.is_complete_for(entry.version)) return;
   const LabeledPeriods listed = edits.periods_of(series);
   LabeledPeriods completed = listed;
   series.stored.past =
-      completed_past(series.stored, completed, batch.version, Date::at(batch.wall_clock_s));
+      completed_past(series.stored, completed, entry.version, Date::at(entry.wall_clock_s));
   for (std::size_t i = 0; i < listed.size(); ++i) {
     const auto& [label, period] = completed[i];
     if (!period.shuts_before.empty()) edits.replace_period(series, label, listed[i].second, period);
@@ -111,7 +111,7 @@ void note_own_number(OpenSeries& series, const std::string& label) {
 }
 
 void shut_older_periods(Edits& edits, OpenSeries& series, const std::string& label) {
-  if (!shuts_periods(edits, series) || edits.batch().version < 4) return;
+  if (!shuts_periods(edits, series) || edits.entry().version < 4) return;
   Past& past = series.stored.past;
   std::optional<StoredPeriod>& period = edits.period_of(series, label);
   const auto empty = std::ranges::find(past.continued_empty, label, &EmptyPeriod::label);
@@ -119,12 +119,12 @@ void shut_older_periods(Edits& edits, OpenSeries& series, const std::string& lab
   std::string& shuts_before = period ? period->shuts_before : empty->shuts_before;
   shuts_before = std::max(shuts_before,
                           first_left_open(label, series.stored.definition.restart,
-                                          Date::at(edits.batch().wall_clock_s), past.oldest_own));
+                                          Date::at(edits.entry().wall_clock_s), past.oldest_own));
   past.shut_before = std::max(past.shut_before, shuts_before);
 }
 
 void reopen_periods(Edits& edits, OpenSeries& series) {
-  if (!shuts_periods(edits, series) || edits.batch().version < 4) return;
+  if (!shuts_periods(edits, series) || edits.entry().version < 4) return;
   series.stored.past.shut_before = find_shut_before(series.stored.past, edits.periods_of(series));
 }
 

@@ -35,7 +35,7 @@ void reopen_periods(Edits& edits, OpenSeries& series);
 void update_newest_continued(Edits& edits, OpenSeries& series, const std::string& label);
 
 inline bool shuts_periods(const Edits& edits, const OpenSeries& series) {
-  return edits.batch().version > 2 && series.numbering.restarts();
+  return edits.entry().version > 2 && series.numbering.restarts();
 }
 
 }  // namespace ticketd::series

@@ -34,7 +34,7 @@ struct PeriodEnd {
 std::optional<Outcome> refuse_new_take(Edits& edits, const OpenSeries& series,
                                        const std::string& label, Date date,
                                        const std::string& highest) {
-  if (auto refusal = refuse_date(series, date, edits.batch().wall_clock_s)) return refusal;
+  if (auto refusal = refuse_date(series, date, edits.entry().wall_clock_s)) return refusal;
   if (auto refusal = refuse_closed_date(series, date)) return refusal;
   if (edits.is_closed(series, label)) return closed(series, label);
   if (!series.stored.issues_numbers(edits.totals())) return paused(series.summary(edits.totals()));

@@ -19,7 +19,7 @@ namespace ticketd::series {
 std::vector<services::Range> add_missing(const services::StateStore& state,
                                          std::span<const Request> requests,
                                          std::vector<std::string>& keys,
-                                         std::uint8_t version = Batch{}.version);
+                                         std::uint8_t version = LogEntry{}.version);
 /// Returns the records that a read goes through in order. Requires that no record is missing.
 std::optional<services::Range> range_of(const services::StateStore& state, const Request& read);
 services::Range all_periods(std::uint64_t id);

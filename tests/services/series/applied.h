@@ -22,15 +22,15 @@ struct Applied {
   std::vector<Outcome> apply_entry(const std::string& entry) {
     const std::unique_ptr<services::Command> command = machine.decode(entry).value();
     state.apply(state.position().index + 1, raft::Term(1), command.get());
-    const auto& batch = static_cast<const BatchCommand&>(*command);
-    std::vector<Outcome> outcomes(batch.effects().decisions.size());
-    for (std::size_t i = 0; i < outcomes.size(); ++i) outcomes[i] = batch.outcome(i);
+    const auto& applied = static_cast<const EntryCommand&>(*command);
+    std::vector<Outcome> outcomes(applied.effects().decisions.size());
+    for (std::size_t i = 0; i < outcomes.size(); ++i) outcomes[i] = applied.outcome(i);
     return outcomes;
   }
   std::vector<Outcome> apply_all(std::vector<Request> requests) {
-    Batch batch{1, wall_clock_s, std::move(requests), version};
-    batch.uncomposed_periods = uncomposed_periods(batch.requests);
-    return apply_entry(encode(batch));
+    LogEntry entry{1, wall_clock_s, std::move(requests), version};
+    entry.uncomposed_periods = uncomposed_periods(entry.requests);
+    return apply_entry(encode(entry));
   }
   /// Also checks that a refusal has a message, and changes nothing.
   Outcome ask(const Request& request) {
@@ -67,7 +67,7 @@ struct Applied {
   Records records;
   services::StateStore state{records, {}};
   std::uint64_t wall_clock_s = 1'000;
-  std::uint8_t version = Batch{}.version;
+  std::uint8_t version = LogEntry{}.version;
 };
 
 }  // namespace ticketd::series

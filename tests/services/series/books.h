@@ -28,7 +28,7 @@ struct CountedRecords : services::MapRecords {
 
 /// The series "s" at the beginning of 2026-12-30.
 struct Books : Applied<CountedRecords> {
-  explicit Books(const Definition& definition, std::uint8_t first_version = Batch{}.version)
+  explicit Books(const Definition& definition, std::uint8_t first_version = LogEntry{}.version)
       : numbering(definition) {
     version = first_version;
     wall_clock_s = 1'798'588'800;

@@ -13,7 +13,7 @@
 namespace ticketd::series {
 namespace {
 
-Batch every_change() {
+LogEntry every_change() {
   return {7,
           1'798'000'000,
           {Declare{"s", {"I-{period}-{number:3}", 2, 900}}, Declare{"t"}, Delete{"t"},
@@ -25,9 +25,9 @@ Batch every_change() {
           1};
 }
 
-Batch every_change_of_version_2() {
-  Batch batch = every_change();
-  batch.version = 2;
+LogEntry every_change_of_version_2() {
+  LogEntry entry = every_change();
+  entry.version = 2;
   Declare higher_max{"s", {.max = 999}};
   higher_max.omit({.format = true, .start = true});
   const Declare dated{.series = "d",
@@ -38,8 +38,8 @@ Batch every_change_of_version_2() {
   const Document imported{
       .reference = "old", .number = 2, .text = "2602-2", .date = Date::of(2026, 2, 1)};
   const Document gap{.state = State::kGap, .number = 1, .text = "2602-1"};
-  batch.requests.insert(
-      batch.requests.end(),
+  entry.requests.insert(
+      entry.requests.end(),
       {higher_max, Continue{"s", "25", 700}, Correct{"s", "25", 70, 700, "eve"}, dated,
        Take{"d", "a", "", "bob", date, "9f2c"}, Void{"d", "a", "why", "cy", "9f2c"},
        Insert{"d", "2026-02", Source::kImport, {gap, imported}, "dee"},
@@ -47,26 +47,26 @@ Batch every_change_of_version_2() {
        Reformat{"d", "R{year}{month}{number}", 2, Restart::kMonthly},
        Take{"d", "b", "", "", date, "no hash"}, VoidNumber{"d", "R2026032", "twice", "fay"},
        SetOperatorPause{"d"}, Close{"s"}});
-  return batch;
+  return entry;
 }
 
-Batch every_change_of_version_3() {
-  Batch batch = every_change_of_version_2();
-  batch.version = 3;
-  batch.uncomposed_periods = {"e\u0301"};
+LogEntry every_change_of_version_3() {
+  LogEntry entry = every_change_of_version_2();
+  entry.version = 3;
+  entry.uncomposed_periods = {"e\u0301"};
   const Document below_start{.reference = "old", .number = 4, .text = "2025-4"};
-  batch.requests.insert(
-      batch.requests.end(),
+  entry.requests.insert(
+      entry.requests.end(),
       {Declare{"y", {"{year}-{number}", 5}}, Insert{"y", "2025", Source::kImport, {below_start}},
        Continue{"y", "2025", 6, "ann"}, Continue{"y", "2026", 0},
        Take{"y", "a", "", "bob", Date::of(2026, 3, 31), "", "2025-6"},
        CloseUntil{"y", Date::of(2025, 12, 31), "cy"}, Reformat{"y", "R{year}-1{number}"},
        Reformat{"y", "R{year}-{number}"}});
-  return batch;
+  return entry;
 }
 
 /// Has a known reference, one that comes twice, and each way to pack a text.
-Batch entry_with_batches() {
+LogEntry entry_with_batches() {
   const Date date = Date::of(2026, 3, 31);
   const Take lower{"s", "123e4567-e89b-12d3-a456-426614174000", "26", "bob", date, "9f2c", "26-1"};
   const Take upper{"s", "123E4567-E89B-12D3-A456-426614174000", "26", "", date, "no hash"};
@@ -129,16 +129,16 @@ TEST_CASE("an entry of log format 8, its records and its replies keep their byte
 }
 
 TEST_CASE("the records of log format 9 keep their bytes") {
-  Batch batch = every_change_of_version_3();
-  batch.version = 4;
-  batch.requests.insert(
-      batch.requests.end(),
+  LogEntry entry = every_change_of_version_3();
+  entry.version = 4;
+  entry.requests.insert(
+      entry.requests.end(),
       {Declare{"m"}, BeginReplacement{"m", {"M{number}"}, 5}, Continue{"m", "", 7, "ann", 6},
        Void{"m", "a", "why", "ann", "", 6}, EndReplacement{"m", 6}, BeginRecoveryPause{},
        CloseUntil{"m", Date::of(2025, 12, 31), "cy", true}});
-  CHECK(hash64(encode(batch)) == 9'299'095'914'778'290'728U);
+  CHECK(hash64(encode(entry)) == 9'299'095'914'778'290'728U);
   Applied<> series;
-  for (const Outcome& outcome : series.apply_entry(encode(batch)))
+  for (const Outcome& outcome : series.apply_entry(encode(entry)))
     CHECK_MESSAGE(outcome.verdict == Verdict::kDone, outcome.message);
   CHECK(series.state.position().digest == 345'163'811'709'318'399U);
   for (const auto& record : series.records.records)
@@ -159,7 +159,7 @@ TEST_CASE("a list of takes is refused unless each text is packed in the one vali
   const auto is_accepted = [](const PackedTake& take) {
     TakeMany batch{"s"};
     REQUIRE((batch.takes.add({"first"}) && batch.takes.add(take)));
-    return decode_batch(encode(Batch{1, 1, {batch}})).ok();
+    return decode_entry(encode(LogEntry{1, 1, {batch}})).ok();
   };
   const std::string digits(16, '\x12'), letters(16, '\xab');
   for (const std::string& bytes : {"\xff" + digits, "\xfe" + letters, std::string("text")}) {
@@ -256,7 +256,8 @@ TEST_CASE("before log format 8, no highest, closing by date or batch reaches the
     for (const raft::LogFormat format :
          {raft::kSeriesSince, raft::kSeriesDatesSince, raft::kMovingInSince}) {
       CHECK(rewrite_for(format, request) == (format == 8));
-      CHECK(decode_batch(encode(Batch{1, 1, {request}, version_in(format)})).ok() == (format == 8));
+      CHECK(decode_entry(encode(LogEntry{1, 1, {request}, version_in(format)})).ok() ==
+            (format == 8));
     }
   }
 }
@@ -264,11 +265,12 @@ TEST_CASE("before log format 8, no highest, closing by date or batch reaches the
 TEST_CASE("an entry of log format 6 is applied by the rules of its time") {
   const std::vector<Request> requests{Declare{"s", {"I-{number}"}}, Take{"s", "a"},
                                       Void{"s", "I-1", "by number"}};
-  CHECK(Applied<>().apply_entry(encode(Batch{1, 1, requests, 1})).back().verdict == Verdict::kDone);
+  CHECK(Applied<>().apply_entry(encode(LogEntry{1, 1, requests, 1})).back().verdict ==
+        Verdict::kDone);
   CHECK(Applied<>().apply_all(requests).back().verdict == Verdict::kNumberAsReference);
-  Batch mixed = every_change_of_version_2();
+  LogEntry mixed = every_change_of_version_2();
   mixed.version = 1;
-  CHECK_FALSE(decode_batch(encode(mixed)).ok());
+  CHECK_FALSE(decode_entry(encode(mixed)).ok());
 }
 
 TEST_CASE("a damaged entry is refused, or applied without a crash") {
@@ -295,10 +297,10 @@ TEST_CASE("a damaged entry is refused, or applied without a crash") {
 }
 
 TEST_CASE("entries with a read or a newer version, and invalid calls, are refused") {
-  CHECK_FALSE(decode_batch(encode(Batch{1, 1, {List{}}})).ok());
-  std::string newer = encode(Batch{1, 1, {Delete{"s"}}});
+  CHECK_FALSE(decode_entry(encode(LogEntry{1, 1, {List{}}})).ok());
+  std::string newer = encode(LogEntry{1, 1, {Delete{"s"}}});
   ++newer[1];
-  CHECK(decode_batch(newer).error().message.find("upgrade") != std::string::npos);
+  CHECK(decode_entry(newer).error().message.find("upgrade") != std::string::npos);
   for (const Request& request : std::vector<Request>{
            Take{"s", ".."}, Declare{"s", {"x"}}, LegacyInsert{"s", "", {{2, "a"}, {2, "b"}}},
            LegacyInsert{"s", "", {{1, "a"}, {2, "a"}}}, Numbers{"s", "", 0, kPageMax + 1}}) {

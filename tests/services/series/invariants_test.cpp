@@ -13,9 +13,9 @@ TEST_CASE("an edit that would damage the register aborts") {
   books.accept(Take{"s", "open", "", "", on("2026-03-01"), "9f2c"});
   books.accept(Void{"s", "open", "canceled", "", "9f2c"});
   books.accept(CloseUntil{"s", on("2026-01-31")});
-  const Batch batch;
+  const LogEntry entry;
   const std::string name = "s";
-  Edits edits(books.state, batch);
+  Edits edits(books.state, entry);
   OpenSeries& series = edits.series_named(name).value();
 
   const auto append = [&](const Place& first, const std::string& day, std::size_t count) {

@@ -12,9 +12,9 @@ namespace {
 
 /// A series with three imported documents.
 struct MovedBooks : Books {
-  explicit MovedBooks(std::uint8_t first_version = Batch{}.version) : Books({}, first_version) {
+  explicit MovedBooks(std::uint8_t first_version = LogEntry{}.version) : Books({}, first_version) {
     accept(old_documents(1, 3));
-    version = Batch{}.version;
+    version = LogEntry{}.version;
   }
   Outcome trial() { return ask(BeginReplacement{"s"}); }
   std::uint64_t generation() { return std::stoull(trial().detail(kGenerationDetail).value()); }
@@ -114,7 +114,7 @@ TEST_CASE("only log format 9 can tell that a void was imported, or that a recove
            {BeginRecoveryPause{}, EndAllRecoveryPauses{}, Declare{"s"}}}) {
     for (std::uint8_t version = 3; version <= 4; ++version) {
       Applied<> series;
-      series.apply_entry(encode(Batch{1, 1, history, version}));
+      series.apply_entry(encode(LogEntry{1, 1, history, version}));
       CHECK(series.ask(BeginReplacement{"s", {}, 1}).is_refused() == (version == 3));
     }
   }
@@ -137,7 +137,7 @@ TEST_CASE("after a recovery, an interrupted replacement is resumed like an inter
 TEST_CASE("before log format 9, no request of a replacement reaches the log") {
   for (Request request : MovedBooks().replacement(6)) {
     CHECK_FALSE(rewrite_for(8, request));
-    CHECK_FALSE(decode_batch(encode(Batch{1, 1, {request}, version_in(8)})).ok());
+    CHECK_FALSE(decode_entry(encode(LogEntry{1, 1, {request}, version_in(8)})).ok());
   }
   CHECK_FALSE(MovedBooks(3).ask(Show{"s"}).detail(kGenerationDetail));
 }

@@ -147,9 +147,9 @@ struct WatchedBooks : Books {
   using Books::Books;
 
   Outcome change(const Request& request) {
-    BatchCommand command({1, wall_clock_s, {request}, version});
+    EntryCommand command({1, wall_clock_s, {request}, version});
     state.apply(state.position().index + 1, raft::Term(1), &command);
-    watch->follow(command.batch(), command.effects());
+    watch->follow(command.entry(), command.effects());
     watch->proceed();
     return command.outcome(0);
   }

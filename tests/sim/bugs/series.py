@@ -96,7 +96,7 @@ BUGS = (
         Edit(CHANGES, "refuse_closed_date(series, line.date())",
              "refuse_closed_date(series, {})"),), test="test_series"),
     Bug("void-during-recovery", "a number can be voided before a lost closing is restored", (
-        Edit(CHANGES, "batch_.version > 2 && series.stored.is_paused(totals_)", "false"),),
+        Edit(CHANGES, "entry_.version > 2 && series.stored.is_paused(totals_)", "false"),),
         SERIES_CLIENTS),
     Bug("earlier-migration-forgotten", "a period continued before an upgrade shuts no older one", (
         Edit(SHUT_PERIODS, "if (period.has_foreign_numbers())", "if (period.contents.gaps > 0)"),),

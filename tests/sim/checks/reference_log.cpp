@@ -149,7 +149,7 @@ void ReferenceLog::check_log_format(const raft::Entry& entry) const {
     const raft::LogFormat oldest_possible =
         entry.term == term(newest) ? configuration(newest - 1).configuration.log_format()
                                    : log_format;
-    const std::uint8_t version = series::decode_batch(entry.payload.view())->version;
+    const std::uint8_t version = series::decode_entry(entry.payload.view())->version;
     require(
         version == series::version_in(log_format) || version == series::version_in(oldest_possible),
         "entry ", entry.index, " has the wrong version for log format ", log_format);

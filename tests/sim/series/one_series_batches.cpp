@@ -39,7 +39,8 @@ std::optional<series::Outcome> OneSeriesModel::decided(const series::TakeMany& b
   return all;
 }
 
-series::Outcome OneSeriesModel::change(const series::TakeMany& batch, const series::Batch& entry) {
+series::Outcome OneSeriesModel::change(const series::TakeMany& batch,
+                                       const series::LogEntry& entry) {
   const std::vector<series::Take> takes = takes_of(batch);
   OneSeriesModel copy = *this;
   series::Outcome all{series::Verdict::kRepeated};

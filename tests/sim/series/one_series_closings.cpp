@@ -5,7 +5,8 @@
 
 namespace ticketd::sim {
 
-series::Outcome OneSeriesModel::change(const series::Close& request, const series::Batch& entry) {
+series::Outcome OneSeriesModel::change(const series::Close& request,
+                                       const series::LogEntry& entry) {
   using enum series::Verdict;
   const std::string& label = request.period;
   const bool is_repeated = is_closed(label);
@@ -26,7 +27,7 @@ series::Outcome OneSeriesModel::change(const series::Close& request, const serie
 }
 
 series::Outcome OneSeriesModel::change(const series::CloseUntil& request,
-                                       const series::Batch& entry) {
+                                       const series::LogEntry& entry) {
   using enum series::Verdict;
   if (request.date <= summary().closed_until) return {.verdict = kRepeated, .series = {summary()}};
   if (closed_) return {kSeriesClosed};
@@ -48,7 +49,7 @@ void OneSeriesModel::seal() {
 }
 
 series::Outcome OneSeriesModel::change(const series::SetOperatorPause& request,
-                                       const series::Batch& /*entry*/) {
+                                       const series::LogEntry& /*entry*/) {
   using enum series::Verdict;
   if (is_paused && !request.is_paused) return {kListRequired};
   const bool was_paused = std::exchange(is_paused_by_operator_, request.is_paused);
@@ -56,7 +57,7 @@ series::Outcome OneSeriesModel::change(const series::SetOperatorPause& request,
 }
 
 series::Outcome OneSeriesModel::change(const series::EndRecoveryPause& /*request*/,
-                                       const series::Batch& /*entry*/) {
+                                       const series::LogEntry& /*entry*/) {
   seal();
   return {std::exchange(is_paused, false) ? series::Verdict::kDone : series::Verdict::kRepeated};
 }

@@ -74,7 +74,8 @@ series::Verdict OneSeriesModel::judge(const series::Declare& request) const {
   return request.may_take ? kDone : kForbidden;
 }
 
-series::Outcome OneSeriesModel::change(const series::Declare& request, const series::Batch& entry) {
+series::Outcome OneSeriesModel::change(const series::Declare& request,
+                                       const series::LogEntry& entry) {
   if (const auto verdict = judge(request); verdict != series::Verdict::kDone) return {verdict};
   const series::Definition wanted = wanted_by(request, definition);
   if (wanted.format == definition.format) return define(wanted, entry);
@@ -87,7 +88,7 @@ series::Outcome OneSeriesModel::change(const series::Declare& request, const ser
 }
 
 series::Outcome OneSeriesModel::define(const series::Definition& wanted,
-                                       const series::Batch& entry) {
+                                       const series::LogEntry& entry) {
   if (wanted.restart != definition.restart) {
     empty_periods_.clear();
     migrations_.reset();
@@ -118,8 +119,8 @@ bool OneSeriesModel::may_drop_format(const series::Reformat& request) const {
   return highest_ && is_format_unused_ && !is_harmless_change(definition.format, request.format);
 }
 
-series::Outcome OneSeriesModel::change(const series::Reformat& request, const series::Batch& entry,
-                                       bool drops_format) {
+series::Outcome OneSeriesModel::change(const series::Reformat& request,
+                                       const series::LogEntry& entry, bool drops_format) {
   series::Definition wanted = definition;
   wanted.format = request.format;
   wanted.max = request.max.value_or(wanted.max);

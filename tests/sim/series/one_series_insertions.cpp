@@ -35,7 +35,7 @@ bool has_hole_below(const OneSeriesModel::Period& period, std::uint64_t number) 
 }
 
 /// Returns the number with which the request wants its period to go on.
-std::uint64_t next_after(const series::Continue& request, const series::Batch& entry,
+std::uint64_t next_after(const series::Continue& request, const series::LogEntry& entry,
                          std::uint64_t start) {
   return entry.version >= 3 && request.last == 0 && start > 0 ? start : request.last + 1;
 }
@@ -45,7 +45,7 @@ std::uint64_t next_after(const series::Continue& request, const series::Batch& e
 // --- Another system's numbers --------------------------------------------------------------------
 
 bool OneSeriesModel::is_before_migration(const std::string& label,
-                                         const series::Batch& entry) const {
+                                         const series::LogEntry& entry) const {
   if (!restarts() || periods.contains(label) || empty_periods_.contains(label)) return false;
   const auto shuts = [&](const Migration& each) {
     return label < each.label && date_of_label(label) <= each.day &&
@@ -60,7 +60,7 @@ bool OneSeriesModel::is_before_migration(const std::string& label,
 
 /// For older entries, follows "Periods that older releases have shut" in docs/upgrading.md.
 std::vector<OneSeriesModel::Migration> OneSeriesModel::migrations(
-    const series::Batch& entry) const {
+    const series::LogEntry& entry) const {
   if (migrations_) return *migrations_;
   const series::Date today = series::Date::at(entry.wall_clock_s);
   std::vector<Migration> all;
@@ -83,7 +83,7 @@ std::vector<OneSeriesModel::Migration> OneSeriesModel::migrations(
 }
 
 /// Call this before a period changes.
-void OneSeriesModel::recall_migrations(const series::Batch& entry) {
+void OneSeriesModel::recall_migrations(const series::LogEntry& entry) {
   if (entry.version < 4 || !restarts() || migrations_) return;
   migrations_ = migrations(entry);
   for (const auto& [label, period] : periods) {
@@ -91,12 +91,12 @@ void OneSeriesModel::recall_migrations(const series::Batch& entry) {
   }
 }
 
-void OneSeriesModel::note_migration(const std::string& label, const series::Batch& entry) {
+void OneSeriesModel::note_migration(const std::string& label, const series::LogEntry& entry) {
   if (migrations_)
     migrations_->push_back({label, series::Date::at(entry.wall_clock_s), own_periods_});
 }
 
-void OneSeriesModel::note_line(const Document& line, const series::Batch& entry) {
+void OneSeriesModel::note_line(const Document& line, const series::LogEntry& entry) {
   if (is_foreign(line)) return note_migration(line.period, entry);
   if (migrations_) own_periods_.insert(line.period);
 }
@@ -110,7 +110,8 @@ bool OneSeriesModel::is_printed_number(const series::Continue& request) const {
   return meant && meant->period == request.period;
 }
 
-series::Verdict OneSeriesModel::judge(const series::Continue& request, const series::Batch& entry,
+series::Verdict OneSeriesModel::judge(const series::Continue& request,
+                                      const series::LogEntry& entry,
                                       std::optional<std::uint64_t> instead_of) const {
   using enum series::Verdict;
   const std::string& label = request.period;
@@ -138,7 +139,8 @@ series::Verdict OneSeriesModel::judge(const series::Continue& request, const ser
 }
 
 /// `instead_of` is set for a Correct, which may also go back.
-series::Outcome OneSeriesModel::change(const series::Continue& request, const series::Batch& entry,
+series::Outcome OneSeriesModel::change(const series::Continue& request,
+                                       const series::LogEntry& entry,
                                        std::optional<std::uint64_t> instead_of) {
   const std::string& label = request.period;
   const series::Verdict verdict = judge(request, entry, instead_of);
@@ -173,7 +175,8 @@ series::Outcome OneSeriesModel::change(const series::Continue& request, const se
   return {.series = {summary_with_last_of(label)}};
 }
 
-series::Outcome OneSeriesModel::change(const series::Correct& request, const series::Batch& entry) {
+series::Outcome OneSeriesModel::change(const series::Correct& request,
+                                       const series::LogEntry& entry) {
   const series::Continue continuation{request.series, request.period, request.last, request.user};
   return change(continuation, entry, request.instead_of);
 }
@@ -195,7 +198,7 @@ void OneSeriesModel::set_before(const std::string& label, std::uint64_t first,
 // --- Lists, imports and restored registers -------------------------------------------------------
 
 series::Outcome OneSeriesModel::change(const series::LegacyInsert& request,
-                                       const series::Batch& entry) {
+                                       const series::LogEntry& entry) {
   std::vector<Document> lines;
   lines.reserve(request.numbers.size());
   for (const auto& [number, reference] : request.numbers) {
@@ -210,7 +213,8 @@ series::Outcome OneSeriesModel::change(const series::LegacyInsert& request,
   return add_lines(lines, series::Source::kList, entry);
 }
 
-series::Outcome OneSeriesModel::change(const series::Insert& request, const series::Batch& entry) {
+series::Outcome OneSeriesModel::change(const series::Insert& request,
+                                       const series::LogEntry& entry) {
   using enum series::Verdict;
   const std::string& label = request.period;
   if (request.source == series::Source::kRegister && !is_paused) return {kConflict};
@@ -248,7 +252,7 @@ series::Outcome OneSeriesModel::change(const series::Insert& request, const seri
 
 /// Adds all lines or none. Requires that there is one, and that they have the same period.
 series::Outcome OneSeriesModel::add_lines(const std::vector<Document>& lines, series::Source source,
-                                          const series::Batch& entry) {
+                                          const series::LogEntry& entry) {
   const std::string& label = lines.front().period;
   const std::uint64_t first = lines.front().number.value();
   OneSeriesModel changed = *this;
@@ -289,7 +293,7 @@ Document OneSeriesModel::completed(Document known, const Document& imported) con
 }
 
 series::Verdict OneSeriesModel::add_line(const Document& line, series::Source source,
-                                         const series::Batch& entry) {
+                                         const series::LogEntry& entry) {
   using enum series::Verdict;
   const std::string& label = line.period;
   const std::uint64_t number = line.number.value();

@@ -60,7 +60,7 @@ const Document* OneSeriesModel::document_of(const std::string& reference) const 
   return nullptr;
 }
 
-bool OneSeriesModel::is_in_future(series::Date date, const series::Batch& entry) const {
+bool OneSeriesModel::is_in_future(series::Date date, const series::LogEntry& entry) const {
   return date.is_set() &&
          days_ahead(date, entry.wall_clock_s) > (definition.has_ordered_dates ? 2 : 366);
 }
@@ -183,7 +183,7 @@ std::optional<series::Outcome> OneSeriesModel::decided(const series::Take& take)
   return outcome;
 }
 
-series::Outcome OneSeriesModel::change(const series::Take& take, const series::Batch& entry) {
+series::Outcome OneSeriesModel::change(const series::Take& take, const series::LogEntry& entry) {
   using enum series::Verdict;
   const bool is_ordered = definition.has_ordered_dates;
   if (!take.date.is_set() && (is_ordered || has_date(definition))) return {kDateMissing};
@@ -221,7 +221,7 @@ bool OneSeriesModel::has_reached(const std::string& text) const {
 /// Returns kDone unless the label would begin a period by mistake. The only combining character
 /// that the model knows is the acute accent.
 series::Verdict OneSeriesModel::judge_label(const std::string& label,
-                                            const series::Batch& entry) const {
+                                            const series::LogEntry& entry) const {
   using enum series::Verdict;
   if (entry.version < 3 || is_paused || periods.contains(label)) return kDone;
   if (label.find("e\u0301") != std::string::npos) return kInvalidPeriod;
@@ -234,7 +234,7 @@ void OneSeriesModel::note_printed(const std::string& text) {
 }
 
 /// Requires that the line has the next number of its period.
-void OneSeriesModel::append(const Document& line, const series::Batch& entry, bool is_take) {
+void OneSeriesModel::append(const Document& line, const series::LogEntry& entry, bool is_take) {
   note_restart(line.period);
   periods.try_emplace(line.period, Period{*line.number}).first->second.lines.push_back(line);
   note_last(line.period, entry, is_take);
@@ -250,7 +250,8 @@ void OneSeriesModel::note_restart(const std::string& label) {
 }
 
 /// Call this after the last number of a period has changed.
-void OneSeriesModel::note_last(const std::string& label, const series::Batch& entry, bool is_take) {
+void OneSeriesModel::note_last(const std::string& label, const series::LogEntry& entry,
+                               bool is_take) {
   if (is_take || label >= last_period_) last_period_ = label;
   highest_ = std::max(highest_.value_or(0), next(label) - 1);
   watched_periods_.erase(label);
@@ -267,7 +268,7 @@ std::optional<series::Outcome> OneSeriesModel::decided(const series::Void& reque
   return series::Outcome{.verdict = series::Verdict::kRepeated, .documents = {*known}};
 }
 
-series::Outcome OneSeriesModel::change(const series::Void& request, const series::Batch& entry) {
+series::Outcome OneSeriesModel::change(const series::Void& request, const series::LogEntry& entry) {
   using enum series::Verdict;
   const series::Stamp stamp{entry.wall_clock_s, request.user};
   const Document* known = document_of(request.reference);
@@ -304,7 +305,7 @@ std::optional<series::Outcome> OneSeriesModel::decided(const series::VoidNumber&
 }
 
 series::Outcome OneSeriesModel::change(const series::VoidNumber& request,
-                                       const series::Batch& entry) {
+                                       const series::LogEntry& entry) {
   using enum series::Verdict;
   const std::optional<Document> known = document_with(request.text);
   if (!known) return {is_paused ? kPaused : kNoNumber};

@@ -50,23 +50,23 @@ class OneSeriesModel {
   series::Outcome create(const series::Declare& request);
 
   /// Applies a request of the entry. Requires that it is not decided(), and that its period fits.
-  series::Outcome change(const series::Declare& request, const series::Batch& entry);
-  series::Outcome change(const series::Reformat& request, const series::Batch& entry,
+  series::Outcome change(const series::Declare& request, const series::LogEntry& entry);
+  series::Outcome change(const series::Reformat& request, const series::LogEntry& entry,
                          bool drops_format = false);
-  series::Outcome change(const series::Take& take, const series::Batch& entry);
-  series::Outcome change(const series::TakeMany& batch, const series::Batch& entry);
-  series::Outcome change(const series::Void& request, const series::Batch& entry);
-  series::Outcome change(const series::VoidNumber& request, const series::Batch& entry);
-  series::Outcome change(const series::Continue& request, const series::Batch& entry,
+  series::Outcome change(const series::Take& take, const series::LogEntry& entry);
+  series::Outcome change(const series::TakeMany& batch, const series::LogEntry& entry);
+  series::Outcome change(const series::Void& request, const series::LogEntry& entry);
+  series::Outcome change(const series::VoidNumber& request, const series::LogEntry& entry);
+  series::Outcome change(const series::Continue& request, const series::LogEntry& entry,
                          std::optional<std::uint64_t> instead_of = {});
-  series::Outcome change(const series::Correct& request, const series::Batch& entry);
-  series::Outcome change(const series::LegacyInsert& request, const series::Batch& entry);
-  series::Outcome change(const series::Insert& request, const series::Batch& entry);
-  series::Outcome change(const series::Close& request, const series::Batch& entry);
-  series::Outcome change(const series::CloseUntil& request, const series::Batch& entry);
-  series::Outcome change(const series::SetOperatorPause& request, const series::Batch& entry);
-  series::Outcome change(const series::EndRecoveryPause& request, const series::Batch& entry);
-  series::Outcome change(const series::EndReplacement& request, const series::Batch& entry);
+  series::Outcome change(const series::Correct& request, const series::LogEntry& entry);
+  series::Outcome change(const series::LegacyInsert& request, const series::LogEntry& entry);
+  series::Outcome change(const series::Insert& request, const series::LogEntry& entry);
+  series::Outcome change(const series::Close& request, const series::LogEntry& entry);
+  series::Outcome change(const series::CloseUntil& request, const series::LogEntry& entry);
+  series::Outcome change(const series::SetOperatorPause& request, const series::LogEntry& entry);
+  series::Outcome change(const series::EndRecoveryPause& request, const series::LogEntry& entry);
+  series::Outcome change(const series::EndReplacement& request, const series::LogEntry& entry);
   /// Increments `generations` if the series gets a new one.
   series::Outcome replace(const series::BeginReplacement& request, std::uint64_t& generations);
   /// Returns kDone unless the change belongs to another generation, or must wait for this one.
@@ -127,15 +127,15 @@ class OneSeriesModel {
 
   series::Summary summary_with_last_of(const std::string& period) const;
   const series::Document* document_of(const std::string& reference) const;
-  bool is_in_future(series::Date date, const series::Batch& entry) const;
+  bool is_in_future(series::Date date, const series::LogEntry& entry) const;
   bool has_reached(const std::string& text) const;
-  bool is_before_migration(const std::string& label, const series::Batch& entry) const;
-  std::vector<Migration> migrations(const series::Batch& entry) const;
-  void recall_migrations(const series::Batch& entry);
-  void note_migration(const std::string& label, const series::Batch& entry);
-  void note_line(const series::Document& line, const series::Batch& entry);
-  series::Verdict judge_label(const std::string& label, const series::Batch& entry) const;
-  series::Verdict judge(const series::Continue& request, const series::Batch& entry,
+  bool is_before_migration(const std::string& label, const series::LogEntry& entry) const;
+  std::vector<Migration> migrations(const series::LogEntry& entry) const;
+  void recall_migrations(const series::LogEntry& entry);
+  void note_migration(const std::string& label, const series::LogEntry& entry);
+  void note_line(const series::Document& line, const series::LogEntry& entry);
+  series::Verdict judge_label(const std::string& label, const series::LogEntry& entry) const;
+  series::Verdict judge(const series::Continue& request, const series::LogEntry& entry,
                         std::optional<std::uint64_t> instead_of) const;
   bool is_printed_number(const series::Continue& request) const;
   series::Document completed(series::Document known, const series::Document& imported) const;
@@ -149,16 +149,16 @@ class OneSeriesModel {
   bool is_nearly_full(const std::string& period) const;
   series::Verdict judge(const series::Declare& request) const;
   bool would_print_again(const std::string& format) const;
-  series::Outcome define(const series::Definition& wanted, const series::Batch& entry);
-  void append(const series::Document& line, const series::Batch& entry, bool is_take);
+  series::Outcome define(const series::Definition& wanted, const series::LogEntry& entry);
+  void append(const series::Document& line, const series::LogEntry& entry, bool is_take);
   void seal();
   bool is_replaceable() const;
   void note_restart(const std::string& label);
-  void note_last(const std::string& label, const series::Batch& entry, bool is_take);
+  void note_last(const std::string& label, const series::LogEntry& entry, bool is_take);
   series::Outcome add_lines(const std::vector<series::Document>& lines, series::Source source,
-                            const series::Batch& entry);
+                            const series::LogEntry& entry);
   series::Verdict add_line(const series::Document& line, series::Source source,
-                           const series::Batch& entry);
+                           const series::LogEntry& entry);
   void set_before(const std::string& label, std::uint64_t first, const std::string& format,
                   const series::Stamp& stamp);
 

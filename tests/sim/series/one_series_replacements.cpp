@@ -51,7 +51,7 @@ series::Outcome OneSeriesModel::replace(const series::BeginReplacement& request,
 }
 
 series::Outcome OneSeriesModel::change(const series::EndReplacement& /*request*/,
-                                       const series::Batch& /*entry*/) {
+                                       const series::LogEntry& /*entry*/) {
   using enum series::Verdict;
   if (!is_being_replaced) return {.verdict = kRepeated, .series = {summary()}};
   if (periods.empty()) return {kConflict};

@@ -33,13 +33,13 @@ std::uint64_t SeriesAudit::sent(const series::Request& request) {
   return last_id_;
 }
 
-void SeriesAudit::committed(raft::Index index, const series::Batch& batch,
+void SeriesAudit::committed(raft::Index index, const series::LogEntry& entry,
                             const std::vector<series::Outcome>& outcomes) {
-  require(outcomes.size() == batch.requests.size(), "entry ", index, " has ", batch.requests.size(),
+  require(outcomes.size() == entry.requests.size(), "entry ", index, " has ", entry.requests.size(),
           " series requests, but ", outcomes.size(), " outcomes");
-  const std::vector<series::Outcome> expected = model_.apply(batch, outcomes);
+  const std::vector<series::Outcome> expected = model_.apply(entry, outcomes);
   for (std::size_t i = 0; i < outcomes.size(); ++i) {
-    const series::Request& request = batch.requests[i];
+    const series::Request& request = entry.requests[i];
     const std::string bytes = series::encode(request);
     Copies& copies = copies_[bytes];
     if (++copies.logged > copies.allowed) {
@@ -56,7 +56,7 @@ void SeriesAudit::committed(raft::Index index, const series::Batch& batch,
     }
   }
   for (auto& [id, open] : open_) add_read(open);
-  log_.push_back({index, batch, outcomes});
+  log_.push_back({index, entry, outcomes});
 }
 
 void SeriesAudit::check_promises(const series::Request& request, const series::Outcome& outcome) {
@@ -153,9 +153,9 @@ void SeriesAudit::settle_copies(const Open& change, const series::Answer& answer
 
 SeriesModel SeriesAudit::model_at(raft::Index index) const {
   SeriesModel model;
-  for (const auto& [at, batch, outcomes] : log_) {
+  for (const auto& [at, entry, outcomes] : log_) {
     if (at > index) break;
-    model.apply(batch, outcomes);
+    model.apply(entry, outcomes);
   }
   return model;
 }

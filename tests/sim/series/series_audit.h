@@ -24,7 +24,7 @@ class SeriesAudit {
   /// Call this before a member receives the request. Returns an id for answered().
   std::uint64_t sent(const series::Request& request);
   /// `outcomes` come from the real state machine.
-  void committed(raft::Index index, const series::Batch& batch,
+  void committed(raft::Index index, const series::LogEntry& entry,
                  const std::vector<series::Outcome>& outcomes);
   /// `newest_format` stands for the release of the member that was asked.
   void answered(std::uint64_t id, const series::Answer& answer,
@@ -53,7 +53,7 @@ class SeriesAudit {
   };
   struct Logged {
     raft::Index index;
-    series::Batch batch;
+    series::LogEntry entry;
     std::vector<series::Outcome> outcomes;
   };
   /// The name of a series, and a reference, a text or a period in it.

@@ -9,7 +9,7 @@
 
 namespace ticketd::sim {
 
-std::vector<series::Outcome> SeriesModel::apply(const series::Batch& entry,
+std::vector<series::Outcome> SeriesModel::apply(const series::LogEntry& entry,
                                                 const std::vector<series::Outcome>& actual) {
   std::vector<series::Outcome> outcomes;
   outcomes.reserve(entry.requests.size());
@@ -19,7 +19,7 @@ std::vector<series::Outcome> SeriesModel::apply(const series::Batch& entry,
   return outcomes;
 }
 
-series::Outcome SeriesModel::change(const series::Request& request, const series::Batch& entry,
+series::Outcome SeriesModel::change(const series::Request& request, const series::LogEntry& entry,
                                     const series::Outcome& actual) {
   using enum series::Verdict;
   if (auto outcome = read(request)) return *std::move(outcome);
@@ -85,7 +85,7 @@ std::uint64_t SeriesModel::nearly_full_series() const {
   return count;
 }
 
-series::Outcome SeriesModel::create(const series::Declare& request, const series::Batch& entry) {
+series::Outcome SeriesModel::create(const series::Declare& request, const series::LogEntry& entry) {
   OneSeriesModel one;
   one.name = request.series;
   one.is_paused = are_new_series_paused_;
@@ -107,7 +107,7 @@ series::Outcome SeriesModel::remove(const std::string& name) {
   return {};
 }
 
-series::Outcome SeriesModel::pause_all(const series::Batch& entry) {
+series::Outcome SeriesModel::pause_all(const series::LogEntry& entry) {
   if (entry.version >= 2) paused_s_ = entry.wall_clock_s;
   are_new_series_paused_ = was_recovered_ = true;
   for (auto& [name, one] : series_) {

@@ -22,7 +22,7 @@ class SeriesModel {
   /// Applies a log entry by the rules of its version. Returns an outcome for each request.
   /// `actual` has the service's outcomes. They only decide OneSeriesModel::may_refuse() and
   /// may_drop_format().
-  std::vector<series::Outcome> apply(const series::Batch& entry,
+  std::vector<series::Outcome> apply(const series::LogEntry& entry,
                                      const std::vector<series::Outcome>& actual);
   /// Returns the outcome of a read, or of a change that earlier requests have decided. Returns
   /// nullopt if only the log can decide.
@@ -33,11 +33,11 @@ class SeriesModel {
   std::uint64_t nearly_full_series() const;
 
  private:
-  series::Outcome change(const series::Request& request, const series::Batch& entry,
+  series::Outcome change(const series::Request& request, const series::LogEntry& entry,
                          const series::Outcome& actual);
-  series::Outcome create(const series::Declare& request, const series::Batch& entry);
+  series::Outcome create(const series::Declare& request, const series::LogEntry& entry);
   series::Outcome remove(const std::string& name);
-  series::Outcome pause_all(const series::Batch& entry);
+  series::Outcome pause_all(const series::LogEntry& entry);
   series::Outcome resume_all();
   series::Outcome list(const series::List& request) const;
 

@@ -89,8 +89,8 @@ class RecoveredSeries {
 
  private:
   series::Outcome ask(const series::Request& change) {
-    series::BatchCommand command(
-        series::Batch{state_.position().time_us, kRecoveryTimeS, {change}});
+    series::EntryCommand command(
+        series::LogEntry{state_.position().time_us, kRecoveryTimeS, {change}});
     state_.apply(state_.position().index + 1, state_.position().term, &command);
     return command.outcome(0);
   }

@@ -40,12 +40,12 @@ class SeriesWorkload final : public Workload {
     for (unsigned i = 0; i < clients_; ++i) ask_later();
   }
   void committed(const services::Command& command) override {
-    const auto* batch = dynamic_cast<const series::BatchCommand*>(&command);
-    if (batch == nullptr) return;
+    const auto* applied = dynamic_cast<const series::EntryCommand*>(&command);
+    if (applied == nullptr) return;
     const ReferenceLog& reference = simulation_.oracle.reference;
-    std::vector<series::Outcome> outcomes(batch->effects().decisions.size());
-    for (std::size_t i = 0; i < outcomes.size(); ++i) outcomes[i] = batch->outcome(i);
-    audit_.committed(reference.last(), series::decode_batch(reference.payload()).value(), outcomes);
+    std::vector<series::Outcome> outcomes(applied->effects().decisions.size());
+    for (std::size_t i = 0; i < outcomes.size(); ++i) outcomes[i] = applied->outcome(i);
+    audit_.committed(reference.last(), series::decode_entry(reference.payload()).value(), outcomes);
   }
   void stop() override { is_stopped_ = true; }
   WorkloadCounts counts() const override {

@@ -28,7 +28,7 @@ struct SeriesHistory {
 
   /// Returns the state machine's outcome, which the audit does not see.
   series::Outcome apply(const series::Request& change) {
-    series::BatchCommand command(series::Batch{0, 0, {change}});
+    series::EntryCommand command(series::LogEntry{0, 0, {change}});
     state.apply(state.position().index + 1, raft::Term(1), &command);
     return command.outcome(0);
   }
@@ -54,7 +54,7 @@ struct SeriesHistory {
   }
   void recover(const series::Request& first) {
     const raft::Entry entry{state.position().index + 1, raft::Term(2), raft::EntryType::kCommand,
-                            raft::Payload(series::encode(series::Batch{0, 0, {first}}))};
+                            raft::Payload(series::encode(series::LogEntry{0, 0, {first}}))};
     check_series_recovery(state, {entry}, audit);
   }
 
@@ -170,7 +170,7 @@ TEST_CASE_FIXTURE(SeriesHistory,
     run(series::Reformat{"invoices", "1{number}"});
     run(take_for("b"));
     SeriesModel model = audit.model();
-    const series::Batch entry{0, 0, {series::Reformat{"invoices", "{number}"}}};
+    const series::LogEntry entry{0, 0, {series::Reformat{"invoices", "{number}"}}};
     CHECK(model.apply(entry, {series::Outcome{}}).at(0) == refusal);
   }
 }
