@@ -59,4 +59,8 @@ std::string percent_encoded(std::string_view text) {
 
 std::string query_encoded(std::string_view text) { return encoded_except(text, is_plain); }
 
+std::string component_encoded(std::string_view text) {
+  return encoded_except(text, [](char c) { return is_plain(c) && c != '/'; });
+}
+
 }  // namespace ticketd

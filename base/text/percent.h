@@ -19,5 +19,7 @@ Result<std::string> percent_decoded(std::string_view text, Plus plus);
 std::string percent_encoded(std::string_view text);
 /// Like percent_encoded(), but also encodes the bytes outside ASCII, as the query of a URL needs.
 std::string query_encoded(std::string_view text);
+/// Like query_encoded(), but also encodes '/', so that the result fits into any part of a URL.
+std::string component_encoded(std::string_view text);
 
 }  // namespace ticketd

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/check.h"
+#include "base/text/percent.h"
 #include "cli/protocol_clients/http.h"
 #include "cli/protocol_clients/redis.h"
 #include "cli/protocol_clients/zookeeper.h"
@@ -28,9 +29,7 @@ std::string name_with(const Work& work, char digit) {
   return work.keys == 1 ? work.sequence : work.sequence + "-" + std::string(kKeyDigits, digit);
 }
 
-std::string series_path(const Work& work) {
-  return "/series/" + client::escape_segment(work.series);
-}
+std::string series_path(const Work& work) { return "/series/" + component_encoded(work.series); }
 
 std::string http_put(const Work& work, std::string_view host, std::string_view target,
                      std::string_view body = "") {
@@ -60,7 +59,7 @@ std::string http_request(const Work& work, std::string_view host, const Placehol
   }
   std::string target = "/";
   if (!work.sequence.empty()) {
-    target += "seq/" + client::escape_segment(name_with(work, with.digit));
+    target += "seq/" + component_encoded(name_with(work, with.digit));
   }
   if (work.count != 0) target += "?count=" + std::to_string(work.count);
   const std::string headers = work.idempotent ? "Idempotency-Key: " + with.uuid + "\r\n" : "";

@@ -95,21 +95,6 @@ std::string to_string(const HttpRequest& request) {
   return text;
 }
 
-std::string escape_segment(std::string_view text) {
-  constexpr std::string_view kHex = "0123456789ABCDEF", kPlain = "-_.~";
-  std::string escaped;
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    if ((c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-        kPlain.find(c) != std::string_view::npos) {
-      escaped += c;
-    } else {
-      escaped += {'%', kHex[byte >> 4], kHex[byte & 15]};
-    }
-  }
-  return escaped;
-}
-
 Parsed take_http_answer(std::string_view& input, HttpAnswer& answer) {
   const std::string_view begin = input.substr(0, kVersion.size());
   if (begin != kVersion.substr(0, begin.size())) return Parsed::kMalformed;

@@ -23,8 +23,6 @@ struct HttpRequest {
   std::string_view body{};
 };
 std::string to_string(const HttpRequest& request);
-/// Escapes `text` for use as one segment of a URL path.
-std::string escape_segment(std::string_view text);
 
 /// A parsed response. Its views point into the bytes that were parsed.
 struct HttpAnswer {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/check.h"
+#include "base/text/percent.h"
 
 namespace ticketd::jepsen::series {
 
@@ -305,7 +306,7 @@ HttpCall http_request(const Step& step) {
     parameters = {{"period", label_of(step.data)}, {"limit", kPageLimit}};
   }
   for (const auto& [name, value] : parameters) {
-    target += (mentions(target, "?") ? "&" : "?") + name + "=" + client::escape_segment(value);
+    target += (mentions(target, "?") ? "&" : "?") + name + "=" + component_encoded(value);
   }
   const bool reads = step.function == kLookUp || step.function == kRegister;
   return {.method = reads ? "GET" : "PUT",

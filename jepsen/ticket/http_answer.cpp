@@ -4,6 +4,7 @@
 #include <limits>
 
 #include "base/check.h"
+#include "base/text/percent.h"
 #include "cli/protocol_clients/http.h"
 #include "jepsen/ticket/protocol.h"
 
@@ -19,7 +20,7 @@ std::string request_to(const TicketRequest& request, const Address& node,
   const bool take = request.function == Function::kTake;
   ENSURE(take || !request.sequence.empty());
   std::string target = request.unsupported ? "/nowhere/" : "/";
-  if (!request.sequence.empty()) target += "seq/" + client::escape_segment(request.sequence);
+  if (!request.sequence.empty()) target += "seq/" + component_encoded(request.sequence);
   if (take && request.count != 1) target += "?count=" + std::to_string(request.count);
   const std::string host = to_string(node);
   const std::string key = request.key.empty() ? "" : "Idempotency-Key: " + request.key + "\r\n";

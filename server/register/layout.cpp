@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text/percent.h"
 #include "server/status/assets.h"
 #include "server/status/units.h"
 #include "services/series/text/words.h"
@@ -33,7 +34,7 @@ std::string Visit::url(std::string_view page, Parameters parameters) const {
   char separator = '?';
   for (const auto& [name, value] : parameters) {
     if (value.empty()) continue;
-    all += std::exchange(separator, '&') + std::string(name) + "=" + status::escape_query(value);
+    all += std::exchange(separator, '&') + std::string(name) + "=" + component_encoded(value);
   }
   return all;
 }

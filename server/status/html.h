@@ -46,7 +46,4 @@ class Html {
 /// browser.
 Html visible(std::string_view text, bool whole = true);
 
-/// Escapes a value for the query of a URL, except letters, digits and "-._~".
-std::string escape_query(std::string_view text);
-
 }  // namespace ticketd::status

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text/hex.h"
+#include "base/text/percent.h"
 #include "base/text/times.h"
 #include "server/status/assets.h"
 #include "server/status/chart.h"
@@ -217,14 +218,14 @@ Html row(const Html& name, std::optional<std::uint64_t> last) {
 Html pages(const ticket::Listing& listing, const ticket::Found* last) {
   Html out;
   if (listing.after.empty() && last == nullptr) return out;
-  const std::string prefix = escape_query(listing.prefix);
+  const std::string prefix = component_encoded(listing.prefix);
   out << "<nav aria-label=\"Pages of sequences\">";
   if (!listing.after.empty()) {
     out << "<a id=\"first\" href=\"?prefix=" << prefix << "\">First page</a>";
   }
   if (last != nullptr) {
     out << "<a id=\"next\" href=\"?prefix=" << prefix
-        << "&amp;after=" << escape_query(last->sequence) << "\">Next page</a>";
+        << "&amp;after=" << component_encoded(last->sequence) << "\">Next page</a>";
   }
   out << "</nav>";
   return out;

@@ -37,6 +37,11 @@ TEST_CASE("malformed base64 and hexadecimal text is refused") {
   }
 }
 
+TEST_CASE("a component of a URL keeps only unreserved characters") {
+  CHECK(component_encoded("a b&c=d/\u00fc\"") == "a%20b%26c%3Dd%2F%C3%BC%22");
+  CHECK(component_encoded("A-z_0.~9") == "A-z_0.~9");
+}
+
 TEST_CASE("a name survives percent-encoding and decoding") {
   const std::string name = "a/b c%*,+&=#\"\n\x7f\xc3\xa4";
   CHECK(percent_encoded(name) == "a/b%20c%25%2A%2C%2B%26%3D%23%22%0A%7F\xc3\xa4");

@@ -45,10 +45,5 @@ TEST_CASE("invisible characters are highlighted in HTML") {
   CHECK(visible(" a  b ", false).take() == " a " + blank + "b ");
 }
 
-TEST_CASE("a value in a URL query is percent-encoded") {
-  CHECK(escape_query("a b&c=d/\u00fc\"") == "a%20b%26c%3Dd%2F%C3%BC%22");
-  CHECK(escape_query("A-z_0.~9") == "A-z_0.~9");
-}
-
 }  // namespace
 }  // namespace ticketd::status
