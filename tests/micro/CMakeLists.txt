@@ -2,9 +2,8 @@
 #   cmake --build --preset release --target ticketd-micro && build/release/ticketd-micro
 if(benchmark_FOUND AND NOT TICKETD_SANITIZE)
   ticketd_executable(ticketd-micro
-    SOURCES codec.cpp counting.cpp http_parsing.cpp log_append.cpp
-      resp_parsing.cpp ticket_apply.cpp
-    LINKS store net http redis raft services ticket base benchmark::benchmark benchmark::benchmark_main)
+    SOURCES codec.cpp counting.cpp
+    LINKS net raft ticket metrics base benchmark::benchmark benchmark::benchmark_main)
   set_target_properties(ticketd-micro PROPERTIES EXCLUDE_FROM_ALL TRUE)
 endif()
 
