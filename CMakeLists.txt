@@ -22,13 +22,19 @@ list(TRANSFORM service_folders REPLACE "services/" "" OUTPUT_VARIABLE service_li
 
 # From bottom to top: a folder links only folders that are listed before it. tests/lint has the
 # exact rules.
-foreach(folder base base/metrics net/access net/tls net/serve raft services ${service_folders} store net http redis zookeeper/jute cli/protocol_clients zookeeper replica server/status server/register server cli/load cli/copy cli package jepsen bench)
+foreach(folder base base/metrics net/access net/tls net/serve raft services ${service_folders} store net http redis zookeeper/jute cli/protocol_clients zookeeper replica server/status server/register server cli/load cli/copy cli package bench)
   if(EXISTS ${PROJECT_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})
   endif()
 endforeach()
-if(doctest_FOUND AND rapidcheck_FOUND AND LUA_FOUND AND TICKETD_PYTHON3)
+if(CLI11_FOUND)
+  add_subdirectory(jepsen)
+else()
+  message(STATUS "No ticketd-jepsen: it needs CLI11 (run scripts/setup)")
+endif()
+if(CLI11_FOUND AND doctest_FOUND AND rapidcheck_FOUND AND LUA_FOUND AND TICKETD_PYTHON3)
   add_subdirectory(tests)
 else()
-  message(STATUS "No tests: they need doctest, RapidCheck, Lua and Python 3 (run scripts/setup)")
+  message(STATUS
+          "No tests: they need CLI11, doctest, RapidCheck, Lua and Python 3 (run scripts/setup)")
 endif()

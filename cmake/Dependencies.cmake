@@ -22,7 +22,6 @@ endfunction()
 
 # Makes imported targets visible outside of this directory.
 set(CMAKE_FIND_PACKAGE_TARGETS_GLOBAL ON)
-ticketd_find_config(CLI11 libcli11-dev)
 ticketd_find_config(simdjson libsimdjson-dev)
 ticketd_find_config(spdlog libspdlog-dev)
 ticketd_find_config(nlohmann_json nlohmann-json3-dev)
@@ -39,6 +38,7 @@ if(NOT LUA_FOUND)
 endif()
 # Tested scripts use the system's interpreter and only its standard library.
 find_program(TICKETD_PYTHON3 python3 PATHS /usr/bin NO_DEFAULT_PATH)
+find_package(CLI11 CONFIG QUIET)  # for the harness and the simulator
 find_package(doctest MODULE QUIET)
 find_package(rapidcheck MODULE QUIET)
 find_package(benchmark CONFIG QUIET)  # for the micro-benchmarks

@@ -18,7 +18,8 @@ TOOLS = ("bash", "cat", "dirname", "env", "grep", "head", "mkdir", "mktemp", "np
 # This CMake has the right version, and ends the script that calls it.
 CMAKE = '[ "$1" != --version ] || { echo cmake version 3.25.0; exit; }; echo configuring; exit 1'
 WITHOUT_TEST_PACKAGES = ("-DTICKETD_PYTHON3=", *(
-    f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON" for name in ("doctest", "rapidcheck", "benchmark")))
+    f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON"
+    for name in ("CLI11", "doctest", "rapidcheck", "benchmark")))
 
 
 def with_dependencies(packages: set[str]) -> set[str]:
@@ -82,7 +83,7 @@ class Scripts(InDirectory):
         self.add_apt(has_llhttp=True)
         packages = self.installed_by("demo")
         self.assertLessEqual({"g++", "curl", "libllhttp-dev", "liblmdb-dev"}, packages)
-        self.assertNotRegex(" ".join(packages), "node|python|redis|doctest|rapidcheck|dpkg")
+        self.assertNotRegex(" ".join(packages), "node|python|redis|cli11|doctest|rapidcheck|dpkg")
 
     def test_on_debian_12_the_demo_gets_llhttp_without_node_js(self) -> None:
         self.add_apt(has_llhttp=False)
