@@ -1,7 +1,7 @@
 # The command line, the environment and the configuration file as values; a fuzz target links no more.
 ticketd_library(cli_options COLD
   SOURCES options/command_table.cpp options/completions.cpp options/config_file.cpp
-          options/given.cpp options/man_pages.cpp options/option_sources.cpp
+          options/given.cpp options/help.cpp options/man_pages.cpp options/option_sources.cpp
           options/option_table.cpp options/option_values.cpp options/options.cpp
           options/options_bench.cpp options/options_copy.cpp options/options_lock.cpp
           options/options_node.cpp options/options_series.cpp options/package_files.cpp

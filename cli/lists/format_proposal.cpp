@@ -27,7 +27,7 @@ struct DigitRun {
   std::string_view digits;
   std::vector<series::Date> dates;
 };
-/// The same run in each number.
+/// Holds one run from each number, all at one position, such as the year.
 using DigitRuns = std::vector<DigitRun>;
 using SampleRows = std::vector<std::vector<Cell>>;
 

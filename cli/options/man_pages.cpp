@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/version.h"
+#include "cli/options/help.h"
 #include "cli/options/option_table.h"
 #include "cli/options/package_files.h"
 

@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "cli/options/help.h"
 #include "cli/options/option_sources.h"
 #include "cli/options/option_values.h"
 #include "cli/options/options_series.h"

@@ -1,4 +1,6 @@
 // The help text, and the table of options from which it is generated.
+#include "cli/options/help.h"
+
 #include <doctest/doctest.h>
 
 #include <algorithm>

@@ -8,6 +8,7 @@
 #include <sstream>
 
 #include "cli/options/config_file.h"
+#include "cli/options/help.h"
 #include "tests/cli/captured.h"
 #include "tests/cli/parsed.h"
 

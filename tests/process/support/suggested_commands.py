@@ -11,7 +11,7 @@ COMMAND = (r"(?<!a )ticketd (start|join|leave|remove|drop|recover|restore|backup
            r"found|list|key|token|lock|unlock|next|get|export|verify|transfer|series [a-z]+)\b")
 # These sources have help texts, or are not a part of the program.
 NO_MESSAGES = (r"^(build|tests|bench|jepsen|third_party)/|"
-               r"/(command_table|option_table|man_pages|completions|package_files)\.")
+               r"/(command_table|option_table|help|man_pages|completions|package_files)\.")
 
 # What all uses of @follows declare: pairs of a source file's name and a command in its messages,
 # such as ("commands_leave", "drop").
