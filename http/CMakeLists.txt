@@ -10,7 +10,7 @@ ticketd_library(http
           server.cpp target.cpp
           parser/accept.cpp parser/cross_site.cpp parser/line_scanner.cpp parser/parser.cpp
           parser/parser_head.cpp parser/text.cpp
-          routes/ignored_names.cpp routes/lock_parameters.cpp
+          routes/ignored_names.cpp routes/json_fields.cpp routes/lock_parameters.cpp
           routes/locks.cpp routes/monitor.cpp routes/series.cpp routes/series_batch.cpp
           routes/series_csv.cpp routes/series_responses.cpp routes/strict_parameters.cpp
           routes/ticket_answers.cpp routes/ticket_requests.cpp routes/tickets.cpp
@@ -18,4 +18,5 @@ ticketd_library(http
   LINKS access base metrics serve services ticket lock series Asio::Asio llhttp::llhttp)
 target_link_libraries(http PRIVATE simdjson::simdjson)
 # Keeps the macros and pragmas of simdjson's header away from the other files.
-set_source_files_properties(routes/series_batch.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(routes/json_fields.cpp routes/series_batch.cpp
+                            PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

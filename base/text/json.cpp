@@ -1,7 +1,6 @@
 #include "base/text/json.h"
 
 #include <algorithm>
-#include <cstdint>
 #include <nlohmann/json.hpp>
 
 #include "base/bytes.h"
@@ -29,39 +28,6 @@ void append_quoted(std::string_view text, std::string& out) {
     out += dumped(text);
   }
 }
-
-/// The library's parse() with a callback would take quadratic time for a list of objects.
-struct FieldReader final : ordered_json::json_sax_t {
-  bool start_object(std::size_t /*size*/) override {
-    return ++depth != 2 || on_value(std::nullopt);
-  }
-  bool end_object() override { return --depth >= 0; }
-  bool key(std::string& name) override { return depth > 1 || on_name(name); }
-
-  bool null() override { return true; }
-  bool string(std::string& value) override { return found(value); }
-  bool number_integer(std::int64_t value) override { return found(std::to_string(value)); }
-  bool number_unsigned(std::uint64_t value) override { return found(std::to_string(value)); }
-
-  bool number_float(double /*value*/, const std::string& /*text*/) override {
-    return found(std::nullopt);
-  }
-  bool boolean(bool /*value*/) override { return found(std::nullopt); }
-  bool binary(binary_t& /*value*/) override { return found(std::nullopt); }
-  bool start_array(std::size_t /*size*/) override { return ++depth > 2 || on_value(std::nullopt); }
-  bool end_array() override { return --depth > 0; }
-  bool parse_error(std::size_t /*position*/, const std::string& /*token*/,
-                   const ordered_json::exception& /*error*/) override {
-    return false;
-  }
-
-  /// Skips the contents of nested values.
-  bool found(std::optional<std::string_view> value) const { return depth > 1 || on_value(value); }
-
-  std::function<bool(const std::string&)> on_name;
-  std::function<bool(std::optional<std::string_view>)> on_value;
-  int depth = 0;
-};
 
 }  // namespace
 
@@ -120,14 +86,6 @@ void Json::push_back(const Json& element) {
 
 std::string Json::indented() const {
   return dumped(ordered_json::parse(std::string_view(text_)), 2);
-}
-
-bool read_json_fields(std::string_view text, const std::function<bool(const std::string&)>& on_name,
-                      const std::function<bool(std::optional<std::string_view>)>& on_value) {
-  FieldReader reader;
-  reader.on_name = on_name;
-  reader.on_value = on_value;
-  return ordered_json::sax_parse(text, &reader);
 }
 
 }  // namespace ticketd

@@ -1,9 +1,8 @@
-// Writes and reads JSON. Only json.cpp includes the library, which takes long to compile.
+// Writes JSON. Only json.cpp includes the library, which takes long to compile.
 #pragma once
 
 #include <concepts>
 #include <cstddef>
-#include <functional>
 #include <initializer_list>
 #include <optional>
 #include <span>
@@ -53,11 +52,5 @@ class Json {
 
   std::string text_;
 };
-
-/// Reads a flat object without building a tree. Calls `on_name` for each field, and then `on_value`
-/// unless the value is null. `on_value` gets nullopt if the value is neither a string nor a whole
-/// number. Stops and returns false if a callback returns false, or if the text is not valid JSON.
-bool read_json_fields(std::string_view text, const std::function<bool(const std::string&)>& on_name,
-                      const std::function<bool(std::optional<std::string_view>)>& on_value);
 
 }  // namespace ticketd

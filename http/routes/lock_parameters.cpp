@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/text/json.h"
 #include "http/answers.h"
+#include "http/routes/json_fields.h"
 #include "http/target.h"
 #include "services/lock/encoding.h"
 
@@ -42,18 +42,12 @@ void LockParameters::read_form(std::string_view body) {
 }
 
 bool LockParameters::read_json(std::string_view body) {
-  std::string field;
-  const auto on_name = [&](const std::string& next) {
-    field = next;
-    return true;
-  };
-  const auto on_value = [&](std::optional<std::string_view> value) {
-    fields_.emplace(field, value);
-    return true;
-  };
-  const bool is_valid = read_json_fields(body, on_name, on_value);
-  if (!is_valid) fields_.clear();
-  return is_valid;
+  const auto fields = read_json_fields(body);
+  if (!fields) return false;
+  for (const JsonField& field : *fields) {
+    if (!field.is_null) fields_.emplace(field.name, field.text);
+  }
+  return true;
 }
 
 std::optional<std::string> LockParameters::find(std::string_view name) {

@@ -1,4 +1,4 @@
-// Reads the JSON body of a batch. Uses simdjson, because the event loop waits meanwhile.
+// Reads the JSON body of a batch. Copies no field, because the event loop waits meanwhile.
 #pragma once
 
 #include <optional>

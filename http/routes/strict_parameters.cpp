@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "base/text/escaped.h"
-#include "base/text/json.h"
 #include "http/answers.h"
+#include "http/routes/json_fields.h"
 #include "http/target.h"
 
 namespace ticketd::http {
@@ -53,20 +53,17 @@ void StrictParameters::add_form(std::string_view form, Names known) {
 }
 
 void StrictParameters::add_json(std::string_view body, Names known) {
-  std::set<std::string> names;  // including those whose value is null
-  std::string name;
-  const auto on_name = [&](const std::string& next) {
-    name = next;
+  const auto fields = read_json_fields(body);
+  if (!fields) return fail("the body is not valid JSON");
+  has_json_field_ = !fields->empty();
+  std::set<std::string_view> names;  // including those whose value is null
+  for (const auto& [name, value, is_null] : *fields) {
     check_known(name, known);
     if (!names.insert(name).second) fail(name + " is given more than once");
-    return !refusal_;
-  };
-  const auto on_value = [&](std::optional<std::string_view> value) {
-    value ? add(name, std::string(*value)) : fail(name + " must be a string or a whole number");
-    return value.has_value();
-  };
-  if (!read_json_fields(body, on_name, on_value)) fail("the body is not valid JSON");
-  has_json_field_ = !names.empty();
+    if (!value && !is_null) fail(name + " must be a string or a whole number");
+    if (refusal_) return;
+    if (value) add(name, *value);
+  }
 }
 
 void StrictParameters::check_known(const std::string& name, Names known) {

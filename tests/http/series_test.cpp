@@ -53,6 +53,31 @@ TEST_CASE("no parameter is ignored") {
   CHECK(period_in("/", R"({"period": )" + std::string(60'000, '[')).starts_with("400 "));
 }
 
+TEST_CASE("a JSON value that is neither a string nor an integer of 64 bits is refused by name") {
+  for (const std::string value : {"18446744073709551615", "-9223372036854775808"}) {
+    CHECK(period_in("/", R"({"period":)" + value + "}") == value);
+  }
+  for (const std::string& value : std::vector<std::string>{
+           "18446744073709551616", "-9223372036854775809", "1e2",
+           "[0.99999999999999999999,99999999999999999999e1,99999999999999999999]",
+           std::string(9'000, '[') + std::string(9'000, ']')}) {
+    CHECK(period_in("/", R"({"period":)" + value + "}") ==
+          "400 period must be a string or a whole number\n");
+  }
+}
+
+TEST_CASE("a huge integer in an ignored field leaves the other fields unchanged") {
+  LockParameters given(
+      {.method = Method::kPost,
+       .target = "/",
+       .body = R"({"owner":"\"99999999999999999999\\","other":99999999999999999999})"});
+  CHECK(given.text("owner") == R"("99999999999999999999\)");
+}
+
+TEST_CASE("a JSON object may end with the terminator of a C string") {
+  CHECK(period_in("/", std::string(R"({"period":"26"})") + '\0') == "26");
+}
+
 /// Returns the packed takes, or the text of the refusal.
 std::string batch_in(const std::string& body) {
   series::TakeMany batch;
