@@ -100,8 +100,10 @@ class FileTaker {
     const auto index = parse_number(detail->value, 0, takes - 1);
     const std::size_t rest = outcome.message.find(" (");
     if (!index || rest == std::string::npos) return {outcome.message};
-    return {std::string(done_ == 0 ? "nothing" : "nothing more") + " was taken, because of line " +
-            std::to_string(file_.lines[done_ + *index]) + outcome.message.substr(rest)};
+    const std::string nothing =
+        done_ == 0 ? outcome.message.substr(0, outcome.message.find(" was")) : "nothing more";
+    return {nothing + " was taken, because of line " + std::to_string(file_.lines[done_ + *index]) +
+            outcome.message.substr(rest)};
   }
 
   std::string what_was_taken() const {

@@ -224,8 +224,16 @@ Outcome with_document(Verdict verdict, Document document, std::string message) {
 }
 
 Outcome refuse_batch(Outcome refusal, std::size_t index, std::string_view reference) {
-  refusal.message = "nothing was taken, because of take " + std::to_string(index + 1) + " (" +
-                    in_single_quotes(reference) + "): " + refusal.message;
+  const std::string why = " was taken, because of take " + std::to_string(index + 1) + " (" +
+                          in_single_quotes(reference) + "): " + refusal.message;
+  // The void number may stem from an earlier attempt of this batch, which numbered all its takes.
+  const bool may_have_succeeded =
+      refusal.verdict == Verdict::kVoid && refusal.documents.at(0).number.has_value();
+  refusal.message = may_have_succeeded
+                        ? "nothing new" + why +
+                              ". The other references keep any numbers that they already have: "
+                              "leave this one out, and send the rest again"
+                        : "nothing" + why;
   refusal.details.push_back({"index", std::to_string(index)});
   refusal.details.push_back({"reference", std::string(reference)});
   return refusal;

@@ -141,6 +141,21 @@ class ThreeNodes(BatchTest):
             "POST", node, "/takes", "-d", body_of(takes_of("d")).decode(), highest=1))
         self.assertEqual("3", self.take(node, "next").text)
 
+    def test_a_batch_that_is_repeated_after_a_void_says_how_to_get_the_other_numbers(self):
+        node, takes = self.follower, takes_of("abc")
+        self.assertEqual(["1", "2", "3"], self.over_redis(node, takes))
+        self.ask("PUT", node, "/refs/b/void", reason="canceled")
+        text = (r"nothing new was taken, because of {} 2 \('b'\): 2 of 'b' is void: canceled\. "
+                "The other references keep .* leave this one out, and send the rest again")
+        self.assert_answer(410, text.format("take"), self.post(node, body_of(takes)))
+        self.assertRegex(self.over_redis(node, takes), "^VOID " + text.format("take"))
+        self.assert_exit(1, self.series(node, "take", "--file", self.write(node, "a\nb\nc\n")),
+                         text.format("line"))
+        self.assertEqual(["1", "3"], self.over_redis(node, takes_of("ac")))
+        # No attempt can have succeeded with a reference that never had a number.
+        self.ask("PUT", node, "/refs/d/void", reason="canceled")
+        self.assertRegex(self.over_redis(node, takes_of("de")), "^VOID nothing was taken")
+
     def test_a_batch_keeps_its_place_in_a_redis_pipeline(self):
         steps = (("SERIES.TAKE NAME a", "b'1'"),
                  ("SERIES.MTAKE NAME REF REF ref a REF b", "b'2', b'1', b'3'"),
