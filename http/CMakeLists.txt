@@ -1,7 +1,4 @@
 file(READ openapi.json OPENAPI_JSON)
-# With its white space, the text would exceed the 64 KiB that Clang allows for a string literal.
-string(REGEX REPLACE "\n +(\"[^\"]*\":) " "\\1" OPENAPI_JSON "${OPENAPI_JSON}")
-string(REGEX REPLACE "\n +" "" OPENAPI_JSON "${OPENAPI_JSON}")
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS openapi.json)
 configure_file(openapi.cpp.in openapi.cpp @ONLY)
 

@@ -1,5 +1,4 @@
-// The OpenAPI description (http/openapi.json), which is compiled into the program, and values
-// derived from it.
+// The OpenAPI description (http/openapi.json), which is compiled into the program.
 #pragma once
 
 #include <string_view>

@@ -103,6 +103,34 @@ TEST_CASE("the OpenAPI document describes exactly the program's routes") {
   CHECK(difference(described, routes) == "");
 }
 
+TEST_CASE("each HEAD is described like its GET, but without the body") {
+  for (const Json& operations : document()["paths"]) {
+    if (!operations.contains("get")) continue;
+    Json head = operations["get"];
+    head["operationId"].get_ref<std::string&>() += "Headers";
+    head["summary"].get_ref<std::string&>() += ", without the body";
+    head["responses"]["200"].erase("content");
+    head["responses"]["200"]["description"] = "The headers of the answer to GET.";
+    CHECK(operations.at("head").dump(2) == head.dump(2));
+  }
+}
+
+TEST_CASE("each refusal is described with its name and its problem details") {
+  Json paths = document()["paths"];
+  paths.erase("/readyz");  // its 503 is a report
+  visit_all(paths, [](const Json& operation) {
+    if (!operation.contains("responses")) return;
+    for (const auto& response : operation["responses"].items()) {
+      if (response.key() < "400") continue;
+      INFO(operation["operationId"].dump(), " ", response.key());
+      Json refusal = resolved(response.value());
+      CHECK(refusal["headers"]["Ticketd-Error"]["$ref"] == "#/components/headers/Ticketd-Error");
+      CHECK(refusal["content"]["application/problem+json"]["schema"]["$ref"] ==
+            "#/components/schemas/Problem");
+    }
+  });
+}
+
 std::set<std::string> statuses_of(const Json& operation) {
   std::set<std::string> described;
   for (const auto& [status, response] : operation["responses"].items()) described.insert(status);
