@@ -145,12 +145,12 @@ class ThreeNodes(BatchTest):
         node, takes = self.follower, takes_of("abc")
         self.assertEqual(["1", "2", "3"], self.over_redis(node, takes))
         self.ask("PUT", node, "/refs/b/void", reason="canceled")
-        text = (r"nothing new was taken, because of {} 2 \('b'\): 2 of 'b' is void: canceled\. "
+        text = (r"nothing new was taken, because of {} \('b'\): 2 of 'b' is void: canceled\. "
                 "The other references keep .* leave this one out, and send the rest again")
-        self.assert_answer(410, text.format("take"), self.post(node, body_of(takes)))
-        self.assertRegex(self.over_redis(node, takes), "^VOID " + text.format("take"))
-        self.assert_exit(1, self.series(node, "take", "--file", self.write(node, "a\nb\nc\n")),
-                         text.format("line"))
+        self.assert_answer(410, text.format("take 2"), self.post(node, body_of(takes)))
+        self.assertRegex(self.over_redis(node, takes), "^VOID " + text.format("take 2"))
+        file = self.write(node, "reference\na\nb\nc\n")
+        self.assert_exit(1, self.series(node, "take", "--file", file), text.format("line 3"))
         self.assertEqual(["1", "3"], self.over_redis(node, takes_of("ac")))
         # No attempt can have succeeded with a reference that never had a number.
         self.ask("PUT", node, "/refs/d/void", reason="canceled")
