@@ -41,7 +41,7 @@ inline constexpr Subject kNodesSubject = {
 struct Judgment {
   std::string name{}, promise{};
   Rating rating = Rating::kNotChecked;
-  /// What the verdict is based on, or why there is none.
+  /// The evidence for the verdict, or the reason why there is none.
   std::string basis = "not part of this run";
   /// Lines that say what went wrong.
   std::string problems{};

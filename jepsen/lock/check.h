@@ -22,8 +22,6 @@ struct Verdict {
   /// False if the cluster's ticketd version or log format does not support locks. In that case
   /// there are no findings.
   bool is_supported = true;
-
-  bool good() const { return findings.empty(); }
 };
 
 /// Checks the history in O(n log n). A slow machine cannot cause false findings, because clients

@@ -16,7 +16,7 @@ void rate_sequences(const Verdict& verdict, RunResult& result) {
 }
 
 std::vector<Judgment> judgments_of(const Verdict& verdict, const RunFacts& facts) {
-  constexpr Subject kOthers = {"all others", "Those of locks, series, the tree and the cluster."};
+  constexpr Subject kOthers = {"all others", "Locks, series, the tree and the nodes work."};
   RunResult result;
   result.judgments = facts.judgments;
   rate_sequences(verdict, result);

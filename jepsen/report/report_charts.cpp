@@ -283,7 +283,9 @@ std::string latency_chart(const History& history, const std::vector<FaultWindow>
 
 std::string finding_chart(const History& history, const Finding& finding) {
   constexpr double kRow = 22, kTop = 6;
-  auto chosen = around(history, finding);
+  constexpr std::size_t kNeighbors = 10, kDrawnMax = 40;
+  auto chosen =
+      around(history, finding, std::min(kDrawnMax, finding.operations.size() + kNeighbors));
   if (chosen.empty()) return "";
   std::int64_t from = kNever, to = 0;
   for (const std::uint32_t at : chosen) {
@@ -303,7 +305,7 @@ std::string finding_chart(const History& history, const Finding& finding) {
   for (int at = 0; at * step * 1e6 <= span; ++at) {
     const double here = kLeft + kPlot * at * step * 1e6 / span;
     result += line(here, kTop, here, bottom, "grid");
-    result += text_at(here, bottom + 16, "middle", format("+%g ms", at * step));
+    result += text_at(here, bottom + 16, "end", format("+%g ms", at * step));
   }
   for (const auto& [process, row] : rows) {
     result += text_at(kLeft - 8, kTop + kRow * (static_cast<double>(row) + 0.7), "end",

@@ -65,8 +65,7 @@ std::vector<FaultSummary> summarize_faults(const History& history,
 /// Selects at most `most` operations to draw for a finding, sorted by invocation. Takes the
 /// finding's own operations first. Then adds other operations on the same sequences, starting with
 /// the closest in time.
-std::vector<std::uint32_t> around(const History& history, const Finding& finding,
-                                  std::size_t most = 40);
+std::vector<std::uint32_t> around(const History& history, const Finding& finding, std::size_t most);
 
 /// Escapes text for use between tags and in quoted attributes. Bytes that are not allowed in HTML
 /// become U+FFFD.

@@ -120,15 +120,19 @@ std::string verdict_table(const std::vector<Judgment>& judgments) {
 
 std::string findings(const History& history, const Verdict& verdict) {
   if (verdict.findings.empty()) return "";
-  std::string result = outcome_legend();
-  result +=
-      "<p class=\"soft\">Each row is a process, and each bar an operation from its invocation to "
-      "its return. Outlined bars belong to the finding. Faint bars are other operations on the "
-      "same sequence.</p>\n";
+  std::string result = note(
+                           "Each process is a client, and each bar a request until its answer. "
+                           "Outlined bars prove the finding. Faint ones used the same sequence.") +
+                       outcome_legend();
   const std::size_t drawn = std::min(kFindingsDrawn, verdict.findings.size());
   for (std::size_t at = 0; at < drawn; ++at) {
-    result += "<h3>" + escaped_html(verdict.findings[at].what) + "</h3>\n";
-    result += finding_chart(history, verdict.findings[at]);
+    const Finding& finding = verdict.findings[at];
+    result += at == 0 ? "<details open>" : "<details>";
+    result += "<summary><b>" + escaped_html(finding.what) + "</b></summary>\n";
+    for (const std::uint32_t operation : finding.operations) {
+      result += note(describe(history, history.operations[operation]));
+    }
+    result += finding_chart(history, finding) + "</details>\n";
   }
   return result + "<details><summary>All findings as text</summary><pre>" +
          escaped_html(describe(history, verdict)) + "</pre></details>\n";
@@ -198,6 +202,7 @@ std::string charts(const History& history, const Verdict& verdict,
          tiles(verdict) + "<h3>Requests per second</h3>\n" + outcome_legend() +
          throughput_chart(history, windows) +
          "<h3>Latency of each request, at the time of its answer</h3>\n" +
+         note("Pipelines pause on purpose between their requests, which adds up to 300 ms.") +
          latency_chart(history, windows);
 }
 

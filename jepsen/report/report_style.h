@@ -29,7 +29,8 @@ p { margin: 4px 0; } .soft { color: var(--soft); }
 .rating { color: var(--colour); font-weight: 700; white-space: nowrap; }
 .rating.good::before { content: "✓ "; } .rating.bad::before { content: "✗ "; }
 .rating.none { font-weight: 400; } .rating a { color: inherit; }
-@media (max-width: 700px) { body { padding: 12px; } .verdicts tr > :nth-child(4) { display: none; } }
+@media (max-width: 700px) { body { padding: 12px; }
+  .verdicts tr > :nth-child(4) { display: none; } }
 .tiles { display: grid; grid-template-columns: repeat(auto-fit, minmax(200px, 1fr)); gap: 12px;
   margin: 16px 0; }
 .tiles div { background: var(--panel); border-radius: 8px; padding: 10px 14px; }
@@ -41,7 +42,8 @@ th, td { padding: 4px 12px 4px 0; border-bottom: 1px solid var(--rule); text-ali
 th { color: var(--soft); font-weight: 600; } .number { text-align: right; }
 tr.slow td { color: var(--bad); font-weight: 600; }
 td.number { white-space: nowrap; } .run td { overflow-wrap: anywhere; }
-.scroll svg { min-width: 800px; } .scroll { overflow-x: auto; }
+.scroll + p { margin-top: 12px; } .scroll svg { min-width: 800px; }
+.scroll { overflow-x: auto; }
 code, pre { font: 13px/1.45 ui-monospace, "DejaVu Sans Mono", monospace; background: var(--panel);
   border-radius: 6px; }
 pre { padding: 10px 14px; max-height: 360px; overflow: auto; white-space: pre-wrap;

@@ -15,8 +15,6 @@ struct Verdict {
   std::vector<Finding> findings;
   /// Totals for the whole history: requests, failures, unknown outcomes and sessions.
   std::uint64_t requests = 0, failed = 0, unknown = 0, sessions = 0;
-
-  bool good() const { return findings.empty(); }
 };
 
 Verdict check(const StepHistory& history);

@@ -33,7 +33,7 @@ std::string longest_in(const History& history) {
   return outage_length(outage) + " " + outage_circumstances(outage, fault_windows(history));
 }
 
-TEST_CASE("an outage lasts from the first take in vain until a take succeeds") {
+TEST_CASE("an outage lasts from the first unanswered take until a take succeeds") {
   const std::pair<std::string, std::string> cases[] = {
       {"+-+---+--+", "400.0 ms at 0.3 s"},
       {"+?   +", "500.0 ms at 0.1 s"},

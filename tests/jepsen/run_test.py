@@ -20,6 +20,11 @@ PROGRAM = None
 SUBJECTS = ("sequences", "tree", "locks", "series", "availability", "nodes")
 
 
+def can_unshare(namespace):
+    return subprocess.run(["unshare", namespace, PROGRAM, "--help"], capture_output=True,
+                          check=False).returncode == 0
+
+
 class RunTest(unittest.TestCase):
     def setUp(self):
         self.results = tempfile.TemporaryDirectory()
@@ -106,9 +111,9 @@ class Short(RunTest):
         script = shutil.copy(Path(__file__).resolve().parents[2] / "scripts/fault-run",
                              clone / "scripts")
         # A user without an id in its namespace cannot create further namespaces.
-        restrict = ["unshare", "--user"]
-        if subprocess.run([*restrict, "true"], capture_output=True, check=False).returncode != 0:
-            restrict = []
+        restrict = ["unshare", "--user"] if can_unshare("--user") else []
+        if not restrict and can_unshare("--net"):
+            self.skipTest("giving up root's privileges needs a user namespace")
         return [*restrict, "env", "--default-signal", f"PATH={clone}/bin:{os.environ['PATH']}",
                 script]
 

@@ -28,7 +28,8 @@ STAND_INS = {
     **dict.fromkeys(("bench/compare", "bench/cost", "bin/cmake", "bin/npm", "bin/sleep", "bin/tail",
                      "scripts/applications", "scripts/demo", "scripts/jepsen", "scripts/lint",
                      "scripts/planted-bugs", "scripts/setup", "scripts/tryton",
-                     "scripts/compatibility", "tests/sim/seeds_test.py"), ""),
+                     "scripts/compatibility", "scripts/fault-run",
+                     "tests/sim/seeds_test.py"), ""),
     "bin/ctest": "echo 100% tests passed", "bin/git": 'echo "$COMMIT"',
     "scripts/when-idle": 'exec "$@"'}
 
@@ -118,7 +119,7 @@ class Shares(unittest.TestCase):
 
     def test_a_run_fails_if_any_step_fails(self):
         for step in ("git", "demo", "applications", "jepsen", "lint", "seeds_test.py",
-                     "compatibility",
+                     "compatibility", "fault-run",
                      *(f"ctest --preset {preset}" for preset in LABEL_OF_PRESET)):
             self.assertEqual(1, run_ci(failing=step)[0].returncode, step)
 
