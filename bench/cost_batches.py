@@ -69,11 +69,14 @@ def singles_beside(given: argparse.Namespace, series: Series) -> Rows:
     for load in dict.fromkeys((series.bulk(), series.bulk(LARGEST_BATCH, clients=1))):
         say(f"batches: single takes beside {load}")
         with under_load(series, load):
+            before, begun = series.count(), time.monotonic()
             # With fewer connections, a take would also wait for the one before it.
             found = series.cluster.bench(*series.options(Load(16)), "--rate", SINGLES_PER_SECOND,
                                          "--warmup", 0, "--time", 2 * given.seconds)
+            rate = (series.count() - before) / (time.monotonic() - begun)
+        result = f"{found['latency_us']['p99'] / 1000:,.0f} ms, at {rate:,.0f} numbers/s"
         rows.append([f"99th percentile of {SINGLES_PER_SECOND} single takes per second, beside "
-                     f"{load}", f"{found['latency_us']['p99'] / 1000:,.0f} ms", "50 ms"])
+                     f"{load}", result, "50 ms"])
     return rows
 
 
@@ -162,18 +165,17 @@ def after_restart(given: argparse.Namespace, series: Series) -> Rows:
 
 
 def rate_goals(ours: dict[bool, list[Any]], theirs: dict[bool, Any]) -> Rows:
-    def ratio(we_ascend: bool, they_ascend: bool, goal: str) -> list[str]:
-        return [f"Rate with {order_name(we_ascend)} UUIDs, times PostgreSQL's batches with "
-                f"{order_name(they_ascend)} ones",
-                f"{ours[we_ascend][0][RATE] / theirs[they_ascend][RATE]:.1f}" if theirs else "–",
+    def ratio(ascending: bool, goal: str) -> list[str]:
+        return [f"Rate with {order_name(ascending)} UUIDs, times PostgreSQL's",
+                f"{ours[ascending][0][RATE] / theirs[ascending][RATE]:.1f}" if theirs else "–",
                 goal]
     rows = []
     if True in ours:
-        rows += [ratio(True, True, "4"), ratio(True, False, "4"),
+        rows += [ratio(True, "4"),
                  ["Processor time for a number with an ascending UUID, on all nodes together",
                   f"{ours[True][0]['cpu_us']:.1f} µs", "7 µs"]]
     if False in ours:
-        rows.append(ratio(False, False, "2.5"))
+        rows.append(ratio(False, "2.5"))
     return rows
 
 

@@ -53,7 +53,7 @@ class Compare(ProcessTest):
              "--directory", self.new_cluster().directory / "cost"],
             capture_output=True, text=True, check=False)
         self.assertEqual(0, done.returncode, done.stderr)
-        self.assertRegex(done.stdout, r"\| Goal \|\n.*\n(\| [^|]+ \| [\d–][^|]* \|.*\n){10}\n")
+        self.assertRegex(done.stdout, r"\| Goal \|\n.*\n(\| [^|]+ \| [\d–][^|]* \|.*\n){9}\n")
         self.assertRegex(done.stdout,
                          r"\n(\| ticketd, \w+, batches .*( \| -?[\d.,]+){8} \|\n){4}")
 
