@@ -86,6 +86,7 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   raft::LogFormat log_format() const override { return context_.committed_members().log_format(); }
   std::string why_closed() const override;
   std::string lack_of_space() override;
+  bool has_disk_backlog() const override { return context_.disk.has_backlog(); }
   bool is_disk_busy() const override { return context_.disk.is_busy(); }
   raft::Micros timeout() const override {
     return options_.request_timeout - leader_calls_.timeout();

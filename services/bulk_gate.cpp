@@ -7,6 +7,12 @@ namespace ticketd::services {
 namespace {
 
 constexpr raft::Micros kPostponedFor = 2'000;
+/// While small requests arrive, a very large one is followed by a rest, in which all members apply
+/// and store it. Otherwise a small request would wait for that and for the next one too.
+constexpr raft::Micros kRestPerTimeAdmitted = 3, kRestMax = 60'000;
+/// The rest lasts longer while the disk has a backlog. It has a limit, because small requests alone
+/// can keep up a backlog.
+constexpr raft::Micros kBacklogRestMax = 250'000;
 
 }  // namespace
 
@@ -22,9 +28,10 @@ void BulkGate::add(std::size_t weight, raft::Time deadline, Turn turn) {
   waiting_.emplace(deadline, Waiting{weight, std::move(turn)});
 }
 
-void BulkGate::admit(raft::Time now) {
+void BulkGate::admit(raft::Time now, bool has_disk_backlog) {
   if (std::exchange(has_seen_small_request_, false)) shared_until_ = now + kSharedFor;
-  if (now < std::min(shared_until_, rests_until_)) return postpone(now);
+  const raft::Time rest_end = has_disk_backlog ? backlog_rest_until_ : rests_until_;
+  if (now < std::min(shared_until_, rest_end)) return postpone(now);
   const std::size_t limit = now < shared_until_ ? kSharedWeightMax : kAdmittedWeightMax;
   while (!waiting_.empty()) {
     const std::size_t weight = waiting_.begin()->second.weight;
@@ -39,6 +46,7 @@ void BulkGate::finished(std::size_t weight, raft::Time now) {
   admitted_weight_ -= weight;
   if (weight <= kSharedWeightMax) return;
   rests_until_ = now + std::min(kRestPerTimeAdmitted * (now - admitted_at_), kRestMax);
+  backlog_rest_until_ = now + kBacklogRestMax;
 }
 
 void BulkGate::postpone(raft::Time now) {

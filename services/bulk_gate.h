@@ -26,14 +26,11 @@ class BulkGate {
   /// The limit for some time after a small request. Large ones then share fewer flushes.
   static constexpr std::size_t kSharedWeightMax = 128 << 10;
   static constexpr raft::Micros kSharedFor = 250'000, kRepeatedFor = 60'000'000;
-  /// During that time, a still heavier request is followed by a rest, in which all members apply
-  /// and store it. Otherwise a small request would wait for that and for the next one too.
-  static constexpr raft::Micros kRestPerTimeAdmitted = 2, kRestMax = 50'000;
   static constexpr std::size_t kWaitingWeightMax = 64 << 20, kWaitingMax = 4'096;
 
   void add(std::size_t weight, raft::Time deadline, Turn turn);
   /// Admits requests in the order of their deadlines.
-  void admit(raft::Time now);
+  void admit(raft::Time now, bool has_disk_backlog);
   void note_small_request() { has_seen_small_request_ = true; }
   /// Call this instead of admit() while the disk is busy. next_deadline() asks for another try.
   void postpone(raft::Time now);
@@ -62,7 +59,7 @@ class BulkGate {
   std::size_t waiting_weight_ = 0, admitted_weight_ = 0;
   std::optional<raft::Time> retry_at_;
   bool has_seen_small_request_ = false;
-  raft::Time admitted_at_, rests_until_, shared_until_, repetitions_until_;
+  raft::Time admitted_at_, rests_until_, backlog_rest_until_, shared_until_, repetitions_until_;
 };
 
 }  // namespace ticketd::services

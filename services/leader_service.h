@@ -78,7 +78,8 @@ class LeaderService : public Proposer<Request, Outcome> {
   }
   void propose() override {
     if (bulk_.waiting() > 0) {
-      host().is_disk_busy() ? bulk_.postpone(host().now()) : bulk_.admit(host().now());
+      host().is_disk_busy() ? bulk_.postpone(host().now())
+                            : bulk_.admit(host().now(), host().has_disk_backlog());
     }
     Proposer<Request, Outcome>::propose();
   }

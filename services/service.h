@@ -63,6 +63,8 @@ class Host {
   /// Returns an error message if free space is too low for requests that add data. Otherwise
   /// returns an empty string.
   virtual std::string lack_of_space() = 0;
+  /// Returns true while the disk needs several more checkpoints for the applied entries.
+  virtual bool has_disk_backlog() const = 0;
   /// Returns true if many more changed records would make all entries wait for the disk.
   virtual bool is_disk_busy() const = 0;
   /// Time limit for a request. It starts once the leader is known.

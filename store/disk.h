@@ -135,6 +135,8 @@ class Disk {
   /// position. All entries up to that position must have been saved.
   virtual void applied(const AppliedState& applied) = 0;
   /// Returns true while the next checkpoint is due, and the previous one still runs.
+  virtual bool has_backlog() const = 0;
+  /// Returns true if that next checkpoint is already large.
   virtual bool is_busy() const = 0;
   /// Returns true while too many changes wait for a checkpoint. Prefetches wait until that ends,
   /// and further entries should too.

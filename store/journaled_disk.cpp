@@ -13,8 +13,8 @@ namespace {
 
 /// Maximum time from a write to the end of the next flush, at durability medium.
 constexpr std::chrono::milliseconds kFlushInterval(200);
-/// This many changes share pages well enough, so waiting for more gains nothing.
-constexpr std::size_t kChangesToWaitMax = 16'384;
+/// Options::changes_max is this many times the changes that make a checkpoint due.
+constexpr std::size_t kDueDivisor = 4;
 /// Like Options::changes_max, for the size of the changed records.
 constexpr std::size_t kChangeBytesMax = 16 << 20;
 /// A page of 4 KiB for a change of 16 bytes.
@@ -208,11 +208,19 @@ bool JournaledDisk::changes_fill(std::size_t checkpoints) const {
          overlay_->change_bytes() >= checkpoints * kChangeBytesMax;
 }
 
-/// A merge writes many pages for each change, and the journal's flushes queue behind them.
+/// The journal's flushes queue behind a checkpoint's, so checkpoints are small if the disk keeps up.
 bool JournaledDisk::has_enough_changes() const {
-  constexpr std::size_t kMergeFactor = 4;
-  return changes_fill(1) || (overlay_->deferred().is_merging() &&
-                             kMergeFactor * overlay_->changes() >= options_.changes_max);
+  return changes_fill(1) || kDueDivisor * overlay_->changes() >= options_.changes_max;
+}
+
+bool JournaledDisk::has_backlog() const {
+  return has_enough_changes() || overlay_->deferred().has_backlog();
+}
+
+/// A merge writes many pages for each change, so fewer changes may wait meanwhile.
+bool JournaledDisk::is_busy() const {
+  return (overlay_->deferred().is_merging() ? has_enough_changes() : changes_fill(1)) &&
+         !space_.full;
 }
 
 /// Without this limit, a slow checkpoint would make the next one larger and still slower. On a full
@@ -235,8 +243,7 @@ void JournaledDisk::wait_for_checkpoint(std::chrono::microseconds waited) {
   const bool may_wait_again =
       options_.durability != Durability::kLow && !space_.low && waited + 2 * interval <= wait_max;
   const auto ring = [=, this, sequence = journal_.last_sequence()] {
-    if (may_wait_again && !space_.full && journal_.last_sequence() != sequence &&
-        overlay_->changes() < kChangesToWaitMax) {
+    if (may_wait_again && !space_.full && journal_.last_sequence() != sequence) {
       return wait_for_checkpoint(waited + interval);
     }
     alarm_armed_ = false;
@@ -350,7 +357,7 @@ void JournaledDisk::committed(const CommitResult& committed, std::chrono::nanose
     overlay_->committed(std::move(in_flight->deferred));
     // An idle node merges without pauses.
     const bool was_idle = in_flight->batch.entries.empty() && !in_flight->batch.applied;
-    if ((was_idle && !has_unstored() && has_work()) || has_enough_changes()) checkpoint_due_ = true;
+    if ((was_idle && !has_unstored() && has_work()) || has_backlog()) checkpoint_due_ = true;
     if (in_flight->done != nullptr) {
       save_outstanding_ = false;
       in_flight->done();

@@ -55,7 +55,7 @@ class JournaledDisk final : public Disk {
     std::uint64_t scanned_bytes_per_miss = 256 << 10;
     /// While saves keep coming, and change few records, a checkpoint may wait this long.
     std::uint64_t checkpoint_wait_max_us = 0;
-    /// A checkpoint is due at this many changed records. At twice as many the disk is_behind().
+    /// The disk is_busy() at this many changed records, and is_behind() at twice as many.
     std::size_t changes_max = 65'536;
     StepSizes steps{};
   };
@@ -88,7 +88,8 @@ class JournaledDisk final : public Disk {
   void prefetch(std::vector<std::string> keys, Done done) override;
   void prefetch(services::Range range, Done done) override;
   void applied(const AppliedState& applied) override;
-  bool is_busy() const override { return has_enough_changes() && !space_.full; }
+  bool has_backlog() const override;
+  bool is_busy() const override;
   bool is_behind() const override;
   std::uint64_t running_checkpoint() const override { return in_flight_ ? checkpoints_ + 1 : 0; }
   void fetch(const raft::FetchEntries& request, std::function<void(raft::Entries)> done) override;

@@ -74,6 +74,7 @@ class Impl final : public LmdbDisk {
     disk_->prefetch(std::move(range), std::move(done));
   }
   void applied(const AppliedState& applied) override { disk_->applied(applied); }
+  bool has_backlog() const override { return disk_->has_backlog(); }
   bool is_busy() const override { return disk_->is_busy(); }
   bool is_behind() const override { return disk_->is_behind(); }
   std::uint64_t running_checkpoint() const override { return disk_->running_checkpoint(); }

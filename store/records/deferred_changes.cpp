@@ -20,10 +20,14 @@ constexpr std::size_t kJudgedTogether = 512;
 /// A checkpoint may have one scattered change for this many of Policy::bytes_max, and still count
 /// as quiet. Then writing is cheap, so merging begins.
 constexpr std::uint64_t kBytesPerQuietChange = 1 << 20;
-/// Merging takes at most about this many checkpoints.
-constexpr std::uint64_t kSlices = 128;
-/// A checkpoint merges at least this many bytes for each byte that it defers.
+/// Merging takes at most about this many checkpoints. Fewer are faster, but delay saves.
+constexpr std::uint64_t kSlices = 512, kEagerSlices = 128;
+/// A full round merges this many bytes for each byte that is deferred meanwhile.
 constexpr std::uint64_t kMergedPerDeferred = 2;
+/// A merge may fall this many slices behind that pace. Then its slices grow.
+constexpr std::uint64_t kBacklogSlicesMax = 16;
+/// The slices of a small round are at most this many times smaller than those of a full one.
+constexpr std::uint64_t kSliceDivisorMax = 16;
 /// Runs are combined up to this size. Combining needs as much memory again.
 constexpr std::size_t kCombinedBytesMax = 8 << 20;
 constexpr std::size_t kSmallRunBytes = 256 << 10, kRunsPerCombination = 8;
@@ -131,6 +135,7 @@ Result<DeferredChanges> DeferredChanges::load(RecordWalk& rows) {
     round.add(std::move(run));
   }
   if (row != all.next_row_) return damaged;
+  all.backlog_bytes_ = kBacklogSlicesMax * all.merging_.bytes / kSlices;  // assume the worst
   return all;
 }
 
@@ -211,20 +216,22 @@ std::string DeferredChanges::advance(const Changes& changes, const StateView& ta
   }
   if (run.size() > 0) collecting_.add(SortedRun::of(std::string(run.view())));
 
-  const bool is_quiet = scattered <= policy.bytes_max / kBytesPerQuietChange;
-  const bool begins =
-      merging_.runs.empty() && (policy.hurry || is_quiet || collecting_.bytes >= policy.bytes_max);
+  // A single quiet checkpoint may be only the pause between two batches.
+  const bool is_quiet = scattered <= policy.bytes_max / kBytesPerQuietChange && !has_backlog();
+  const bool stays_quiet = std::exchange(was_quiet_, is_quiet) && is_quiet;
+  const bool is_eager = stays_quiet || policy.hurry || policy.bytes_max == 0;
+  const bool begins = !is_merging() && (is_eager || collecting_.bytes >= policy.bytes_max);
   if (begins) merging_ = std::exchange(collecting_, {.runs = {}, .first_row = next_row_});
-  if (scattered == 0 && !collecting_.runs.empty() && !collecting_.merged_after) {
+  if (stays_quiet && scattered == 0 && !collecting_.runs.empty() && !collecting_.merged_after) {
     collecting_.merged_after = merged_until_;
   }
-  const std::uint64_t slice = std::max(policy.bytes_max / kSlices, kMergedPerDeferred * run.size());
-  if (merge_slice(slice, writes)) {
+  if (merge_slice(plan_slice(run.size(), policy.bytes_max, is_eager), writes)) {
     for (std::uint64_t row = merging_.first_row; row < collecting_.first_row; ++row) {
       write_change(writes, {row_key(row), std::nullopt});
     }
     merging_ = {.runs = {}, .first_row = collecting_.first_row};
     merged_until_.clear();
+    backlog_bytes_ = 0;
   }
   if (bytes() == 0) {
     if (had_rows) write_change(writes, {kProgressKey, std::nullopt});
@@ -238,6 +245,20 @@ std::string DeferredChanges::advance(const Changes& changes, const StateView& ta
   progress.bytes(merged_until_);
   write_change(writes, {kProgressKey, with_checksum(progress.view())});
   return writes.take();
+}
+
+/// The journal's flushes wait for a checkpoint's, so under load each slice should write few pages.
+/// A large run is therefore paid for in several slices. The slices of a small round are smaller,
+/// because fewer of its changes share a page.
+std::uint64_t DeferredChanges::plan_slice(std::uint64_t run_bytes, std::uint64_t bytes_max,
+                                          bool is_eager) {
+  std::uint64_t due = kMergedPerDeferred * run_bytes;
+  if (is_eager) return std::max(bytes_max / kEagerSlices, due + std::exchange(backlog_bytes_, 0));
+  const std::uint64_t round = std::clamp(merging_.bytes, bytes_max / kSliceDivisorMax, bytes_max);
+  const std::uint64_t slice = round / kSlices;
+  due = std::max(slice, due * round / bytes_max + backlog_bytes_);
+  backlog_bytes_ = std::min(due - slice, kBacklogSlicesMax * slice);
+  return due - backlog_bytes_;
 }
 
 /// Writes a little more than `bytes` of merging_ into the table. Returns true if nothing remains.

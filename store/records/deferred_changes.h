@@ -42,13 +42,15 @@ class DeferredChanges {
   /// Size of the runs in the table.
   std::uint64_t bytes() const { return merging_.bytes + collecting_.bytes; }
   bool is_merging() const { return !merging_.runs.empty(); }
+  /// Returns true if the merge needs further checkpoints now, to keep up with the new changes.
+  bool has_backlog() const { return backlog_bytes_ > 0; }
   /// Returns the newest change of the key.
   std::optional<Change> find(const HashedKey& key) const;
   /// Returns `table`, which must walk the same range, followed by a walk for each run.
   Walks on_top_of(std::unique_ptr<RecordWalk> table, const services::Range& range) const;
 
   struct Policy {
-    /// Merging begins at this size, and ends before half as much is added. 0 defers nothing.
+    /// Merging begins at this size, and ends when about half as much is added. 0 defers nothing.
     std::uint64_t bytes_max = 0;
     /// Begin merging now.
     bool hurry = false;
@@ -73,6 +75,7 @@ class DeferredChanges {
   };
 
   bool has_key_between(std::string_view first, std::string_view last) const;
+  std::uint64_t plan_slice(std::uint64_t run_bytes, std::uint64_t bytes_max, bool is_eager);
   bool merge_slice(std::uint64_t bytes, ByteWriter& writes);
   void write_run(std::string_view run, ByteWriter& writes);
 
@@ -82,6 +85,8 @@ class DeferredChanges {
   /// The last key of merging_ that is in the table.
   std::string merged_until_;
   std::uint64_t next_row_ = 0;
+  std::uint64_t backlog_bytes_ = 0;
+  bool was_quiet_ = true;
 };
 
 }  // namespace ticketd::store

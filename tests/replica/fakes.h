@@ -108,7 +108,7 @@ class FakeDisk : public store::Disk {
   }
   raft::Micros flush = 300;
   store::DiskCounters counted;
-  bool busy = false, behind = false;
+  bool backlog = false, busy = false, behind = false;
   std::uint64_t checkpoint_number = 0;
 
   void save(raft::Save save, Done done) override;
@@ -117,6 +117,7 @@ class FakeDisk : public store::Disk {
   void prefetch(std::vector<std::string> keys, Done done) override;
   void prefetch(services::Range range, Done done) override;
   void applied(const store::AppliedState& applied) override { applied_ = applied; }
+  bool has_backlog() const override { return backlog; }
   bool is_busy() const override { return busy; }
   bool is_behind() const override { return behind; }
   std::uint64_t running_checkpoint() const override { return checkpoint_number; }

@@ -122,6 +122,21 @@ TEST_CASE_FIXTURE(Batches, "a busy disk holds back only batches, and only while 
   CHECK(await(0) == Lines{"ab: 2 3", "cd: 4 5"});
 }
 
+TEST_CASE_FIXTURE(Batches, "the disk's backlog delays batches only beside single takes") {
+  world.run_for(kSecond);
+  at(1).disk->backlog = true;
+  for (const char* letters : {"ab", "cd"}) send_batch(1, letters);
+  world.run_for(kSecond / 50);
+  CHECK(await(0) == Lines{"ab: 1 2", "cd: 3 4"});
+  send(1, "x", series::Take{"s", "x"});
+  send_batch(1, "ef");
+  world.run_for(kSecond / 10);
+  CHECK(await(0) == Lines{"x: 5"});
+  at(1).disk->backlog = false;
+  world.run_for(kSecond / 100);
+  CHECK(await(0) == Lines{"ef: 6 7"});
+}
+
 TEST_CASE_FIXTURE(Batches, "a batch is refused after half of its time, and takes nothing") {
   hold_two_batches();
   world.run_for(at(1).replica->timeout() / 2);

@@ -65,9 +65,10 @@ class GateModel {
                     batch);
   }
   void admit() {
-    gate_.admit(now_);
+    const bool has_backlog = random_.chance(1, 4);
+    gate_.admit(now_, has_backlog);
     if (std::exchange(has_small_request_, false)) shared_until_ = now_ + BulkGate::kSharedFor;
-    if (now_ < shared_until_ && now_ < rests_until_) {
+    if (now_ < shared_until_ && (now_ < rests_until_ || (has_backlog && now_ < waits_until_))) {
       ++rests;
       retry_at_ = std::min(retry_at_, now_ + 2'000);
       return;
@@ -88,7 +89,8 @@ class GateModel {
     for (; admitted_.size() > kept; admitted_.pop_back()) {
       gate_.finished(admitted_.back(), now_);
       if (admitted_.back() <= BulkGate::kSharedWeightMax) continue;
-      rests_until_ = now_ + std::min<raft::Micros>(2 * (now_ - admitted_at_), 50'000);
+      rests_until_ = now_ + std::min<raft::Micros>(3 * (now_ - admitted_at_), 60'000);
+      waits_until_ = now_ + 250'000;
     }
   }
   void note_small_request() {
@@ -115,7 +117,7 @@ class GateModel {
 
   Random random_{1};
   BulkGate gate_;
-  raft::Time now_, admitted_at_, rests_until_, shared_until_, retry_at_ = kNever;
+  raft::Time now_, admitted_at_, rests_until_, waits_until_, shared_until_, retry_at_ = kNever;
   bool has_small_request_ = false;
   int last_id_ = 0;
   std::vector<Batch> waiting_;

@@ -61,6 +61,20 @@ struct DeferringTable {
     }
   }
   std::uint64_t deferred_bytes() const { return overlay->deferred().bytes(); }
+  std::uint64_t idle_slice_bytes() const { return policy.bytes_max / 128; }
+  /// Returns the bytes of new records that a checkpoint moves to their place.
+  std::uint64_t merged_by_checkpoint() {
+    const auto placed_bytes = [&] {
+      ByteWriter placed;
+      for (const auto& [key, value] : table) {
+        if (key.front() != kReservedKind) write_change(placed, {key, value});
+      }
+      return placed.size();
+    };
+    const std::uint64_t before = placed_bytes();
+    checkpoint();
+    return placed_bytes() - before;
+  }
 
   Random random{1};
   MapTable table;
@@ -247,9 +261,45 @@ TEST_CASE_FIXTURE(DeferringTable, "a merge takes along the changes that came jus
   }
   const MapTable state = state_in(table);
   for (const auto both_rounds = deferred_bytes(); deferred_bytes() == both_rounds;) checkpoint();
-  CHECK(deferred_bytes() > 2 * policy.bytes_max / 128);  // more than two slices
+  CHECK(deferred_bytes() > 2 * idle_slice_bytes());
   checkpoint();
   CHECK(table == state);
+}
+
+TEST_CASE_FIXTURE(DeferringTable, "a single pause between batches begins no merge, but two do") {
+  fill('k');
+  for (int batch = 0; batch < 3; ++batch) {
+    put_scattered('k', 100);
+    CHECK(merged_by_checkpoint() == 0);
+    CHECK(merged_by_checkpoint() == 0);
+  }
+  CHECK(merged_by_checkpoint() >= idle_slice_bytes());
+}
+
+TEST_CASE_FIXTURE(DeferringTable, "each slice after a batch is the same small share of its round") {
+  constexpr std::uint64_t kChangeBytesMax = 24;
+  fill('k');
+  for (const std::uint64_t round_bytes : {policy.bytes_max / 4, policy.bytes_max}) {
+    CAPTURE(round_bytes);
+    while (deferred_bytes() > 0) checkpoint();
+    while (deferred_bytes() < round_bytes) {
+      put_scattered('k', 50);
+      checkpoint();
+    }
+    while (!overlay->deferred().is_merging() || overlay->deferred().has_backlog()) checkpoint();
+    const std::uint64_t share = deferred_bytes() / 512;
+    for (int batch = 0; batch < 2; ++batch) {
+      put_scattered('k', 50);  // about a hundredth of a full round
+      std::uint64_t merged = 0;
+      for (bool goes_on = true; goes_on; goes_on = overlay->deferred().has_backlog()) {
+        const std::uint64_t slice = merged_by_checkpoint();
+        CHECK(slice <= share + kChangeBytesMax);
+        merged += slice;
+      }
+      CHECK(merged > 2 * round_bytes / 100);
+      CHECK(merged < 4 * round_bytes / 100);
+    }
+  }
 }
 
 TEST_CASE_FIXTURE(DeferringTable, "a round that was taken along takes along all of the next one") {
@@ -263,7 +313,7 @@ TEST_CASE_FIXTURE(DeferringTable, "a round that was taken along takes along all 
     }
     checkpoint();
     while (overlay->deferred().is_merging()) checkpoint();
-    checkpoint();
+    while (deferred_bytes() > 0 && !overlay->deferred().is_merging()) checkpoint();
   }
   while (deferred_bytes() > 0) checkpoint();
   CHECK(table == expected);

@@ -155,8 +155,12 @@ TEST_CASE("prefetches wait while too many changes wait for a checkpoint") {
   replica.append_and_apply({configuration_entry(1, 1, 1)});
   replica.checkpoint();
   // The checkpoint that this begins cannot end until the loop runs.
-  change(65'536);
+  change(16'384);
   const std::uint64_t checkpoints = disk.counters().checkpoints;
+  change(16'383);
+  CHECK_FALSE(disk.has_backlog());
+  change(16'384);
+  CHECK(disk.has_backlog());
   CHECK_FALSE(disk.is_busy());
   change(131'071);
   CHECK(disk.is_busy());

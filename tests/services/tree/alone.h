@@ -32,6 +32,7 @@ class Alone : public services::Host {
   const services::StateStore& state() const override { return state_; }
   raft::LogFormat log_format() const override { return format; }
   std::string why_closed() const override { return {}; }
+  bool has_disk_backlog() const override { return false; }
   bool is_disk_busy() const override { return false; }
   std::string lack_of_space() override { return why_full; }
   raft::Micros timeout() const override { return 1'000'000; }

@@ -74,6 +74,7 @@ class SimulatedDisk : public store::Disk {
     disk_.prefetch(std::move(range), std::move(done));
   }
   void applied(const store::AppliedState& applied) override;
+  bool has_backlog() const override { return disk_.has_backlog(); }
   bool is_busy() const override { return disk_.is_busy(); }
   bool is_behind() const override { return disk_.is_behind(); }
   std::uint64_t running_checkpoint() const override { return disk_.running_checkpoint(); }
