@@ -24,13 +24,17 @@ call="${0##*/} $*"
 echo "$call" >>calls
 case $call in "$FAILING"*) exit 1 ;; esac
 """
+CTEST = """echo " 1/2 Test  #7: passed_in_$2 ......   Passed    0.01 sec"
+echo " 2/2 Test #12: skipped_in_$2 .....***Skipped   0.01 sec"
+echo 100% tests passed
+"""
 STAND_INS = {
     **dict.fromkeys(("bench/compare", "bench/cost", "bin/cmake", "bin/npm", "bin/sleep", "bin/tail",
                      "scripts/applications", "scripts/demo", "scripts/jepsen", "scripts/lint",
                      "scripts/planted-bugs", "scripts/setup", "scripts/tryton",
                      "scripts/compatibility", "scripts/fault-run",
                      "tests/sim/seeds_test.py"), ""),
-    "bin/ctest": "echo 100% tests passed", "bin/git": 'echo "$COMMIT"',
+    "bin/ctest": CTEST, "bin/git": 'echo "$COMMIT"',
     "scripts/when-idle": 'exec "$@"'}
 
 
@@ -123,8 +127,11 @@ class Shares(unittest.TestCase):
                      *(f"ctest --preset {preset}" for preset in LABEL_OF_PRESET)):
             self.assertEqual(1, run_ci(failing=step)[0].returncode, step)
 
-    def test_a_release_skips_nothing_and_needs_more_steps_to_pass(self):
-        self.assertNotRegex(self.calls("--release"), "--exclude|--share")
+    def test_a_release_skips_only_what_has_passed_and_needs_more_steps_to_pass(self):
+        calls = self.calls("--release")
+        self.assertNotIn("--share", calls)
+        self.assertEqual([("release", "^(passed_in_optimized)$"), ("asan", "^(passed_in_memory)$")],
+                         re.findall(r"--preset (\w+).* --exclude-regex (\S+)", calls))
         for step in ("applications", "tryton", "ctest --preset release", "ctest --preset asan",
                      "planted-bugs", "compare", "cost"):
             self.assertEqual(1, run_ci("--release", failing=step)[0].returncode, step)
