@@ -204,7 +204,7 @@ std::optional<Objection> doubt_about_lost_closing(const Survey& survey, const Pl
   if (!survey.summary().is_paused || plan.voids.empty()) return std::nullopt;
   return Objection{"new-voids",
                    "The list voids numbers, which is final. If you canceled one after its books "
-                   "were closed, first repeat that closing: docs/register.md#a-lost-closing"};
+                   "were closed, first repeat that closing: docs/guides/restore.md#a-lost-closing"};
 }
 
 Objection distrust(std::string_view kind, const std::string& sign) {
