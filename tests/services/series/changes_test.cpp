@@ -183,7 +183,7 @@ TEST_CASE("a recovery pauses old and new series until each is resumed, or all ar
 TEST_CASE("a recovery pauses series even if its data has none, or is too old for them") {
   Applied<> without_series, old_format;
   without_series.recover();
-  ticket::LogEntry batch;
+  ticket::Batch batch;
   batch.operations.push_back({ticket::Kind::kRaiseBeginning, "", {1}, {}});
   const auto raise = ticket::StateMachine().decode(ticket::encode(batch)).value();
   old_format.state.apply(raft::Index(1), raft::Term(1), raise.get());

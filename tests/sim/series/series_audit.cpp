@@ -136,7 +136,7 @@ void SeriesAudit::add_read(Open& open) const {
 /// or later. If the outcome has a document, other copies cannot change anything. That is not true
 /// of a refused batch, whose other references an earlier copy may have numbered.
 void SeriesAudit::settle_copies(const Open& change, const series::Answer& answer) {
-  // These requests name no user, so a copy in the log may come from another client.
+  // A replacement names no user, so a copy in the log may come from another client.
   if (series::is_one_of<series::BeginReplacement, series::EndReplacement>(change.request)) return;
   Copies& copies = copies_.at(change.bytes);
   const auto* outcome = std::get_if<series::Outcome>(&answer);
