@@ -136,6 +136,12 @@ class Shares(unittest.TestCase):
                      "planted-bugs", "compare", "cost"):
             self.assertEqual(1, run_ci("--release", failing=step)[0].returncode, step)
 
+    def test_a_release_goes_on_after_a_failure_and_names_it(self):
+        for step, line in (("demo", "scripts/demo --once"), ("lint", "finish linters")):
+            done, calls = run_ci("--release", failing=step)
+            self.assertEqual((1, line), (done.returncode, done.stdout.splitlines()[-1]))
+            self.assertIn("cost --only", calls)
+
     def test_wrong_arguments_run_nothing(self):
         for arguments in ("--share", "--share 0", "--share 5", "--all --share 1", "all"):
             done, calls = run_ci(*arguments.split())
