@@ -119,10 +119,12 @@ bool Series::is_complete(const Request& request, const Outcome& outcome) const {
 }
 
 /// The first attempt may still be on its way, and succeed once the reason for this refusal is gone.
-/// But if the reference has a document, nothing can change the answer. A batch, however, may
-/// have got its numbers before one of them was voided.
+/// But if the reference has a document, nothing can change the answer. A take or a batch, however,
+/// may have got its numbers before one of them was voided.
 bool Series::hides_first_attempt(const Request& change, const Outcome& outcome) const {
-  return is_one_of<TakeMany>(change) ? outcome.is_refused() : outcome.documents.empty();
+  if (is_one_of<TakeMany>(change)) return outcome.is_refused();
+  if (outcome.documents.empty()) return true;
+  return outcome.verdict == Verdict::kVoid && outcome.documents.front().number.has_value();
 }
 
 std::optional<services::Refusal> Series::refuse(const Request& change) const {

@@ -137,6 +137,11 @@ TEST_CASE("after a lost reply, a take is never reported as not done unless that 
   }
   for (const Verdict verdict : {Verdict::kRepeated, Verdict::kVoid, Verdict::kOtherDocument}) {
     CHECK_FALSE(is_unknown(take, {.verdict = verdict, .documents = {{}}}));
+    // The first attempt may have got the number that is void by now.
+    Document numbered;
+    numbered.number = 1;
+    CHECK(is_unknown(take, {.verdict = verdict, .documents = {numbered}}) ==
+          (verdict == Verdict::kVoid));
   }
   CHECK(is_unknown(Delete{"s"}, {}));
 }

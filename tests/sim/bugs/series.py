@@ -43,12 +43,12 @@ BUGS = (
              "    }(["),), SERIES_CLIENTS),
     Bug("series-retry-reported-as-refused",
         "a repeated take is refused, although its first attempt may still get a number", (
-        Edit("services/series/series.cpp", ": outcome.documents.empty();", ": false;"),),
-        SERIES_CLIENTS),
+        Edit("services/series/series.cpp", "(outcome.documents.empty()) return true;",
+             "(outcome.documents.empty()) return false;"),), SERIES_CLIENTS),
     Bug("batch-retry-reported-as-refused",
         "a repeated batch is refused for a void, although its first attempt may have numbers", (
-        Edit("services/series/series.cpp", "? outcome.is_refused() :",
-             "? outcome.is_refused() && outcome.documents.empty() :"),), test="test_series"),
+        Edit("services/series/series.cpp", "return outcome.is_refused();",
+             "return outcome.is_refused() && outcome.documents.empty();"),), test="test_series"),
     Bug("batch-partly-applied", "a refused batch keeps the numbers of its first takes", (
         Edit(TAKING, "      return refuse_batch(",
              "      if (i > 0 && outcome.runs[0].is_new) {\n"
