@@ -26,7 +26,7 @@ constexpr std::uint64_t kSlices = 512, kEagerSlices = 128;
 constexpr std::uint64_t kMergedPerDeferred = 2;
 /// A merge may fall this many slices behind that pace. Then its slices grow.
 constexpr std::uint64_t kBacklogSlicesMax = 16;
-/// The slices of a small round are at most this many times smaller than those of a full one.
+/// A small round has smaller slices than a full one, by at most this factor.
 constexpr std::uint64_t kSliceDivisorMax = 16;
 /// Runs are combined up to this size. Combining needs as much memory again.
 constexpr std::size_t kCombinedBytesMax = 8 << 20;
