@@ -208,7 +208,7 @@ bool JournaledDisk::changes_fill(std::size_t checkpoints) const {
          overlay_->change_bytes() >= checkpoints * kChangeBytesMax;
 }
 
-/// The journal's flushes queue behind a checkpoint's, so checkpoints are small if the disk keeps up.
+/// Checkpoints stay small while the disk keeps up, because their flushes delay the journal's.
 bool JournaledDisk::has_enough_changes() const {
   return changes_fill(1) || kDueDivisor * overlay_->changes() >= options_.changes_max;
 }
@@ -292,8 +292,8 @@ JournaledDisk::InFlight JournaledDisk::gather(Done done) {
 void JournaledDisk::prepare(InFlight& in_flight) {
   const std::shared_ptr<const Changes> changes = std::exchange(in_flight.changes, nullptr);
   if (changes == nullptr) return;
-  in_flight.batch.changes = in_flight.deferred.advance(
-      *changes, *engine_.view(in_flight.generation), in_flight.policy);
+  in_flight.batch.changes =
+      in_flight.deferred.advance(*changes, *engine_.view(in_flight.generation), in_flight.policy);
 }
 
 void JournaledDisk::begin_checkpoint(Done done) {
@@ -308,11 +308,13 @@ void JournaledDisk::begin_checkpoint(Done done) {
 }
 
 void JournaledDisk::submit(bool free_space_first) {
-  checkpointer_.post(
-      [this, in_flight = in_flight_, free_space_first] { run_checkpoint(in_flight, free_space_first); });
+  checkpointer_.post([this, in_flight = in_flight_, free_space_first] {
+    run_checkpoint(in_flight, free_space_first);
+  });
 }
 
-void JournaledDisk::run_checkpoint(const std::shared_ptr<InFlight>& in_flight, bool free_space_first) {
+void JournaledDisk::run_checkpoint(const std::shared_ptr<InFlight>& in_flight,
+                                   bool free_space_first) {
   try {
     if (free_space_first) {
       const CommitResult relief = engine_.free_space();

@@ -91,6 +91,21 @@ TEST_CASE_FIXTURE(ScatteredDisk, "a restarted node merges its deferred changes w
   CHECK(difference(replica->disk(), log) == "");
 }
 
+TEST_CASE_FIXTURE(ScatteredDisk, "a merging disk clears its backlog at once, and is busy sooner") {
+  start(raft::kNewestLogFormat);
+  LmdbDisk& disk = replica->disk();
+  for (int i = 0; i < 20 && !disk.has_backlog(); ++i) create(2'000);
+  REQUIRE(disk.has_backlog());
+  replica->loop().run_until([&] { return !disk.has_backlog(); });
+
+  // The first changes begin a checkpoint, which cannot end until the loop runs.
+  for (int round = 0; round < 2; ++round) {
+    for (int i = 0; i < 16'384; ++i) disk.state().put("sz" + std::to_string(i), "1");
+    disk.applied(replica->applied());
+  }
+  CHECK(disk.is_busy());
+}
+
 TEST_CASE_FIXTURE(ScatteredDisk, "nothing is deferred while an older release may open the data") {
   start(5);
   for (int i = 0; i < 3; ++i) {
