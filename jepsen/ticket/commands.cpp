@@ -63,8 +63,12 @@ int run_report(const std::filesystem::path& file, std::filesystem::path out) {
   const auto directory = file.parent_path();
   auto facts = read_run_facts(directory / "run.json");
   if (!facts.ok()) {
-    std::printf("without the run's parameters: %s\n", facts.error().message.c_str());
+    const std::string reason = facts.error().message;
+    std::printf("without the run's parameters: %s\n", reason.c_str());
     facts = RunFacts{};
+    // A damaged file may have recorded failures.
+    std::error_code ignored;
+    if (std::filesystem::exists(directory / "run.json", ignored)) facts->failures = {reason};
   }
   if (out.empty()) out = directory / "report.html";
   const Verdict verdict = check(*history);

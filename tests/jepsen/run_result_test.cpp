@@ -5,9 +5,12 @@
 
 #include <fstream>
 #include <string>
+#include <utility>
 
+#include "jepsen/command.h"
 #include "jepsen/plugin.h"
 #include "jepsen/report/headline.h"
+#include "jepsen/ticket/commands.h"
 #include "tests/jepsen/histories.h"
 #include "tests/jepsen/scratch.h"
 
@@ -91,6 +94,32 @@ TEST_CASE("a failure affects only its subject, and a valid history does not undo
         "  availability  not checked  not part of this run\n"
         "  nodes         valid        3 nodes\n"
         "  sequences     FAILED       9 requests\n");
+}
+
+TEST_CASE("a report that is written again passes only if run.json says that the run did") {
+  const std::string start = R"({"command": "", "election_timeout_ms": 1, "parameters": {}, )";
+  const auto with_verdict = [](const std::string& name) {
+    return R"("failures": [], "verdicts": {"locks": {"verdict": ")" + name +
+           R"(", "promise": "", "basis": "", "problems": ""}}})";
+  };
+  const std::pair<std::string, int> cases[] = {
+      {with_verdict("valid"), kPassed},
+      {with_verdict("not checked"), kPassed},
+      {with_verdict("UNDECIDED"), kFailed},
+      {with_verdict("FAILED"), kFailed},
+      {with_verdict("VIOLATED"), kFailed},
+      {with_verdict("unheard of"), kFailed},
+      {R"("failures": []})", kPassed},  // as 1.1.0 wrote it
+      {R"("failures": ["a crash"]})", kFailed},
+      {R"("failures": ["a crash"], "verdicts": {"locks": {}}})", kFailed},
+      {R"("failures": ["cut o)", kFailed}};
+  const Scratch scratch;
+  std::ofstream(scratch.path / "history.edn").close();
+  for (const auto& [rest, exit_code] : cases) {
+    const std::string facts = start + rest;
+    std::ofstream(scratch.path / "run.json") << facts;
+    CHECK_MESSAGE(run_report(scratch.path / "history.edn", {}) == exit_code, facts);
+  }
 }
 
 }  // namespace
