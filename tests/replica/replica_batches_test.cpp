@@ -123,6 +123,8 @@ TEST_CASE_FIXTURE(Batches, "a busy disk holds back only batches, and only while 
 }
 
 TEST_CASE_FIXTURE(Batches, "the disk's backlog delays batches only beside single takes") {
+  send_batch(1, "ab");  // the gate now notices the declaration, which was a small request
+  await(1);
   world.run_for(kSecond);
   at(1).disk->backlog = true;
   for (const char* letters : {"ab", "cd"}) send_batch(1, letters);
