@@ -147,7 +147,8 @@ void Membership::begin_removal(const raft::Member& member, raft::Index expected,
 }
 
 /// The caller will retry, and be redirected to the new leader. A removed member learns nothing
-/// more, so the answer waits for the results of this leader's last entries.
+/// more, so the answer waits for the results of this leader's last entries, and of the requests
+/// that it forwards to its successor.
 void Membership::hand_over_before_removal(const net::Responder& respond) {
   const auto chosen = context_.node.transfer_leadership(context_.now(), std::nullopt);
   if (!chosen) return respond(leader_.refusal(chosen.refusal(), context_.self().node));
@@ -157,7 +158,7 @@ void Membership::hand_over_before_removal(const net::Responder& respond) {
   };
   waits_.add(
       [this, ask_again, term = context_.node.current_term()] {
-        if (context_.host.state().position().term <= term) return false;
+        if (context_.host.state().position().term <= term || !leader_.holds_nothing()) return false;
         ask_again();
         return true;
       },

@@ -61,6 +61,23 @@ TEST_CASE("a leader that is removed answers its last requests, however slow its 
   }
 }
 
+TEST_CASE("a leader that is removed answers the requests that it passes to its successor") {
+  for (const raft::Micros reply_delay : {100U, 5'000U, 50'000U}) {
+    CAPTURE(reply_delay);
+    LeaderRequests cluster;
+    const std::uint64_t leader = cluster.await_leader();
+    cluster.world.run_for(kSecond);
+    cluster.network.reply_delay = reply_delay;
+    bool may_be_removed = false;
+    cluster.at(leader).replica->on_request(
+        net::RemoveCall{raft::NodeId(leader), std::nullopt},
+        [&](const net::Reply& /*busy*/) { may_be_removed = true; });
+    cluster.take(leader);
+    REQUIRE(cluster.world.run_until([&] { return may_be_removed; }));
+    CHECK(cluster.numbers.size() == 1);
+  }
+}
+
 TEST_CASE("no request to any member fails while leadership is transferred") {
   LeaderRequests cluster;
   for (int round = 0; round < 10; ++round) {
