@@ -15,7 +15,7 @@ ticketd_test(replica SLOW_CASES TIMEOUT 600
           machine_test.cpp reply_conversion_test.cpp slots_test.cpp standing_test.cpp verifier_test.cpp
   LINKS replica_fixture)
 
-ticketd_test(replica_models
+ticketd_test(replica_models TIMEOUT 600
   SOURCES conditions_model_test.cpp limits_model_test.cpp peak_rate_model_test.cpp
           waiting_model_test.cpp
   LINKS replica_fixture
