@@ -10,8 +10,8 @@ ticketd_test(store SLOW_CASES
 # These start no threads, so they do not run with the thread sanitizer.
 ticketd_test(store_formats
   SOURCES permissions_test.cpp backup_format_test.cpp journal_test.cpp overlay_test.cpp
-          deferred_changes_test.cpp page_ends_test.cpp segments_test.cpp snapshot_format_test.cpp
-          keys_test.cpp storage_doc_test.cpp
+          deferred_changes_test.cpp merges_test.cpp page_ends_test.cpp segments_test.cpp
+          snapshot_format_test.cpp keys_test.cpp storage_doc_test.cpp
   LINKS store_fixture store rapidcheck::rapidcheck
   LABELS store
   TIMEOUT 300)

@@ -10,79 +10,12 @@
 #include <string>
 #include <utility>
 
-#include "base/random.h"
 #include "services/new_records.h"
-#include "store/overlay.h"
-#include "store/records/change_format.h"
 #include "tests/services/map_records.h"
-#include "tests/store/map_table.h"
+#include "tests/store/deferring_table.h"
 
 namespace ticketd::store::testing {
 namespace {
-
-/// An overlay and its table. Checkpoints have two steps, so that changes can come in between.
-struct DeferringTable {
-  DeferringTable() { restart(); }
-
-  void restart() {
-    const auto counted_table = [this](std::uint64_t) -> const MapTable& {
-      ++table_reads;
-      return table;
-    };
-    overlay.emplace(std::make_unique<MapView>(counted_table, 0), 0, 500);
-  }
-  void freeze() {
-    overlay->settle();
-    frozen = overlay->freeze();
-  }
-  void commit() {
-    DeferredChanges deferred = overlay->deferred();
-    write_into(table, deferred.advance(*std::exchange(frozen, nullptr), MapView(table), policy));
-    overlay->committed(std::move(deferred));
-  }
-  void checkpoint() {
-    freeze();
-    commit();
-  }
-  std::string random_key(char kind) { return kind + std::to_string(random.next()); }
-  void put_scattered(char kind, int count) {
-    while (count-- > 0) overlay->put(random_key(kind), "v");
-  }
-  /// Fills the table, so that later changes are scattered.
-  void fill(char kind) {
-    put_scattered(kind, 5'000);
-    checkpoint();
-    REQUIRE(deferred_bytes() == 0);
-  }
-  void scan(std::uint64_t misses) {
-    while (const auto next = overlay->begin_scan(misses)) {
-      REQUIRE(next->step(MapView(table), 1'000'000));
-      overlay->end_scan(*next);
-    }
-  }
-  std::uint64_t deferred_bytes() const { return overlay->deferred().bytes(); }
-  std::uint64_t idle_slice_bytes() const { return policy.bytes_max / 128; }
-  /// Returns the bytes of new records that a checkpoint moves to their place.
-  std::uint64_t merged_by_checkpoint() {
-    const auto placed_bytes = [&] {
-      ByteWriter placed;
-      for (const auto& [key, value] : table) {
-        if (key.front() != kReservedKind) write_change(placed, {key, value});
-      }
-      return placed.size();
-    };
-    const std::uint64_t before = placed_bytes();
-    checkpoint();
-    return placed_bytes() - before;
-  }
-
-  Random random{1};
-  MapTable table;
-  int table_reads = 0;
-  DeferredChanges::Policy policy{.bytes_max = 100'000};
-  std::optional<Overlay> overlay;
-  std::shared_ptr<const Changes> frozen;
-};
 
 /// Does everything at random, and compares the overlay with a std::map.
 class RandomDeferring : public DeferringTable {
@@ -252,73 +185,6 @@ TEST_CASE_FIXTURE(DeferringTable, "scattered changes are deferred, and appended 
   CHECK(table.contains("o3"));
 }
 
-TEST_CASE_FIXTURE(DeferringTable, "a merge takes along the changes that came just after it began") {
-  fill('k');
-  for (int after_the_start = 0; after_the_start < 2;) {
-    put_scattered('k', 100);
-    checkpoint();
-    after_the_start += overlay->deferred().is_merging() ? 1 : 0;
-  }
-  const MapTable state = state_in(table);
-  for (const auto both_rounds = deferred_bytes(); deferred_bytes() == both_rounds;) checkpoint();
-  CHECK(deferred_bytes() > 2 * idle_slice_bytes());
-  checkpoint();
-  CHECK(table == state);
-}
-
-TEST_CASE_FIXTURE(DeferringTable, "a single pause between batches begins no merge, but two do") {
-  fill('k');
-  for (int batch = 0; batch < 3; ++batch) {
-    put_scattered('k', 100);
-    CHECK(merged_by_checkpoint() == 0);
-    CHECK(merged_by_checkpoint() == 0);
-  }
-  CHECK(merged_by_checkpoint() >= idle_slice_bytes());
-}
-
-TEST_CASE_FIXTURE(DeferringTable, "each slice after a batch is the same small share of its round") {
-  constexpr std::uint64_t kChangeBytesMax = 24;
-  fill('k');
-  for (const std::uint64_t round_bytes : {policy.bytes_max / 4, policy.bytes_max}) {
-    CAPTURE(round_bytes);
-    while (deferred_bytes() > 0) checkpoint();
-    while (deferred_bytes() < round_bytes) {
-      put_scattered('k', 50);
-      checkpoint();
-    }
-    while (!overlay->deferred().is_merging() || overlay->deferred().has_backlog()) checkpoint();
-    const std::uint64_t share = deferred_bytes() / 512;
-    for (int batch = 0; batch < 2; ++batch) {
-      put_scattered('k', 50);  // about a hundredth of a full round
-      std::uint64_t merged = 0;
-      for (bool goes_on = true; goes_on; goes_on = overlay->deferred().has_backlog()) {
-        const std::uint64_t slice = merged_by_checkpoint();
-        CHECK(slice <= share + kChangeBytesMax);
-        merged += slice;
-      }
-      CHECK(merged > 2 * round_bytes / 100);
-      CHECK(merged < 4 * round_bytes / 100);
-    }
-  }
-}
-
-TEST_CASE_FIXTURE(DeferringTable, "a round that was taken along takes along all of the next one") {
-  const std::string whole_slice(800, 'v');
-  MapTable expected;
-  // The first round fills the table. The last two are too small to end the running merge.
-  for (const int step : {1, 10, 50, 500}) {
-    for (int i = step; i <= 1'000; i += step) {
-      const std::string key = "k" + std::to_string(1'000 + i);
-      overlay->put(key, expected[key] = whole_slice + std::to_string(step));
-    }
-    checkpoint();
-    while (overlay->deferred().is_merging()) checkpoint();
-    while (deferred_bytes() > 0 && !overlay->deferred().is_merging()) checkpoint();
-  }
-  while (deferred_bytes() > 0) checkpoint();
-  CHECK(table == expected);
-}
-
 TEST_CASE_FIXTURE(DeferringTable, "ascending keys need neither the disk, the filter, nor runs") {
   fill('k');
   std::uint64_t next = 1'000'000;
@@ -398,23 +264,6 @@ TEST_CASE_FIXTURE(DeferringTable, "without a size for deferred changes, no row i
   }
 }
 
-TEST_CASE_FIXTURE(DeferringTable,
-                  "deferred changes stay bounded despite restarts, and are merged when idle") {
-  fill('k');
-  std::uint64_t most = 0;
-  for (int i = 0; i < 400; ++i) {
-    put_scattered('k', 50);
-    checkpoint();
-    most = std::max(most, deferred_bytes());
-    if (i % 5 == 0) restart();
-  }
-  CHECK(most > policy.bytes_max);
-  CHECK(most < policy.bytes_max * 16 / 10);
-  for (int i = 0; i < 200; ++i) checkpoint();
-  CHECK(deferred_bytes() == 0);
-  CHECK(table.size() == 25'000);
-}
-
 TEST_CASE_FIXTURE(DeferringTable, "a changed or missing row of deferred changes is noticed") {
   fill('k');
   for (int i = 0; i < 3; ++i) {
@@ -434,17 +283,6 @@ TEST_CASE_FIXTURE(DeferringTable, "a changed or missing row of deferred changes 
     fewer.erase(key);
     CHECK_FALSE(deferred_in(fewer).ok());
   }
-}
-
-TEST_CASE_FIXTURE(DeferringTable, "a list that skips many removals asks for a merge") {
-  fill('k');
-  for (const services::Record& record : overlay->list({"k", "", 2'000}))
-    overlay->remove(record.key);
-  CHECK_FALSE(overlay->lists_are_slow());
-  CHECK(overlay->list({"k", "", 1}).size() == 1);
-  CHECK(overlay->lists_are_slow());
-  checkpoint();
-  CHECK_FALSE(overlay->lists_are_slow());
 }
 
 TEST_CASE_FIXTURE(DeferringTable, "after many failed lookups, new keys of that kind need no disk") {
