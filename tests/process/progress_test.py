@@ -33,13 +33,22 @@ class SlowLinksEverywhere(SitesTest):
         self.assert_batches_cause_no_election(round_trip_ms=40, mbit=4, loss=0.01)
 
     def test_reads_do_not_wait_behind_a_batch(self):
+        def read_at(node):
+            return insist(node, request_bytes("GET", "/series/bills")).body
+        # TCP stalls on a link this thin. A stall must not end the connection or the term, because
+        # a new leader answers no read until the batch is committed.
+        for node in self.sites.nodes:
+            node.options += ["--election-timeout", 5000]
         self.sites.begin()
         leader = self.sites.leader()
-        insist(leader, Sites.take())
-        self.network.link_all(mbit=0.4)  # the batch needs 20 s
-        self.assertNotEqual("done", outcome(leader, Sites.batch(LARGE), timeout_s=1))
+        before = read_at(leader)
+        self.network.link_all(mbit=1)  # the batch needs about 13 s to reach both followers
+        batch = Sites.batch(LARGE, reference_bytes=80)
+        self.assertEqual("no answer", outcome(leader, batch, timeout_s=1))
         for node in self.sites.nodes:
-            insist(node, request_bytes("GET", "/series/bills"), timeout_s=8)
+            self.assertEqual(before, read_at(node), f"node {node.id} waited for the batch")
+        self.network.link_all()
+        wait_until(lambda: read_at(leader) != before, "the batch")
 
 
 class WrongMtu(SitesTest):
