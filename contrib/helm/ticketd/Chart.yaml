@@ -1,6 +1,6 @@
 apiVersion: v2
 name: ticketd
-description: A cluster that gives every document one number, and accounts for every number
+description: A server of numbers that never repeat, for ids, invoices and locks
 version: 1.2.0
 appVersion: 1.2.0
 kubeVersion: ">=1.27.0-0"
