@@ -125,11 +125,17 @@ class SeriesWorkload final : public Workload {
       return Requests{Take{kExample, "a", "", id}, Take{kExample, id}};
     });
     add("a declaration", kSpace, [](Text name) { return Requests{Declare{name}}; });
+    // A number is voided only after its take was answered, because a take whose answer is lost
+    // must end as unknown if its repetition finds a void.
     const auto taken = std::make_shared<std::string>();
-    add("a take in a series", kSpace, [taken](Text id) {
-      *taken = id;
-      return Requests{Take{kExample, id}};
-    });
+    const auto take = [this, taken](Process& process, const RequestKind::Done& done) {
+      const std::string id = example_name(simulation_.statistics.requests);
+      send(process, {Take{kExample, id}}, [taken, id, done](const Response& response) {
+        *taken = id;
+        done(response);
+      });
+    };
+    kinds.push_back({.name = "a take in a series", .ask = take, .is_repeated = true});
     // Each reference is voided only once, because a repetition needs no space.
     add("a void of an issued number", kSpace, [taken](Text id) {
       return Requests{Void{kExample, std::exchange(*taken, id), "why"}};
