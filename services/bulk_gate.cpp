@@ -31,7 +31,10 @@ void BulkGate::add(std::size_t weight, raft::Time deadline, Turn turn) {
 void BulkGate::admit(raft::Time now, bool has_disk_backlog) {
   if (std::exchange(has_seen_small_request_, false)) shared_until_ = now + kSharedFor;
   const raft::Time rest_end = has_disk_backlog ? backlog_rest_until_ : rests_until_;
-  if (now < std::min(shared_until_, rest_end)) return postpone(now);
+  // A rest must not cause a refusal, so it ends when the waiting requests may need the time.
+  const bool has_time =
+      waiting_.empty() || now + waiting_.size() * kBacklogRestMax < waiting_.begin()->first;
+  if (has_time && now < std::min(shared_until_, rest_end)) return postpone(now);
   const std::size_t limit = now < shared_until_ ? kSharedWeightMax : kAdmittedWeightMax;
   while (!waiting_.empty()) {
     const std::size_t weight = waiting_.begin()->second.weight;

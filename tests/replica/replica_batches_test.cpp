@@ -139,6 +139,21 @@ TEST_CASE_FIXTURE(Batches, "the disk's backlog delays batches only beside single
   CHECK(await(0) == Lines{"ef: 6 7"});
 }
 
+TEST_CASE_FIXTURE(Batches, "the rests between batches make none of them miss its time") {
+  send_batch(1, "ab");
+  await(1);
+  at(1).disk->backlog = true;
+  for (const std::size_t batches : {1U, 5U, 20U, 60U}) {
+    CAPTURE(batches);
+    for (std::size_t i = 0; i < batches; ++i) send_batch(1, "ab");
+    for (int i = 0; answers.size() < batches; ++i) {
+      at(1).services->series.ask(series::Take{"s", std::to_string(i)}, [](const auto&) {});
+      world.run_for(kSecond / 20);
+    }
+    CHECK(await(batches) == Lines(batches, "ab: 1 2"));
+  }
+}
+
 TEST_CASE_FIXTURE(Batches, "a batch is refused after half of its time, and takes nothing") {
   hold_two_batches();
   world.run_for(at(1).replica->timeout() / 2);

@@ -34,7 +34,7 @@ class GateModel {
     REQUIRE(gate_.next_deadline().value_or(kNever) == due);
   }
 
-  int overloads = 0, rests = 0;
+  int overloads = 0, rests = 0, skipped_rests = 0;
 
  private:
   static constexpr raft::Micros kTick = BulkGate::kSharedFor / 25;
@@ -47,8 +47,9 @@ class GateModel {
 
   void add_burst() {
     const std::size_t weight = BulkGate::kSharedWeightMax / 4 << random_.below(10);
+    const raft::Time earliest = now_ + kTick * 25 * random_.below(8);
     for (std::uint64_t left = random_.below(8); left > 0; --left)
-      add({++last_id_, weight, now_ + kTick * random_.below(8)});
+      add({++last_id_, weight, earliest + kTick * random_.below(8)});
   }
   void add(const Batch& batch) {
     gate_.add(batch.weight, batch.deadline,
@@ -68,8 +69,13 @@ class GateModel {
     const bool has_backlog = random_.chance(1, 4);
     gate_.admit(now_, has_backlog);
     if (std::exchange(has_small_request_, false)) shared_until_ = now_ + BulkGate::kSharedFor;
-    if (now_ < shared_until_ && (now_ < rests_until_ || (has_backlog && now_ < waits_until_))) {
-      ++rests;
+    const bool is_rest_due =
+        now_ < shared_until_ && (now_ < rests_until_ || (has_backlog && now_ < waits_until_));
+    const bool is_urgent = std::ranges::any_of(waiting_, [this](const Batch& each) {
+      return each.deadline <= now_ + 250'000 * waiting_.size();
+    });
+    if (is_rest_due && !waiting_.empty()) ++(is_urgent ? skipped_rests : rests);
+    if (is_rest_due && !is_urgent) {
       retry_at_ = std::min(retry_at_, now_ + 2'000);
       return;
     }
@@ -128,9 +134,10 @@ class GateModel {
 
 TEST_CASE("the gate admits and refuses the same batches as a model") {
   GateModel model;
-  for (int step = 0; step < 10'000; ++step) model.step();
+  for (int step = 0; step < 50'000; ++step) model.step();
   CHECK(model.overloads > 100);
   CHECK(model.rests > 100);
+  CHECK(model.skipped_rests > 100);
 }
 
 }  // namespace
