@@ -215,8 +215,8 @@ std::string explain_times(const RunFacts& facts) {
   return note("Without an answer: clients asked sequences for numbers, and none of them got one.") +
          note(
              "After healing: from the moment at which the harness undoes the fault, until a new "
-             "request succeeds. A new leader often serves long before that. Damage has no such "
-             "moment, so its longest wait counts." +
+             "request succeeds. A new leader often serves long before that. A node may find "
+             "damage at any time, so there each moment after the injection counts as healing." +
              (limit_ms > 0 ? " The limit for 99 % of the faults is " + duration_text(limit_ms) + "."
                            : ""));
 }
