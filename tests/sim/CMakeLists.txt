@@ -44,7 +44,8 @@ if(NOT TICKETD_SANITIZE)
   target_link_libraries(ticketd-sim PRIVATE jemalloc::jemalloc)
 endif()
 
-ticketd_test(sim
+# With the address sanitizer, this takes up to ten minutes.
+ticketd_test(sim TIMEOUT 1500
   SOURCES unit/audit_test.cpp unit/calls_test.cpp unit/damaged_disk_test.cpp
           unit/durable_state_test.cpp unit/election_checks_test.cpp unit/file_test.cpp
           unit/lock_audit_test.cpp unit/oracle_test.cpp unit/parallel_test.cpp
