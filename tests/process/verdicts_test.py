@@ -117,9 +117,11 @@ class Checks(ProcessTest):
         database = node.directory / "data.mdb"
         intact = database.rename(node.directory / "intact")
         os.mkfifo(database)
+        # The leak sanitizer works in a child process too, and hangs if that is killed.
+        env = {"LSAN_OPTIONS": "detect_leaks=0"}
         for command in (node.command_line(), node.command_line("recover", "--yes"),
                         ["verify", "--path", node.directory]):
-            with self.subTest(command), spawn(command, text=True) as process:
+            with self.subTest(command), spawn(command, env=env, text=True) as process:
                 try:
                     wait_until(lambda parent=process: self.kill_checks(parent), "the exit")
                 finally:
