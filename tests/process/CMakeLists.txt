@@ -1,14 +1,15 @@
 # Tests with real processes, one per file. See README.md.
-set(PROCESS_TEST_TIMEOUT_S 300)
-# tests stop themselves before that, and print the logs of their nodes
-set(PROCESS_TEST_LIMIT_S 280)
 
-# With sanitizers, tests use less load and do not assert durations.
+# With sanitizers, tests get more time, use less load and do not assert durations.
 if(TICKETD_SANITIZE)
+  set(PROCESS_TEST_TIMEOUT_S 900)
   set(process_pace TICKETD_TEST_SCALE=0.1 TICKETD_TEST_TIMING=0)
 else()
+  set(PROCESS_TEST_TIMEOUT_S 300)
   set(process_pace TICKETD_TEST_SCALE=1 TICKETD_TEST_TIMING=1)
 endif()
+# Tests stop themselves before their timeout, and print the logs of their nodes.
+math(EXPR PROCESS_TEST_LIMIT_S "${PROCESS_TEST_TIMEOUT_S} - 20")
 
 # ALONE: the test asserts durations or loads the machine, so no other test runs at the same time.
 # This does not apply with the address sanitizer, where no durations are asserted. With the thread
