@@ -27,7 +27,8 @@ Machine::Machine(const Context& context, const Peers& peers, const Applier& appl
       disk_(context, applier),
       clocks_(context),
       links_(context),
-      trial_(context, peers, links_, std::move(report)),
+      report_(std::move(report)),
+      trial_(context, peers, links_, report_),
       rest_(kTimeoutsBetweenHandovers * context.options.raft.election_timeout_max),
       short_rest_(kTimeoutsOfShortRest * context.options.raft.election_timeout_max) {}
 
@@ -37,7 +38,6 @@ void Machine::measure(raft::Time due) {
   clocks_.compare();
   starvation_.update(due, context_.now(), context_.options.processor_us());
   links_.forget_former_members();
-  rank_voters();
 }
 
 void Machine::describe(net::MemberStatus& status) const {
@@ -50,6 +50,11 @@ void Machine::describe(net::MemberStatus& status) const {
   status.rests_after = rest_.lasts(now) || short_rest_.lasts(now) ? rests_after_ : Trouble::kNone;
   status.doubted_term = trial_.doubted_term();
   links_.describe(status);
+}
+
+void Machine::sent(const net::MemberStatus& status) {
+  sent_ = status;
+  rank_voters();
 }
 
 void Machine::reported(raft::MemberId member, const net::MemberStatus& status) {
@@ -72,13 +77,12 @@ void Machine::leader_changed() {
   trial_.follow();
 }
 
+/// Judges this member by its last report, as the others do. Members that disagree about their order
+/// would campaign at the same time, and split the votes.
 void Machine::rank_voters() {
-  net::MemberStatus own;
-  describe(own);
-  own.space_low = context_.disk.space().low || context_.disk.space().full;
   std::vector<Voter> voters;
   for (const raft::Member& member : context_.members().members()) {
-    const auto* status = member.id == context_.self() ? &own : peers_.book().status(member.id);
+    const auto* status = member.id == context_.self() ? &sent_ : peers_.book().status(member.id);
     if (member.voter) voters.push_back({member.id, status, peers_.is_present(member.id)});
   }
   ranking_ = Ranking(voters);
@@ -133,10 +137,13 @@ bool Machine::has(Trouble trouble, raft::Time now) const {
   if (trouble == Trouble::kDistance) {
     return too_far_at_ && now >= *too_far_at_ && !context_.node.is_appointed();
   }
-  if (now < next_handover_) return false;
+  const store::SpaceReport space = context_.disk.space();
+  // A full disk soon stops all requests, so it pauses only after a handover that has failed.
+  const bool is_urgent =
+      trouble == Trouble::kSpace && space.full && context_.node.current_term() > handed_over_in_;
+  if (now < next_handover_ && !is_urgent) return false;
   if (trouble == Trouble::kDisk) return disk_.holds_up_requests(now);
   if (trouble == Trouble::kProcessor) return starvation_.is_starved();
-  const store::SpaceReport space = context_.disk.space();
   return (space.low || space.full) && majority_has_space(context_, peers_);
 }
 
@@ -170,6 +177,7 @@ std::optional<raft::MemberId> Machine::better_voter(Trouble trouble, raft::Time 
 void Machine::hand_over(Trouble trouble, raft::MemberId successor, raft::Time now) {
   if (!context_.node.transfer_leadership(now, successor)) return;
   rest(trouble, now);
+  report_();  // otherwise the successor could hand back before it knows of the trouble
   handed_over_in_ = context_.node.current_term();
   const raft::Time again =
       now + kTimeoutsBetweenHandovers * context_.options.raft.election_timeout_max;

@@ -35,6 +35,8 @@ class Machine {
   /// Call this before each report to the members. `due` is the time for which it was planned.
   void measure(raft::Time due);
   void describe(net::MemberStatus& status) const;
+  /// Call this with each report that this member sends.
+  void sent(const net::MemberStatus& status);
   void reported(raft::MemberId member, const net::MemberStatus& status);
   /// Call this when the leader, the term or this member's role has changed.
   void leader_changed();
@@ -61,7 +63,9 @@ class Machine {
   Clocks clocks_;
   Starvation starvation_;
   Links links_;
+  const std::function<void()> report_;
   LinkTrial trial_;
+  net::MemberStatus sent_;
   Ranking ranking_{std::vector<Voter>()};
   /// When this leader hands over if it stays far from a majority.
   std::optional<raft::Time> too_far_at_;

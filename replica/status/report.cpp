@@ -148,6 +148,7 @@ void Report::send() {
   for (const raft::Member& member : context_.members().members()) {
     if (member.id != context_.self()) context_.transport.send(member.id, status);
   }
+  machine_.sent(status);
   watch_space();
 }
 

@@ -26,7 +26,7 @@ namespace ticketd::replica {
 class Report {
  public:
   Report(const Context& context, const Peers& peers, const LeaderCalls& leader,
-         const Services& services, const Verifier& verifier, const Machine& machine)
+         const Services& services, const Verifier& verifier, Machine& machine)
       : context_(context),
         peers_(peers),
         leader_(leader),
@@ -64,7 +64,7 @@ class Report {
   const LeaderCalls& leader_;
   const Services& services_;
   const Verifier& verifier_;
-  const Machine& machine_;
+  Machine& machine_;
   ClusterTraffic traffic_;
   SpaceWatch space_watch_;
   /// At the leader: members that were logged as behind.

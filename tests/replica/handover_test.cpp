@@ -2,6 +2,7 @@
 #include <doctest/doctest.h>
 
 #include <cstdint>
+#include <set>
 
 #include "tests/replica/cluster.h"
 
@@ -50,6 +51,9 @@ struct Handovers : Cluster {
     return await_leader();
   }
   std::uint64_t term() { return at(1).replica->node().current_term().value; }
+  std::uint8_t rank(std::uint64_t id, std::uint64_t observer) {
+    return at(observer).replica->node().distances().to(at(id).replica->node().self()).rank;
+  }
 };
 
 TEST_CASE("a leader in any trouble passes over a first candidate with any flaw" *
@@ -77,18 +81,65 @@ TEST_CASE("a leader in any trouble passes over a first candidate with any flaw" 
 
 TEST_CASE_FIXTURE(Handovers, "a leader hands over again, but only after a pause") {
   std::uint64_t successor = 2;
-  afflict(1, Flaw::kLowSpace);
   SUBCASE("the first handover has succeeded") {
+    afflict(1, Flaw::kLowSpace);
     REQUIRE(leader_after(kSecond) == 2);
     ask(2, net::TransferCall{raft::NodeId(1)});
   }
-  SUBCASE("the first handover has failed") {
+  SUBCASE("the first handover has failed, even if the disk is full") {
+    afflict(1, Flaw::kFullDisk);
     afflict(2, Flaw::kDead);
     REQUIRE(leader_after(kSecond) == 1);
     successor = 3;
   }
   CHECK(leader_after(13 * kSecond) == 1);
   CHECK(leader_after(2 * kSecond) == successor);
+}
+
+TEST_CASE_FIXTURE(Handovers, "a full disk ends the pause after a handover that has succeeded") {
+  afflict(1, Flaw::kLowSpace);
+  REQUIRE(leader_after(kSecond) == 2);
+  ask(2, net::TransferCall{raft::NodeId(1)});
+  REQUIRE(leader_after(kSecond) == 1);
+  afflict(1, Flaw::kFullDisk);
+  CHECK(leader_after(kSecond / 5) == 2);
+}
+
+TEST_CASE("a successor knows of the trouble at once, whenever the next report is due") {
+  for (const raft::Micros offset : {raft::Micros{0}, kSecond / 10, kSecond / 5}) {
+    Handovers cluster;
+    cluster.world.run_for(offset);
+    cluster.afflict(1, Flaw::kFullDisk);
+    REQUIRE(cluster.world.run_until([&cluster] { return cluster.at(2).replica->leads(); }));
+    CHECK(cluster.rank(1, 2) == Ranking::kTroubled);
+  }
+}
+
+TEST_CASE("members agree on a rank while a trouble or a rest begins and ends") {
+  for (const Flaw flaw : {Flaw::kLowSpace, Flaw::kStarved}) {
+    Handovers cluster;
+    // A restart makes this member report at other moments than the first one.
+    cluster.crash(3);
+    cluster.world.run_for(kSecond / 10);
+    cluster.restart(3);
+    std::set<std::uint8_t> ranks;
+    const auto compare_for = [&](raft::Micros time) {
+      const auto agree = [&cluster] { return cluster.rank(1, 1) == cluster.rank(1, 5); };
+      constexpr raft::Micros kStep = 10'000, kReportInFlight = 1'000;
+      for (raft::Micros passed = 0; passed < time; passed += kStep) {
+        cluster.world.run_for(kStep);
+        if (!agree()) cluster.world.run_for(kReportInFlight);
+        REQUIRE(agree());
+        ranks.insert(cluster.rank(1, 1));
+      }
+    };
+    cluster.afflict(1, flaw);
+    compare_for(5 * kSecond);
+    cluster.at(1).disk->space_report().low = false;
+    cluster.at(1).loop->alarm_delay = 0;
+    compare_for(20 * kSecond);
+    CHECK(ranks == std::set<std::uint8_t>{0, Ranking::kRests, Ranking::kTroubled});
+  }
 }
 
 TEST_CASE_FIXTURE(Handovers, "a starved leader stays until another voter has recovered") {
