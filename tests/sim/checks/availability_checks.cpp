@@ -96,21 +96,22 @@ void AvailabilityChecks::ask_for(Micros span, bool renews) {
 void AvailabilityChecks::ask_some(std::uint64_t one_in) {
   for (const RequestKind& kind : request_kinds_) {
     Process& member = *members_[random_.below(members_.size())];
-    if (random_.chance(1, one_in) && member.up()) ask(kind, member);
+    const bool must_wait = condition_.limits_load && open_.contains(&kind);
+    if (random_.chance(1, one_in) && member.up() && !must_wait) ask(kind, member);
   }
 }
 
 void AvailabilityChecks::ask(const RequestKind& kind, Process& process) {
-  ++open_;
+  open_.insert(&kind);
   const Asked asked{kind, process, process.life(), simulation_.events.now()};
   kind.ask(process, [this, asked](const Response& response) {
-    --open_;
+    open_.erase(open_.find(&asked.kind));
     check(asked, response);
   });
 }
 
 void AvailabilityChecks::await_answers() {
-  require(simulation_.run_until([this] { return open_ == 0; }, kLastAnswerTimeout, 1),
+  require(simulation_.run_until([this] { return open_.empty(); }, kLastAnswerTimeout, 1),
           "drill: a request is never answered");
 }
 

@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -53,6 +54,8 @@ struct Condition {
   bool loses_answers = false;
   /// True if requests that must fail cannot be served even before `onset`.
   bool fails_at_once = false;
+  /// True if each kind of request has at most one open. More would overload a slow leader.
+  bool limits_load = false;
   /// Time limit for each request that must be served or refused.
   std::optional<Micros> patience{};
 };
@@ -102,7 +105,7 @@ class AvailabilityChecks {
   Condition condition_;
   std::vector<Process*> members_;
   std::vector<Period> periods_;
-  std::size_t open_ = 0;
+  std::multiset<const RequestKind*> open_;
 };
 
 }  // namespace ticketd::sim

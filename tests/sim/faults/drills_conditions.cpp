@@ -287,7 +287,8 @@ Condition Drills::all_is_slow() {
           .begin = [set, step] { set(step); },
           .end = [set, usual = knobs.delay_max] { set(usual); },
           // Three reports. In a shorter gap, only some links would be measured as short.
-          .gap_min = 15 * knobs.raft.heartbeat_interval};
+          .gap_min = 15 * knobs.raft.heartbeat_interval,
+          .limits_load = true};
 }
 
 void Drills::while_slow(const std::function<void()>& action) {
