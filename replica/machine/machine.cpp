@@ -138,7 +138,7 @@ bool Machine::has(Trouble trouble, raft::Time now) const {
     return too_far_at_ && now >= *too_far_at_ && !context_.node.is_appointed();
   }
   const store::SpaceReport space = context_.disk.space();
-  // A full disk soon stops all requests, so it pauses only after a handover that has failed.
+  // A full disk soon stops all requests. Then wait only if the last handover led to no election.
   const bool is_urgent =
       trouble == Trouble::kSpace && space.full && context_.node.current_term() > handed_over_in_;
   if (now < next_handover_ && !is_urgent) return false;
