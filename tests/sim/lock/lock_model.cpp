@@ -130,7 +130,12 @@ LockModel LockModel::recovered(std::uint64_t index) const {
 /// Returns the lock. First removes waiters that have timed out, and the holder if it has expired.
 LockModel::Lock& LockModel::find(const std::string& name) {
   Lock& lock = locks_[name];
-  std::erase_if(lock.queue, [this](const Waiter& waiter) { return waiter.until_us <= now_us_; });
+  const auto has_timed_out = [this](const Waiter& waiter) { return waiter.until_us <= now_us_; };
+  // compare() would miss an owner that joins the queue again with this request.
+  for (const Waiter& waiter : lock.queue) {
+    if (has_timed_out(waiter)) lock.dequeued.emplace(waiter.owner.name, index_);
+  }
+  std::erase_if(lock.queue, has_timed_out);
   if (lock.expires_us != 0 && lock.expires_us <= now_us_) {
     ++expired;
     pass_on(lock);
