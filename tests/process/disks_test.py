@@ -12,7 +12,7 @@ import subprocess
 import unittest
 
 from support import isolation, rot
-from support.harness import SLOWDOWN, ProcessTest, main, wait_until
+from support.harness import SLOWDOWN, ProcessTest, main
 from support.http_client import NotConnected, curl, ticket
 
 NO_PRIVATE_MOUNTS = isolation.enter_namespaces(mounts=True)
@@ -131,9 +131,8 @@ class Disks(ProcessTest):
         cluster = self.new_cluster(1)
         node = cluster[1]
         self.assertEqual(1, ticket(node))
-        # The node writes this file in the background, which would race with the deletion.
-        wait_until((node.directory / "fence").exists, "the file fence")
-        shutil.rmtree(node.directory)
+        while node.directory.exists():  # the node may add a file in the background
+            shutil.rmtree(node.directory, ignore_errors=True)
         with self.assertRaises(NotConnected):
             curl("-d", "", node.url)
         self.assertEqual(74, node.wait_exit())
