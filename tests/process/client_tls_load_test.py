@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""A failover with thousands of TLS clients.
+"""The cost of TLS for clients, and a failover with thousands of TLS clients.
 
 TICKETD_TEST_TLS_CLIENTS sets their number. A node accepts 10,000 connections per protocol."""
 
@@ -10,11 +10,13 @@ import selectors
 import socket
 import ssl
 import time
+import unittest
 from contextlib import suppress
 from functools import partial
 
 from support.certificates import Certificate
-from support.harness import ProcessTest, main, scaled
+from support.harness import TIMING, ProcessTest, main, scaled
+from support.node import ticketd
 
 CLIENTS = int(os.environ.get("TICKETD_TEST_TLS_CLIENTS", scaled(3_000, at_least=200)))
 HANDSHAKE_S = 10  # how long a node waits for a client's part of the handshake
@@ -129,6 +131,34 @@ def leading(cluster):
     """Returns the leader's id and term."""
     status = cluster.leader().status()
     return status["id"], status["term"]
+
+
+@unittest.skipUnless(TIMING, "this build is too slow to compare times")
+class Cost(ProcessTest):
+    def test_tls_at_most_doubles_the_processor_time_of_a_request(self):
+        cluster = self.new_cluster()
+        certificate = Certificate(cluster.directory, "shop")
+        node = cluster.add(1, "--tls-cert", certificate.file, "--tls-key", certificate.key,
+                           "--client-tls", "accept", redis=True).start()
+
+        # Use `ticketd bench`. redis-benchmark is so slow over TLS that the node would flush much
+        # smaller batches, which would distort the comparison.
+        def cpu_s(requests, options):
+            before = node.cpu_s()
+            self.assert_exit(0, ticketd("bench", "--redis", node.redis_address, "--clients", 64,
+                                        "--requests", requests, "--warmup", 0, *options))
+            return node.cpu_s() - before
+
+        # Leave out the handshakes. With P-384, they take as long as 15,000 requests in plain text.
+        def cost(*options, requests=50_000):
+            return (cpu_s(64 + requests, options) - cpu_s(64, options)) / requests * 1e6
+
+        over_tls = ("--tls", "--tls-ca", certificate.file)
+        cost(requests=2_000)
+        # Use the best of four runs, because other processes can only make a run slower.
+        plain, secure = map(min, zip(*((cost(), cost(*over_tls)) for _ in range(4))))
+        print(f"        µs per request: {plain:.1f} in plain text, {secure:.1f} over TLS")
+        self.assertLess(secure, 2 * plain)
 
 
 if __name__ == "__main__":
