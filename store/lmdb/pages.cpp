@@ -433,6 +433,12 @@ Status verify_pages_except_log(const File& file) {
 
 Status verify_log_pages(const File& file) { return verify_scope(file, Walk::Scope::kLog, nullptr); }
 
+Result<std::uint64_t> verified_length(const File& file) try {
+  return Walk(file, Walk::Scope::kAll).bytes();
+} catch (const Damage& found) {
+  return Error{found.what};
+}
+
 Result<bool> verify_some_pages(const File& file, PagesRead& read, std::uint64_t pages) try {
   return Walk(file, Walk::Scope::kAll).run(read, pages);
 } catch (const Damage& found) {

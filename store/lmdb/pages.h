@@ -30,6 +30,10 @@ Status verify_pages_except_log(const File& file);
 /// Like verify_pages(), but skips the named tables other than the log.
 Status verify_log_pages(const File& file);
 
+/// Returns the length of the database, if both meta pages are sound and fit the file. LMDB's own
+/// figure is unchecked, and the file may be far longer than the database.
+Result<std::uint64_t> verified_length(const File& file);
+
 /// The position of verify_some_pages(): a table, and a key in it.
 struct PagesRead {
   std::size_t tables = 0;

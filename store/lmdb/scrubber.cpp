@@ -28,8 +28,9 @@ Result<bool> Scrubber::check_some() {
     Status same = compare_disk_with_cache(*file, progress_.offset, steps_.scrubbed_bytes);
     if (!same) return same.error();
     progress_.offset += steps_.scrubbed_bytes;
-    const MapUse use = environment_.map_use(ReadTransaction(environment_));
-    if (progress_.offset >= use.pages * use.page_bytes) progress_.part = Part::kPages;
+    const Result<std::uint64_t> length = verified_length(*file);
+    if (!length) return length.error();
+    if (progress_.offset >= *length) progress_.part = Part::kPages;
     return false;
   }
   if (progress_.part == Part::kPages) {

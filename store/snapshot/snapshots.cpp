@@ -227,8 +227,10 @@ Status Snapshots::begin(std::uint64_t spare_bytes) {
   auto making = std::make_unique<Making>(environment_, tables_, next_file_id_);
   next_file_id_ = hash64("next file", next_file_id_);
   const MDB_stat stat = making->view.stat(making->state);
+  // A running node cannot verify these counts, so a damaged one must not prevent all snapshots.
   const std::uint64_t needed =
-      (stat.ms_leaf_pages + stat.ms_branch_pages) * std::uint64_t{stat.ms_psize};
+      std::min((stat.ms_leaf_pages + stat.ms_branch_pages) * std::uint64_t{stat.ms_psize},
+               environment_.map_use(making->view).used_bytes());
   const DiskSpace space = disk_space(options_.path).value_or(DiskSpace{});
   if (space.available_bytes < needed + spare_bytes) {
     return Error{"the disk would have too little space left for tickets: free up disk space"};

@@ -182,6 +182,37 @@ TEST_CASE_FIXTURE(Rotting, "rot: a verification finds damage that no read has me
   }
 }
 
+TEST_CASE_FIXTURE(Rotting, "rot: a verification reports any huge number in the meta pages") {
+  // Two tables of six words each, the last page, and the transaction.
+  constexpr std::size_t kFirstWord = 5;
+  for (std::size_t word = kFirstWord; word < kFirstWord + 14; ++word) {
+    CAPTURE(word);
+    const Damage enlarge = [&](std::string& bytes) {
+      bytes[8 * word + 5] ^= 1;
+      bytes[kRotPageBytes + 8 * word + 5] ^= 2;
+    };
+    CHECK(after(enlarge, true, [](TestReplica& replica) { replica.verify(); }) == kFatalExit);
+  }
+}
+
+TEST_CASE_FIXTURE(Rotting, "rot: a huge count of a table's pages does not prevent a snapshot") {
+  const std::string table = "state.0";
+  // The table's name is followed by its flags, and its counts of the three kinds of pages.
+  for (std::size_t word = 1; word <= 3; ++word) {
+    CAPTURE(word);
+    const Damage enlarge = [&](std::string& bytes) {
+      if (!contains(bytes, table)) fail("no such table");
+      for (std::size_t at = 0; (at = bytes.find(table, at + 1)) != std::string::npos;) {
+        bytes[at + table.size() + 8 * word + 5] ^= 1;
+      }
+    };
+    const Use make_snapshot = [](TestReplica& replica) {
+      if (replica.fetch_snapshot().empty()) fail("no snapshot");
+    };
+    CHECK(after(enlarge, true, make_snapshot) == 0);
+  }
+}
+
 TEST_CASE_FIXTURE(Rotting, "rot: snapshots and compaction do not pass damage on") {
   const Use make_snapshot = [](TestReplica& replica) { replica.fetch_snapshot(); };
   CHECK(after(in_text("s~the last sequence"), true, make_snapshot) == kFatalExit);
