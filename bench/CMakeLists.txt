@@ -1,3 +1,2 @@
 # The server that bench/compare uses as the limit of the machine.
 ticketd_executable(ticketd-bare SOURCES bare_server.cpp LINKS base)
-add_dependencies(usual_tests ticketd-bare)

@@ -2,34 +2,12 @@
 #
 #   ticketd_library(<folder> [COLD|TEST] SOURCES <file>... [LINKS <target>...])
 #   ticketd_executable(<name> SOURCES <file>... [LINKS <target>...])
-#   ticketd_test(<folder> [SLOW_CASES] SOURCES <file>... [LINKS <target>...] [LABELS <label>...]
-#                [TIMEOUT <s>])
-#   ticketd_script_test(<name> COMMAND <argument>... [DEPENDS <target>...] [LABELS <label>...]
-#                       [TIMEOUT <s>])
 #
 # A COLD library is not on the path of a node's requests. It is optimized less, to compile faster.
 # A TEST library is no part of ticketd, and is optimized as little as the tests.
-# With SLOW_CASES, the cases in doctest's suite "slow" are a second test, <folder>_slow.
 #
-# A test has its folder's name as a label. Give it more labels if they apply:
-#
-#   long      `scripts/test` builds and runs it only with --all. All others get the label "usual"
-#   harness   it needs the simulator or ticketd-jepsen, which take long to compile
-#   threads   it also runs with the thread sanitizer
-#   once      it is a script that --all runs only with the address sanitizer
-#
-# Tests that need no real nodes, simulator, disk or linters get the label "quick". Two more labels
-# choose the builds for `scripts/test --all`, so that each test runs, but is compiled only once:
-#
-#   memory      with the address sanitizer: all tests except "long" and "harness"
-#   optimized   in the release build: those two kinds, and all scripts except "once"
-#
-# With TICKETD_UNITY_BUILD, each library and each test program is compiled as one file, because most
-# of the compiler's time goes into headers and their templates. So local names must be unique within
-# a target.
-
-# This only ends a test that hangs. With the address sanitizer, some take 150 s on a busy machine.
-set(TICKETD_TEST_TIMEOUT_S 360)
+# The sources of a target are compiled together, as one file, because most of the compiler's time
+# goes into headers and their templates. So local names must be unique within a target.
 
 # Profile-guided and link-time optimization are off. They gain about a tenth, but the program would
 # have to be built twice.
@@ -69,14 +47,8 @@ target_compile_definitions(ticketd_options INTERFACE _GLIBCXX_CHRONO_IO_H)
 target_include_directories(ticketd_options INTERFACE ${PROJECT_SOURCE_DIR})
 target_link_libraries(ticketd_options INTERFACE Threads::Threads)
 
-# The target <label>_tests builds the tests with that label, and the programs that they start.
-set(ticketd_selections quick usual threads memory optimized)
-foreach(label IN LISTS ticketd_selections)
-  add_custom_target(${label}_tests)
-endforeach()
-
-option(TICKETD_UNITY_BUILD "Compile the sources of each target as one file" ON)
-set(TICKETD_SEPARATE_SOURCES "" CACHE STRING "Sources that a unity build compiles separately")
+set(TICKETD_SOURCES_PER_FILE 0 CACHE STRING "How many sources are compiled as one file; 0 for all")
+string(COMPARE NOTEQUAL ${TICKETD_SOURCES_PER_FILE} 1 ticketd_is_unity_build)
 
 # The compiler needs up to 1.4 GB for a library. Without this limit, a machine with many cores and
 # little memory, such as Docker's on a laptop, would kill it.
@@ -113,7 +85,10 @@ if(TICKETD_SANITIZE AND CMAKE_CXX_COMPILER_ID MATCHES "Clang")
   # Asio's headers define variables that need its library.
   target_link_libraries(ticketd_options INTERFACE $<LINK_ONLY:Asio::Asio>)
 endif()
-if(TICKETD_UNITY_BUILD AND NOT TICKETD_CCACHE)
+if(ticketd_is_unity_build AND NOT TICKETD_CCACHE)
+  # With precompiled headers, GCC 12 wrongly warns about strings in functions with [[gnu::flatten]].
+  target_compile_options(ticketd_options INTERFACE -Wno-array-bounds -Wno-stringop-overflow
+                                                   -Wno-stringop-overread)
   foreach(level hot cold test)
     set(empty ${PROJECT_BINARY_DIR}/third_party/${level}_headers.cpp)
     file(CONFIGURE OUTPUT ${empty} CONTENT "")
@@ -126,11 +101,8 @@ endif()
 
 function(ticketd_compile_as level target)
   target_compile_options(${target} PRIVATE ${ticketd_${level}_options})
-  set_target_properties(${target} PROPERTIES UNITY_BUILD ${TICKETD_UNITY_BUILD}
-                                             UNITY_BUILD_BATCH_SIZE 0)
-  foreach(source IN LISTS TICKETD_SEPARATE_SOURCES)
-    set_property(SOURCE ${PROJECT_SOURCE_DIR}/${source} PROPERTY SKIP_UNITY_BUILD_INCLUSION ON)
-  endforeach()
+  set_target_properties(${target} PROPERTIES UNITY_BUILD ${ticketd_is_unity_build}
+                                             UNITY_BUILD_BATCH_SIZE ${TICKETD_SOURCES_PER_FILE})
   if(TARGET ${level}_headers)
     target_precompile_headers(${target} REUSE_FROM ${level}_headers)
   endif()
@@ -159,63 +131,4 @@ function(ticketd_executable name)
   add_executable(${name} ${arg_SOURCES})
   target_link_libraries(${name} PRIVATE ticketd_options ${arg_LINKS})
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
-  add_dependencies(optimized_tests ${name})
-endfunction()
-
-function(ticketd_test folder)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "SLOW_CASES" "TIMEOUT" "SOURCES;LINKS;LABELS")
-  set(name test_${folder})
-  add_executable(${name} ${arg_SOURCES})
-  ticketd_compile_as(test ${name})
-  target_link_libraries(${name} PRIVATE ticketd_options test_main doctest::doctest ${arg_LINKS})
-  if(arg_SLOW_CASES)
-    add_test(NAME ${folder}_slow COMMAND ${name} --test-suite=slow)
-    ticketd_test_properties(${folder}_slow "${folder};${arg_LABELS}" "${arg_TIMEOUT}" "${name}")
-    set(other_cases --test-suite-exclude=slow)
-  endif()
-  add_test(NAME ${folder} COMMAND ${name} ${other_cases})
-  ticketd_test_properties(${folder} "${folder};${arg_LABELS}" "${arg_TIMEOUT}" "${name}")
-endfunction()
-
-function(ticketd_script_test name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "TIMEOUT" "COMMAND;DEPENDS;LABELS")
-  add_test(NAME ${name} COMMAND ${arg_COMMAND})
-  # Set for all tests, because cli/ may be configured later.
-  set_tests_properties(${name} PROPERTIES ENVIRONMENT "TICKETD=${PROJECT_BINARY_DIR}/ticketd")
-  if(NOT "once" IN_LIST arg_LABELS)
-    list(APPEND arg_LABELS optimized)
-  endif()
-  ticketd_test_properties(${name} "${arg_LABELS}" "${arg_TIMEOUT}" "${arg_DEPENDS}")
-endfunction()
-
-# `scripts/test` runs up to two tests on each core, because most of them wait. A test that computes
-# for long takes both places.
-function(ticketd_test_needs_a_core name)
-  set_tests_properties(${name} PROPERTIES PROCESSORS 2)
-endfunction()
-
-function(ticketd_test_properties name labels timeout_s targets)
-  if(NOT timeout_s)
-    set(timeout_s ${TICKETD_TEST_TIMEOUT_S})
-  endif()
-  set(slow ${labels})
-  list(FILTER slow INCLUDE REGEX "^(process|jepsen|sim|store|tools)$")
-  if(NOT slow)
-    list(APPEND labels quick)
-  endif()
-  if(NOT "long" IN_LIST labels)
-    list(APPEND labels usual)
-  endif()
-  if("long" IN_LIST labels OR "harness" IN_LIST labels)
-    list(APPEND labels optimized)
-  else()
-    list(APPEND labels memory)
-  endif()
-  list(REMOVE_DUPLICATES labels)
-  set_tests_properties(${name} PROPERTIES LABELS "${labels}" TIMEOUT ${timeout_s})
-  foreach(label IN LISTS ticketd_selections)
-    if("${label}" IN_LIST labels AND targets)
-      add_dependencies(${label}_tests ${targets})
-    endif()
-  endforeach()
 endfunction()

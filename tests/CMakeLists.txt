@@ -1,3 +1,5 @@
+include(Tests)
+
 add_library(test_main OBJECT main.cpp)
 target_compile_options(test_main PRIVATE ${ticketd_test_options})
 target_link_libraries(test_main PRIVATE ticketd_options PUBLIC doctest::doctest)

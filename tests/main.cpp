@@ -1,38 +1,20 @@
-#define DOCTEST_CONFIG_IMPLEMENT_WITH_MAIN
+#define DOCTEST_CONFIG_IMPLEMENT
 #include <doctest/doctest.h>
 
-#include <array>
-#include <cstdio>
 #include <cstdlib>
-#include <iostream>
 #include <string>
 
 #include "tests/seed.h"
 
-namespace ticketd {
-namespace {
-
-/// Returns the first ten digits of the commit, as tests/sim/seeds_test.py does.
-std::uint64_t seed_of_commit() {
-  // NOLINTNEXTLINE(bugprone-command-processor): the command is a constant
-  std::FILE* git = ::popen("git rev-parse HEAD 2>/dev/null", "r");
-  if (git == nullptr) return 0;
-  std::array<char, 11> digits{};
-  const bool is_read = std::fgets(digits.data(), digits.size(), git) != nullptr;
-  ::pclose(git);
-  return is_read ? std::strtoull(digits.data(), nullptr, 16) : 0;
+std::uint64_t ticketd::test_seed() {
+  const char* given = std::getenv("TICKETD_TEST_SEED");
+  return given != nullptr ? std::stoull(given) : 1;
 }
 
-}  // namespace
-
-std::uint64_t test_seed() {
-  static const std::uint64_t kSeed = [] {
-    const char* given = std::getenv("TICKETD_TEST_SEED");
-    const std::uint64_t seed = given != nullptr ? std::stoull(given) : seed_of_commit();
-    std::cerr << "TICKETD_TEST_SEED=" << seed << "\n";
-    return seed;
-  }();
-  return kSeed;
+int main(int argc, char** argv) {
+  // RapidCheck reads its seed only from this variable. A later value replaces an earlier one.
+  std::string parameters = "seed=" + std::to_string(ticketd::test_seed()) + " ";
+  if (const char* given = std::getenv("RC_PARAMS")) parameters += given;
+  ::setenv("RC_PARAMS", parameters.c_str(), 1);
+  return doctest::Context(argc, argv).run();
 }
-
-}  // namespace ticketd

@@ -12,13 +12,15 @@ jobs:
   test:
     name: Debian ${{ matrix.debian }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 120
     env:
       TICKETD_WERROR: 1
     strategy:
       fail-fast: false
       matrix:
-        debian: [12, 13]
+        include:
+          - {debian: 12, command: .ci/run}
+          - {debian: 13, command: scripts/demo --once && scripts/test}
     container:
       image: debian:${{ matrix.debian }}
       # The tests create namespaces, and need an init process that reaps orphans.
@@ -31,8 +33,10 @@ jobs:
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v4
         with:
-          fetch-depth: 0  # the version and the linters read the history
+          fetch-depth: 0  # for the version, the linters and the last release
           persist-credentials: false
-      - run: scripts/test
-      - name: Repeat the tests with the optional packages
-        run: scripts/test --preset usual
+      - uses: actions/cache@v4
+        with:
+          path: build/releases
+          key: releases-${{ matrix.debian }}-${{ hashFiles('tests/process/released/commits') }}
+      - run: ${{ matrix.command }}

@@ -1,4 +1,4 @@
-ticketd_test(base
+ticketd_test(base GROUP core
   SOURCES
     address_test.cpp
     bytes_test.cpp
@@ -14,4 +14,4 @@ ticketd_test(base
     times_test.cpp
   LINKS base rapidcheck::rapidcheck)
 
-ticketd_test(base_log SOURCES lifetime_test.cpp log_writer_test.cpp LINKS base LABELS base threads)
+ticketd_test(base_log GROUP core SOURCES lifetime_test.cpp log_writer_test.cpp LINKS base LABELS threads)

@@ -1,4 +1,4 @@
-ticketd_test(cli SLOW_CASES
+ticketd_test(cli GROUP cli SLOW_CASES
   SOURCES backup_test.cpp bench_options_test.cpp client_commands_test.cpp command_options_test.cpp config_file_test.cpp
           copy_options_test.cpp daemon_test.cpp documentation_test.cpp package_files_test.cpp help_test.cpp
           leave_test.cpp log_format_test.cpp nearest_test.cpp suggested_commands_test.cpp options_test.cpp pid_file_test.cpp credentials_test.cpp
@@ -7,8 +7,4 @@ ticketd_test(cli SLOW_CASES
           plan_test.cpp take_batches_test.cpp recovery_distance_test.cpp
           strict_check_test.cpp
   LINKS cli)
-target_compile_definitions(test_cli PRIVATE TICKETD_DOCS="${PROJECT_SOURCE_DIR}/docs")
-ticketd_script_test(cli_generated
-  COMMAND ${TICKETD_PYTHON3} -B ${CMAKE_CURRENT_SOURCE_DIR}/package_files_test.py
-  DEPENDS ticketd
-  LABELS cli)
+ticketd_python_test(cli_generated package_files_test.py DEPENDS ticketd LABELS gate)

@@ -15,8 +15,10 @@
 namespace ticketd::cli {
 namespace {
 
-std::string cli_page() { return markdown::read(TICKETD_DOCS "/cli.md"); }
-std::string configuration_page() { return markdown::read(TICKETD_DOCS "/configuration.md"); }
+std::string cli_page() { return markdown::read(TICKETD_SOURCE_DIR "/docs/cli.md"); }
+std::string configuration_page() {
+  return markdown::read(TICKETD_SOURCE_DIR "/docs/configuration.md");
+}
 
 std::string as_written(const OptionRow& row) {
   std::string name = row.name;

@@ -2,7 +2,7 @@
 #
 #   ticketd_fuzz_target(<name> SOURCES <file>... [LINKS <target>...])
 #
-# The corpus is in <name>/corpus.
+# The corpus is in <name>/corpus. The gate replays it only with the address sanitizer.
 option(TICKETD_FUZZ "Build the fuzz targets for libFuzzer: needs clang" OFF)
 
 add_library(replay_main OBJECT EXCLUDE_FROM_ALL replay.cpp)
@@ -20,8 +20,8 @@ function(ticketd_fuzz_target name)
   add_executable(replay_${name} ${arg_SOURCES})
   ticketd_compile_as(test replay_${name})
   target_link_libraries(replay_${name} PRIVATE ticketd_options replay_main ${arg_LINKS})
-  add_test(NAME fuzz_${name} COMMAND replay_${name} ${CMAKE_CURRENT_SOURCE_DIR}/${name}/corpus)
-  ticketd_test_properties(fuzz_${name} "fuzz;${name}" "" replay_${name})
+  ticketd_add_test(fuzz_${name} COMMAND replay_${name} ${CMAKE_CURRENT_SOURCE_DIR}/${name}/corpus
+    DEPENDS replay_${name} LABELS unit long)
 endfunction()
 
 ticketd_fuzz_target(access SOURCES access/access.cpp LINKS access)
@@ -39,7 +39,6 @@ ticketd_fuzz_target(zookeeper SOURCES zookeeper/requests.cpp LINKS zookeeper tre
 # The replay must fail without files, so that a missing corpus is noticed.
 if(NOT TICKETD_FUZZ)
   file(MAKE_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/nothing)
-  add_test(NAME fuzz_needs_files COMMAND replay_http ${CMAKE_CURRENT_BINARY_DIR}/nothing)
-  ticketd_test_properties(fuzz_needs_files fuzz "" replay_http)
-  set_tests_properties(fuzz_needs_files PROPERTIES WILL_FAIL TRUE)
+  ticketd_add_test(fuzz_needs_files COMMAND replay_http ${CMAKE_CURRENT_BINARY_DIR}/nothing
+    DEPENDS replay_http LABELS unit long PROPERTIES WILL_FAIL TRUE)
 endif()

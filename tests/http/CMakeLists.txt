@@ -1,4 +1,4 @@
-ticketd_test(http
+ticketd_test(http GROUP protocol
   SOURCES
     accept_test.cpp
     answers_test.cpp
@@ -26,5 +26,3 @@ ticketd_test(http
     ticket_answers_test.cpp
     ticket_requests_test.cpp
   LINKS http ticket nlohmann_json::nlohmann_json rapidcheck::rapidcheck)
-target_compile_definitions(
-  test_http PRIVATE TICKETD_DOCS="${PROJECT_SOURCE_DIR}/docs")

@@ -23,7 +23,7 @@ namespace ticketd::http {
 namespace {
 
 std::string page(const std::string& name = "http-api.md") {
-  return markdown::read(TICKETD_DOCS "/" + name);
+  return markdown::read(TICKETD_SOURCE_DIR "/docs/" + name);
 }
 
 std::string limit(const std::string& text, const std::string& name) {

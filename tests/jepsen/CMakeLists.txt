@@ -8,27 +8,21 @@ ticketd_test(jepsen
   LINKS jepsen base jute rapidcheck::rapidcheck
   LABELS long)
 
-ticketd_script_test(jepsen_command
-  COMMAND ${TICKETD_PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/command_test.py
-          $<TARGET_FILE:ticketd-jepsen>
-  DEPENDS ticketd-jepsen LABELS jepsen harness)
-ticketd_script_test(jepsen_rootless
-  COMMAND ${TICKETD_PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/rootless_test.py
-          $<TARGET_FILE:test_jepsen>
-  DEPENDS test_jepsen LABELS jepsen long)
+ticketd_python_test(jepsen_command command_test.py ARGUMENTS $<TARGET_FILE:ticketd-jepsen>
+  DEPENDS ticketd-jepsen)
+ticketd_python_test(jepsen_rootless rootless_test.py ARGUMENTS $<TARGET_FILE:test_jepsen>
+  DEPENDS test_jepsen LABELS long)
 
 ticketd_test(jepsen_cluster
   SOURCES cluster_test.cpp
   LINKS jepsen base
-  LABELS jepsen process long)
+  LABELS long)
 target_compile_definitions(test_jepsen_cluster PRIVATE TICKETD_PROGRAM="$<TARGET_FILE:ticketd>")
 add_dependencies(test_jepsen_cluster ticketd)
 
 function(jepsen_run_test name label)  # runs the given classes or tests of run_test.py
-  ticketd_script_test(${name}
-    COMMAND ${TICKETD_PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/run_test.py
-            $<TARGET_FILE:ticketd-jepsen> ${ARGN}
-    DEPENDS ticketd-jepsen ticketd LABELS jepsen process ${label} TIMEOUT 400)
+  ticketd_python_test(${name} run_test.py ARGUMENTS $<TARGET_FILE:ticketd-jepsen> ${ARGN}
+    DEPENDS ticketd-jepsen ticketd LABELS ${label})
 endfunction()
 if(TICKETD_SANITIZE)  # two runs are enough to show nodes under faults
   jepsen_run_test(jepsen_run long Run.test_a_run_on_virtual_hosts_with_tls_passes InTurn)
@@ -36,7 +30,7 @@ if(TICKETD_SANITIZE)  # two runs are enough to show nodes under faults
 else()  # these runs have few clients, so another test can run at the same time
   jepsen_run_test(jepsen_run long Run)
   jepsen_run_test(jepsen_run_in_turn long InTurn)
-  jepsen_run_test(jepsen_run_short harness Short)
+  jepsen_run_test(jepsen_run_short usual Short)
   ticketd_test_needs_a_core(jepsen_run_short)
 endif()
 
@@ -45,7 +39,7 @@ target_link_libraries(shim_program PRIVATE ticketd_options LMDB::LMDB)
 ticketd_test(jepsen_shim
   SOURCES shim_test.cpp
   LINKS jepsen base
-  LABELS jepsen process long)
+  LABELS long)
 target_compile_definitions(test_jepsen_shim PRIVATE
   TICKETD_SHIM="$<TARGET_FILE:ticketd-shim>" TICKETD_SHIM_PROGRAM="$<TARGET_FILE:shim_program>")
 add_dependencies(test_jepsen_shim ticketd-shim shim_program)

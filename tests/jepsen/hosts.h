@@ -23,7 +23,7 @@ inline std::unique_ptr<Network> network_or_skip(std::size_t hosts) {
   static const Status allowed = allow_namespaces();
   auto network = allowed.ok() ? Network::create(hosts, 1) : allowed.error();
   if (network.ok()) return std::move(*network);
-  MESSAGE("SKIPPED, no network namespaces here: ", network.error().message);
+  MESSAGE("SKIPPED: no network namespaces here: ", network.error().message);
   return nullptr;
 }
 

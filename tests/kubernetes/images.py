@@ -7,21 +7,18 @@ Usage: images.py TICKETD
 import hashlib
 import io
 import json
-import lzma
 import os
 import re
 import shutil
 import subprocess
 import sys
 import tarfile
-import tempfile
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 # The commits of the first release with a chart and of the last one, from which the test upgrades.
 FIRST_RELEASE = "e35b860"
-RELEASE = re.search(r'NAMES = \([^)]*"(\w+)"',
-                    (ROOT / "tests/process/releases.py").read_text("utf-8"))[1]
+RELEASE = (ROOT / "tests/process/released/commits").read_text("ascii").split()[-1]
 TOOLS = ("cat", "date", "ls", "rm", "sh", "sleep", "tar")
 
 
@@ -45,12 +42,7 @@ def layer_with(program):
 
 
 def released_layer(release):
-    packed = ROOT / "tests/process/released" / release / "ticketd.xz"
-    with tempfile.TemporaryDirectory() as directory:
-        program = Path(directory) / "ticketd"
-        program.write_bytes(lzma.decompress(packed.read_bytes()))
-        program.chmod(0o755)
-        return layer_with(program)
+    return layer_with(ROOT / "build/releases" / release / "ticketd")
 
 
 def main():

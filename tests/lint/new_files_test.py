@@ -1,9 +1,7 @@
 #!/usr/bin/python3
 """scripts/lint reports errors from each of its tools, and accepts correct files."""
 
-import shutil
 import subprocess
-import sys
 import tempfile
 import unittest
 from pathlib import Path
@@ -56,8 +54,4 @@ class NewFiles(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    installed = subprocess.run([sys.executable, "-m", "mypy", "--version"], capture_output=True,
-                               check=False).returncode == 0
-    if not installed or not shutil.which("clang-tidy-22"):
-        sys.exit(77)
     unittest.main()

@@ -4,7 +4,6 @@ if(benchmark_FOUND AND NOT TICKETD_SANITIZE)
   ticketd_executable(ticketd-micro
     SOURCES codec.cpp counting.cpp
     LINKS net raft ticket metrics base benchmark::benchmark benchmark::benchmark_main)
-  set_target_properties(ticketd-micro PROPERTIES EXCLUDE_FROM_ALL TRUE)
 endif()
 
 # Preloaded by bench/cost to count allocations. Replaces malloc, so it cannot use sanitizers.
@@ -12,6 +11,5 @@ add_library(ticketd-allocations MODULE allocations.cpp)
 target_compile_options(ticketd-allocations PRIVATE -fno-sanitize=all -fno-exceptions -fno-rtti)
 target_link_options(ticketd-allocations PRIVATE -fno-sanitize=all)
 target_link_libraries(ticketd-allocations PRIVATE ticketd_options)
-add_dependencies(optimized_tests ticketd-allocations)
 set_target_properties(ticketd-allocations
   PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})

@@ -1,4 +1,4 @@
-ticketd_test(net
+ticketd_test(net GROUP net
   SOURCES
     acknowledgments_test.cpp
     bounds_test.cpp
@@ -18,10 +18,9 @@ ticketd_test(net
     versions_test.cpp
     warnings_test.cpp
   LINKS net rapidcheck::rapidcheck)
-target_compile_definitions(test_net PRIVATE TICKETD_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 
 # Uses threads to resolve names, and to run the nodes that the client calls.
-ticketd_test(net_client
+ticketd_test(net_client GROUP net
   SOURCES client_test.cpp client_tls_test.cpp client_versions_test.cpp names_test.cpp network.cpp samples.cpp
           tls_test.cpp
           ${PROJECT_SOURCE_DIR}/tests/net/tls/authority.cpp

@@ -19,7 +19,7 @@ TEST_CASE("a peer can be reached by its IPv6 address or its host name") {
     try {
       b = std::make_unique<TestNode>(loop, 2, options);
     } catch (const std::runtime_error& error) {
-      MESSAGE("skipped: " << error.what());
+      MESSAGE("SKIPPED: " << error.what());
       continue;
     }
     TestNode a(loop, 1);

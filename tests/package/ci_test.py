@@ -1,151 +1,180 @@
 #!/usr/bin/python3
-"""The shares of .ci/run add up to everything. The scripts are real, but the programs that they
-start only record their arguments."""
+"""The gate, scripts/test and scripts/search run the right tests, and hide no failure or skipped
+case. The scripts, CMake and CTest are real, but the project is tiny, and other scripts only record
+their arguments."""
 
-import contextlib
-import io
 import os
 import re
-import runpy
 import shutil
 import subprocess
 import tempfile
 import unittest
-from collections import Counter
 from pathlib import Path
-from unittest import mock
 
 ROOT = Path(__file__).resolve().parents[2]
-BUILD = Path(os.environ.get("TICKETD", ROOT / "build/release/ticketd")).parent
-SHARES = (1, 2, 3, 4)
-LABEL_OF_PRESET = {"optimized": "optimized", "tsan": "threads", "memory": "memory"}
+REAL = (".ci/run", "CMakePresets.json", "cmake/Tests.cmake", "scripts/search", "scripts/test",
+        "scripts/testing.sh", "tests/process/released/commits", "tests/process/support/tiers.py",
+        "tests/process/support/packages.py", "tests/run_cases.py")
+GATE_STEPS = ("demo", "setup", "old-releases", "lint", "compatibility", "fault-run")
+FURTHER_STEPS = ("applications", "tryton", "jepsen", "planted-bugs")
 RECORD = """#!/bin/sh
-call="${0##*/} $*"
-echo "$call" >>calls
-case $call in "$FAILING"*) exit 1 ;; esac
+echo "${0##*/}" "$@" >>"$CALLS"
+[ "${0##*/}" != "$FAILING" ] || exit 1
 """
-CTEST = """echo " 1/2 Test  #7: passed_in_$2 ......   Passed    0.01 sec"
-echo " 2/2 Test #12: skipped_in_$2 .....***Skipped   0.01 sec"
-echo 100% tests passed
+STAND_INS = {**{f"scripts/{name}": RECORD for name in GATE_STEPS + FURTHER_STEPS},
+             **dict.fromkeys(("bench/compare", "bench/cost", "compiler"), RECORD),
+             "scripts/demo": RECORD + "cmake --preset release",
+             "scripts/lint": RECORD + "cmake --preset debug",
+             "scripts/when-idle": '#!/bin/sh\nexec "$@"'}
+PROJECT = """
+cmake_minimum_required(VERSION 3.25)
+project(tiny NONE)
+set(TICKETD_PYTHON3 /usr/bin/python3)
+include(cmake/Tests.cmake)
+enable_testing()
+add_custom_target(program COMMAND ${PROJECT_SOURCE_DIR}/compiler)
+ticketd_python_test(cases tests/process/cases_test.py)
+ticketd_add_test(compiled COMMAND true DEPENDS program LABELS unit threads)
+ticketd_add_test(sim_more_seeds COMMAND true LABELS gate)
+ticketd_add_test(sim_more_mixes COMMAND true LABELS gate)
 """
-STAND_INS = {
-    **dict.fromkeys(("bench/compare", "bench/cost", "bin/cmake", "bin/npm", "bin/sleep", "bin/tail",
-                     "scripts/applications", "scripts/demo", "scripts/jepsen", "scripts/lint",
-                     "scripts/planted-bugs", "scripts/setup", "scripts/tryton",
-                     "scripts/compatibility", "scripts/fault-run",
-                     "tests/sim/seeds_test.py"), ""),
-    "bin/ctest": CTEST, "bin/git": 'echo "$COMMIT"',
-    "scripts/when-idle": 'exec "$@"'}
+# Split, so that CMake does not take this file for one with marked or seeded cases.
+MARK, SEEDED = "@ti" + "er", "seeded" + "_random"
+CASES = f"""# uses {SEEDED}
+import os, unittest
+from support.packages import require
+from support.tiers import tier
+
+def run(name):
+    with open(os.environ["CALLS"], "a") as calls:
+        print("case", name, os.environ.get("TICKETD_TEST_SEED", "fixed"), file=calls)
+    assert name != os.environ.get("FAILING")
+
+class Cases(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls): exec(os.environ.get("FIXTURE", ""))
+    def test_one(self): run("one")
+    def test_two(self): exec(os.environ.get("CASE", ""))
+    {MARK}("gate")
+    def test_in_the_gate(self): run("gate")
+
+{MARK}("long")
+class Long(unittest.TestCase):
+    def test_long(self): run("long")
+
+unittest.main()
+"""
 
 
-def run_ci(*arguments, commit=0, failing="nothing"):
-    """Returns the finished process, and the commands that it ran, one on each line."""
-    with tempfile.TemporaryDirectory(prefix="ticketd-test-") as directory:
-        clone = Path(directory)
-        for name, command in STAND_INS.items():
-            (clone / name).parent.mkdir(parents=True, exist_ok=True)
-            (clone / name).write_text(RECORD + command, "ascii")
-            (clone / name).chmod(0o755)
-        shutil.copytree(ROOT / ".ci", clone / ".ci")
-        shutil.copy(ROOT / "scripts/test", clone / "scripts")
-        (clone / "calls").touch()
+class TinyProject(unittest.TestCase):
+    def setUp(self):
+        self.tree = Path(tempfile.mkdtemp(prefix="ticketd-test-"))
+        self.addCleanup(shutil.rmtree, self.tree)
+        subprocess.run(["cp", "--parents", *REAL, self.tree], cwd=ROOT, check=True)
+        for name, text in {**STAND_INS, "CMakeLists.txt": PROJECT,
+                           "tests/process/cases_test.py": CASES}.items():
+            (self.tree / name).parent.mkdir(exist_ok=True)
+            (self.tree / name).write_text(text, "ascii")
+            (self.tree / name).chmod(0o755)
+        self.calls = []
+
+    def assert_exit(self, code, command, **variables):
+        """Returns the output of the command, and sets self.calls."""
+        calls = self.tree / "calls"
+        calls.write_bytes(b"")
         # Steps in the background inherit descriptor 3, so this also waits for them to end.
-        done = subprocess.run(
-            ["sh", "-c", 'exec "$0" "$@" 3>&1', clone / ".ci/run", *arguments], check=False,
-            capture_output=True, text=True,
-            env={"PATH": f"{clone}/bin:{os.environ['PATH']}", "FAILING": failing,
-                 "COMMIT": f"{commit:08x}" + "f" * 32})
-        return done, (clone / "calls").read_text("utf-8")
+        done = subprocess.run(f"{command} 2>&1 3>&1", shell=True, cwd=self.tree, check=False,
+                              stdout=subprocess.PIPE, text=True,
+                              env={"PATH": os.environ["PATH"], "CALLS": calls, **variables})
+        self.assertEqual(code, done.returncode, f"{variables}\n{done.stdout}")
+        self.calls = calls.read_text("ascii").splitlines()
+        return done.stdout
+
+    def cases(self):
+        return [call.split()[1] for call in self.calls if call.startswith("case ")]
 
 
-def tests_of(calls):
-    """Returns the tests of this build that the commands select, as pairs of preset and name."""
-    rules = "".join(file.read_text("utf-8") for file in BUILD.glob("tests/**/CTestTestfile.cmake"))
-    tests = re.findall(r'set_tests_properties\(\W*(\w+).* LABELS "(.*?)"', rules)
-    selected = [("step", name) for name in re.findall(r"(?m)^(applications|tryton)\b", calls)]
-    for preset, skipped in re.findall(r"ctest --preset (\w+)(?:.* --exclude-regex (\S+))?", calls):
-        selected += [(preset, name) for name, labels in tests
-                     if LABEL_OF_PRESET[preset] in labels.split(";")
-                     and not (skipped and re.search(skipped, name))]
-    return selected
+class Gate(TinyProject):
+    def test_it_begins_with_both_commands_of_the_readme_as_they_are_typed(self):
+        typed = re.findall(r"(?m)^    (scripts/.*?) +#", (ROOT / "README.md").read_text("utf-8"))
+        steps = re.findall(r"(?m)^scripts/.*", (ROOT / ".ci/run").read_text("utf-8"))
+        self.assertEqual(typed, steps[:2])
+
+    def test_it_runs_two_tiers_once_with_fixed_seeds_and_the_last_release(self):
+        said = self.assert_exit(0, ".ci/run")
+        self.assertEqual(["case one fixed", "case gate fixed", "old-releases last"],
+                         [call for word in ("case", "old") for call in self.calls if word in call])
+        self.assertIn("summary of the asan build", said)
+
+    def test_it_fails_if_any_step_fails(self):
+        for step in (*GATE_STEPS, "compiler", "one", "gate"):
+            self.assert_exit(1, ".ci/run", FAILING=step)
 
 
-def fault_runs_of(calls):
-    """Returns the runs that scripts/jepsen makes with its arguments among the commands."""
-    main = runpy.run_path(str(ROOT / "scripts/jepsen"))["main"]
-    one_run = mock.Mock(return_value=(None, "valid"))
-    main.__globals__.update(one_run=one_run, choose_network=lambda: "hosts",
-                            nemeses=lambda _: list("abcdefghij"),
-                            releases=mock.Mock(NAMES=["old"], unpack_program=lambda *_: "old"))
-    (call,) = re.findall(r"(?m)^jepsen .*", calls)
-    with mock.patch("sys.argv", call.split()), contextlib.redirect_stdout(io.StringIO()):
-        main()
-    return [str(run.args[1:]) for run in one_run.call_args_list]
+class Tests(TinyProject):
+    def test_the_usual_tests_need_few_packages_and_no_release(self):
+        self.assertIn("skipped cases: 0", self.assert_exit(0, "scripts/test"))
+        self.assertEqual(["setup --only usual", "compiler", "case one fixed"], self.calls)
+
+    def test_a_name_builds_installs_and_runs_only_what_it_selects(self):
+        self.assert_exit(0, "scripts/test cases")
+        self.assertEqual(["setup --only usual", "case one fixed"], self.calls)
+        self.assert_exit(0, "scripts/test 'cases_*'")
+        self.assertCountEqual(["gate", "long"], self.cases())
+        self.assertIn("setup", self.calls)
+
+    def test_all_runs_each_tier_and_step_and_names_what_failed_at_the_end(self):
+        self.assert_exit(0, "scripts/test --all")
+        self.assertCountEqual(["one", "gate", "long"] * 2, self.cases())
+        self.assertLessEqual({*GATE_STEPS, *FURTHER_STEPS}, {c.split()[0] for c in self.calls})
+        everything = self.calls
+        said = self.assert_exit(1, "scripts/test --all", FAILING="old-releases")
+        self.assertTrue(said.endswith("steps failed\nscripts/old-releases\n"), said)
+        self.assertCountEqual(everything, self.calls)
+
+    def test_the_summary_counts_each_skipped_case_with_its_reason(self):
+        for count, place in ((1, "CASE"), (2, "FIXTURE")):
+            said = self.assert_exit(0, "scripts/test", **{
+                place: "print('.' * 10**6); raise unittest.SkipTest('no namespaces')"})
+            self.assertRegex(said, rf"cases: {count}\n +{count}  no namespaces \(in cases\)\n$")
+
+    def test_a_missing_package_is_a_failure(self):
+        for place in ("CASE", "FIXTURE"):
+            said = self.assert_exit(1, "scripts/test", **{place: "require('absent', 'zsh')"})
+            self.assertIn("FAILED: these tests need zsh", said)
+
+    def test_a_test_without_cases_fails(self):
+        (self.tree / "tests/process/cases_test.py").write_text(
+            "import unittest; unittest.main()", "ascii")
+        self.assertIn("has no case", self.assert_exit(1, "scripts/test cases"))
+
+    def test_wrong_arguments_run_no_test(self):
+        for command in (".ci/run --all", "scripts/test --al", "scripts/test cases --all",
+                        "scripts/test --all cases", "scripts/test --preset", "scripts/test case",
+                        "scripts/test --preset fast", "scripts/test typo cases",
+                        "scripts/test program", "scripts/search", "scripts/search 1h",
+                        "scripts/search 1 typo"):
+            self.assert_exit(2, command)
+            self.assertEqual([], self.cases())
 
 
-class Shares(unittest.TestCase):
-    def calls(self, *arguments, commit=0):
-        done, calls = run_ci(*arguments, commit=commit)
-        self.assertEqual((0, ""), (done.returncode, done.stderr))
-        return calls
+class Search(TinyProject):
+    def test_each_search_gives_a_new_seed_to_seeded_tests_and_to_a_fault_run(self):
+        seeds = set()
+        for _ in range(2):
+            said = self.assert_exit(0, "scripts/search 0")
+            seeds.add(seed := re.search(r"round 1, seed (\d+)", said)[1])
+            self.assertRegex(said, "sim_more_seeds .* Passed")
+            self.assertIn(f"case long {seed}", self.calls)
+            self.assertRegex(self.calls[-1], f"^fault-run --seed {seed} ")
+        self.assertEqual(2, len(seeds))
 
-    def count_in_four_commits(self, parts_of):
-        return Counter(part for commit in SHARES for part in parts_of(self.calls(commit=commit)))
-
-    def test_each_listed_test_exists_and_runs_only_in_its_share_and_the_others_run_in_all(self):
-        rows = re.findall(r"(?m)^(\d+) +(\w+) +(.*)", (ROOT / ".ci/shares").read_text("utf-8"))
-        runs = {(preset, name): int(share != "0")
-                for share, preset, names in rows for name in names.split()}
-        everything = tests_of(self.calls("--all"))
-        self.assertEqual(set(), set(runs) - set(everything))
-        self.assertEqual(Counter({test: runs.get(test, len(SHARES)) for test in everything}),
-                         self.count_in_four_commits(tests_of))
-
-    def test_each_run_with_faults_is_in_one_share_but_damage_and_disasters_are_in_all(self):
-        *others, damage, disasters = fault_runs_of(self.calls("--all"))
-        self.assertIn("--fill", damage)
-        self.assertIn("--disasters", disasters)
-        self.assertEqual(Counter(others + [damage, disasters] * len(SHARES)),
-                         self.count_in_four_commits(fault_runs_of))
-
-    def test_commits_take_turns_through_all_shares_of_the_last_releases_tests(self):
-        def arguments(calls):
-            return re.search(r"(?m)^compatibility (.*)", calls)[1]
-        self.assertEqual("", arguments(self.calls("--all")))
-        count = int(arguments(self.calls("--share", "1")).split()[-1])
-        self.assertCountEqual([f"--share {each + 1} {count}" for each in range(count)],
-                              [arguments(self.calls(commit=each + 7)) for each in range(count)])
-
-    def test_the_printed_command_repeats_the_share_at_another_commit(self):
-        done, calls = run_ci(commit=0xfffffffe)
-        arguments = re.search(r"\.ci/run (--share \d)", done.stdout)[1].split()
-        self.assertEqual(tests_of(calls), tests_of(self.calls(*arguments)))
-
-    def test_a_run_fails_if_any_step_fails(self):
-        for step in ("git", "demo", "applications", "jepsen", "lint", "seeds_test.py",
-                     "compatibility", "fault-run",
-                     *(f"ctest --preset {preset}" for preset in LABEL_OF_PRESET)):
-            self.assertEqual(1, run_ci(failing=step)[0].returncode, step)
-
-    def test_a_release_skips_only_what_has_passed_and_needs_more_steps_to_pass(self):
-        calls = self.calls("--release")
-        self.assertNotIn("--share", calls)
-        self.assertEqual([("release", "^(passed_in_optimized)$"), ("asan", "^(passed_in_memory)$")],
-                         re.findall(r"--preset (\w+).* --exclude-regex (\S+)", calls))
-        for step in ("applications", "tryton", "ctest --preset release", "ctest --preset asan",
-                     "planted-bugs", "compare", "cost"):
-            self.assertEqual(1, run_ci("--release", failing=step)[0].returncode, step)
-
-    def test_a_release_goes_on_after_a_failure_and_names_it(self):
-        for step, line in (("demo", "scripts/demo --once"), ("lint", "finish linters")):
-            done, calls = run_ci("--release", failing=step)
-            self.assertEqual((1, line), (done.returncode, done.stdout.splitlines()[-1]))
-            self.assertIn("cost --only", calls)
-
-    def test_wrong_arguments_run_nothing(self):
-        for arguments in ("--share", "--share 0", "--share 5", "--all --share 1", "all"):
-            done, calls = run_ci(*arguments.split())
-            self.assertEqual((2, ""), (done.returncode, calls), arguments)
+    def test_the_printed_command_repeats_a_finding(self):
+        for failing in ("long", "fault-run"):
+            said = self.assert_exit(1, "scripts/search 60", FAILING=failing)
+            (finding,) = (call for call in self.calls if failing in call)
+            self.assert_exit(1, re.search("repeat with: (.*)", said)[1], FAILING=failing)
+            self.assertEqual(finding, self.calls[-1])
 
 
 if __name__ == "__main__":

@@ -18,6 +18,7 @@ sys.path.insert(0, str(ROOT / "tests/process"))
 # pylint: disable=import-error,wrong-import-position
 import releases
 from support.packages import absent, require
+from support.tiers import tier
 
 WORKFLOW = ROOT / ".github/workflows/release.yml"
 OFFLINE = {"PIP_NO_INDEX": "1",
@@ -102,11 +103,12 @@ class Release(unittest.TestCase):
                           find(r"kProtocolVersion = (\d+)", "net/wire/protocol_version.h")),
                          formats)
 
+    @tier("long")
     def test_the_table_of_releases_has_the_version_that_each_released_program_prints(self):
         rows = re.findall(r"^\| (`\d.*?) \|", (ROOT / "docs/upgrading.md").read_text("utf-8"),
                           re.MULTILINE)
         for index, name in enumerate(releases.NAMES):
-            printed = run(releases.unpack_program(name, self.directory), "--version").stdout
+            printed = run(releases.program_of(name), "--version").stdout
             self.assertIn(f"`{printed.split()[1]}`", rows[-1 - index])
 
 

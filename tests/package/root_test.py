@@ -28,15 +28,16 @@ echo "$@" >>/systemctl.log
 
 
 def require_mmdebstrap() -> None:
-    """Skips or fails the current test if no Debian system can be created here."""
+    """Skips the current test if no Debian system can be created here."""
     if os.getuid() != 0:
-        raise unittest.SkipTest(packages.skip_message("only root can create a Debian system"))
+        raise unittest.SkipTest("only root can create a Debian system")
     packages.require("mmdebstrap", "mmdebstrap")
 
 
 def build_clone(clone: Path) -> subprocess.Popen:
     """Starts building a clone as in docs/installing.md. The compiler cache makes that fast."""
     steps = (f"git clone -q 'file://{ROOT}' '{clone}' && cd '{clone}' && "
+             "scripts/setup --only program && "
              "cmake --preset release && cmake --build --preset release --target installable")
     # The build runs in the background while the Debian system is created.
     return subprocess.Popen(["setpriv", "--pdeathsig", "KILL", "sh", "-c", steps],

@@ -6,7 +6,6 @@ import os
 import re
 import shutil
 import subprocess
-import sys
 import tempfile
 import unittest
 from collections import Counter
@@ -14,7 +13,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 TOOLS = ("bash", "cat", "dirname", "env", "grep", "head", "mkdir", "mktemp", "nproc", "sed", "sort",
-         "tail")
+         "tail", "true")
 # This CMake has the right version, and ends the script that calls it.
 CMAKE = '[ "$1" != --version ] || { echo cmake version 3.25.0; exit; }; echo configuring; exit 1'
 WITHOUT_TEST_PACKAGES = ("-DTICKETD_PYTHON3=", *(
@@ -90,15 +89,36 @@ class Scripts(InDirectory):
         self.assertNotRegex(" ".join(self.installed_by("demo")), "node|llhttp")
         self.assertRegex(self.run_script("demo"),
                          r"download node-llhttp\ndpkg-deb --extract .* build/node-llhttp\n")
-        self.assertIn("node-llhttp", self.installed_by("setup"))
 
-    def test_after_the_demo_only_the_long_tests_install_llhttp_for_other_clones(self) -> None:
+    def add_user_without_root(self, *missing: str) -> None:
+        """Imitates a Debian 12 without package lists that lacks llhttp and these packages."""
         self.add_apt(has_llhttp=False)
-        self.add_programs({"dpkg-deb": 'mkdir -p "$3/usr/share/llhttp" && '
-                                       ': >"$3/usr/share/llhttp/llhttp.c"'})
-        self.assertIn("download node-llhttp", self.run_script("demo"))
-        self.assertNotIn("llhttp", self.run_script("test"))
-        self.assertRegex(self.run_script("test", "--all"), r"apt-get .* install .*\bnode-llhttp\b")
+        self.add_programs({
+            "id": "echo 1000",
+            "dpkg-query": f'case $3 in {"|".join(("*llhttp*", *missing))}) exit 1; esac\n'
+                          "echo installed",
+            "apt-get": 'case "$*" in *Lists=*) echo apt-get "$@" ;; *) exit 100; esac',
+            "dpkg-deb": 'mkdir -p "$3/usr/share/llhttp" && : >"$3/usr/share/llhttp/llhttp.c"'})
+
+    def test_llhttp_is_downloaded_once_and_without_root(self) -> None:
+        self.add_user_without_root()
+        self.add_programs({"sudo": "echo password"})
+        self.assertRegex(self.run_script("demo"),
+                         r"^apt-get .* update\napt-get .* download node-llhttp\n(?s:.*)configuring")
+        self.assertRegex(self.run_script("test"),
+                         r"^==.*\nsetup: all packages are installed\nconfiguring")
+
+    def test_without_root_both_commands_print_the_command_that_installs_the_rest(self) -> None:
+        self.add_user_without_root("curl")
+        for sudo in ({}, {"sudo": "exit 1"}):
+            self.add_programs(sudo)
+            for script in ("demo", "test"):
+                self.assertRegex(self.run_script(script), r"as root.*\n.* install \S+ curl\n$")
+
+    def test_without_root_or_a_network_the_command_installs_llhttp(self) -> None:
+        self.add_user_without_root()
+        self.add_programs({"apt-get": "exit 100"})
+        self.assertRegex(self.run_script("demo"), r"as root.*\n.* install \S+ node-llhttp\n$")
 
     def test_the_tools_of_cpack_are_installed_for_a_package(self) -> None:
         self.add_apt(has_llhttp=True)
@@ -121,31 +141,13 @@ class Scripts(InDirectory):
                     "npm/node_modules/typescript"):
             (self.directory / "build" / old).mkdir(parents=True)
         (self.directory / "build/npm/wanted").write_text("pg@8.0.0\n", "ascii")
-        self.add_programs({"micromamba": "exit 1", "npm": 'echo ran npm "$@"'})
+        self.add_programs({"micromamba": "exit 1", "npm": 'echo ran npm "$@" >&2'})
         self.assertIn("see the messages of micromamba", self.run_script("setup"))
         self.add_programs({"micromamba": 'echo ran micromamba "$@" >&2'})
         self.assertNotIn("ran ", self.run_script("test"))
-        self.assertRegex(self.run_script("test", "--all"),
+        self.assertRegex(self.run_script("setup"),
                          "(?s)ran micromamba.*helm.*ran micromamba.*django.*ran npm.*knex")
-        self.assertNotIn("ran ", self.run_script("test", "--all"))
-
-    def test_only_the_usual_tests_may_be_skipped_and_only_for_an_optional_package(self) -> None:
-        self.add_apt(has_llhttp=True)
-        self.add_programs({"cmake": "echo 3.25.0", "npm": "", "ctest": f"""
-            cd '{ROOT}/tests/process'
-            for package in python3-kazoo prometheus unlisted; do
-              {sys.executable} -Bc "from support import packages; packages.absent('$package')" &&
-                echo "skipped for $package"
-            done"""})
-        for arguments in ((), ("--quick",)):
-            said = self.run_script("test", *arguments)
-            self.assertEqual(["prometheus"], re.findall("skipped for (.*)", said))
-            self.assertRegex(said, "left out.*scripts/test --all")
-        for arguments in (("--all",), ("--preset", "memory"), ("--preset", "usual")):
-            said = self.run_script("test", *arguments)
-            self.assertRegex(said, r"apt-get .* install .*\bprometheus\b")
-            self.assertIn("these tests need prometheus", said)
-            self.assertNotRegex(said, "skipped for|left out")
+        self.assertNotIn("ran ", self.run_script("setup"))
 
 
 class Configuration(InDirectory):

@@ -18,6 +18,7 @@ from support.certificates import Certificate
 from support.harness import Cluster, ProcessTest, absent, close_cleanly, main, scaled, wait_until
 from support.http_client import Connection, NoAnswer, NotConnected, curl, request_bytes, ticket
 from support.redis_client import redis_cli
+from support.tiers import tier
 
 try:
     import redis
@@ -113,6 +114,7 @@ class Clients(ProcessTest):
         self.assertEqual(200, curl(*trust, "-L", "--post301", "-d", "", https(follower)).status)
         self.assertIn(f"-X POST {https(follower)}\n", curl(*trust, https(follower)).text)
 
+    @tier("gate")
     @unittest.skipIf(NO_NODE, NO_NODE)
     def test_nodejs_takes_a_ticket_over_tls(self):
         done = subprocess.run(

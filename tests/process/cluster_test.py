@@ -14,6 +14,7 @@ from support.certificates import Certificate
 from support.harness import ProcessTest, main, wait_until
 from support.http_client import NotConnected, curl, ticket
 from support.node import ROOT, spawn, ticketd
+from support.tiers import tier
 from support.users import Users
 
 # Private namespaces, in which the test can define host names, if this machine allows them.
@@ -251,9 +252,10 @@ class OneCommand(ListTest):
         cluster.wait_voters(1, 2, 3, 4)
         self.assertEqual(1, ticket(cluster[4]))
 
+    @tier("gate")
     def test_a_node_joins_a_cluster_of_the_previous_release(self):
         cluster = self.new_list(2)
-        cluster[1].program = releases.unpack_program(releases.NAMES[-1], cluster.directory)
+        cluster[1].program = releases.program_of(releases.NAMES[-1])
         cluster[1].start()
         self.assertEqual(1, ticket(cluster[1]))
         self.run_nodes(cluster, 2)

@@ -7,7 +7,6 @@ import shutil
 import subprocess
 import tempfile
 import unittest
-from collections import Counter
 from pathlib import Path
 
 from support.node import ROOT
@@ -50,7 +49,7 @@ class Compatibility(unittest.TestCase):
                        shell=True, cwd=self.clone, env={"PATH": os.environ["PATH"]}, check=True)
         self.write(PARTS[0], "fine")
         self.write("tests/process/one_test.py", "today's test must not run")
-        self.write("tests/process/releases.py", "NAMES = ('first', 'last')")
+        self.write("tests/process/released/commits", "first\nlast\n")
         subprocess.run(["cp", "--parents", "scripts/compatibility",
                         "tests/process/support/record_results.py", self.clone],
                        cwd=ROOT, check=True)
@@ -123,14 +122,21 @@ class Compatibility(unittest.TestCase):
         for ending in ("os._exit(0)", "raise KeyboardInterrupt"):
             self.assert_run(1, "ended early", CASE=ending)
 
-    def test_each_file_is_in_one_share_but_the_contracts_are_in_all(self):
-        output = "".join(self.assert_run(0, "0 failed", f"--share {each} 2") for each in (1, 2))
-        runs = Counter(("one", "two", "three", *CONTRACTS * 2))
-        self.assertEqual(runs, {name: output.count(f" {name}: 1 tested") for name in runs})
-        self.assert_run(2, "N at most OF", "--share 3 2")
+    def test_a_case_fails_if_its_package_was_not_installed(self):
+        self.assert_run(1, "FAILED: one.Old.test_parts", CASE="self.skipTest('run scripts/setup')")
+
+    def test_all_files_run_unless_only_the_contracts_are_wanted(self):
+        self.assert_run(0, f"== {len(CONTRACTS) + 3} cases tested", "")
+        self.assert_run(0, f"== {len(CONTRACTS)} cases tested", "--contracts")
+
+    def test_the_contracts_get_no_older_release_even_if_it_is_built(self):
+        self.write("build/releases/first/ticketd", "old")
+        needs_one = "(ROOT / 'build/releases/first/ticketd').stat()"
+        self.assert_run(0, "0 failed", CASE=needs_one)
+        self.assert_run(1, "FileNotFoundError", "--contracts", CASE=needs_one)
 
     def test_a_clone_without_the_release_is_told_how_to_get_it(self):
-        self.write("tests/process/releases.py", "NAMES = ('last', '1234567')")
+        self.write("tests/process/released/commits", "last\n1234567\n")
         self.assert_run(1, "git fetch --unshallow")
 
 

@@ -22,6 +22,7 @@ from support import zookeeper_wire
 from support.certificates import Certificate
 from support.harness import Cluster, ProcessTest, absent, close_cleanly, main, scaled, wait_until
 from support.node import spawn, ticketd
+from support.tiers import tier
 
 try:
     from kazoo.client import KazooClient
@@ -306,6 +307,7 @@ class CopyTree(ProcessTest):
         wait_until(serves, "ZooKeeper to serve", 60)
         return "127.0.0.1", port
 
+    @tier("long")
     @unittest.skipIf(NO_ZOOKEEPER, NO_ZOOKEEPER)
     def test_the_follow_mode_uses_a_single_connection_to_a_real_zookeeper(self):
         address = self.start_zookeeper()

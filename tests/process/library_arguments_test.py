@@ -9,6 +9,7 @@ from support.harness import TICKETD, ProcessTest, main
 from support.libraries import output_of, python_library
 from support.node import ROOT
 from support.packages import require
+from support.tiers import tier
 
 ticketd = python_library()
 
@@ -44,6 +45,7 @@ class Arguments(ProcessTest):
                             (claims.Draft, "draft date period")):
             inspect.signature(call).bind(**dict.fromkeys(names.split()))
 
+    @tier("gate")
     def test_node_js_trusts_the_authority_in_its_options(self):
         require("node", "nodejs")
         program = """

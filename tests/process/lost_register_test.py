@@ -12,6 +12,7 @@ from support.http_client import curl
 from support.libraries import environment, output_of
 from support.node import ROOT
 from support.packages import require
+from support.tiers import tier
 from support.users import Users
 
 DRIVERS = Path(__file__).parent / "drivers"
@@ -134,6 +135,7 @@ class Python(ProcessTest):
             self.assertEqual("", shop.void(name, "c", "why"))
 
 
+@tier("gate")
 class NodeJs(Python):
     command = ("node", DRIVERS / "driver.mjs")
 

@@ -15,6 +15,7 @@ from support import isolation
 from support.harness import ProcessTest, main
 from support.node import ROOT, TICKETD
 from support.packages import require
+from support.tiers import tier
 from support.transcripts import Shell, Step, listings, matches, on_screen, other_prompts, steps
 
 NO_PRIVATE_NETWORK = isolation.enter_namespaces(network=True)
@@ -127,9 +128,8 @@ class Pages(ProcessTest):
 
     def follow(self, text):
         transcript = steps(text)
-        for program, package in PACKAGES.items():
-            if any(re.search(rf"(^|[\s(]){program} ", step.command) for step in transcript):
-                require(program, package)
+        for program in further_programs(transcript):
+            require(program, PACKAGES[program])
         if not any("ticketd start" in step.command for step in transcript):
             transcript.insert(0, EMPTY_NODE)
         directory = self.clone_with(listings(text))
@@ -183,10 +183,21 @@ def type_step(shell, directory, step):
     return printed
 
 
+def further_programs(transcript):
+    return [program for program in PACKAGES
+            if any(re.search(rf"(^|[\s(]){program} ", step.command) for step in transcript)]
+
+
+def case_for(text):
+    def case(self):
+        self.follow(text)
+    return tier("gate")(case) if further_programs(steps(text)) else case
+
+
 for path, page_text in PAGES.items():
     if steps(page_text):
         setattr(Pages, "test_" + re.sub(r"\W", "_", path.removesuffix(".md").lower()),
-                lambda self, text=page_text: self.follow(text))
+                case_for(page_text))
 
 if __name__ == "__main__":
     main()

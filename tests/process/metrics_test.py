@@ -18,6 +18,7 @@ from support.http_client import Connection, NotConnected, curl, ticket
 from support.isolation import free_port
 from support.node import spawn, ticketd
 from support.redis_client import redis_cli
+from support.tiers import tier
 
 ROOT = Path(__file__).resolve().parents[2]
 ALERTS = ROOT / "contrib/prometheus/alerts.yml"
@@ -195,11 +196,13 @@ class Metrics(ProcessTest):
             self.assertEqual(3, each[("ticketd_members", ("suffrage", "voter"))])
             self.assertEqual(1, each[("ticketd_ready",)])
 
+    @tier("gate")
     @unittest.skipIf(NO_PROMETHEUS, NO_PROMETHEUS)
     def test_promtool_accepts_the_metrics(self):
         checked = promtool("check", "metrics", input=page(self.leader))
         self.assertEqual((0, ""), (checked.returncode, checked.stdout))
 
+    @tier("gate")
     @unittest.skipIf(NO_PROMETHEUS, NO_PROMETHEUS)
     def test_dashboard_expressions_are_valid_and_use_existing_metrics(self):
         source = ROOT / "contrib/grafana/dashboard.py"
@@ -217,6 +220,7 @@ class Metrics(ProcessTest):
         self.assertEqual(0, checked.returncode, checked.stdout)
         self.assert_known("\n".join(expressions))
 
+    @tier("gate")
     @unittest.skipIf(NO_PROMETHEUS, NO_PROMETHEUS)
     def test_alert_rules_pass_their_tests_and_use_existing_metrics(self):
         tested = promtool("test", "rules", "alerts_test.yml", cwd=ALERTS.parent)
@@ -227,6 +231,7 @@ class Metrics(ProcessTest):
         for name in re.findall(r"alert: (\w+)", ALERTS.read_text("utf-8")):
             self.assertRegex(tests, rf"alertname: {name}\n +exp_alerts:(?: \[|\n +- ){{")
 
+    @tier("gate")
     @unittest.skipIf(NO_PROMETHEUS, NO_PROMETHEUS)
     def test_no_alert_fires_for_a_healthy_cluster(self):
         """Evaluates the alert rules for an hour with the metrics of this cluster."""
@@ -294,6 +299,7 @@ class Prometheus:
         self.process.wait()
 
 
+@tier("gate")
 @unittest.skipIf(NO_PROMETHEUS, NO_PROMETHEUS)
 class Scraped(ProcessTest):
     def test_a_real_prometheus_records_the_load_and_raises_an_alert_on_quorum_loss(self):

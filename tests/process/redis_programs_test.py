@@ -8,13 +8,13 @@ from pathlib import Path
 
 from support.harness import ProcessTest, main, wait_until
 from support.node import ROOT
-from support.packages import skip_message
+from support.packages import absent
 
 FOLDER = Path(__file__).parent / "redis_programs"
 NODE_MODULES = ROOT / "build/npm/node_modules"
 PROGRAMS = {"django_cache.py": "/usr/bin/python3", "redis_py.py": "/usr/bin/python3",
             "rails_cache.rb": "ruby", "ioredis.js": "node", "laravel_cache.php": "php"}
-MISSING = None if NODE_MODULES.exists() else skip_message("run scripts/test --all to get ioredis")
+MISSING = None if NODE_MODULES.exists() else absent("ioredis")
 REQUESTS_PER_ROUND = 20
 
 

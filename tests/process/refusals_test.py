@@ -16,6 +16,7 @@ from openapi_test import schema_faults
 from support import redis_client, reference
 from support.harness import TICKETD, ProcessTest, main, wait_until
 from support.http_client import Connection, curl, request_bytes
+from support.tiers import tier
 from support.users import Users
 
 MANUAL = reference.refusals()
@@ -185,7 +186,7 @@ class RefusalTest(ProcessTest):
                                 "--redis-forward", "--idempotency-keys", 1, *options, redis=True,
                                 **keywords)
         if release:
-            node.program = releases.unpack_program(release, self.cluster.directory)
+            node.program = releases.program_of(release)
         return node
 
     def prepared(self, node):
@@ -297,10 +298,12 @@ class Refusals(RefusalTest):
     def test_refusals_with_an_old_log_format(self):
         self.check_cases(self.start_with_data(RELEASE_WITHOUT_DATES, "stopped"))
 
+    @tier("long")
     def test_refusals_with_a_leader_of_1_0_0(self):
         leader = self.prepared(self.add(release=RELEASE_1_0_0).start())
         self.check_cases(self.add().join(leader, "--learner"))
 
+    @tier("long")
     def test_a_follower_and_a_command_of_1_0_0_understand_a_new_leader(self):
         old = self.prepared(self.add("--election-timeout", 5000, release=RELEASE_1_0_0).start())
         new = self.add("--election-timeout", 5000).join(old)

@@ -1,40 +1,33 @@
-"""Manages released/NAME/, which holds the binary of an earlier release and data that it wrote.
+"""Finds the programs of earlier releases, and manages the data that they wrote, in released/NAME/.
 
 To add a release, run: tests/process/releases.py PROGRAM NAME
 """
 
 import hashlib
 import json
-import lzma
-import platform
 import sys
 import tarfile
 import tempfile
-import unittest
 from pathlib import Path
 from urllib.parse import quote
 
 from support.harness import Cluster
 from support.http_client import Connection
-from support.node import ticketd
+from support.node import ROOT, ticketd
 
 FOLDER = Path(__file__).parent / "released"
 # Names of the earlier releases, oldest first. Each is the release's commit.
-NAMES = ("47ce03f", "173d1f1", "6514a30", "a9af12c", "e35b860", "8f864e9")
+NAMES = tuple((FOLDER / "commits").read_text("ascii").split())
 
 FORWARD = 1000
 SEQUENCES = ("orders", "rows", "moved", "nearly", 'a/b é"', *(f"many-{n:03}" for n in range(200)))
 
 
-def unpack_program(name, directory):
-    """Unpacks the binary of a release into `directory` and returns its path. Skips the test on
-    systems for which the release was not built."""
-    system = platform.freedesktop_os_release().get("VERSION_CODENAME"), platform.machine()
-    if system != ("bookworm", "x86_64"):
-        raise unittest.SkipTest("earlier releases need the libraries of Debian 12 on x86-64")
-    program = Path(directory) / f"ticketd-{name}"
-    program.write_bytes(lzma.decompress((FOLDER / name / "ticketd.xz").read_bytes()))
-    program.chmod(0o755)
+def program_of(name):
+    """Returns the path of a release's program. Only tests of the tier "long" may ask for any
+    release. Those of the gate get the last one."""
+    program = ROOT / "build/releases" / name / "ticketd"
+    assert program.exists(), f"release {name} is not built: run scripts/old-releases {name}"
     return program
 
 
@@ -86,6 +79,30 @@ def _read_runs(connection):
     return [response.headers.get("ticketd-error", response.text) for response in responses]
 
 
+def _import(node, series, lines, *options):
+    documents = node.directory.with_suffix(".csv")
+    documents.write_text("reference,number\n" + lines, encoding="ascii")
+    answer = node.ticketd("series", "import", series, documents, *options, program=node.program)
+    assert answer.code == 0, answer
+    documents.unlink()
+
+
+def _write_replaced(node, connection):
+    """Replaces an import, has a take refused for its highest number, and takes a lock."""
+    assert connection.request("PUT", "/series/moved").status == 200
+    _import(node, "moved", "wrong,1\nworse,2\n", "--yes")
+    _import(node, "moved", "right,1\n", "--yes", "--replace")
+    assert connection.post("/seq/rows?highest=5000").status == 409
+    assert connection.post("/lock/monthly?owner=one&ttl_ms=2592000000").status == 200
+
+
+def _read_replaced(connection):
+    """Leaves out the lock, because it expires."""
+    responses = [connection.request("GET", "/series/moved" + path)
+                 for path in ("/numbers", "/refs/wrong")]
+    return [response.headers.get("ticketd-error", response.text) for response in responses]
+
+
 def write(node):
     """Writes every kind of data that a state can contain."""
     with Connection(node.http_endpoint) as connection:
@@ -105,13 +122,11 @@ def write(node):
                      "/refs/c?period=26&date=2026-01-05&fingerprint=9f2c"):
             assert connection.request("PUT", "/series/invoices" + path).status == 200, path
         _write_runs(connection)
-    documents = node.directory.with_suffix(".csv")
-    documents.write_text("reference,number\nd,I-24-5\ne,I-24-7\n", encoding="ascii")
-    assert node.ticketd("series", "import", "invoices", documents, program=node.program).code == 0
-    documents.unlink()
+        _write_replaced(node, connection)
+    _import(node, "invoices", "d,I-24-5\ne,I-24-7\n")
 
 
-def read(node, parts=("series", "runs")):
+def read(node, parts=("series", "runs", "replaced")):
     """Returns the node's contents. As a side effect, takes a number from the unnamed sequence.
     The data of early releases lacks some of the `parts`."""
     paths = ("", "/numbers?period=25", "/numbers?period=26", "/refs/draft", "/refs/I-26-2")
@@ -122,7 +137,8 @@ def read(node, parts=("series", "runs")):
                 "keys": [_take_under_key(connection, number) for number in range(5)],
                 **({"series": [connection.request("GET", "/series/invoices" + path).text
                                for path in paths]} if "series" in parts else {}),
-                **({"runs": _read_runs(connection)} if "runs" in parts else {})}
+                **({"runs": _read_runs(connection)} if "runs" in parts else {}),
+                **({"replaced": _read_replaced(connection)} if "replaced" in parts else {})}
 
 
 # --- Recording ------------------------------------------------------------------------------------
@@ -159,7 +175,6 @@ def main(program, name):
         with tarfile.open(folder / "data.tar.xz", "w:xz") as archive:
             for path in sorted(Path(directory).iterdir()):
                 archive.add(path, path.name)
-    (folder / "ticketd.xz").write_bytes(lzma.compress(Path(program).read_bytes()))
 
 
 if __name__ == "__main__":

@@ -258,7 +258,7 @@ class ReturningSite(ProcessTest):
                 self.assert_old_site_serves()
 
     def test_the_new_site_pauses_if_either_side_runs_the_previous_release(self):
-        previous = releases.unpack_program("8f864e9", self.cluster.directory)
+        previous = releases.program_of("8f864e9")
         self.old[0].program = previous  # it chooses the log format
         self.serve_and_lose_power()
         ticket(self.recover(self.far).rejoin())

@@ -10,6 +10,7 @@ from support import redis_client
 from support.harness import ProcessTest, main, wait_until
 from support.http_client import curl
 from support.node import TICKETD
+from support.tiers import tier
 
 
 def post(node, target, *options):
@@ -85,10 +86,11 @@ class Behind(ProcessTest):
             self.assertEqual(["", r"<b>\x1b"], [event["sequence"] for event in events])
             self.assertTrue(events[1]["msg"].isprintable(), events)
 
+    @tier("long")
     def test_takes_and_locks_work_while_a_member_runs_an_older_release(self):
         cluster = self.new_cluster()
         old, new = cluster.add(1), cluster.add(2)
-        old.program = releases.unpack_program("8f864e9", cluster.directory)
+        old.program = releases.program_of("8f864e9")
         new.join(old.start())
         for leader in (old, new):
             cluster.lead(leader)

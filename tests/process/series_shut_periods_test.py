@@ -9,6 +9,7 @@ from support.harness import TICKETD, main, wait_until
 from support.http_client import curl
 from support.series_case import SeriesTest
 from support.shim import Shim
+from support.tiers import tier
 
 
 class ShutPeriods(SeriesTest):
@@ -17,7 +18,7 @@ class ShutPeriods(SeriesTest):
         cluster = self.new_cluster()
         node = cluster.add(1)
         if release:
-            node.program = releases.unpack_program(release, cluster.directory)
+            node.program = releases.program_of(release)
         Shim(node).stop_wall_clock(calendar.timegm((2026, 3, 15, 12, 0, 0)))
         node.start()
         self.assert_answer(200, "monthly", self.ask(
@@ -83,6 +84,7 @@ class ShutPeriods(SeriesTest):
         self.assert_exit(0, self.series(node, "continue", 0, "--period", "2026-03"))
         self.wait_named(node, False)
 
+    @tier("long")
     def test_a_running_series_of_an_earlier_release_goes_on(self):
         for release, has_log_format_8 in (("e35b860", False), ("8f864e9", True)):
             with self.subTest(release):

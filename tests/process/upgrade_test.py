@@ -15,6 +15,7 @@ from support.peer_client import Pump
 from support.load import Load
 from support.redis_client import redis_cli
 from support.series_takes import Takes, post_batch, put
+from support.tiers import tier
 
 REDIS_BATCH = "SERIES.MTAKE dated REF g DATE 2025-01-03".split()
 NEWEST_FORMAT = int(re.search(r"kNewestLogFormat = (\d+)",
@@ -22,24 +23,30 @@ NEWEST_FORMAT = int(re.search(r"kNewestLogFormat = (\d+)",
 
 
 class Data(ProcessTest):
+    def assert_data_is_read(self, release, *programs):
+        with self.subTest(release):
+            cluster = self.new_cluster()
+            for directory, expected in releases.unpack_data(release, cluster.directory).items():
+                node = cluster.add(directory, directory=cluster.directory / directory)
+                for node.program in programs:
+                    expected["next"] += 1
+                    node.rejoin()
+                    self.assertEqual(expected, releases.read(node, expected), directory)
+                    self.assertEqual(0, node.stop())
+
+    @tier("gate")
+    def test_data_of_every_release_is_readable(self):
+        for name in releases.NAMES:
+            self.assert_data_is_read(name, TICKETD)
+
     def test_data_of_every_release_is_readable_after_an_upgrade_and_a_downgrade(self):
         for name in releases.NAMES:
-            with self.subTest(name):
-                cluster = self.new_cluster()
-                program = releases.unpack_program(name, cluster.directory)
-                for directory, expected in releases.unpack_data(name, cluster.directory).items():
-                    node = cluster.add(directory, directory=cluster.directory / directory)
-                    for each in (TICKETD, program, TICKETD):
-                        expected["next"] += 1
-                        node.program = each
-                        node.rejoin()
-                        self.assertEqual(expected, releases.read(node, expected), directory)
-                        self.assertEqual(0, node.stop())
+            self.assert_data_is_read(name, TICKETD, releases.program_of(name), TICKETD)
 
     def test_series_start_paused_after_a_backup_from_before_series_is_restored(self):
         cluster = self.new_cluster()
         old, backup = cluster.add(1), cluster.directory / "backup"
-        old.program = releases.unpack_program("6514a30", cluster.directory)
+        old.program = releases.program_of("6514a30")
         old.start()
         self.assert_exit(0, ticketd("backup", backup, "--peer", old.peer, program=old.program))
         self.assertEqual(0, old.stop())
@@ -67,7 +74,7 @@ class Cluster(ProcessTest):
     def old_cluster(self, *options, release=releases.NAMES[0], redis=False):
         """Starts three nodes of a release. Returns the cluster and the binary."""
         cluster = self.new_cluster(0, *options)
-        program = releases.unpack_program(release, cluster.directory)
+        program = releases.program_of(release)
         for node_id in (1, 2, 3):
             cluster.add(node_id, redis=redis).program = program
         cluster[1].start()
@@ -180,7 +187,7 @@ class Cluster(ProcessTest):
     def test_counters_and_unused_names_are_refused_until_their_log_format_is_active(self):
         cluster = self.new_cluster()
         old = cluster.add(1)
-        old.program = releases.unpack_program("6514a30", cluster.directory)
+        old.program = releases.program_of("6514a30")
         new = cluster.add(2, "--redis-counters", "n", redis=True).join(old.start())
         self.assertIn("`ticketd upgrade`", redis_cli(new, "INCR", "n"))
         self.assertEqual("(nil)", redis_cli(new, "GET", "n"))
@@ -198,7 +205,7 @@ class Cluster(ProcessTest):
     def test_series_follow_the_old_rules_at_every_member_until_log_format_7_is_active(self):
         cluster = self.new_cluster()
         old = cluster.add(1)
-        old.program = released = releases.unpack_program("a9af12c", cluster.directory)
+        old.program = released = releases.program_of("a9af12c")
         new = cluster.add(2).join(old.start())
 
         def series(words, program=TICKETD):
@@ -309,6 +316,7 @@ class Cluster(ProcessTest):
             register = curl(each.url + "series/dated/numbers?period=2024").body
             self.assertEqual(digest, hashlib.sha256(register).hexdigest())
 
+    @tier("gate")
     def test_a_cluster_of_the_last_release_gives_the_same_answers_throughout_its_upgrade(self):
         cluster, _ = self.old_cluster("--election-timeout", 1000, release=releases.NAMES[-1])
         releases.write(cluster.leader())

@@ -12,6 +12,7 @@ from support import damages, rot
 from support.harness import ProcessTest, main, wait_until
 from support.http_client import curl
 from support.node import TICKETD, VOTER, spawn, ticketd
+from support.tiers import tier
 
 SMALL = ("--db-size", 20)
 DROPPED = "Dropped the log up to entry"
@@ -141,10 +142,11 @@ class Checks(ProcessTest):
                 os.kill(int(child), signal.SIGKILL)
         return parent.poll() is not None
 
+    @tier("long")
     def test_a_restart_finds_damage_that_is_older_than_the_checksums(self):
         cluster = self.new_cluster(0, *SMALL, "--hold-format")
         node = cluster.add(1)
-        node.program = releases.unpack_program("a9af12c", cluster.directory)
+        node.program = releases.program_of("a9af12c")
         rot.issue_invoices(node.start())
         rot.damage_stopped(node)
         node.program = TICKETD

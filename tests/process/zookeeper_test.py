@@ -22,6 +22,7 @@ from support.cut_links import CutLinks
 from support.harness import (TIMING, Cluster, ProcessTest, absent, close_cleanly, main, scaled,
                              wait_until)
 from support.node import ROOT, ticketd
+from support.tiers import tier
 
 try:
     from support.zookeeper_locks import Lockers
@@ -82,6 +83,7 @@ class ThreeNodes(ProcessTest):
         self.assertEqual([], lockers.together)
         self.assertEqual(sorted(lockers.fences), lockers.fences)
 
+    @tier("gate")
     @unittest.skipIf(NO_CURATOR, NO_CURATOR)
     def test_curator_recipes_work_while_leaders_are_killed(self):
         with tempfile.TemporaryDirectory() as classes:

@@ -1,4 +1,4 @@
-ticketd_test(redis
+ticketd_test(redis GROUP protocol
   SOURCES
     commands_test.cpp
     documentation_test.cpp
@@ -17,8 +17,6 @@ ticketd_test(redis
     server_tickets_test.cpp
     server_transactions_test.cpp
   LINKS redis lock serve ticket rapidcheck::rapidcheck)
-target_compile_definitions(
-  test_redis PRIVATE TICKETD_REDIS_PAGE="${PROJECT_SOURCE_DIR}/docs/redis-api.md")
 
 ticketd_test(redis_without_lua
   SOURCES without_lua_test.cpp ${PROJECT_SOURCE_DIR}/redis/lua/interpreter_without_lua.cpp

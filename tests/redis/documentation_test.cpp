@@ -15,7 +15,7 @@
 namespace ticketd::redis {
 namespace {
 
-std::string page() { return markdown::read(TICKETD_REDIS_PAGE); }
+std::string page() { return markdown::read(TICKETD_SOURCE_DIR "/docs/redis-api.md"); }
 
 std::string limit(const std::string& text, const std::string& name) {
   return markdown::row(text, name).at(1);

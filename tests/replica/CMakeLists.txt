@@ -1,11 +1,10 @@
 ticketd_library(replica_fixture TEST SOURCES cluster.cpp fakes.cpp LINKS replica spdlog::spdlog)
 
-ticketd_test(replica_recovery
+ticketd_test(replica_recovery GROUP replica
   SOURCES recovery_history_test.cpp recovery_test.cpp restoration_test.cpp
-  LINKS replica store_fixture store
-  LABELS replica)
+  LINKS replica store_fixture store)
 
-ticketd_test(replica SLOW_CASES TIMEOUT 600
+ticketd_test(replica GROUP replica SLOW_CASES
   SOURCES backups_test.cpp cluster_traffic_test.cpp entry_latency_test.cpp duplicate_filter_test.cpp
           forwarder_test.cpp founding_test.cpp member_book_test.cpp old_members_test.cpp replica_await_test.cpp replica_formats_test.cpp replica_founding_test.cpp
           replica_leader_calls_test.cpp replica_locks_test.cpp replica_members_test.cpp replica_operations_test.cpp replica_sequences_test.cpp
@@ -15,8 +14,7 @@ ticketd_test(replica SLOW_CASES TIMEOUT 600
           machine_test.cpp reply_conversion_test.cpp slots_test.cpp standing_test.cpp verifier_test.cpp
   LINKS replica_fixture)
 
-ticketd_test(replica_models TIMEOUT 600
+ticketd_test(replica_models GROUP replica
   SOURCES conditions_model_test.cpp limits_model_test.cpp peak_rate_model_test.cpp
           waiting_model_test.cpp
-  LINKS replica_fixture
-  LABELS replica)
+  LINKS replica_fixture)

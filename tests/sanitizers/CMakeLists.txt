@@ -5,10 +5,10 @@ if(TICKETD_SANITIZE)
 endif()
 
 function(sanitizer_catches fault report)
-  ticketd_script_test(sanitizer_catches_${fault}
+  ticketd_add_test(sanitizer_catches_${fault}
     COMMAND sanitizer_bait ${fault}
     DEPENDS sanitizer_bait
-    LABELS sanitizers ${ARGN})
+    LABELS unit ${ARGN})
   set_tests_properties(sanitizer_catches_${fault} PROPERTIES PASS_REGULAR_EXPRESSION "${report}")
 endfunction()
 

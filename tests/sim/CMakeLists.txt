@@ -54,40 +54,34 @@ ticketd_test(sim TIMEOUT 1500
   LINKS sim replica net store ticket lock series raft base
   LABELS long)
 
-# Seeds derived from the commit, as many as fit into the time limit. One process only, because other
-# tests run at the same time. .ci/run tries more seeds.
-ticketd_script_test(sim_fresh_seeds
-  COMMAND ${TICKETD_PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/seeds_test.py $<TARGET_FILE:ticketd-sim>
-          fresh 5000 0.3 0 --jobs 1
-  DEPENDS ticketd-sim LABELS sim harness TIMEOUT 400)
-ticketd_script_test(sim_mixes
-  COMMAND ${TICKETD_PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/seeds_test.py $<TARGET_FILE:ticketd-sim>
-          mixes ${CMAKE_CURRENT_SOURCE_DIR}/mixes 0.03 0 --jobs 1
-  DEPENDS ticketd-sim LABELS sim harness TIMEOUT 400)
-ticketd_script_test(sim_founding
-  COMMAND ticketd-sim --founding --seeds 1..20000 --minutes 0.5 --jobs 1 --quiet
-  DEPENDS ticketd-sim LABELS sim long TIMEOUT 400)
-# Seeds that once found a bug.
-if(NOT TICKETD_SANITIZE)
-  ticketd_script_test(sim_regression_seeds
-    COMMAND ${TICKETD_PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/seeds_test.py
-            $<TARGET_FILE:ticketd-sim> regression ${CMAKE_CURRENT_SOURCE_DIR}/regression_seeds
-    DEPENDS ticketd-sim LABELS sim long TIMEOUT 900)
+function(seeds_test name tier)
+  ticketd_python_test(sim_${name} seeds_test.py ARGUMENTS $<TARGET_FILE:ticketd-sim> ${ARGN}
+    DEPENDS ticketd-sim LABELS ${tier})
+endfunction()
+
+seeds_test(usage usual usage)
+set(mixes ${CMAKE_CURRENT_SOURCE_DIR}/mixes)
+if(TICKETD_SANITIZE)
+  seeds_test(seeds usual seeds 2 0)
+  seeds_test(mixes usual mixes ${mixes} 1 0)
+  set(founding_seeds 1..500)
+else()
+  seeds_test(seeds usual seeds 8 0)
+  seeds_test(mixes usual mixes ${mixes} 3 0)
+  seeds_test(more_seeds gate seeds 30 8)
+  seeds_test(more_mixes gate mixes ${mixes} 20 3)
+  # Seeds that once found a bug.
+  seeds_test(regression_seeds gate regression ${CMAKE_CURRENT_SOURCE_DIR}/regression_seeds)
+  set(founding_seeds 1..20000)
 endif()
-ticketd_script_test(sim_usage
-  COMMAND ${TICKETD_PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/seeds_test.py $<TARGET_FILE:ticketd-sim>
-          usage
-  DEPENDS ticketd-sim LABELS sim harness)
-ticketd_script_test(sim_no_queue_escapes
-  COMMAND ${TICKETD_PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/holds_nothing_test.py
-  LABELS sim)
-ticketd_script_test(sim_planted_bugs_fit
-  COMMAND ${TICKETD_PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/planted_bugs.py check
-  LABELS sim)
+ticketd_add_test(sim_founding
+  COMMAND ticketd-sim --founding --seeds ${founding_seeds} --jobs 1 --quiet
+  DEPENDS ticketd-sim LABELS long)
+ticketd_python_test(sim_no_queue_escapes holds_nothing_test.py)
+ticketd_python_test(sim_planted_bugs_fit planted_bugs.py ARGUMENTS check)
 
 # Known bugs of Raft implementations, one scenario each.
-ticketd_script_test(sim_scenarios
-  COMMAND ${TICKETD_PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/scenarios_test.py
-          $<TARGET_FILE:ticketd-sim> ${CMAKE_CURRENT_SOURCE_DIR}/scenarios
-          ${PROJECT_SOURCE_DIR}/docs/internals/testing.md
-  DEPENDS ticketd-sim LABELS sim harness)
+ticketd_python_test(sim_scenarios scenarios_test.py
+  ARGUMENTS $<TARGET_FILE:ticketd-sim> ${CMAKE_CURRENT_SOURCE_DIR}/scenarios
+            ${PROJECT_SOURCE_DIR}/docs/internals/testing.md
+  DEPENDS ticketd-sim)

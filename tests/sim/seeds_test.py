@@ -1,12 +1,13 @@
 #!/usr/bin/python3
-"""Runs the simulator with new seeds, or with seeds that once found a bug.
+"""Runs the simulator with consecutive seeds, or with seeds that once found a bug.
 
-Usage: seeds_test.py EXECUTABLE fresh COUNT MINUTES AFTER [OPTION...]
-       seeds_test.py EXECUTABLE mixes FILE MINUTES_EACH AFTER [OPTION...]
+Usage: seeds_test.py EXECUTABLE seeds COUNT AFTER [OPTION...]
+       seeds_test.py EXECUTABLE mixes FILE COUNT_EACH AFTER
        seeds_test.py EXECUTABLE regression FILE
        seeds_test.py EXECUTABLE usage
 """
 
+import os
 import re
 import subprocess
 import sys
@@ -17,13 +18,10 @@ def run(arguments):
     return subprocess.run(arguments, check=False).returncode
 
 
-def fresh(executable, count, minutes, after, *options):
-    """Derives the seeds from the commit, so that every commit tests new ones and a run can be
-    repeated. Skips the first `after` seeds, which other tests run."""
-    commit = subprocess.run(["git", "rev-parse", "HEAD"], capture_output=True, text=True,
-                            check=True).stdout.strip()
-    first = int(commit[:10], 16) + int(after)
-    command = [executable, "--seeds", f"{first}..{first + int(count) - 1}", "--minutes", minutes,
+def seeds(executable, count, after, *options):
+    """Counts up from TICKETD_TEST_SEED. Skips the first `after` seeds, which other tests run."""
+    first = int(os.environ.get("TICKETD_TEST_SEED", "1")) + int(after)
+    command = [executable, "--seeds", f"{first}..{first + int(count) - 1}", "--jobs", "1",
                "--quiet", *options]
     print("+", " ".join(command), flush=True)
     ran = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=False)
@@ -41,9 +39,8 @@ def options_in(path):
         return [options for line in lines if (options := line.split("#")[0].split())]
 
 
-def mixes(executable, path, minutes, after, *options):
-    return sum(fresh(executable, 5000, minutes, after, *mix, *options) != 0
-               for mix in options_in(path))
+def mixes(executable, path, count, after):
+    return sum(seeds(executable, count, after, *mix) != 0 for mix in options_in(path))
 
 
 def regression(executable, path):
@@ -67,7 +64,7 @@ def usage(executable):
 
 def main():
     executable, what, *rest = sys.argv[1:]
-    tests = {test.__name__: test for test in (fresh, mixes, regression, usage)}
+    tests = {test.__name__: test for test in (seeds, mixes, regression, usage)}
     return tests[what](executable, *rest)
 
 

@@ -1,34 +1,28 @@
 ticketd_library(store_fixture TEST SOURCES fixture.cpp memory_file.cpp LINKS store ticket)
 
-ticketd_test(store SLOW_CASES
+ticketd_test(store GROUP store SLOW_CASES
   SOURCES deferring_test.cpp directory_test.cpp disk_test.cpp install_test.cpp
           model_test.cpp second_attempt_test.cpp space_test.cpp state_test.cpp worker_test.cpp
   LINKS store_fixture store rapidcheck::rapidcheck
-  LABELS threads
-  TIMEOUT 900)
+  LABELS threads)
 
 # These start no threads, so they do not run with the thread sanitizer.
-ticketd_test(store_formats
+ticketd_test(store_formats GROUP store
   SOURCES permissions_test.cpp backup_format_test.cpp journal_test.cpp overlay_test.cpp
           deferred_changes_test.cpp merges_test.cpp page_ends_test.cpp segments_test.cpp
           snapshot_format_test.cpp keys_test.cpp storage_doc_test.cpp
-  LINKS store_fixture store rapidcheck::rapidcheck
-  LABELS store
-  TIMEOUT 300)
-target_compile_definitions(test_store_formats PRIVATE TICKETD_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+  LINKS store_fixture store rapidcheck::rapidcheck)
 
-ticketd_test(store_crash
+ticketd_test(store_crash GROUP store
   SOURCES crash_test.cpp damage_test.cpp durability_test.cpp files_test.cpp full_disk_test.cpp
           io_error_test.cpp large_records_test.cpp rot_test.cpp seal_test.cpp steps_test.cpp
           verdicts_test.cpp
-  LINKS store_fixture store
-  LABELS store
-  TIMEOUT 300)
+  LINKS store_fixture store)
 ticketd_test_needs_a_core(store_crash)
 
 # With sanitizers, only these tests run long enough to repay the time for optimizing.
-if(TICKETD_SANITIZE)
-  foreach(target store store_fixture test_store test_store_formats test_store_crash)
+if(TICKETD_SANITIZE AND TARGET store_tests)
+  foreach(target store store_fixture store_tests)
     target_compile_options(${target} PRIVATE -O1)
     set_target_properties(${target} PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
   endforeach()

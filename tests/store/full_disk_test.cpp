@@ -74,7 +74,7 @@ void on_small_disk(const std::string& size, const std::function<void(const std::
   ::waitpid(child, &status, 0);
   REQUIRE(WIFEXITED(status));
   if (WEXITSTATUS(status) == kNotAllowed) {
-    MESSAGE("skipped: no mount namespace allowed here");
+    MESSAGE("SKIPPED: no mount namespace allowed here");
     return;
   }
   CHECK(WEXITSTATUS(status) == 0);

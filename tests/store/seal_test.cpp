@@ -35,7 +35,7 @@ raft::Entries some_log() {
   return log;
 }
 
-void fill(const DiskOptions& options) {
+void fill_and_seal(const DiskOptions& options) {
   TestReplica replica(options);
   replica.append_and_apply(some_log());
   replica.checkpoint();
@@ -75,7 +75,7 @@ void seal_again(const DiskOptions& options) {
 
 TEST_CASE("after a clean shutdown the database is not verified, even after a reboot") {
   const TemporaryDirectory directory;
-  fill(options_of(directory.path()));
+  fill_and_seal(options_of(directory.path()));
   for (const std::string boot : {"first boot", "second boot", ""}) {
     CHECK(reason_to_check(options_of(directory.path(), boot)) == "");
   }
@@ -132,7 +132,7 @@ TEST_CASE("the database is verified if it was copied or changed, or has no valid
   const TemporaryDirectory directory;
   const TemporaryDirectory other;
   const DiskOptions options = options_of(directory.path());
-  fill(options);
+  fill_and_seal(options);
   SUBCASE("the database is verified if its directory was copied") {
     std::filesystem::copy(directory.path(), other.path(), std::filesystem::copy_options::recursive);
     const std::string reason = reason_to_check(options_of(other.path()));
@@ -158,7 +158,7 @@ TEST_CASE("the database is verified if it was copied or changed, or has no valid
 TEST_CASE("the database is verified if another program changed it while the node was running") {
   const TemporaryDirectory directory;
   const DiskOptions options = options_of(directory.path());
-  fill(options);
+  fill_and_seal(options);
   {
     TestReplica replica(options);
     std::filesystem::last_write_time(file(options, kDatabaseFile),
@@ -174,7 +174,7 @@ TEST_CASE("the database is verified after a fatal error, an abort or a segmentat
   for (const auto& end : ends) {
     const TemporaryDirectory directory;
     const DiskOptions options = options_of(directory.path());
-    fill(options);
+    fill_and_seal(options);
     const Ended ended = in_a_child([&] {
       const TestReplica replica(options);
       end();
@@ -188,7 +188,7 @@ TEST_CASE("the database is verified after a fatal error, an abort or a segmentat
 TEST_CASE("a newer schema is refused even if the seal is valid") {
   const TemporaryDirectory directory;
   const DiskOptions options = options_of(directory.path());
-  fill(options);
+  fill_and_seal(options);
   {
     Environment environment({options.path, options.map_bytes});
     WriteTransaction transaction(environment);
@@ -205,7 +205,7 @@ TEST_CASE("a newer schema is refused even if the seal is valid") {
 TEST_CASE("a node that reads a damaged page exits with an error message") {
   const TemporaryDirectory directory;
   const DiskOptions options = options_of(directory.path());
-  fill(options);
+  fill_and_seal(options);
   const std::string name = file(options, kDatabaseFile);
   const std::string original = read_text(name);
   Random random(3);
@@ -242,7 +242,7 @@ TEST_CASE("a node that reads a damaged page exits with an error message") {
 TEST_CASE("after verify_directory() has found damage, the next start refuses the database") {
   const TemporaryDirectory directory;
   const DiskOptions options = options_of(directory.path());
-  fill(options);
+  fill_and_seal(options);
   const std::string name = file(options, kDatabaseFile);
   std::string bytes = read_text(name);
   const std::string key = "ssequence-7";

@@ -1,3 +1,3 @@
-ticketd_test(protocol_clients
+ticketd_test(protocol_clients GROUP net
   SOURCES answers_test.cpp connection_test.cpp
   LINKS protocol_clients)

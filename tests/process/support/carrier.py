@@ -97,5 +97,5 @@ class Carrier:
 if __name__ == "__main__":
     with contextlib.suppress(PermissionError):  # a busy machine must not add to the distances
         os.sched_setscheduler(0, os.SCHED_FIFO, os.sched_param(1))
-    random.seed(os.environ.get("TICKETD_TEST_SEED", "0"))
+    random.seed(os.environ.get("TICKETD_TEST_SEED", "1"))
     Carrier([int(descriptor) for descriptor in sys.argv[1:]]).run()

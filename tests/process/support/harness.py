@@ -207,7 +207,7 @@ def running_nodes():
 
 def seeded_random():
     """Returns a random generator, and prints how to get the same one again."""
-    seed = int(os.environ.get("TICKETD_TEST_SEED", random.randrange(1_000_000)))
+    seed = int(os.environ.get("TICKETD_TEST_SEED", "1"))
     print(f"TICKETD_TEST_SEED={seed}", file=sys.stderr, flush=True)
     return random.Random(seed)
 

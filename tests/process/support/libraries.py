@@ -10,7 +10,7 @@ import traceback
 import unittest
 
 from support.node import ROOT, TICKETD
-from support.packages import skip_message
+from support.packages import absent
 
 NODE_MODULES = ROOT / "build/npm/node_modules"
 
@@ -25,7 +25,7 @@ def python_library(module=""):
 
 def require_node_modules(*names):
     if not all((NODE_MODULES / name).exists() for name in names):
-        raise unittest.SkipTest(skip_message(f"run scripts/test --all to get {', '.join(names)}"))
+        raise unittest.SkipTest(absent(*names))
 
 
 def environment(**variables):

@@ -1,7 +1,5 @@
-"""Decides whether a test is skipped or fails when this machine lacks something that it needs.
-
-A test that is run by hand is skipped. scripts/test sets TICKETD_TEST_PACKAGES=1, which makes it
-fail instead, unless its packages are listed in TICKETD_TEST_OPTIONAL_PACKAGES.
+"""Skips a test whose packages are missing. In scripts/test, which has installed them, such a test
+fails instead (see tests/run_cases.py), unless they come from conda-forge.
 
 If scripts/setup finds micromamba, it also installs the newest PostgreSQL, and the newest Python
 with Django and SQLAlchemy. To use both, run a test with build/newest/bin/python."""
@@ -16,32 +14,27 @@ from pathlib import Path
 NEWEST = (Path(__file__).resolve().parents[3] / "build/newest").resolve()
 NEWEST_POSTGRESQL = NEWEST.with_name("newest-postgresql")
 RUNS_IN_NEWEST = Path(sys.prefix).resolve() == NEWEST
-
-
-def skip_message(reason):
-    """Returns the reason for skipping a test, or exits with it if tests must not be skipped."""
-    if os.environ.get("TICKETD_TEST_PACKAGES") == "1":
-        sys.exit(reason)
-    return reason
+FROM_CONDA_FORGE = {"actionlint", "helm", "the newest postgres", "the newest python"}
 
 
 def absent(*packages):
-    """Returns a skip message for tests that need these missing Debian packages, or exits."""
-    reason = f"these tests need {' and '.join(packages)}: run scripts/setup"
-    optional = os.environ.get("TICKETD_TEST_OPTIONAL_PACKAGES", "").split()
-    return reason if set(packages) <= set(optional) else skip_message(reason)
+    """Returns the reason for skipping a test that needs these missing packages."""
+    needs = f"these tests need {' and '.join(packages)}"
+    if FROM_CONDA_FORGE.issuperset(packages) and not shutil.which("micromamba"):
+        return f"{needs} from conda-forge: install micromamba"
+    return f"{needs}: run scripts/setup"
 
 
 def require(program, *packages):
-    """Skips or fails the current test if `program`, which these packages provide, is missing."""
+    """Skips the current test if `program`, which these packages provide, is missing."""
     if not shutil.which(program):
         raise unittest.SkipTest(absent(*packages))
 
 
 def newest(program):
-    """Returns the path of the newest "python" or "postgres", or skips or fails the current test."""
+    """Returns the path of the newest "python" or "postgres", or skips the current test."""
     path = {"python": NEWEST, "postgres": NEWEST_POSTGRESQL}[program] / "bin" / program
-    require(path, "micromamba")
+    require(path, f"the newest {program}")
     return path
 
 

@@ -1,0 +1,27 @@
+# Functions for scripts/test, scripts/search and .ci/run. Call them in the project's root.
+
+# Prints the matching lines of the build's catalog, which cmake/Tests.cmake describes.
+select_tests() {  # preset, patterns for names or labels
+  local catalog=build/$1/tests/catalog pattern
+  for pattern in "${@:2}"; do
+    grep -E "^([^:]* )?${pattern//\*/[a-z0-9_]*}[ :]" "$catalog" && continue
+    echo "no test is called $pattern. Choose from: $(cut -d ' ' -f 1 "$catalog" | sort | xargs)" >&2
+    return 2
+  done
+}
+
+build_tests() {  # preset, patterns for names or labels
+  local targets
+  cmake --preset "$1" --log-level=NOTICE || return
+  targets=$(select_tests "$@") || return
+  cut -d : -f 2 <<<"$targets" | tr ' ' '\n' | sort -u |
+    xargs --no-run-if-empty cmake --build "build/$1" --parallel "$(nproc)" --target || return 1
+}
+
+print_summaries() {  # presets
+  local preset
+  for preset in "$@"; do
+    echo "== summary of the $preset build"
+    cat "build/$preset/summary.txt" 2>/dev/null || echo "no test was run"
+  done
+}

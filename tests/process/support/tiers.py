@@ -1,0 +1,15 @@
+"""Lets single cases run in another tier than their file. docs/internals/testing.md has the tiers."""
+
+from collections.abc import Callable
+from typing import Literal, TypeVar
+
+Marked = TypeVar("Marked")
+
+
+def tier(name: Literal["gate", "long"]) -> Callable[[Marked], Marked]:
+    """Marks a case or a class. CMake finds the call in a file, and adds the test FILE_gate or
+    FILE_long for these cases. A file that you start by hand runs all of its cases."""
+    def mark(case: Marked) -> Marked:
+        setattr(case, "tier", name)
+        return case
+    return mark
