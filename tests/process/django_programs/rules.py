@@ -15,7 +15,7 @@ from django.contrib.auth.models import User
 from django.core import checks, mail
 from django.core.exceptions import ImproperlyConfigured
 from django.core.management import CommandError, call_command
-from django.db import IntegrityError, models, transaction
+from django.db import IntegrityError, connection, models, transaction
 from django.test import utils
 from shop.models import Child, CreditNote, Customer, Fee, Invoice, Receipt, Rent, Unguarded
 from shop.test_writes import DATE, RECIPES, Case, Ways, load, outage, post, sql
@@ -96,6 +96,21 @@ class Guards(Case):
         with mock.patch.object(Invoice, "guard", False):
             call_command("migrate", verbosity=0)
         Invoice.objects.update(number=None)
+        self.assertIn("Invoice lacks its guard", command("job", "invoices"))
+
+    @unittest.skipUnless(connection.vendor == "postgresql", "SQLite cannot disable a trigger")
+    def test_a_disabled_guard_is_named_and_migrate_enables_or_removes_it(self):
+        def switch(change):
+            with connection.cursor() as cursor:
+                cursor.execute(f"ALTER TABLE shop_invoice {change} TRIGGER USER")
+        switch("DISABLE")
+        self.assertIn("Invoice lacks its guard", command("job", "invoices"))
+        call_command("migrate", verbosity=0)
+        self.assertNotIn("lacks its guard", command("job", "invoices"))
+        switch("DISABLE")
+        with mock.patch.object(Invoice, "guard", False):
+            call_command("migrate", verbosity=0)
+        switch("ENABLE")
         self.assertIn("Invoice lacks its guard", command("job", "invoices"))
 
     def test_a_model_with_the_wrong_unique_keys_is_refused_even_without_checks(self):

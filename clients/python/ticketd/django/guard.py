@@ -46,7 +46,7 @@ def update(model: Any, using: str, *, claims: bool = False) -> None:
             guard.install(cursor, table, number=number, reference=reference, series=series,
                           claims=claims)
         elif columns:
-            remove([model], using)
+            guard.remove(cursor, table)  # even a disabled one
 
 
 def is_installed(model: Any, using: str) -> bool:
