@@ -85,7 +85,9 @@ class Table {
     if (this.#isChecked) return;
     const { rowCount } = await this.#pool.query(
       `SELECT FROM pg_trigger WHERE tgrelid = $1::regclass AND tgname = 'ticketd_guard'
-       AND tgenabled IN ('O', 'A')`, [this.#name]);
+       AND tgenabled IN ('O', 'A') AND NOT EXISTS (
+         SELECT FROM pg_partition_tree($1::regclass) JOIN pg_trigger ON tgrelid = relid
+         WHERE tgname = 'ticketd_guard' AND tgenabled NOT IN ('O', 'A'))`, [this.#name]);
     this.#isChecked = true;
     if (rowCount) return;
     process.emitWarning(`ticketd: the table ${this.#name} has no guard, so any statement can ` +

@@ -167,6 +167,14 @@ class OnSqlite(Both.Tests):
         self.sql("PRAGMA query_only = on")
         self.install()
 
+    def test_a_call_restores_any_trigger_that_was_dropped(self):
+        query = "SELECT name FROM sqlite_master WHERE type = 'trigger'"
+        triggers = self.sql(query)
+        for [name] in triggers:
+            self.sql(f"DROP TRIGGER {name}")
+            self.install()
+            self.assertCountEqual(triggers, self.sql(query))
+
     def test_a_write_does_not_scan_the_table(self):
         self.cursor.executemany(f"INSERT {INTO} (?1, 'a', ?1, NULL, ?1)", zip(range(10, 1010)))
         self.cursor.connection.set_progress_handler(lambda: "interrupt", 1000)  # instructions
@@ -195,6 +203,68 @@ class OnPostgres(Both.Tests):
         self.assertFalse(guard.is_installed(self.cursor, "invoices"))
         self.install()
         self.assert_writes({ERASE: CHANGED})
+
+    def partition(self):
+        """Replaces the table with one that has two levels of partitions, and no guard."""
+        self.sql("""ALTER TABLE invoices RENAME TO plain;
+            CREATE TABLE invoices (LIKE plain, UNIQUE (tenant, reference))
+                PARTITION BY LIST (tenant);
+            CREATE TABLE branch PARTITION OF invoices DEFAULT PARTITION BY LIST (tenant);
+            CREATE TABLE leaf PARTITION OF branch DEFAULT; INSERT INTO invoices TABLE plain""")
+
+    def test_a_guard_counts_only_if_it_fires_in_each_partition_and_a_call_repairs_it(self):
+        def check(table):
+            for change, fires in {"DISABLE": False, "ENABLE REPLICA": False,
+                                  "ENABLE ALWAYS": True, "ENABLE": True}.items():
+                with self.subTest(table=table, change=change):
+                    self.sql(f"ALTER TABLE {table} {change} TRIGGER ticketd_guard")
+                    self.assertEqual(fires, guard.is_installed(self.cursor, "invoices"))
+                    self.install()
+                    self.assertTrue(guard.is_installed(self.cursor, "invoices"))
+                    self.assert_writes({ERASE: CHANGED})
+                    self.sql("SET session_replication_role = replica")
+                    self.assert_writes({ERASE: CHANGED if "ALWAYS" in change else None})
+                    self.sql("RESET session_replication_role")
+        check("invoices")
+        self.partition()
+        self.sql("CREATE UNIQUE INDEX ON invoices (tenant, number)")
+        self.install()
+        self.sql("""ALTER TABLE plain DISABLE TRIGGER USER;
+                    CREATE TRIGGER other BEFORE UPDATE ON leaf
+                        FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger();
+                    ALTER TABLE leaf DISABLE TRIGGER other""")
+        check("leaf")
+
+    def test_an_index_whose_creation_failed_is_not_enough_until_it_is_rebuilt(self):
+        self.sql(f"DROP INDEX numbers; INSERT {INTO} (5, 'a', 'N1', 'r5', 5)")
+        self.assertRaises(self.refusal, self.sql,
+                          "CREATE UNIQUE INDEX CONCURRENTLY numbers ON invoices (number)")
+        self.assertRaisesRegex(ticketd.Error, "number must be unique", self.install)
+        self.sql("TRUNCATE invoices; REINDEX INDEX numbers")
+        self.install()
+
+    def test_an_index_that_is_half_dropped_is_not_enough(self):
+        with connect(self.server.url("postgres")) as reader:
+            reader.cursor().execute("TABLE invoices")
+            self.assertRaisesRegex(Exception, "lock timeout", self.sql,
+                                   "SET lock_timeout = 1; DROP INDEX CONCURRENTLY numbers")
+        self.sql("RESET lock_timeout")
+        self.assertRaisesRegex(ticketd.Error, "number must be unique", self.install)
+
+    def test_an_index_that_a_partition_lacks_is_not_enough(self):
+        self.partition()
+        self.sql("CREATE UNIQUE INDEX ON ONLY invoices (tenant, number)")
+        with self.assertRaisesRegex(ticketd.Error, "number must be unique") as caught:
+            self.install()
+        self.sql(re.search("Run: (.*)", str(caught.exception))[1])
+        self.install()
+
+    def test_a_deferred_constraint_is_enough_and_does_not_defer_the_guard(self):
+        self.sql("DROP INDEX numbers; ALTER TABLE invoices ADD UNIQUE (number) INITIALLY DEFERRED")
+        self.install()
+        self.sql(f"BEGIN; INSERT {INTO} (5, 'a', 'N1', 'r5', 5)")
+        self.assertRaisesRegex(self.refusal, REPEATED, self.sql, "COMMIT")
+        self.assert_writes({f"SET CONSTRAINTS ALL DEFERRED; {ERASE}": CHANGED})
 
     def test_the_rule_holds_with_another_type_and_for_a_role_that_has_only_the_table(self):
         self.sql("""ALTER TABLE invoices ALTER number TYPE text; CREATE ROLE clerk;

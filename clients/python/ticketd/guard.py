@@ -55,11 +55,14 @@ def remove(cursor: Any, table: str) -> None:
 
 
 def is_installed(cursor: Any, table: str) -> bool:
-    """Returns true if the table has a guard that is not disabled."""
+    """Returns true if the table has a guard that is not disabled, even in one partition."""
     if _is_sqlite(cursor):
         return bool(guard_sqlite.Table(cursor.connection, table).triggers())
-    cursor.execute("""SELECT 1 FROM pg_trigger WHERE tgrelid = to_regclass(%s)
-                      AND tgname = 'ticketd_guard' AND tgenabled IN ('O', 'A')""",
+    cursor.execute("""SELECT 1 FROM pg_trigger AS own WHERE tgrelid = to_regclass(%s)
+                      AND tgname = 'ticketd_guard' AND tgenabled IN ('O', 'A') AND NOT EXISTS (
+                          SELECT FROM pg_partition_tree(own.tgrelid), pg_trigger
+                          WHERE tgrelid = relid AND tgname = own.tgname
+                            AND tgenabled NOT IN ('O', 'A'))""",
                    (_qualified(table),))
     return bool(cursor.fetchall())
 

@@ -99,7 +99,10 @@ BEGIN
     -- Each deployment may call this, and replacing a trigger locks the table.
     PERFORM FROM pg_trigger
     WHERE tgrelid = documents AND tgname = 'ticketd_guard' AND tgenabled IN ('O', 'A')
-      AND strpos(pg_get_triggerdef(oid), 'guard_row(' || arguments || ')') > 0;
+      AND strpos(pg_get_triggerdef(oid), 'guard_row(' || arguments || ')') > 0
+      -- Each partition has a copy of the trigger, which can be disabled on its own.
+      AND NOT EXISTS (SELECT FROM pg_partition_tree(documents) JOIN pg_trigger ON tgrelid = relid
+                      WHERE tgname = 'ticketd_guard' AND tgenabled NOT IN ('O', 'A'));
     IF NOT FOUND THEN
         -- AFTER sees what other triggers and ON CONFLICT have made of the row.
         EXECUTE format('DROP TRIGGER IF EXISTS ticketd_guard ON %1$s;

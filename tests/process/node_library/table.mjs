@@ -95,6 +95,24 @@ test("the job warns once of a table without a guard", async (t) => {
   assert.match(mock.calls[0].arguments[0], /"public"."Bills" has no guard/);
 });
 
+test("the job warns of a guard that does not fire in the table or in a partition", async (t) => {
+  const { pool, series } = await prepare(t);
+  const { mock } = t.mock.method(process, "emitWarning", () => {});
+  await pool.query(`
+    CREATE TABLE split (LIKE "Bills", UNIQUE (date, number), UNIQUE (date, reference))
+      PARTITION BY RANGE (date);
+    CREATE TABLE part PARTITION OF split DEFAULT;
+    SELECT ticketd.guard('"Bills"'), ticketd.guard('split', series => '{date}')`);
+  for (const [name, changed] of [["Bills", "Bills"], ["split", "part"]]) {
+    for (const [change, count] of [["ENABLE ALWAYS", 0], ["ENABLE REPLICA", 1], ["DISABLE", 1]]) {
+      const before = mock.calls.length;
+      await pool.query(`ALTER TABLE "${changed}" ${change} TRIGGER ticketd_guard`);
+      await new Table(pool, name, series).finishAll();
+      assert.equal(mock.calls.length - before, count, `${change} in ${changed}`);
+    }
+  }
+});
+
 test("the job goes by date, and reports a refused row at its end", async (t) => {
   const { table, set, stored } = await prepare(t);
   await set(1, "date = '1800-01-01'");
