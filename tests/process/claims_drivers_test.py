@@ -184,6 +184,15 @@ class Drivers(Shop):
         self.install_format_1("TABLE ticketd.claims")
         self.play_all({"a take": Case([take(1)], "1", "1")}, ["psycopg"])
 
+    def test_takes_go_on_for_a_role_that_lacks_a_privilege_of_format_2(self):
+        self.become_clerk()
+        for change in ("REVOKE EXECUTE ON FUNCTION ticketd.reserve FROM PUBLIC",
+                       """GRANT EXECUTE ON FUNCTION ticketd.reserve TO PUBLIC;
+                          REVOKE INSERT ON ticketd.claims FROM clerk;
+                          GRANT INSERT (reference, series, state) ON ticketd.claims TO clerk"""):
+            self.sql(change)
+            self.play_all({change.split()[0]: Case([take(1)], "1", "1")}, ["psycopg", "pg"])
+
     def test_a_role_can_remove_no_claim_of_another_transaction_or_of_a_number(self):
         self.become_clerk()
         self.sql("SELECT ticketd.claim('other')")

@@ -137,6 +137,12 @@ class Guard(Claims):
         self.sql(advice.replace("TABLE", "invoices"))
         self.assert_refused("1", "unclaimed")
 
+    def test_the_job_warns_of_a_guard_that_does_not_fire(self):
+        for change, warns in {"DISABLE": True, "ENABLE REPLICA": True,
+                              "ENABLE ALWAYS": False}.items():
+            self.sql(f"ALTER TABLE invoices {change} TRIGGER ticketd_guard")
+            self.assertEqual(warns, "warning: no table" in self.command(0, "settle").err, change)
+
     def test_claims_of_format_1_are_migrated_and_both_releases_work_on_both_formats(self):
         def work(environment, *postings):
             output_of(sys.executable, "-c", WORKER, *postings, **environment)

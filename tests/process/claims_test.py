@@ -258,6 +258,38 @@ class Restores(Claims):
         self.sql(indexes)
         self.assert_settles()
 
+    def test_nothing_is_taken_or_voided_while_the_key_of_the_claims_is_not_enforced(self):
+        self.post("ROLLBACK")
+        for change in ("""UPDATE pg_index SET indisvalid = false, indisready = false
+                          WHERE indrelid = 'ticketd.claims'::regclass""",
+                       "ALTER TABLE ticketd.claims DROP CONSTRAINT claims_pkey",
+                       "ALTER TABLE ticketd.claims ADD PRIMARY KEY (reference) DEFERRABLE"):
+            self.sql(change)
+            self.assertRaisesRegex(Exception, "ON CONFLICT", self.post, "COMMIT")
+            self.assertRaisesRegex(Exception, "ON CONFLICT", self.sql, "SELECT ticketd.claim('a')")
+            self.command(2, "settle", SERIES, "--wait", 0, error="ON CONFLICT")
+        self.sql("""ALTER TABLE ticketd.claims
+                    DROP CONSTRAINT claims_pkey, ADD PRIMARY KEY (reference)""")
+        self.assert_settles(voided=[1])
+
+    def test_a_crash_that_empties_unlogged_claims_voids_no_number(self):
+        self.sql("ALTER TABLE ticketd.claims SET UNLOGGED")
+        self.post("COMMIT")
+        self.server.kill()
+        self.server.start()
+        self.assertRaisesRegex(Exception, "lost their rows", self.post, "COMMIT")
+        self.command(0, "install")
+        self.assert_settles(doubtful=[1])
+
+    def test_a_job_from_which_row_security_hides_the_claims_voids_no_number(self):
+        self.post("COMMIT")
+        self.sql("""CREATE ROLE job; GRANT USAGE ON SCHEMA ticketd TO job;
+                    GRANT ALL ON ALL TABLES IN SCHEMA ticketd TO job;
+                    ALTER TABLE ticketd.claims ENABLE ROW LEVEL SECURITY""")
+        self.environment["PGOPTIONS"] = "-c role=job"
+        self.command(2, "settle", SERIES, "--wait", 0, error="lost their rows")
+        self.assert_settles()
+
     def test_old_claims_are_removed_and_their_numbers_are_neither_reused_nor_voided(self):
         def pass_days(count):
             self.sql(count * """UPDATE ticketd.application SET day_began = '2020-01-01';
