@@ -34,7 +34,7 @@ struct Pair {
 
 TEST_CASE("a peer that never reads is disconnected, and its send queue stays bounded") {
   Pair pair(4096);
-  const Clock::time_point began = Clock::now();
+  const Clock::duration before = loop_time();
   std::uint64_t sent = 0;
   std::size_t most = 0;
   REQUIRE(run_until(pair.loop, [&] {
@@ -45,7 +45,7 @@ TEST_CASE("a peer that never reads is disconnected, and its send queue stays bou
   CHECK(most > kQueueMax / 2);
   CHECK(most <= kQueueMax + (64 << 10));
   CHECK(pair.node.transport().counters().messages_dropped > 0);
-  CHECK(Clock::now() - began < 20 * to_duration(kElectionTimeout));
+  CHECK(loop_time() - before < 20 * to_duration(kElectionTimeout));
   CHECK(pair.node.unreachable.size() == 1);
 }
 
@@ -57,14 +57,15 @@ TEST_CASE("a slow peer stays connected as long as it reads") {
   for (std::uint64_t i = 1; i <= 5; ++i) {
     pair.node.send(member(2), large(100'000, i));
   }
-  const Clock::time_point end = Clock::now() + 8 * to_duration(kElectionTimeout);
+  int reads_left = 160;  // four of these timeouts
   Clock::time_point next_read = Clock::now();
   REQUIRE(run_until(pair.loop, [&] {
     if (Clock::now() >= next_read) {
       pair.peer->read(400);
+      --reads_left;
       next_read += std::chrono::milliseconds(10);
     }
-    return Clock::now() >= end;
+    return reads_left == 0;
   }));
   CHECK(pair.node.ready());
   CHECK(pair.node.unreachable.empty());

@@ -115,11 +115,12 @@ TEST_CASE("a call times out, and a late reply is ignored") {
   CallResults late;
   CallResults patient;
   const Clock::time_point began = Clock::now();
+  const Clock::duration before = loop_time();
   a.transport().call(b.id(), StatusCall{}, kLong, patient.callback());
   a.transport().call(b.id(), StatusCall{}, 100'000, late.callback());
   REQUIRE(run_until(loop, [&] { return late.done(); }));
   CHECK(Clock::now() - began >= std::chrono::milliseconds(100));
-  CHECK(Clock::now() - began < std::chrono::seconds(2));
+  CHECK(loop_time() - before < std::chrono::seconds(2));
   REQUIRE(b.requests.size() == 2);
   b.requests[1].second(DoneReply{"late"});
   b.requests[0].second(DoneReply{"in time"});

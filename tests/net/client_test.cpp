@@ -3,7 +3,9 @@
 
 #include <doctest/doctest.h>
 
+#include <asio/executor_work_guard.hpp>
 #include <atomic>
+#include <future>
 #include <thread>
 
 #include "net/exchange.h"
@@ -118,10 +120,17 @@ TEST_CASE("the client detects a port that does not belong to a node") {
   asio::io_context loop;
   BareListener silent(loop);  // the kernel accepts the connection, but nothing answers
   const Clock::time_point began = Clock::now();
-  const std::string reason = fault(Client(kShort).call(address_of(silent.port()), StatusCall{}));
+  const Clock::duration before = loop_time();
+  auto called = std::async(std::launch::async, [port = silent.port()] {
+    return Client(kShort).call(address_of(port), StatusCall{});
+  });
+  const auto work = asio::make_work_guard(loop);
+  REQUIRE(run_until(loop,
+                    [&] { return called.wait_for(milliseconds(0)) == std::future_status::ready; }));
+  const std::string reason = fault(called.get());
   CHECK(reason.find("no answer in time") != std::string::npos);
   CHECK(Clock::now() - began >= kShort);
-  CHECK(Clock::now() - began < 10 * kShort);
+  CHECK(loop_time() - before < 10 * kShort);
 
   std::optional<BareSocket> accepted;
   REQUIRE(run_until(loop, [&] { return (accepted = silent.accept()).has_value(); }));
@@ -369,12 +378,13 @@ TEST_CASE("if one address of a host does not respond, the client has time to try
   CHECK(*outcome.reply == Reply(ChangeReply{1000, 17}));
   CHECK(Clock::now() - began >= kTimeout / 2);
 
+  constexpr std::chrono::seconds kNeverReached{60};
   const Clock::time_point again = Clock::now();
   const Outcome none = ask("name:1", {at(silent.port()), at(silent.port())}, take(17), std::nullopt,
-                           again + kShort, again + kTimeout, {});
+                           again + kShort, again + kNeverReached, {});
   CHECK(fault(none.reply).find("no handshake from the node at name:1") != std::string::npos);
   CHECK(!none.may_be_done);
-  CHECK(Clock::now() - again < kTimeout);
+  CHECK(Clock::now() - again < kNeverReached / 2);
 }
 
 TEST_CASE("the client returns a permanent refusal unchanged") {

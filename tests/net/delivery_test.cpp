@@ -260,18 +260,18 @@ TEST_CASE("a peer counts as disconnected only if a new connection to it also fai
   CHECK(a.disconnected.empty());
 
   connection->close();  // from now on the listener accepts connections, but does not respond
-  Clock::time_point before = Clock::now();
+  Clock::duration before = loop_time();
   REQUIRE(run_until(loop, [&] { return !a.disconnected.empty(); }));
-  CHECK(Clock::now() - before < soon);
+  CHECK(loop_time() - before < soon);
 
   connection = listener->welcome(loop, welcome);
   REQUIRE(connection);
   REQUIRE(run_until(loop, [&] { return a.ready(); }));
   listener.reset();  // from now on nothing listens
   connection->close();
-  before = Clock::now();
+  before = loop_time();
   REQUIRE(run_until(loop, [&] { return a.disconnected.size() == 2; }));
-  CHECK(Clock::now() - before < soon);
+  CHECK(loop_time() - before < soon);
 }
 
 /// Refuses the node until its backoff lasts at least the returned time.
@@ -294,11 +294,11 @@ TEST_CASE("the dial backoff for a peer ends as soon as that peer connects to thi
   TestNode a(loop, 1, long_backoff);
   a.transport().set_peers({{b.id(), address_of(nobody.port())}});
   prolong_backoff(loop, a, nobody);
-  const Clock::time_point before = Clock::now();
+  const Clock::duration before = loop_time();
   b.connect_to(a);
   std::optional<BareSocket> accepted;
   REQUIRE(run_until(loop, [&] { return (accepted = nobody.accept()).has_value(); }));
-  CHECK(Clock::now() - before < std::chrono::milliseconds(500));
+  CHECK(loop_time() - before < std::chrono::milliseconds(500));
 }
 
 TEST_CASE("a new connection that breaks is dialed again at once, but not twice in a row") {
@@ -312,9 +312,9 @@ TEST_CASE("a new connection that breaks is dialed again at once, but not twice i
   const auto connect_and_break = [&] {
     const std::optional<BareSocket> connection = peer.welcome(loop, kWelcome);
     REQUIRE(run_until(loop, [&] { return node.ready(); }));
-    return Clock::now();
+    return loop_time();
   };
-  const Clock::time_point first = connect_and_break();
+  const Clock::duration first = connect_and_break();
   CHECK(connect_and_break() - first < backoff);
   run_for(loop, std::chrono::milliseconds(100));
   CHECK_FALSE(peer.accept().has_value());

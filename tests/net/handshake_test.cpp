@@ -46,11 +46,12 @@ TEST_CASE("a dialer keeps retrying even after a permanent refusal") {
       // After six attempts, the backoff has reached its maximum.
       run_until(loop, [&] { return a.refusals.size() == 6; }));
   const Clock::time_point began = Clock::now();
+  const Clock::duration before = loop_time();
   REQUIRE(run_until(loop, [&] { return a.refusals.size() == 12; }));
   // Each of the six further attempts must wait at least the minimum backoff. The upper bound is
-  // twice the expected maximum, because the machine may be busy.
+  // twice the expected maximum.
   CHECK(Clock::now() - began >= 6 * to_duration(kElectionTimeout) / 5);
-  CHECK(Clock::now() - began < 6 * to_duration(kElectionTimeout));
+  CHECK(loop_time() - before < 6 * to_duration(kElectionTimeout));
 }
 
 TEST_CASE("the transport reports why a peer is unreachable, until the peer is connected") {
@@ -108,12 +109,13 @@ TEST_CASE("a dialer that sends no handshake is disconnected when its time is ove
   options.handshake_time = 2 * to_duration(kElectionTimeout);
   TestNode node(loop, 1, options);
   const Clock::time_point began = Clock::now();
+  const Clock::duration before = loop_time();
   BareSocket silent = BareSocket::dial(loop, node.port());
   BareSocket slow = BareSocket::dial(loop, node.port());
   slow.write("tktd");
   REQUIRE(run_until(loop, [&] { return silent.is_closed() && slow.is_closed(); }));
   CHECK(Clock::now() - began >= options.handshake_time);
-  CHECK(Clock::now() - began < 10 * to_duration(kElectionTimeout));
+  CHECK(loop_time() - before < 10 * to_duration(kElectionTimeout));
   CHECK(node.transport().counters().accepted_connections == 0);
 }
 

@@ -3,6 +3,7 @@
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <asio/write.hpp>
 #include <stdexcept>
 
@@ -35,14 +36,23 @@ raft::Message chunk(std::uint64_t offset, std::size_t bytes) {
                                 raft::Payload(std::string(bytes, 'y'))}};
 }
 
+namespace {
+thread_local Clock::duration counted_loop_time{};
+}  // namespace
+
+Clock::duration loop_time() { return counted_loop_time; }
+
 bool run_until(asio::io_context& loop, const std::function<bool()>& condition) {
+  constexpr Clock::duration kTurn = std::chrono::milliseconds(1);
   const Clock::time_point deadline = Clock::now() + std::chrono::seconds(10);
   while (!condition()) {
-    if (Clock::now() > deadline) {
+    const Clock::time_point began = Clock::now();
+    if (began > deadline) {
       return false;
     }
     loop.restart();
-    loop.run_one_for(std::chrono::milliseconds(1));
+    loop.run_one_for(kTurn);
+    counted_loop_time += std::min(Clock::now() - began, kTurn);
   }
   return true;
 }

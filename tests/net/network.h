@@ -37,6 +37,9 @@ raft::Message chunk(std::uint64_t offset, std::size_t bytes = 100);
 bool run_until(asio::io_context& loop, const std::function<bool()>& condition);
 /// Runs the loop for this long, to check that something does not happen.
 void run_for(asio::io_context& loop, Clock::duration span);
+/// Returns the time that this thread has spent in run_until(), counting at most 1 ms for each turn.
+/// Use it for upper bounds: it includes the wait for a timer, but not a pause of the process.
+Clock::duration loop_time();
 
 std::string address_of(std::uint16_t port, const std::string& host = "127.0.0.1");
 

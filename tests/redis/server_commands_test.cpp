@@ -82,11 +82,13 @@ TEST_CASE_FIXTURE(ServerFixture, "READONLY and READWRITE are accepted") {
 }
 
 TEST_CASE_FIXTURE(ServerFixture, "TIME returns the system time") {
-  const auto now = std::chrono::system_clock::now().time_since_epoch();
+  using std::chrono::system_clock;
+  const auto before = system_clock::to_time_t(system_clock::now());
   const std::string reply = exchange("TIME\r\n");
   REQUIRE(reply.starts_with("*2\r\n$10\r\n"));
   const long long seconds = std::stoll(reply.substr(9, 10));
-  CHECK(seconds - std::chrono::duration_cast<std::chrono::seconds>(now).count() <= 60);
+  CHECK(seconds >= before);
+  CHECK(seconds <= system_clock::to_time_t(system_clock::now()));
 }
 
 TEST_CASE_FIXTURE(ServerFixture, "INFO returns the requested sections") {

@@ -89,7 +89,8 @@ TEST_CASE_FIXTURE(
   slow.set_limit(250ms);
   answering = nullptr;
   CHECK(is_slow(came - 250ms));
-  CHECK_FALSE(is_slow(Clock::now()));
+  slow.set_limit(1h);
+  CHECK_FALSE(is_slow(came - 30min));
 }
 
 TEST_CASE_FIXTURE(SlowLog, "after ten slow requests in a second, further ones are only counted") {
