@@ -244,4 +244,30 @@ TEST_CASE("the cache evicts records that are not used") {
   CHECK_FALSE(cache.holds(HashedKey("used")));
 }
 
+TEST_CASE("the cache evicts records if they are many, or if their keys or values are long") {
+  const auto keeps_first = [](int records, std::size_t key_bytes, std::size_t value_bytes) {
+    RecordCache cache(100 * RecordCache::kRecordBytes);
+    const std::string prefix(key_bytes, 'k');
+    for (int i = 0; i < records; ++i) {
+      cache.keep(HashedKey(prefix + std::to_string(i)), std::string(value_bytes, 'v'));
+      cache.trim();
+    }
+    return cache.holds(HashedKey(prefix + "0"));
+  };
+  CHECK(keeps_first(40, 0, 0));
+  CHECK_FALSE(keeps_first(120, 0, 0));
+  CHECK_FALSE(keeps_first(40, 2 * RecordCache::kRecordBytes, 0));
+  CHECK_FALSE(keeps_first(40, 0, 2 * RecordCache::kRecordBytes));
+}
+
+TEST_CASE_FIXTURE(LoneOverlay, "a listing ends at its limit of records or of bytes") {
+  for (const char* key : {"a", "c", "e"}) put(key, "12345");
+  store();
+  for (const char* key : {"b", "d"}) put(key, "12345");
+  CHECK(overlay->list({"", "", 2, 100}).size() == 2);
+  CHECK(overlay->list({"", "", 100, 1}).size() == 1);
+  CHECK(overlay->list({"", "", 100, 15}).size() == 3);
+  CHECK(overlay->list({"", "", 100, 16}).size() == 4);
+}
+
 }  // namespace ticketd::store::testing

@@ -9,22 +9,34 @@
 
 #include "base/random.h"
 #include "store/files/durable.h"
+#include "store/journaled_disk.h"
 #include "store/records/checked_engine.h"
+#include "store/snapshot/directory_snapshots.h"
 #include "tests/seed.h"
 #include "tests/store/fixture.h"
 #include "tests/store/map_table.h"
+#include "tests/store/memory_file.h"
 
 namespace ticketd::store::testing {
 namespace {
 
 struct MapEngine final : Engine {
+  struct Walk final : RecordWalk {
+    Walk(const MapEngine& of, const services::Range& range) : engine(of), map(of.table, range) {}
+    std::optional<Change> next() override {
+      ++engine.walked;
+      return map.next();
+    }
+    const MapEngine& engine;
+    MapWalk map;
+  };
   struct View final : StateView {
     explicit View(const MapEngine& of) : engine(of), map(of.table) {}
     std::optional<std::string_view> get(std::string_view key) const override {
       return map.get(key);
     }
     std::unique_ptr<RecordWalk> walk(const services::Range& range) const override {
-      return map.walk(range);
+      return std::make_unique<Walk>(engine, range);
     }
     void renew(std::uint64_t) override {}
     std::optional<std::uint64_t> checksum() const override { return engine.record.segments; }
@@ -52,6 +64,7 @@ struct MapEngine final : Engine {
   MapTable table;
   MapTable loaded;
   MetaRecord record;
+  mutable std::size_t walked = 0;
 };
 
 struct CheckedMap {
@@ -167,6 +180,23 @@ TEST_CASE_FIXTURE(CheckedMap, "a segment has about 4 KiB") {
   CHECK(bytes / rows() < 5'000);
 }
 
+TEST_CASE_FIXTURE(CheckedMap, "a segment is cut if its records are many, or if they are large") {
+  int records = 0;
+  std::string value;
+  SUBCASE("many") { records = 500; }
+  SUBCASE("large") {
+    records = 10;
+    value.resize(2'000);
+  }
+  restart();
+  store("");
+  const std::ptrdiff_t before = rows();
+  ByteWriter changes;
+  for (int i = 0; i < records; ++i) write_change(changes, {"a" + std::to_string(i), value});
+  store(changes.take());
+  CHECK(rows() == before + 4);
+}
+
 TEST_CASE_FIXTURE(CheckedMap, "a changed, missing, added or outdated record or row is noticed") {
   restart();
   change(500, 0);
@@ -190,6 +220,32 @@ TEST_CASE_FIXTURE(CheckedMap, "a changed, missing, added or outdated record or r
     }
     inner.table = intact;
   }
+}
+
+TEST_CASE("the prefetch of a range ends at its limit of records or of bytes") {
+  struct AtOnce final : Executor {
+    void post(Job job) override { job(); }
+    void set_alarm(std::chrono::microseconds, Job) override {}
+    void stop() override {}
+  } at_once;
+  MapEngine engine;
+  for (const char* key : {"a", "b", "c", "d", "e"}) engine.table[key] = "12345";
+  MemoryFile file;
+  Journal journal(file, {1, 1 << 20}, 1, 1);
+  const TemporaryDirectory directory;
+  const Environment environment({directory.path(), 1 << 20});
+  const Tables tables{};
+  DirectorySnapshots snapshots(environment, tables, directory.path(), 0, 1, machines());
+  JournaledDisk disk({}, [](const Executor::Job& job) { job(); },
+                     {journal, engine, snapshots, at_once, at_once, at_once, at_once}, {}, {});
+  disk.start();
+  const auto walked = [&](const services::Range& range) {
+    engine.walked = 0;
+    disk.prefetch(range, [] {});
+    return engine.walked;
+  };
+  CHECK(walked({"", "", 2, 100}) == 2);
+  CHECK(walked({"", "", 100, 15}) == 3);
 }
 
 }  // namespace ticketd::store::testing
