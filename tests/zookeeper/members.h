@@ -25,7 +25,7 @@ namespace ticketd::zookeeper::testing {
 using jute::Op;
 
 struct Members : replica::testing::Cluster {
-  explicit Members(std::uint64_t count) {
+  explicit Members(std::uint64_t count, const serve::Limits& limits = Options().limits) {
     tree = {.serves = true,
             .random = [this] { return ++last_random_; },
             .wall_clock_ms = [this] { return world.now().value / 1'000; }};
@@ -34,7 +34,9 @@ struct Members : replica::testing::Cluster {
     REQUIRE(upgrade());
     world.run_for(1'000'000);  // until all members know about the upgrade
     for (const auto& [id, node] : nodes) {
-      auto opened = Server::open(loop, {});
+      Options options;
+      options.limits = limits;
+      auto opened = Server::open(loop, options);
       REQUIRE(opened);
       ports[id] = std::move(*opened);
       ports[id]->start(node.services->tree, [] { return Role{"follower", 3, 0, 0}; });
@@ -156,6 +158,9 @@ class Client {
   }
   bool ended() const { return client_.ended || client_.reset; }
   bool has_received() const { return !client_.received.empty(); }
+  bool has_whole_message() const {
+    return client_.received.size() >= kLengthBytes && client_.received.size() >= frame_bytes();
+  }
 
   /// Zero if the server refused to continue the session.
   std::uint64_t session = 0;
@@ -181,19 +186,16 @@ class Client {
     password_ = in.text();
   }
 
+  static constexpr std::size_t kLengthBytes = 4;
+
+  std::size_t frame_bytes() const {
+    return kLengthBytes + static_cast<std::size_t>(jute::Reader(client_.received).i32());
+  }
   std::optional<std::string> take_frame() {
-    constexpr std::size_t kLengthBytes = 4;
-    std::string& received = client_.received;
-    const auto size = [&] {
-      return kLengthBytes + static_cast<std::size_t>(jute::Reader(received).i32());
-    };
-    const auto is_whole = [&] {
-      return received.size() >= kLengthBytes && received.size() >= size();
-    };
-    REQUIRE(members_.run_until([&] { return is_whole() || ended(); }));
-    if (!is_whole()) return std::nullopt;
-    std::string frame = received.substr(kLengthBytes, size() - kLengthBytes);
-    received.erase(0, size());
+    REQUIRE(members_.run_until([&] { return has_whole_message() || ended(); }));
+    if (!has_whole_message()) return std::nullopt;
+    std::string frame = client_.received.substr(kLengthBytes, frame_bytes() - kLengthBytes);
+    client_.received.erase(0, frame_bytes());
     return frame;
   }
 

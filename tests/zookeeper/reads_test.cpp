@@ -223,5 +223,39 @@ TEST_CASE_FIXTURE(One, "each read in a multi-read request can fail without affec
   CHECK(in.boolean());
 }
 
+TEST_CASE_FIXTURE(One, "the reads of a multi-read request fail once its results are too large") {
+  constexpr std::size_t kFitting = 128, kDataBytes = kMultiReadBytesMax / kFitting;
+  make("/a");
+  REQUIRE(client.error_of(client.set("/a", std::string(kDataBytes, 'd'))) == 0);
+  client.send_body(Op::kMultiRead, [](jute::Writer& out) {
+    for (std::size_t i = 0; i < kFitting + 2; ++i) {
+      out.i32(static_cast<std::int32_t>(Op::kGetData));
+      out.boolean(false);
+      out.i32(-1);
+      out.text("/a");
+      out.boolean(false);
+    }
+    out.i32(-1);
+    out.boolean(true);
+    out.i32(-1);
+  });
+  // Virtual time stands still, so that the session outlasts the transfer.
+  REQUIRE(serve::testing::run_until(loop, [&] { return client.has_whole_message(); }));
+  CHECK(client.receive().value().body.size() / kDataBytes == kFitting);
+}
+
+TEST_CASE_FIXTURE(One, "a credential that is too long is refused") {
+  const auto log_in = [&](std::size_t bytes) {
+    client.send_body(Op::kAuth, [&](jute::Writer& out) {
+      out.i32(0);
+      out.text("digest");
+      out.text("ann:" + std::string(bytes - 4, 'p'));
+    });
+    return tree::Code{client.receive().value().error};
+  };
+  CHECK(log_in(kCredentialBytesMax) == tree::Code::kOk);
+  CHECK(log_in(kCredentialBytesMax + 1) == tree::Code::kAuthFailed);
+}
+
 }  // namespace
 }  // namespace ticketd::zookeeper

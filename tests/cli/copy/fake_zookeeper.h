@@ -6,6 +6,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <string>
 #include <string_view>
@@ -32,7 +33,9 @@ class FakeZookeeper {
   };
   using Nodes = std::map<std::string, Node>;
 
-  explicit FakeZookeeper(Nodes nodes = {}) : nodes_(std::move(nodes)) {
+  /// `on_request` runs on the server's thread, before the reply is sent.
+  explicit FakeZookeeper(Nodes nodes = {}, std::function<void(jute::Op)> on_request = nullptr)
+      : nodes_(std::move(nodes)), on_request_(std::move(on_request)) {
     ENSURE_EQ(::listen(listener_, 5), 0);
     thread_ = std::thread([this] { accept(); });
   }
@@ -89,6 +92,7 @@ class FakeZookeeper {
     jute::Reader in(request);
     const std::int32_t xid = in.i32();
     const jute::Op op{in.i32()};
+    if (on_request_) on_request_(op);
     const std::string path = op == jute::Op::kPing || op == jute::Op::kMulti ? "" : in.text();
     const auto found = nodes_.find(path);
     const bool reads = op == jute::Op::kExists || op == jute::Op::kGetData ||
@@ -147,6 +151,7 @@ class FakeZookeeper {
   }
 
   const Nodes nodes_;
+  const std::function<void(jute::Op)> on_request_;
   std::string name_;  // must be declared before listener_, whose initializer sets it
   const int listener_ = client::bind_to_free_port(name_);
   std::thread thread_;

@@ -67,5 +67,30 @@ TEST_CASE("a dry run of copy-tree finds the nodes that would fail, without readi
   CHECK(source.data_reads == 0);
 }
 
+TEST_CASE("a copy reads a limited number of nodes and of bytes before it writes them") {
+  int batch = 0;
+  std::int32_t data_bytes = 0;
+  SUBCASE("of nodes") { batch = 5'000; }
+  SUBCASE("of bytes") {
+    batch = 16;
+    data_bytes = 512 << 10;
+  }
+  Nodes nodes;
+  for (int i = 0; i <= batch; ++i) {
+    nodes["/"].children.push_back(std::to_string(i));
+    nodes["/" + std::to_string(i)].data_bytes = data_bytes;
+  }
+  const FakeZookeeper source(nodes);
+  std::atomic<int> read_ahead{0};
+  const FakeZookeeper target({{"/", {}}}, [&](jute::Op op) {
+    if (op == jute::Op::kCreate && read_ahead == 0) read_ahead = source.data_reads.load();
+  });
+  Options options;
+  options.from = at(source);
+  options.to = at(target);
+  CHECK(Copier(options, nullptr).run().ok());
+  CHECK(read_ahead == 1 + batch);  // the root comes first
+}
+
 }  // namespace
 }  // namespace ticketd::copy

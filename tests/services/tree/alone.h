@@ -30,6 +30,7 @@ class Alone : public services::Host {
   services::Life life() const override { return services::Life::kServing; }
   bool leads() const override { return true; }
   const services::StateStore& state() const override { return state_; }
+  services::StateStore& writable_state() { return state_; }
   raft::LogFormat log_format() const override { return format; }
   std::string why_closed() const override { return {}; }
   bool has_disk_backlog() const override { return false; }

@@ -68,5 +68,22 @@ TEST_CASE_FIXTURE(
   CHECK(count == kNodes + 1);
 }
 
+TEST_CASE_FIXTURE(Listed, "both the number and the length of names count toward the cache's size") {
+  constexpr std::size_t kNames = 1'024;
+  const std::string padding(Listings::kBytesMax / kNames - Listings::kNameBytes / 2, 'n');
+  REQUIRE(names().empty());
+  int reads = 0;
+  host.on_cache = [&] { ++reads; };
+  for (std::size_t i = 1; i <= kNames; ++i) {
+    Event created;
+    created.kind = Event::Kind::kCreated;
+    created.path = "/top/" + std::to_string(i) + padding;
+    tree.listings().note(created);
+    tree.listings().settle();
+    tree.listings().list("/top", [](const Listings::Listed& /*listed*/) {});
+    REQUIRE(reads == (i == kNames ? 1 : 0));
+  }
+}
+
 }  // namespace
 }  // namespace ticketd::tree

@@ -311,5 +311,25 @@ TEST_CASE(
   CHECK(nodes.agrees());
 }
 
+TEST_CASE("the ephemeral nodes of small and large sessions are limited by number and by bytes") {
+  for (const bool is_large : {false, true}) {
+    for (const bool limits_bytes : {false, true}) {
+      CAPTURE(is_large);
+      CAPTURE(limits_bytes);
+      const SessionLimits& most = is_large ? kLargeSession : kSmallSession;
+      Nodes nodes;
+      nodes.large_sessions = is_large;
+      const std::uint64_t session = nodes.open();
+      const std::string key = session_key(session);
+      Session nearly_full = decode_session(*nodes.state.find(key)).value();
+      nearly_full.ephemerals = limits_bytes ? 1 : most.ephemerals - 1;
+      nearly_full.ephemeral_bytes = limits_bytes ? most.ephemeral_bytes - 2 : 2;
+      nodes.state.change(key, nodes.state.find(key), encode(nearly_full));
+      CHECK(nodes.create(session, "/a", Node::Kind::kEphemeral) == Code::kOk);
+      CHECK(nodes.create(session, "/b", Node::Kind::kEphemeral) == Code::kSystemError);
+    }
+  }
+}
+
 }  // namespace
 }  // namespace ticketd::tree

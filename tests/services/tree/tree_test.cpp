@@ -142,6 +142,18 @@ TEST_CASE("ephemeral nodes are listed by session") {
   CHECK(found == Reader::Ephemerals{{one, {"/a", "/c"}}, {other, {"/b"}}});
 }
 
+TEST_CASE("the list of all ephemeral nodes ends with the step that exceeds its bytes") {
+  Used used;
+  const std::size_t step = used.tree.listings().records_at_once();
+  const std::string path(Reader::kEphemeralBytesMax / step / 2 + 1, 'p');
+  for (std::uint32_t slot = 0; slot <= 2 * step; ++slot) {
+    used.host.writable_state().insert(ephemeral_key(1, slot), path);
+  }
+  std::size_t listed = 0;
+  used.reader.all_ephemerals([&](const Reader::Ephemerals& told) { listed = told.at(1).size(); });
+  CHECK(listed == 2 * step);
+}
+
 /// A client that records its notifications.
 struct Recorder final : Client {
   using Client::Client;
