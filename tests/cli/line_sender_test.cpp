@@ -11,7 +11,7 @@
 namespace ticketd::cli {
 namespace {
 
-TEST_CASE("the largest lines are sent in requests that a node accepts") {
+TEST_CASE("lines of any length are sent in requests that a node accepts") {
   struct Leader : ScriptedCluster {
     using ScriptedCluster::ScriptedCluster;
     Result<net::Reply> call_leader(const std::vector<std::string>& /*addresses*/,
@@ -28,14 +28,20 @@ TEST_CASE("the largest lines are sent in requests that a node accepts") {
   SeriesClient client(leader, {}, std::chrono::seconds(1));
   Progress progress;
   LineSender sender(client, series::largest::kText, series::Source::kRegister, progress, 0);
-  for (std::uint64_t number = 0; number < 1'000; ++number) {
-    series::Document line = series::largest::kDocument;
+  series::Document pattern = series::largest::kDocument;
+  SUBCASE("long lines reach the limit of bytes") {}
+  SUBCASE("short lines reach the limit of lines") {
+    pattern.reference = pattern.period = pattern.text = pattern.reason = "a";
+    pattern.fingerprint.clear();
+  }
+  for (std::uint64_t number = 0; number <= series::kPageMax; ++number) {
+    series::Document line = pattern;
     line.number = series::kNumberMax - number;
     line.reference.replace(0, 4, std::to_string(1'000 + number));
     REQUIRE(sender.add(std::move(line)).ok());
   }
   REQUIRE(sender.flush().ok());
-  CHECK(leader.lines == 1'000);
+  CHECK(leader.lines == series::kPageMax + 1);
 }
 
 }  // namespace

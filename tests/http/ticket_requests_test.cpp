@@ -260,6 +260,18 @@ TEST_CASE("a lookup without keys, or with malformed ones, is refused") {
   check_bad(kPost, "/seq/", "76500 bytes in total", {.body = many});
 }
 
+TEST_CASE("a lookup of too many keys is refused, even if they are short") {
+  std::string form;
+  for (std::size_t i = 0; i < ticket::kMaxLookupNames; ++i) {
+    form += "&key=";
+    for (const std::size_t digit : {i / 26 / 26, i / 26 % 26, i % 26}) {
+      form += static_cast<char>('a' + digit);
+    }
+  }
+  CHECK(parsed(kPost, "/seq/", {.body = form}).starts_with("look up "));
+  check_bad(kPost, "/seq/?key=a", "too many keys: 16385", {.body = form});
+}
+
 TEST_CASE("a list request selects its page with query parameters") {
   CHECK(parsed(kGet, "/seq") == "list '' '' 100 as page");
   CHECK(parsed(kGet, "/seq?prefix=a+b&after=a%20b") == "list 'a b' 'a b' 100 as page");

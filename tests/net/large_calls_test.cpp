@@ -80,5 +80,32 @@ TEST_CASE("repetitions of a large call do not pile up on a link that is too slow
   }
 }
 
+TEST_CASE("small calls are limited by number, and by the bytes of the send queue") {
+  TcpOptions options = TestNode::defaults();
+  options.election_timeout = 60'000'000;
+  Call call = StatusCall{};
+  std::size_t limit = 0;
+  SUBCASE("by number") { limit = PeerLink::kPendingCallsMax; }
+  SUBCASE("by bytes") {
+    call = ServiceCall{'s', std::string(1'000, 'x')};
+    options.max_queue_bytes = 3'500;
+    limit = 3;
+  }
+  std::size_t not_sent = 0;
+  asio::io_context loop;
+  BareListener listener(loop);
+  TestNode caller(loop, 1, options);
+  caller.transport().set_peers({{member(2), address_of(listener.port())}});
+  const std::optional<BareSocket> never_read = listener.welcome(loop, kWelcome);
+  REQUIRE(run_until(loop, [&] { return caller.ready(); }));
+  for (std::size_t i = 0; i < limit + 2; ++i) {
+    caller.transport().call(member(2), call, 60'000'000, [&not_sent](const CallResult& result) {
+      if (result == CallResult(CallFailure::kNotSent)) ++not_sent;
+    });
+  }
+  loop.poll();
+  CHECK(not_sent == 2);
+}
+
 }  // namespace
 }  // namespace ticketd::net

@@ -274,5 +274,13 @@ TEST_CASE("the longest query and the longest answer each fit into a frame") {
   CHECK(writer.fault() == "the total length of the names exceeds 255000 bytes");
 }
 
+TEST_CASE("an answer with too many sequences is invalid, even if their names are short") {
+  std::string bytes;
+  Writer writer(bytes);
+  const QueryReply beyond = answer_of(ticket::kMaxLookupNames + 1, 1);
+  fields(writer, beyond);
+  CHECK_FALSE(writer.ok());
+}
+
 }  // namespace
 }  // namespace ticketd::net

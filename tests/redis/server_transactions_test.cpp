@@ -181,5 +181,12 @@ TEST_CASE_FIXTURE(ServerFixture, "a transaction that is too long is refused and 
   CHECK(service.sequences["a"] == limits.commands - 1);
 }
 
+TEST_CASE_FIXTURE(ServerFixture, "a transaction reads a limited number of keys, however short") {
+  const std::string full = "MULTI\r\n" + repeated("TICKET.MGET" + repeated(" a", 32) + "\r\n",
+                                                  ticket::kMaxLookupNames / 32);
+  CHECK(exchange(full + "EXEC\r\n").find("-ERR") == std::string::npos);
+  CHECK(exchange(full + "TICKET.GET a\r\nEXEC\r\n").ends_with(kDiscarded));
+}
+
 }  // namespace
 }  // namespace ticketd::redis

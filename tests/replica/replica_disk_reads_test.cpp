@@ -266,6 +266,31 @@ TEST_CASE("the number of waiting queries is limited, even while disk reads hang"
   }
 }
 
+TEST_CASE("the bytes of waiting queries are limited, for each kind of query") {
+  const std::string name(ticket::kMaxNameBytes, 'n');
+  const Lookup large{std::vector(256, name)}, small{{name}};
+  const std::size_t fitting =
+      (64 << 20) / (sizeof(ticket::Query) + 256 * (sizeof(std::string) + name.size()));
+  std::size_t answered = 0;
+  Cluster cluster;
+  cluster.bootstrap(1);
+  cluster.await_leader();
+  cluster.at(1).disk->clear_cache();
+  cluster.at(1).disk->hang_reads();
+  const auto refusals = [&](const ticket::Read& read, std::size_t times) {
+    for (answered = 0; times > 0; --times) {
+      cluster.at(1).tickets->ask(read, ticket::IfFollower::kRefuse,
+                                 [&answered](const ticket::QueryAnswer&) { ++answered; });
+    }
+    return answered;
+  };
+  for (const bool stale : {false, true}) {
+    CHECK(refusals({large, stale}, fitting + 2) == 2);
+    CHECK(refusals({small, true, 1}, 256) > 0);
+    cluster.world.run_for(6'000'000);
+  }
+}
+
 TEST_CASE("the queue of confirmed reads is limited while entries cannot be applied") {
   Cluster cluster;
   cluster.bootstrap(1);
