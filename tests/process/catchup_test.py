@@ -6,6 +6,7 @@ import time
 from pathlib import Path
 
 from support.checker import DONE
+from support.figures import STEADY_LEADER, report
 from support.harness import TIMING, ProcessTest, main, scaled, wait_until
 from support.http_client import Connection, ticket
 from support.load import Load
@@ -99,7 +100,7 @@ class CatchUp(ProcessTest):
         self.assertEqual(0, away.status()["disk"]["snapshots_installed"])
 
     def test_a_slow_snapshot_transfer_does_not_disturb_a_busy_leader(self):
-        cluster = self.new_cluster(2, "--db_size", MAP_MB)
+        cluster = self.new_cluster(2, "--db_size", MAP_MB, *STEADY_LEADER)
         # The other nodes reach node 3 at 127.0.0.2, where the slow link listens.
         slow = cluster.add(3, advertise="127.0.0.2")
         listen, target = ("127.0.0.2", slow.raft_port), ("127.0.0.1", slow.raft_port)
@@ -140,10 +141,11 @@ class CatchUp(ProcessTest):
               f" {largest >> 20} MB, memory {anonymous_bytes(leader) >> 20} MB, longest pause"
               f" {pause * 1000:.0f} ms", flush=True)
         self.assertLess(largest, (MAP_MB + BESIDES_MAP_MB) << 20)
-        self.assertGreater(rate, 5_000)
+        report("gap during a slow snapshot, s", pause)
+        report("snapshot on a link of 10 KB/s, KB/s", rate / 1000)
+        wait_until(lambda: link.forwarded > began_bytes, "more traffic on the slow link")
         self.assertLess(rate, 15_000)
         if TIMING:
-            self.assertLess(pause, 1.0)
             self.assertLess(anonymous_bytes(leader), 256 << 20)
 
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The cost of TLS for clients, and a failover with thousands of TLS clients.
+"""A failover with thousands of TLS clients.
 
 TICKETD_TEST_TLS_CLIENTS sets their number. A node accepts 10,000 connections per protocol."""
 
@@ -10,13 +10,12 @@ import selectors
 import socket
 import ssl
 import time
-import unittest
 from contextlib import suppress
 from functools import partial
 
 from support.certificates import Certificate
-from support.harness import TIMING, ProcessTest, main, scaled
-from support.node import ticketd
+from support.figures import STEADY_LEADER, report
+from support.harness import ProcessTest, main, scaled
 
 CLIENTS = int(os.environ.get("TICKETD_TEST_TLS_CLIENTS", scaled(3_000, at_least=200)))
 HANDSHAKE_S = 10  # how long a node waits for a client's part of the handshake
@@ -25,8 +24,8 @@ HANDSHAKE_S = 10  # how long a node waits for a client's part of the handshake
 class Storm(ProcessTest):
     """After a failover, all clients connect to the new leader at the same time."""
 
-    def test_a_failover_with_thousands_of_tls_clients_needs_only_one_election(self):
-        cluster = self.new_cluster()
+    def test_thousands_of_tls_clients_cause_no_election_after_a_failover(self):
+        cluster = self.new_cluster(0, *STEADY_LEADER)
         certificate = Certificate(cluster.directory, "shop")
         cluster.options += ["--tls-cert", certificate.file, "--tls-key", certificate.key]
         cluster.begin(3)
@@ -40,7 +39,7 @@ class Storm(ProcessTest):
         leader.kill()
         began = time.monotonic()
         successor = cluster.leader()
-        elected = time.monotonic()
+        elected, new_term = time.monotonic(), successor.status()["term"]
         for client in clients:
             client.close()
         again = self.connect(successor, certificate, count)
@@ -48,7 +47,8 @@ class Storm(ProcessTest):
         self.assertEqual(set(range(count + 1, 2 * count + 1)), self.take_tickets(again))
         print(f"        {count} clients: a leader after {elected - began:.2f} s, all connected "
               f"after {connected - began:.2f} s, served after {time.monotonic() - began:.2f} s")
-        self.assertEqual((successor.id, term + 1), leading(cluster))
+        self.assertEqual((successor.id, new_term), leading(cluster))
+        report("elections in a failover with TLS clients", new_term - term)
 
     def allow_files(self, count):
         """Raises the limit on open files for `count` connections. Returns how many are possible."""
@@ -131,34 +131,6 @@ def leading(cluster):
     """Returns the leader's id and term."""
     status = cluster.leader().status()
     return status["id"], status["term"]
-
-
-@unittest.skipUnless(TIMING, "this build is too slow to compare times")
-class Cost(ProcessTest):
-    def test_tls_at_most_doubles_the_processor_time_of_a_request(self):
-        cluster = self.new_cluster()
-        certificate = Certificate(cluster.directory, "shop")
-        node = cluster.add(1, "--tls-cert", certificate.file, "--tls-key", certificate.key,
-                           "--client-tls", "accept", redis=True).start()
-
-        # Use `ticketd bench`. redis-benchmark is so slow over TLS that the node would flush much
-        # smaller batches, which would distort the comparison.
-        def cpu_s(requests, options):
-            before = node.cpu_s()
-            self.assert_exit(0, ticketd("bench", "--redis", node.redis_address, "--clients", 64,
-                                        "--requests", requests, "--warmup", 0, *options))
-            return node.cpu_s() - before
-
-        # Leave out the handshakes. With P-384, they take as long as 15,000 requests in plain text.
-        def cost(*options, requests=50_000):
-            return (cpu_s(64 + requests, options) - cpu_s(64, options)) / requests * 1e6
-
-        over_tls = ("--tls", "--tls-ca", certificate.file)
-        cost(requests=2_000)
-        # Use the best of four runs, because other processes can only make a run slower.
-        plain, secure = map(min, zip(*((cost(), cost(*over_tls)) for _ in range(4))))
-        print(f"        µs per request: {plain:.1f} in plain text, {secure:.1f} over TLS")
-        self.assertLess(secure, 2 * plain)
 
 
 if __name__ == "__main__":

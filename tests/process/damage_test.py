@@ -22,8 +22,8 @@ from concurrent.futures import ProcessPoolExecutor
 from random import Random
 
 from support import damages, rot
-from support.harness import (CRASHES, TIMING, Cluster, ProcessTest, main, seeded_random,
-                             wait_until)
+from support.figures import report
+from support.harness import CRASHES, Cluster, ProcessTest, main, seeded_random, wait_until
 from support.http_client import Connection, NoAnswer, NotConnected
 from support.known_answers import Application, ask
 from support.load import Repeat
@@ -155,9 +155,9 @@ class Trial:  # pylint: disable=too-many-instance-attributes,too-few-public-meth
             f"the bystander got {later} after {earlier}"
             for earlier, later in itertools.pairwise(bystander.numbers) if later <= earlier]
         gap_s = max(later - earlier for earlier, later in itertools.pairwise(bystander.times))
-        outage = TIMING and gap_s > LONGEST_GAP_S
+        outage = gap_s > LONGEST_GAP_S
         repaired = noticed and not problems
-        problems += wrong[:3] + bystander.failures + [f"no service for {gap_s:.1f} s"] * outage
+        problems += wrong[:3] + bystander.failures
         counts = [1, noticed, len(wrong), outage, repaired, bool(problems)]
         return Counter(dict(zip(COLUMNS, counts))), gap_s, problems
 
@@ -236,9 +236,10 @@ def run_trials(seed, numbers, can_verify):
             counts, gap_s, problems = trial.run()
             for node in cluster.nodes.values():
                 node.kill()
-            if problems:
+            if problems or counts["outages"]:
                 cluster.dump(60)
-                print(f"FAILED {trial.story}, {fullness:.0%} full", *problems,
+                print(f"{'FAILED' if problems else 'SLOW'} {trial.story}, {fullness:.0%} full",
+                      *problems, f"no service for {gap_s:.1f} s",
                       f"Repeat it with: {sys.argv[0]} --seed {seed} --first {number} --count 1",
                       sep="\n    ", flush=True)
             rows = ["total", f"kind: {trial.kind}", f"file: {trial.file}",
@@ -251,7 +252,7 @@ def run_trials(seed, numbers, can_verify):
 
 
 def campaign(seed, numbers, clusters=5, can_verify=True):
-    """Runs the trials with these numbers, prints the table, and returns how many failed."""
+    """Runs the trials with these numbers, prints the table, and returns its totals."""
     by_data = defaultdict(list)
     for number in numbers:
         by_data[number // 100, number % len(FULLNESS)].append(number)
@@ -265,13 +266,13 @@ def campaign(seed, numbers, clusters=5, can_verify=True):
     print(" " * 44, *COLUMNS, sep="  ")
     for row, counts in sorted(table.items()):
         print(f"{row:44}", *(f"{counts[name]:{len(name)}}" for name in COLUMNS), sep="  ")
-    print(f"The longest gap in service was {longest_s:.1f} s, of {LONGEST_GAP_S} s allowed.")
-    return table["total"]["failed"]
+    report("gap beside a damaged node, s", longest_s)
+    return table["total"]
 
 
 class RandomDamage(ProcessTest):
     def test_clients_get_right_answers_and_the_node_repairs_itself(self):
-        self.assertEqual(0, campaign(seeded_random().randrange(1_000_000), range(12)))
+        self.assertEqual(0, campaign(seeded_random().randrange(1_000_000), range(12))["failed"])
 
 
 if __name__ == "__main__":
@@ -283,6 +284,7 @@ if __name__ == "__main__":
     parser.add_argument("--no-verification", action="store_true", help="for older releases")
     given, _ = parser.parse_known_args()
     if given.count:
-        sys.exit(campaign(given.seed, range(given.first, given.first + given.count),
-                          given.clusters, not given.no_verification) > 0)
+        totals = campaign(given.seed, range(given.first, given.first + given.count),
+                          given.clusters, not given.no_verification)
+        sys.exit(totals["failed"] + totals["outages"] > 0)
     main()

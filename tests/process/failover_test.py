@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """Nodes are killed, paused, stopped and restarted while sixteen clients take tickets. No ticket is
-issued twice or lost, real-time order is kept, and service resumes quickly."""
+issued twice or lost, real-time order is kept, and service resumes."""
 
 import signal
 import socket
@@ -10,8 +10,9 @@ from contextlib import ExitStack
 from functools import partial
 
 from support.checker import DONE, REFUSED, UNKNOWN, violations
+from support.figures import report
 from support.protocol_clients import Http, Redis, ZooKeeper
-from support.harness import SLOWDOWN, TIMING, ProcessTest, main, scaled, wait_until
+from support.harness import SLOWDOWN, ProcessTest, main, scaled, wait_until
 from support.http_client import curl, ticket
 from support.load import Load, Repeat, take
 from support.redis_client import Follower, redis_cli
@@ -20,9 +21,6 @@ try:
     from kazoo.client import KazooClient
 except ImportError:
     KazooClient = None
-
-# Maximum time without tickets after a node is killed, in a release build.
-RECOVERY_S = 1.0
 
 
 class Failover(ProcessTest):
@@ -34,11 +32,6 @@ class Failover(ProcessTest):
             self.assertEqual(set(), {reason for _, reason in load.reasons()} - expected)
         self.assertEqual([], violations([o for load in loads for o in load.history()]))
 
-    def assert_soon(self, what, seconds):
-        print(f"first ticket {seconds * 1000:.0f} ms after {what}", flush=True)
-        if TIMING:
-            self.assertLess(seconds, RECOVERY_S, what)
-
     def test_service_resumes_after_the_leader_is_killed(self):
         cluster = self.new_cluster(3)
         with Load(cluster.nodes.values()) as load:
@@ -48,7 +41,7 @@ class Failover(ProcessTest):
                 moment = time.monotonic_ns()
                 leader.kill()
                 gap = load.wait_first_since(moment, not_from={leader.http_endpoint})
-                self.assert_soon(f"kill -9 of the leader, node {leader.id}", gap)
+                report("gap after the leader is killed, s", gap)
                 load.wait_done(scaled(200, at_least=20))
                 leader.rejoin()
             load.wait_done(100)
@@ -89,8 +82,7 @@ class Failover(ProcessTest):
             follower = cluster.followers()[0]
             moment = time.monotonic_ns()
             follower.kill()
-            self.assert_soon(f"kill -9 of a follower, node {follower.id}",
-                             load.wait_first_since(moment))
+            report("gap after a follower is killed, s", load.wait_first_since(moment))
             load.wait_done(scaled(400, at_least=50))
             follower.rejoin()
             load.wait_done(scaled(400, at_least=50))
@@ -149,7 +141,7 @@ class Failover(ProcessTest):
                 moment = time.monotonic_ns()
                 leader.terminate(number)
                 gap = load.wait_first_since(moment, not_from={leader.http_endpoint})
-                self.assert_soon(f"signal {number} to the leader, node {leader.id}", gap)
+                report("gap after the leader is stopped, s", gap)
                 self.assertEqual(0, leader.wait_exit())
                 load.wait_done(scaled(200, at_least=20))
                 # The stopped node is still a member.

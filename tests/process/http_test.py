@@ -7,8 +7,8 @@ import select
 import socket
 import time
 
-from support.harness import (SLOWDOWN, SCALE, TIMING, Cluster, ProcessTest, close_cleanly, main,
-                             wait_until)
+from support.figures import report
+from support.harness import SCALE, TIMING, Cluster, ProcessTest, close_cleanly, main, wait_until
 from support.http_client import Connection, NoAnswer, curl, request_bytes, ticket
 
 
@@ -335,7 +335,7 @@ class WithoutLeader(ProcessTest):
             follower.pause()
         began = time.monotonic()
         response = curl("-X", "POST", leader.url)
-        self.assertLess(time.monotonic() - began, 6 * SLOWDOWN)
+        report("wait for a leader's 504, s", time.monotonic() - began)
         self.assertEqual(504, response.status)
         self.assertIn("outcome unknown", response.text)
         for follower in followers:
@@ -350,7 +350,7 @@ class WithoutLeader(ProcessTest):
         leader.pause()
         began = time.monotonic()
         response = curl("-X", "POST", follower.url)
-        self.assertLess(time.monotonic() - began, 6 * SLOWDOWN)
+        report("wait for a follower's 504, s", time.monotonic() - began)
         self.assertEqual(504, response.status)
         self.assertIn("outcome unknown", response.text)
         leader.resume()

@@ -3,7 +3,7 @@
 
 Each parser gets its worst shapes of input at its size limit, and the same number of bytes as 16
 smaller inputs. Quadratic work would make the first 16 times as costly as the second, on any
-machine. The test allows four times, and prints the processor times.
+machine. The test checks the results and reports the times. bench/limits allows four times.
 
 To cover another shape, add a row to the table of its parser."""
 
@@ -14,6 +14,7 @@ import socket
 import time
 
 from support import http_client, peer_client, redis_client, zookeeper_wire
+from support.figures import report
 from support.harness import SLOWDOWN, Cluster, ProcessTest, close_cleanly, main
 from support.node import ticketd
 from support.peer_client import varint
@@ -165,7 +166,7 @@ class LinearTime(ProcessTest):
                     if whole_ms < allowed_ms or attempt == TRIES:
                         break
                 print(f"{shape}: {whole_ms:.1f} ms, allowed: {allowed_ms:.1f} ms", flush=True)
-                self.assertLess(whole_ms, allowed_ms)
+                report("processor time for a parser's worst input / allowed", whole_ms / allowed_ms)
 
     def test_http_requests(self):
         def send(data):

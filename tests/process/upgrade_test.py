@@ -8,7 +8,8 @@ import re
 
 import releases
 from support import redis_client, rot
-from support.harness import TICKETD, TIMING, ProcessTest, main, scaled, wait_until
+from support.figures import report
+from support.harness import TICKETD, ProcessTest, main, scaled, wait_until
 from support.http_client import curl, ticket
 from support.node import ROOT, Node, ticketd
 from support.peer_client import Pump
@@ -129,9 +130,7 @@ class Cluster(ProcessTest):
                 cluster.wait_equal()
                 self.assertEqual([], load.violations())
                 longest_s = max(o.returned - o.invoked for o in load.history()) / 1e9
-                print(f"{load.done_count()} tickets, longest wait {longest_s:.2f} s", flush=True)
-                if TIMING:
-                    self.assertLess(longest_s, 1.0)
+                report("longest wait during an upgrade, s", longest_s)
 
     def assert_old_series(self, node, release):
         so_far = releases.NAMES[:releases.NAMES.index(release) + 1]

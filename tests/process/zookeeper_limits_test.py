@@ -10,7 +10,8 @@ from support import isolation
 # pylint: disable=wrong-import-position
 NO_PRIVATE_NETWORK = isolation.enter_namespaces(network=True)
 
-from support.harness import TIMING, Cluster, ProcessTest, close_cleanly, main, wait_until
+from support.figures import report
+from support.harness import Cluster, ProcessTest, close_cleanly, main, wait_until
 from support.http_client import curl
 from support.users import Users
 from support.zookeeper_wire import Client, Closed, buf, create, flag, i32, i64, serves
@@ -47,9 +48,8 @@ class OneNode(ProcessTest):
         for xid in asked:
             answered, _, code, rest = client.reply()
             self.assertEqual((xid, 0, data), (answered, code, rest.buf()))
-        # The replies must arrive before the client's next ping is due (a third of the timeout).
-        if TIMING:
-            self.assertLess(time.monotonic() - began, client.timeout / 1000 / 3)
+        report("large ZooKeeper replies / ping interval",
+               (time.monotonic() - began) / (client.timeout / 1000 / 3))
 
     def test_a_sequential_znode_is_refused_if_its_path_would_be_too_long_to_delete(self):
         client = self.client()

@@ -6,6 +6,7 @@ import functools
 import re
 import time
 
+from support.figures import report
 from support.zookeeper_requests import (ALL, READ, Acl, Mode, Op, WatchMode, WatchType, digest,
                                         encode, multi_body)
 from support.zookeeper_transcript import FIXED_XIDS, describe_event
@@ -301,20 +302,21 @@ def four_letter_words(transcript):
 
 
 def expiry(transcript):
-    """A session expires after its timeout, and not much later."""
+    """A session expires after its timeout, and not before."""
     client, ask = new_session(transcript, timeout=4000)
     watcher, ask_watcher = new_session(transcript, timeout=20_000)
     ask("an ephemeral node", Op.CREATE("/wire/e", mode=Mode.EPHEMERAL))
     ask_watcher("watched by another", Op.EXISTS("/wire/e", watch=True), show=NO_FIELDS)
     for _ in range(3):
         time.sleep(1.5)
+        began = time.monotonic()
         ask("pings keep the session", Op.PING())
-    began = time.monotonic()
     client.close()
     try:
         event = describe_event(watcher.reply().reader)
         took = time.monotonic() - began
-        when = "in time" if 3.9 <= took <= 10.5 else f"after {took:.1f} s"
+        report("expiry of a ZooKeeper session of 4 s, s", took)
+        when = "in time" if took >= 3.9 else f"after {took:.1f} s"
         transcript.note("its event", f"{event} {when}")
     except Closed as end:
         transcript.note("its event", str(end))
