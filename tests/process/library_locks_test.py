@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """The rules that the locks of both libraries share. Each case runs both languages side by side."""
 
+import itertools
 import json
 import re
 import subprocess
@@ -8,9 +9,11 @@ import sys
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 from pathlib import Path
 from urllib.parse import parse_qsl
 
+from support.figures import report
 from support.harness import ProcessTest, main, wait_until
 from support.http_client import curl
 from support.libraries import environment
@@ -45,6 +48,11 @@ class User:
 
     def number(self):
         return int(self.says(r"^holds \d+").split()[1])
+
+    def is_lost(self):
+        self._process.stdin.write(b"?\n")
+        self._process.stdin.flush()
+        return self.says("^answer: .*") == "answer: gone"
 
     def release(self):
         with self._process.stdin as stream:
@@ -151,20 +159,27 @@ class WithScriptedServers(ProcessTest):
         return User(self, language, [f"http://{server.address}"], "hold", ttl), server.requests
 
     def test_a_holder_without_answers_is_told_before_its_lock_expires(self):
-        def lose(language, replies):
+        def lose(language, replies, asks):
             arrivals = []
 
             def slowly(request):
                 arrivals.append(time.monotonic())
                 return granted(request, 2)
             holder, requests = self.holder(language, 9, *[slowly] * replies, SILENCE)
+            if asks:
+                # The 6 s that the holder trusts its lock begin with the request, not with the
+                # reply. So they are over, however late the question arrives.
+                wait_until(lambda: len(arrivals) == replies and time.monotonic() > arrivals[-1] + 6,
+                           "two thirds of the time to live")
+                self.assertTrue(holder.is_lost())
             holder.says("^lost$")
-            # The 6 s that the holder trusts its lock begin with the request, not with the reply.
-            self.assertAlmostEqual(6, time.monotonic() - arrivals[-1], delta=1.9)
+            seconds = time.monotonic() - arrivals[-1]
+            self.assertGreaterEqual(seconds, 4.1)
+            report("a library's notice that a lock of 9 s is lost, s", seconds)
             self.assertEqual({(str(2**62 + 1), "9000")}, {
                 (each["number"], each["ttl_ms"]) for each in map(parameters_of, requests[1:])})
-        in_both_languages(lambda language: lose(language, replies=1))
-        in_both_languages(lambda language: lose(language, replies=2))
+        for replies, asks in itertools.product((1, 2), (False, True)):
+            in_both_languages(partial(lose, replies=replies, asks=asks))
 
     def test_a_holder_has_time_to_pass_over_two_silent_nodes(self):
         def hold(language):

@@ -57,18 +57,18 @@ class LockSignals(ProxiedLockTest):
         self.unlock(name)
         return contender
 
-    def phase_running(self, name):
-        return self.contend(name).started()
+    def phase_running(self, name, ttl_s=600):
+        return self.contend(name, "--time-to-live", ttl_s).started()
 
-    def phase_renewing(self, name):
-        contender = self.contend(name, "--time-to-live", 3 * SLOWDOWN).started()
+    def phase_renewing(self, name, ttl_s=12 * SLOWDOWN):
+        contender = self.phase_running(name, ttl_s)
         await_request = self.hold_back(name)
         await_request()
         return contender
 
-    def phase_terminating(self, name):
+    def phase_terminating(self, name, ttl_s=12 * SLOWDOWN):
         """The lock is lost, and the job has survived SIGTERM."""
-        contender = self.contend(name, "--time-to-live", 12 * SLOWDOWN).started()
+        contender = self.phase_running(name, ttl_s)
         self.unlock(name)
         contender.expect("got TERM")
         return contender
@@ -113,10 +113,11 @@ class LockSignals(ProxiedLockTest):
                                 (left.get("owner"), left.get("waiting", 0)))
 
     def check_kill(self, phase, name, victim):
-        contender = getattr(self, f"phase_{phase}")(name)
+        contender = getattr(self, f"phase_{phase}")(name, ttl_s=3600)
         os.kill(contender.process.pid if victim == "ticketd" else contender.watchdog(),
                 signal.SIGKILL)
-        wait_until(lambda: not state_of(contender.command), "the end of the job", timeout_s=1.5)
+        # A job that has got SIGTERM is killed after 10 s anyway, and the others after an hour.
+        wait_until(lambda: not state_of(contender.command), "the end of the job", 7.5 / SLOWDOWN)
         self.gate.set()
         self.assertEqual(-signal.SIGKILL if victim == "ticketd" else LOST, contender.wait())
 

@@ -14,10 +14,10 @@ from collections import namedtuple
 from support import isolation
 from support.certificates import Certificate
 from support.harness import ProcessTest, main, seeded_random, wait_until
-from support.http_client import Connection, NotConnected, request_bytes
+from support.http_client import Connection, NotConnected, curl, request_bytes
 from support.peer_client import CLIENT_HELLO, announce_leaving
 from support.protocol_clients import Download, Http, Redis, Upload, ZooKeeper
-from support.redis_client import request
+from support.redis_client import redis_cli, request
 from support.shim import Clock
 from support.slow_link import SlowLink
 from support.users import Users
@@ -285,6 +285,26 @@ class HandshakeDeadlines(TimeoutTest):
                         client.ask(data)
                     else:
                         self.assertRaises((EOFError, ConnectionError), client.ask, data)
+
+
+class WithoutLeader(ProcessTest):
+    def test_requests_fail_at_once_if_a_node_has_had_no_leader_for_an_election_timeout(self):
+        # A request waits for a leader for at most half of --request-timeout.
+        cluster = self.new_cluster(2, "--election-timeout", "10m", "--request-timeout", "30m")
+        node = cluster.add(3, redis=True)
+        clock = Clock(node, speed=1)
+        node.join(cluster[1])
+        for other in (cluster[1], cluster[2]):
+            other.kill()
+        wait_until(lambda: not node.status()["leader"], "the loss of the leader")
+        with Connection(node.http_endpoint) as held:
+            held.send(request_bytes("POST"))
+            node.status()  # the node has read the request when it answers this
+            clock.jump(601)
+            self.assertEqual(503, held.response().status)
+        self.assertEqual(503, curl("-d", "", node.url).status)
+        self.assertIn("CLUSTERDOWN", redis_cli(node, "TICKET"))
+        self.assert_exit(1, node.ticketd("next", "--request-timeout", "30m"), "no leader answered")
 
 
 if __name__ == "__main__":

@@ -62,12 +62,13 @@ class OneNode(ProcessTest):
 class Sessions(ProcessTest):
     """Sessions of clients that have not created any nodes."""
 
-    TIMEOUT = 40_000
+    TIMEOUT = 3_600_000  # no session expires during a test
 
     def setUp(self):
         cluster = self.new_cluster()
         self.users = Users(cluster.directory / "access", web="tree", ops="observe")
-        self.node = cluster.add(1, "--access", self.users.file, zookeeper=True).start()
+        self.node = cluster.add(1, "--access", self.users.file, "--zookeeper-max-timeout", "1h",
+                                zookeeper=True).start()
         self.address = self.node.host, self.node.zookeeper_port
         wait_until(lambda: serves(self.address), "the node to serve")
 
@@ -87,12 +88,11 @@ class Sessions(ProcessTest):
 
     def reattach(self, client):
         """Continues the session on a new connection."""
-        again = Client(self.address, session=client.session, password=client.password)
+        again = Client(self.address, self.TIMEOUT, session=client.session, password=client.password)
         self.addCleanup(again.close)
         self.assertEqual(client.session, again.session)
 
     def test_the_session_of_an_unauthorized_client_ends_soon_after_it_disconnects(self):
-        began = time.monotonic()
         user, late = self.begin("web"), self.begin()
         user.close()
         late.close()
@@ -103,11 +103,9 @@ class Sessions(ProcessTest):
             client.ask(GET_DATA, buf("/") + flag(False))  # refused, so no state is lost
             client.close()
         wait_until(lambda: self.count() == 2, lambda: f"{self.count()} sessions to be two")
-        self.assertLess(time.monotonic() - began, self.TIMEOUT / 1000)
         self.reattach(user)
 
     def test_a_new_session_ends_immediately_if_its_client_leaves_before_the_connect_reply(self):
-        began = time.monotonic()
         before = self.count()
         greeting = i32(0) + i64(0) + i32(self.TIMEOUT) + i64(0) + buf(bytes(16)) + flag(False)
         for _ in range(100):
@@ -118,7 +116,6 @@ class Sessions(ProcessTest):
             client.close()
         self.begin("web")  # the node handles this session after the others
         wait_until(lambda: self.count() == before + 1, lambda: f"{self.count()} sessions to be one")
-        self.assertLess(time.monotonic() - began, self.TIMEOUT / 1000)
 
     def test_a_large_request_from_an_unauthorized_client_closes_the_connection(self):
         anonymous = self.begin()

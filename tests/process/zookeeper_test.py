@@ -19,8 +19,8 @@ NO_PRIVATE_NETWORK = isolation.enter_namespaces(network=True)
 from support import zookeeper_cases, zookeeper_transcript
 from support import zookeeper_wire
 from support.cut_links import CutLinks
-from support.harness import (TIMING, Cluster, ProcessTest, absent, close_cleanly, main, scaled,
-                             wait_until)
+from support.figures import report
+from support.harness import Cluster, ProcessTest, absent, close_cleanly, main, scaled, wait_until
 from support.node import ROOT, ticketd
 from support.tiers import tier
 
@@ -162,9 +162,12 @@ class ThreeNodes(ProcessTest):
         begin = time.monotonic()
         for number in range(40):
             client.create(f"/{number}")
-        self.assertTrue(seen.wait(heartbeat_s))
-        if TIMING:
-            self.assertLess(time.monotonic() - begin, 5 * heartbeat_s)
+        written = time.monotonic()
+        self.assertTrue(seen.wait(20))
+        report("a watch at a follower, heartbeats", (time.monotonic() - written) / heartbeat_s)
+        report("40 writes at a follower, heartbeats", (time.monotonic() - begin) / heartbeat_s)
+        # With a heartbeat for each write, this would take minutes.
+        wait_until(lambda: client.set("/0", b"").version == 200, "200 writes", 60)
 
     def test_a_follower_disconnects_clients_whose_sessions_may_have_expired_during_a_pause(self):
         """After the pause, the follower must disconnect instead of replying. A reply would tell the

@@ -7,7 +7,9 @@ async function hold(name, ttl, wait = Infinity) {
   const lock = await new Client().lock(name, options);
   console.log(`holds ${lock.number}`);
   lock.lost.addEventListener("abort", () => console.log("lost"));
-  await once(process.stdin, "data");
+  while (String(await once(process.stdin, "data")).trim()) {
+    console.log(lock.lost.aborted ? "answer: gone" : "answer: held");
+  }
   await lock.release();
 }
 

@@ -1,4 +1,5 @@
-"""Uses one lock, and prints what happens. A line on standard input releases the lock.
+"""Uses one lock, and prints what happens. An empty line on standard input releases the lock. Any
+other line asks whether it is lost.
 
     lock_driver.py hold NAME TTL [WAIT]
     lock_driver.py watch NAME
@@ -15,7 +16,8 @@ def hold(name, ttl, wait="inf"):
     lock = ticketd.Client().lock(name, ttl=float(ttl), wait=float(wait), text="python").acquire()
     print("holds", lock.number)
     threading.Thread(target=lambda: lock.lost.wait() and os.write(1, b"lost\n")).start()
-    sys.stdin.readline()
+    while sys.stdin.readline().strip():
+        os.write(1, b"answer: gone\n" if lock.lost else b"answer: held\n")
     lock.release()
 
 
