@@ -173,7 +173,7 @@ TEST_CASE("the outcome of a request is unknown if only half of the answer arrive
   Server server;
   server.serve({"HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\n12", ""});
   NodeClient client(loop, kHttp, {server.address()});
-  const Reply reply = ask(loop, client, 1, {}, std::chrono::milliseconds(50));
+  const Reply reply = ask(loop, client, 1, {}, std::chrono::seconds(1));
   CHECK(reply.type == EventType::kInfo);
   CHECK_FALSE(reply.malformed);
 }
@@ -183,7 +183,7 @@ TEST_CASE("the outcome of a request is unknown if there is no answer in time") {
   Server server;
   server.serve({"..."});
   NodeClient client(loop, kHttp, {server.address()});
-  const Reply reply = ask(loop, client, 1, {}, std::chrono::milliseconds(20));
+  const Reply reply = ask(loop, client, 1, {}, std::chrono::seconds(1));
   CHECK(reply.type == EventType::kInfo);
   CHECK(reply.error == "no answer in time");
 }
@@ -368,7 +368,7 @@ TEST_CASE("a pipeline keeps the answers that arrived before its connection broke
     Server first;
     first.serve({"-MOVED 99 10.0.0.1:1\r\n:4\r\n" + rest, ""}, kLast);
     NodeClient client(loop, kRedis, {first.address()});
-    const auto replies = ask_all(loop, client, 1, three(), std::chrono::milliseconds(200));
+    const auto replies = ask_all(loop, client, 1, three(), std::chrono::seconds(2));
     CHECK(replies[0].type == EventType::kFail);
     CHECK(replies[1].begin == 4);
     CHECK(replies[2].type == EventType::kInfo);

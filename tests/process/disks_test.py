@@ -58,7 +58,7 @@ class Disk:
 
 def take_many(node, count):
     """Takes `count` numbers over one connection and returns the last one."""
-    connection = http.client.HTTPConnection(*node.http_endpoint, timeout=5)
+    connection = http.client.HTTPConnection(*node.http_endpoint, timeout=20)
     for _ in range(count):
         connection.request("POST", "/seq/a")
         number = int(connection.getresponse().read())

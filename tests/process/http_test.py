@@ -7,7 +7,7 @@ import select
 import socket
 import time
 
-from support.figures import report
+from support.figures import STEADY_LEADER, report
 from support.harness import SCALE, TIMING, Cluster, ProcessTest, close_cleanly, main, wait_until
 from support.http_client import Connection, NoAnswer, curl, request_bytes, ticket
 
@@ -236,10 +236,17 @@ class ThreeNodes(ProcessTest):
     def test_connections_above_the_limit_are_refused(self):
         if SCALE < 1:
             self.skipTest("only a release build handles ten thousand connections")
-        leader, _ = self.leader_and_follower()
         need_descriptors(self, 10_200)
-        connections = [socket.create_connection(leader.http_endpoint) for _ in range(10_000)]
+        leader = self.new_cluster(1)[1]
+        connections = []
         try:
+            # A client that has never sent a request would be evicted to make room.
+            for _ in range(100):
+                connections += [Connection(leader.http_endpoint) for _ in range(100)]
+                for connection in connections[-100:]:
+                    connection.send(request_bytes("GET", "/livez"))
+                for connection in connections[-100:]:
+                    self.assertEqual(200, connection.response().status)
             response = curl("-X", "POST", leader.url)
             self.assertEqual((503, "close"),
                              (response.status, response.headers["connection"].lower()))
@@ -328,7 +335,7 @@ class WithoutLeader(ProcessTest):
         ticket(one)
 
     def test_a_leader_returns_504_if_it_loses_its_quorum_during_a_request(self):
-        cluster = self.new_cluster(3)
+        cluster = self.new_cluster(3, *STEADY_LEADER)
         leader, followers = cluster.leader(), cluster.followers()
         self.assertEqual(b"1", curl("-X", "POST", leader.url).body)
         for follower in followers:
@@ -344,7 +351,7 @@ class WithoutLeader(ProcessTest):
         self.assertIn(ticket(leader), (2, 3))
 
     def test_a_follower_returns_504_if_the_leader_does_not_answer_a_forwarded_request(self):
-        cluster = self.new_cluster(3, "--redirect", "proxy")
+        cluster = self.new_cluster(3, "--redirect", "proxy", *STEADY_LEADER)
         leader, (follower, _) = cluster.leader(), cluster.followers()
         self.assertEqual(b"1", curl("-X", "POST", follower.url).body)
         leader.pause()

@@ -18,6 +18,7 @@ from support.harness import ProcessTest, main, wait_until
 from support.http_client import curl
 from support.libraries import environment
 from support.node import ROOT, Log
+from support.pace import assert_holds
 from support.packages import require
 from support.scripted_server import SILENCE, ScriptedServer, response
 
@@ -95,7 +96,7 @@ class OnNodes(ProcessTest):
 
         def take_turns(language):
             holder, waiter, last, watcher = users[language]
-            holder.log.wait(lambda: holder.log.find("lost"), PLACE_SECONDS + 4)
+            assert_holds(lambda: not holder.log.find("lost"), "the lock is held", PLACE_SECONDS + 4)
             self.assertEqual((None, []), (holder.log.find("lost"), waiter.log.lines))
             holder.release()
             watcher.says(f"^{waiter.number()} {language}$")

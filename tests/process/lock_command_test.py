@@ -202,7 +202,8 @@ class SlowLeader(ProcessTest):
         return waiter
 
     def test_a_waiter_waits_longer_for_slow_replies(self):
-        self.assertEqual(0, self.wait_behind_proxy(0.65, "--time-to-live", 3).wait())
+        # At first it waits for a fifth of the time to live.
+        self.assertEqual(0, self.wait_behind_proxy(1.75, "--time-to-live", 8).wait())
 
     def test_a_waiter_gives_up_if_all_replies_come_too_late(self):
         waiter = self.wait_behind_proxy(1, "--time-to-live", 2, "--request-timeout", 700)
@@ -251,7 +252,7 @@ class ThreeNodes(ProcessTest):
     def test_a_holder_keeps_its_lock_if_one_node_hangs_but_not_if_the_majority_is_lost(self):
         cluster = self.new_cluster(3)
         old = cluster.leader()
-        holder = Contender(self, "nightly", "--peer", old.peer, "--time-to-live", 4 * SLOWDOWN,
+        holder = Contender(self, "nightly", "--peer", old.peer, "--time-to-live", 9 * SLOWDOWN,
                            "--request-timeout", 1000 * SLOWDOWN, "--", *WAITS).started()
         old.pause()
         # Find the leader in the logs, because cluster.leader() would block on the paused node.

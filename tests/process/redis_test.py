@@ -419,7 +419,8 @@ class Departures(ProcessTest):
 
 class WithoutMajority(ProcessTest):
     def test_a_leader_that_loses_its_majority_reports_an_unknown_outcome_and_then_refuses(self):
-        cluster = self.new_cluster(3, redis=True)
+        # The request must arrive before the leader steps down.
+        cluster = self.new_cluster(3, "--election-timeout", 3000, redis=True)
         leader, followers = cluster.leader(), cluster.followers()
         self.assertEqual("1", redis_cli(leader, "TICKET"))
         for follower in followers:

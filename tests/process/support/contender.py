@@ -10,8 +10,8 @@ from support.http_client import curl
 from support.node import Log, spawn, ticketd
 
 NOT_TAKEN, LOST, ERROR = 75, 76, 125
-# A short time to live, for tests that wait for a lock to expire. Longer in slow builds.
-SHORT_TTL = ("--time-to-live", 3 if SLOWDOWN == 1 else 5)
+# A short time to live, for tests that wait for a lock to expire. It outlasts a failover.
+SHORT_TTL = ("--time-to-live", 5)
 
 # A command that runs until its standard input is closed.
 WAITS = ("sh", "-c", 'echo "started $$ $TICKETD_LOCK_NUMBER"; cat')

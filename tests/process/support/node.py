@@ -276,6 +276,8 @@ class Node:
 
     def pause(self):
         self.process.send_signal(signal.SIGSTOP)
+        if self.running:  # its threads run on until one of them has taken the signal
+            os.waitid(os.P_PID, self.process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
         self.paused = True
 
     def resume(self):
