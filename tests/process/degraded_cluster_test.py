@@ -159,8 +159,8 @@ class DegradedCluster(ProcessTest):
         end = time.monotonic() + duration_s
         self.check_one_time_changes(state, missing)
         pairs = [(request, node) for request in REQUESTS for node in self.cluster.running]
+        self.random.shuffle(pairs)
         while True:
-            self.random.shuffle(pairs)
             for turn, (request, node) in enumerate(pairs):
                 self.check_request(state, missing, request, node)
                 if turn % 32 == 0:  # samples the gauges now and then

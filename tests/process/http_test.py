@@ -285,13 +285,11 @@ class Descriptors(ProcessTest):
         for other in others:
             other.sendall(request_bytes("POST"))
         self.assertEqual(200, first.post().status)
-        began_s, cpu_s = time.monotonic(), node.cpu_s()
-        tickets = 0
-        while time.monotonic() - began_s < 1:
+        cpu_s = node.cpu_s()
+        for _ in range(20):
             # The node must still serve existing connections. The pause keeps these requests from
             # adding much to the measured CPU time.
             self.assertEqual(200, first.post().status)
-            tickets += 1
             wait_for_nothing(first, 0.05)
         self.assertLess(node.cpu_s() - cpu_s, 0.4)
         for other in others:

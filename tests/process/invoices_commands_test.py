@@ -6,11 +6,10 @@ import json
 import os
 import subprocess
 import sys
-import uuid
 from pathlib import Path
 
 from support.certificates import Authority
-from support.harness import TICKETD, ProcessTest, main
+from support.harness import TICKETD, ProcessTest, main, seeded_uuid
 from support.invoicing import DATE, EXAMPLES, connect, invoices, reference_of, session, use_cluster
 from support.node import Answer
 from support.scripted_server import ScriptedServer, response
@@ -79,7 +78,7 @@ class Commands(ProcessTest):
         node = self.cluster.begin(1)[1]
         self.settings.update(NODES=f"http://{node.http}")
         self.assert_exit(0, self.run_example("init"))
-        lost = str(uuid.uuid4())
+        lost = str(seeded_uuid())
         use_cluster(self, self.cluster)
         invoices.tell_ticketd(lost, "final", str(DATE), "Ada")
         sql = self.save("draft")

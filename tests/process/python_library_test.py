@@ -16,7 +16,7 @@ from concurrent.futures import ThreadPoolExecutor
 from http.client import HTTPConnection
 from unittest import mock
 
-from support.harness import TICKETD, ProcessTest, main
+from support.harness import TICKETD, ProcessTest, main, seeded_uuid
 from support.libraries import in_fork, python_library
 from support.pace import wait_until
 from support.scripted_server import ScriptedServer, response
@@ -42,7 +42,7 @@ class OnANode(ProcessTest):
         return json.loads(ask.call_args.args[0].body)["highest"]
 
     def test_lookups_find_issued_and_void_documents(self):
-        reference = uuid.uuid4()
+        reference = seeded_uuid()
         taken = self.series.take(reference, date=datetime.date(2020, 1, 2), period="x",
                                  fingerprint="é +")
         self.assertEqual(("x-1", 1, "x", "issued", str(reference), "2020-01-02", "é +"), taken[:7])

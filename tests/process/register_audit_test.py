@@ -8,12 +8,11 @@ import os
 import re
 import socket
 import subprocess
-import uuid
 from pathlib import Path
 
 from support.browser import Browser
 from support.figures import report
-from support.harness import SLOWDOWN, main, wait_until
+from support.harness import SLOWDOWN, main, seeded_uuid, wait_until
 from support.http_client import Connection, curl, request_bytes
 from support.packages import require
 from support.register_pages import facts_of, hidden_fields_of, links_of, rows_of, words_of
@@ -35,13 +34,13 @@ class ClosedYear(SeriesTest):
         self.ask("PUT", node, format=OLD_FORMAT)
         reasons = dict.fromkeys(VOIDS, "payment failed") | {VOIDS[5]: LONG_REASON}
         file = self.write(node, "reference;number;date;state;reason\n" + "".join(
-            f"{uuid.uuid4()};INV-2025-{each:05};2025-{(each + 24) // 25:02}-15;"
+            f"{seeded_uuid()};INV-2025-{each:05};2025-{(each + 24) // 25:02}-15;"
             f"{'void' if each in VOIDS else 'issued'};{reasons.get(each, '')}\n"
             for each in range(1, 301) if each not in GAPS))
         self.assert_exit(0, self.series(node, "import", file, "--yes"))
         self.ask("PUT", node, "/format", format=FORMAT)
         for date in ("2025-12-30", "2025-02-01", "2026-01-05"):
-            self.take(node, str(uuid.uuid4()), date=date)
+            self.take(node, str(seeded_uuid()), date=date)
         closed = self.assert_exit(0, self.series(node, "close", "--until", "2025-12-31", "--yes"))
         self.digest = re.search("[0-9a-f]{64}", closed.out)[0]
         self.url = f"{node.url}register/period?series=invoices&period=2025"

@@ -9,13 +9,12 @@ import os
 import re
 import socket
 import unittest
-import uuid
 from pathlib import Path
 from urllib.parse import quote, urlencode
 
 from support.browser import PROGRAM, Browser
 from support.faulty_proxy import Fault, ProxiedCommand
-from support.harness import SLOWDOWN, absent, main, wait_until
+from support.harness import SLOWDOWN, absent, main, seeded_uuid, wait_until
 from support.http_client import Connection, curl, request_bytes
 from support.register_pages import links_of, words_of
 from support.series_case import SeriesTest
@@ -235,7 +234,7 @@ class Pages(SeriesTest):
         self.ask("PUT", node)
         self.take_all(node, range(1_001))
         for code, details in ((0, {}), (1, {"fingerprint": "f"}), (0, {"date": "2026-01-05"})):
-            take = functools.partial(self.take, node, str(uuid.uuid4()), **details)
+            take = functools.partial(self.take, node, str(seeded_uuid()), **details)
             command = ProxiedCommand(node, ["series", "list", self.name, "--csv"],
                                      [Fault.NONE, Fault.NONE, take], timeout_ms=20_000)
             self.assert_exit(code, command.answer(), code and "incomplete.*same command")
@@ -269,7 +268,7 @@ class InABrowser(SeriesTest):
         self.users = Users(cluster.directory / "access", shop="take read advance observe",
                            auditor="read:invoices")
         self.node = cluster.add(1, "--access", self.users.file).start()
-        references = [uuid.uuid4() for _ in range(300)]
+        references = [seeded_uuid() for _ in range(300)]
         put_all(self.node, [
             f"invoices?format={quote('INV-{year}-{number:5}')}",
             *(f"invoices/refs/{each}?date=2025-{1 + index // 25:02}-15"

@@ -5,13 +5,12 @@ Three voters share a site, and a learner is far away. See "A site that returns" 
 tests/replica/fence_test.cpp has the cases that depend on time."""
 
 import contextlib
-import uuid
 
 import releases
 from support import isolation, zookeeper_wire
 from support.certificates import Authority
 from support.cut_links import ports_of
-from support.harness import TICKETD, TIMING, ProcessTest, main, wait_until
+from support.harness import TICKETD, TIMING, ProcessTest, main, seeded_uuid, wait_until
 from support.http_client import Connection, NoAnswer, NotConnected, curl, ticket
 from support.load import Repeat
 from support.node import ticketd
@@ -45,7 +44,7 @@ class LinkToTheFarSite(DistantLink):
 
 def statuses(node):
     """Asks for a number of a sequence, a number of a series, and a lock."""
-    name = uuid.uuid4()
+    name = seeded_uuid()
     with Connection(node.http_endpoint, 30) as connection:
         return connection.statuses(["POST /seq/ids", f"PUT /series/bills/refs/{name}",
                                     f"POST /lock/{name}?owner=ann"])

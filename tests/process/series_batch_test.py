@@ -4,10 +4,9 @@
 import contextlib
 import itertools
 import json
-import uuid
 
 from support import redis_client
-from support.harness import Cluster, close_cleanly, main, scaled
+from support.harness import Cluster, close_cleanly, main, scaled, seeded_uuid
 from support.http_client import Connection, curl, request_bytes
 from support.pace import wait_until
 from support.series_case import SeriesTest
@@ -83,7 +82,7 @@ class ThreeNodes(BatchTest):
 
     def test_the_largest_batch_has_the_same_numbers_in_both_protocols(self):
         self.ask("PUT", self.leader, format="{period}-{number}")
-        takes = takes_of((uuid.uuid4() for _ in range(TAKES_MAX)), date="2025-03-31",
+        takes = takes_of((seeded_uuid() for _ in range(TAKES_MAX)), date="2025-03-31",
                          fingerprint="9f" * 32, period="25")
         expected = [f"25-{number}" for number in numbers_from(1, TAKES_MAX)]
         self.assertEqual(expected, self.numbers(self.post(self.follower, body_of(takes, indent=8))))

@@ -6,12 +6,11 @@ import io
 import json
 import re
 import threading
-import uuid
 from concurrent.futures import ThreadPoolExecutor
 from urllib.parse import quote, urlencode
 
 from support import redis_client
-from support.harness import Cluster, close_cleanly, main
+from support.harness import Cluster, close_cleanly, main, seeded_uuid
 from support.http_client import Connection, curl, request_bytes
 from support.pace import wait_until
 from support.series_case import SeriesTest
@@ -102,7 +101,7 @@ class SharedCluster(SeriesTest):
         node = self.cluster.followers()[0]
         self.assert_exit(0, self.series(node, "create", "--format", "A{number}"))
         self.assert_exit(0, self.series(node, "continue", 10))
-        references = [str(uuid.uuid4()) for _ in range(2_100)]
+        references = [str(seeded_uuid()) for _ in range(2_100)]
         self.take_all(self.cluster.leader(), references)
         self.assert_exit(0, self.series(node, "void", references[1], "--reason", "=1+1"))
         self.assert_answer(410, "A12 .*=1\\+1", self.ask("GET", node, f"/refs/{references[1]}"))
@@ -302,7 +301,7 @@ class OwnCluster(SeriesTest):
     def test_a_burst_is_no_forecast_and_a_full_database_leaves_no_gap(self):
         node = self.new_cluster(1, "--db-size", 10)[1]
         self.ask("PUT", node)
-        self.take_all(node, [str(uuid.uuid4()) for _ in range(300)])
+        self.take_all(node, [str(seeded_uuid()) for _ in range(300)])
         self.assertNotIn("fill the database", node.ticketd("status").out)
         answers = []
         with Connection(node.http_endpoint) as connection:

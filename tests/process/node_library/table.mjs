@@ -1,6 +1,5 @@
 // Numbers after the commit. clients_manual_test.py runs this where the library and pg are installed.
 import assert from "node:assert/strict";
-import { randomUUID } from "node:crypto";
 import { test } from "node:test";
 import pg from "pg";
 import { Client, Table, errors } from "ticketd";
@@ -37,7 +36,7 @@ test("finish and the job lead from each state to the right one, and can be repea
       ["issued", "taken stored", "issued"], ["canceled", "", "void"], ["canceled", "taken", "void"],
       ["canceled", "taken stored", "void"], ["canceled", "taken stored voided", "void"],
       ["void", "voided", "void"], ["void", "taken stored voided", "void"]]) {
-      const reference = randomUUID();
+      const reference = `123e4567-e89b-42d3-a456-${String(id).padStart(12, "0")}`;
       const taken = past.includes("taken") && await series.take(reference, { date });
       if (past.includes("voided")) await series.void(reference, "canceled");
       await pool.query(

@@ -11,6 +11,7 @@ import sys
 import tempfile
 import time
 import unittest
+import uuid
 from pathlib import Path
 
 from support import isolation
@@ -19,12 +20,13 @@ from support.pace import SLOWDOWN, SCALE, TIMING, scaled, wait_until
 from support.packages import absent
 
 __all__ = ["SLOWDOWN", "SCALE", "TIMING", "TICKETD", "Cluster", "ProcessTest", "absent", "main",
-           "scaled", "seeded_random", "wait_until"]
+           "scaled", "seeded_random", "seeded_uuid", "wait_until"]
 
 # A node that logs one of these fails the test.
 CRASHES = r"Sanitizer|runtime error:|ENSURE failed|UNREACHABLE reached|terminate called"
 
 _clusters = []
+_uuid_source = random.Random("uuid")
 
 
 class Cluster:
@@ -210,6 +212,11 @@ def seeded_random():
     seed = int(os.environ.get("TICKETD_TEST_SEED", "1"))
     print(f"TICKETD_TEST_SEED={seed}", file=sys.stderr, flush=True)
     return random.Random(seed)
+
+
+def seeded_uuid():
+    """Returns a UUID that is new in this process, and the same in every run."""
+    return uuid.UUID(bytes=_uuid_source.randbytes(16), version=4)
 
 
 def close_cleanly(cluster):

@@ -1,10 +1,9 @@
 """The base of tests that use one series."""
 
-import uuid
 from urllib.parse import quote, urlencode
 
 from support import redis_client
-from support.harness import ProcessTest
+from support.harness import ProcessTest, seeded_uuid
 from support.http_client import Connection, curl
 from support.node import ticketd
 from support.pace import wait_until
@@ -38,7 +37,7 @@ class SeriesTest(ProcessTest):
 
     def redis_takes(self, count):
         return b"".join(
-            redis_client.request("SERIES.TAKE", self.name, uuid.uuid4()) for _ in range(count))
+            redis_client.request("SERIES.TAKE", self.name, seeded_uuid()) for _ in range(count))
 
     def series(self, node, action, *arguments):
         return node.ticketd("series", action, self.name, *arguments)

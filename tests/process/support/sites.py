@@ -5,7 +5,6 @@ Set the distances before the nodes start."""
 import base64
 import contextlib
 import json
-import os
 import random
 import time
 
@@ -18,6 +17,8 @@ from support.pace import wait_until
 FAR, NEAR = 1, [2, 3]
 # With random pauses, some request is at each point of its way when a node stops.
 CLIENTS_PER_NODE, PAUSE_MAX_S = 8, 0.2
+
+_random_bytes = random.Random(0).randbytes
 
 
 def send(node, request, timeout_s=15):
@@ -74,11 +75,11 @@ class Sites:
 
     @staticmethod
     def take():
-        return request_bytes("PUT", f"/series/bills/refs/{os.urandom(16).hex()}")
+        return request_bytes("PUT", f"/series/bills/refs/{_random_bytes(16).hex()}")
 
     @staticmethod
     def batch(count, reference_bytes=48):
-        takes = [{"reference": os.urandom(reference_bytes // 2).hex()} for _ in range(count)]
+        takes = [{"reference": _random_bytes(reference_bytes // 2).hex()} for _ in range(count)]
         return request_bytes("POST", "/series/bills/takes", (),
                              json.dumps({"takes": takes}).encode())
 
@@ -193,7 +194,7 @@ class EtcdSites(Sites):
 
     @staticmethod
     def batch(count, reference_bytes=48):
-        put = {name: base64.b64encode(os.urandom(size)).decode()
+        put = {name: base64.b64encode(_random_bytes(size)).decode()
                for name, size in (("key", 16), ("value", count * reference_bytes))}
         return request_bytes("POST", "/v3/kv/put", (), json.dumps(put).encode())
 
