@@ -168,6 +168,8 @@ class Addresses(ProcessTest):
         self.assertFalse((cluster.directory / "pid").exists())
 
     def test_nodes_run_over_ipv6(self):
+        if not isolation.has_ipv6():
+            self.skipTest("the loopback interface has no IPv6 address")
         cluster = self.new_cluster()
         first = cluster.add(1, host="::1").start()
         second = cluster.add(2, host="::1").join(first)

@@ -306,6 +306,9 @@ class CredentialChanges(ProcessTest):
                     checker.check()
         secured.cluster.wait_voters(1, 2, 3)
         secured.cluster.wait_equal()
+        if NO_NAMESPACES:
+            with self.subTest("host names"):
+                self.skipTest(NO_NAMESPACES)
 
 
 if __name__ == "__main__":

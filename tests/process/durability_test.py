@@ -5,10 +5,12 @@ import filecmp
 import os
 import re
 import shutil
+import subprocess
 
 from support.harness import TIMING, ProcessTest, main, wait_until
 from support.http_client import Connection, NoAnswer, NotConnected, curl, request_bytes, ticket
 from support.node import LEARNER, VOTER, ticketd
+from support.packages import require
 
 # Bind-mounts the file $0 over the kernel's boot id, then runs the command.
 AS_IF_BOOTED = 'mount --bind "$0" /proc/sys/kernel/random/boot_id && exec "$@"'
@@ -20,7 +22,12 @@ class DurabilityTest(ProcessTest):
         file = cluster.directory / name
         file.write_text(name + "\n")
         root = [] if os.geteuid() == 0 else ["--map-root-user"]
-        return ["unshare", "--mount", *root, "sh", "-c", AS_IF_BOOTED, str(file)]
+        prefix = ["unshare", "--mount", *root, "sh", "-c", AS_IF_BOOTED, str(file)]
+        require("mount", "mount")
+        tried = subprocess.run([*prefix, "true"], capture_output=True, text=True, check=False)
+        if tried.returncode != 0:
+            self.skipTest(f"cannot replace the boot id: {tried.stderr.strip()}")
+        return prefix
 
     def begin(self, size, *options):
         cluster = self.new_cluster(0, *options)

@@ -3,10 +3,10 @@
 runs."""
 
 import contextlib
-import os
 import signal
 import unittest
 
+from support import isolation
 from support.harness import ProcessTest, main
 from support.http_client import NotConnected, curl, ticket
 from support.node import ticketd
@@ -32,7 +32,7 @@ class Limits(ProcessTest):
         self.assert_exit(1, ticketd(*words, under=["prlimit", f"--as={200 << 20}"]),
                          "out of memory.*ulimit -v")
 
-    @unittest.skipIf(os.geteuid(), "only root can start a node as another user")
+    @unittest.skipUnless(isolation.is_root(), "only root can start a node as another user")
     def test_a_node_that_cannot_start_a_thread_reports_which_limit_to_raise(self):
         self.assert_refused([*AS_NOBODY, "prlimit", "--nproc=1"], "cannot start a thread.*ulimit")
 

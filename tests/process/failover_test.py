@@ -12,7 +12,7 @@ from functools import partial
 from support.checker import DONE, REFUSED, UNKNOWN, violations
 from support.figures import report
 from support.protocol_clients import Http, Redis, ZooKeeper
-from support.harness import SLOWDOWN, ProcessTest, main, scaled, wait_until
+from support.harness import SLOWDOWN, ProcessTest, absent, main, scaled, wait_until
 from support.http_client import curl, ticket
 from support.load import Load, Repeat, take
 from support.redis_client import Follower
@@ -141,6 +141,9 @@ class Failover(ProcessTest):
             others = [clients.enter_context(Repeat(partial(Follower(nodes).ask, "TICKET", "redis")))]
             if KazooClient:
                 others.append(clients.enter_context(Repeat(self.change_tree(nodes))))
+            else:
+                with self.subTest("ZooKeeper"):
+                    self.skipTest(absent("python3-kazoo"))
             for node in nodes:
                 load.wait_done(scaled(200, at_least=20))
                 cluster.lead(node)

@@ -362,6 +362,8 @@ class Changes(ProcessTest):
         self.assertEqual(node.redis_address, shown[2])
 
     def test_redirects_work_with_ipv6_addresses(self):
+        if not isolation.has_ipv6():
+            self.skipTest("the loopback interface has no IPv6 address")
         cluster = self.new_cluster()
         cluster.add(1, host="::1", redis=True).start()
         cluster.add(2, host="::1", redis=True).join(cluster[1])

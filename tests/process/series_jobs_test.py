@@ -2,11 +2,11 @@
 """What a job needs from the commands that read a list."""
 
 import json
-import os
 import socket
 import subprocess
 import unittest
 
+from support import isolation
 from support.faulty_proxy import Fault, ProxiedCommand
 from support.harness import main, wait_until
 from support.node import spawn
@@ -52,7 +52,7 @@ class Jobs(SeriesTest):
         self.feed("orders\t70\n", "import", "-")
         self.assertEqual("71\n", self.node.ticketd("next", "orders").out)
 
-    @unittest.skipUnless(os.getuid() == 0, "only root can run commands as another user")
+    @unittest.skipUnless(isolation.is_root(), "only root can run commands as another user")
     def test_a_dash_reads_the_pipe_or_file_of_another_user(self):
         path = self.write(self.node, HEADER)
         path.chmod(0o600)

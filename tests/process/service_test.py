@@ -23,7 +23,7 @@ AS_USER = ("setpriv", f"--reuid={USER}", f"--regid={ACCOUNT.pw_gid}", "--clear-g
            "setpriv", "--pdeathsig", "KILL", "--")
 
 
-@unittest.skipIf(os.getuid() != 0, "only root can run commands as another user")
+@unittest.skipUnless(isolation.is_root(), "only root can run commands as another user")
 @unittest.skipIf(NO_NAMESPACES, NO_NAMESPACES)
 class Service(ProcessTest):
     def setUp(self) -> None:

@@ -23,7 +23,7 @@ from support.node import VOTER, ticketd
 from support.redis_client import redis_cli
 from support.suggested_commands import follow, follow_to_start, follows
 
-IS_ROOT = os.getuid() == 0
+IS_ROOT = isolation.is_root()
 # In a private network, a command that falls back to the default port cannot reach a real node.
 NO_NAMESPACES = isolation.enter_namespaces(network=True, mounts=True)
 

@@ -8,6 +8,7 @@ import socket
 import stat
 import unittest
 
+from support import isolation
 from support.certificates import Certificate
 from support.harness import ProcessTest, absent, main
 from support.http_client import curl
@@ -142,12 +143,15 @@ class Files(ProcessTest):
         node = add_with_sockets(self.new_cluster(), 1).start()
         self.assertEqual(0o660, stat.S_IMODE(path_of(node, "http").stat().st_mode))
         self.assertEqual(0, node.stop())
-        user, group = (1, 2) if os.geteuid() == 0 else (os.geteuid(), os.getegid())
+        user, group = (1, 2) if isolation.is_root() else (os.geteuid(), os.getegid())
         node.rejoin("--socket-mode", 606, "--socket-owner", f"{user}:{group}")
         for protocol in PROTOCOLS:
             file = path_of(node, protocol).stat()
             self.assertEqual((stat.S_IFSOCK | 0o606, user, group),
                              (file.st_mode, file.st_uid, file.st_gid))
+        if not isolation.is_root():
+            with self.subTest("another owner"):
+                self.skipTest("only root can give a socket to another user")
 
     def test_a_node_replaces_a_stale_socket_but_not_a_live_socket_or_another_file(self):
         cluster = self.new_cluster()

@@ -20,6 +20,29 @@ _MS_BIND, _MS_REC, _MS_PRIVATE, _MNT_DETACH = 1 << 12, 1 << 14, 1 << 18, 2
 _SIOCSIFFLAGS, _SIOCSIFADDR, _IFF_UP, _IFF_RUNNING = 0x8914, 0x8916, 0x1, 0x40
 
 
+def _outer_user(user):
+    """Returns the id that a user has outside of this user namespace, or None."""
+    for line in Path("/proc/self/uid_map").read_text("ascii").splitlines():
+        inner, outer, count = map(int, line.split())
+        if inner <= user < inner + count:
+            return outer + user - inner
+    return None
+
+
+def is_root():
+    """Returns true if this process can act as other users. The id 0 is not enough: anybody has it
+    after enter_namespaces()."""
+    return os.geteuid() == 0 and _outer_user(65534) is not None
+
+
+def has_ipv6():
+    try:
+        with socket.create_server(("::1", 0), family=socket.AF_INET6):
+            return True
+    except OSError:
+        return False
+
+
 # --- Ports ----------------------------------------------------------------------------------------
 
 class Ports:
@@ -30,7 +53,7 @@ class Ports:
     FIRST = 10240
 
     def __init__(self):
-        directory = Path(tempfile.gettempdir()) / f"ticketd-test-ports-{os.getuid()}"
+        directory = Path(tempfile.gettempdir()) / f"ticketd-test-ports-{_outer_user(os.getuid())}"
         directory.mkdir(exist_ok=True)
         outgoing = Path("/proc/sys/net/ipv4/ip_local_port_range").read_text("ascii").split()
         end = max(int(outgoing[0]), self.FIRST + self.BLOCK)

@@ -37,6 +37,8 @@ class Postgres:
         self.programs = newest("postgres").parent if self.is_newest else PROGRAMS
         if not self.programs or not importlib.util.find_spec("psycopg2"):
             raise unittest.SkipTest(absent("postgresql", "python3-psycopg2"))
+        if os.getuid() == 0 and not isolation.is_root():
+            raise unittest.SkipTest("PostgreSQL refuses the id 0, and this namespace has no other")
         self.directory = Path(tempfile.mkdtemp(prefix="ticketd-test-"))
         self.environment = {"PGHOST": str(self.directory), "PGPORT": "5432", "PGUSER": "postgres"}
         self._data = self.directory / "data"
