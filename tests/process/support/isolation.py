@@ -57,11 +57,14 @@ class Ports:
         directory.mkdir(exist_ok=True)
         outgoing = Path("/proc/sys/net/ipv4/ip_local_port_range").read_text("ascii").split()
         end = max(int(outgoing[0]), self.FIRST + self.BLOCK)
+        self._name = socket.socket(socket.AF_UNIX)
         for first in range(self.FIRST, end - self.BLOCK + 1, self.BLOCK):
             self._lock = open(directory / str(first), "w", encoding="ascii")
             try:
                 fcntl.flock(self._lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
-            except BlockingIOError:
+                # Other users do not see the file, and the tests of releases know only the file.
+                self._name.bind(f"\0ticketd-test-ports-{first}")
+            except OSError:
                 self._lock.close()
                 continue
             self._next = itertools.cycle(range(first, first + self.BLOCK))
