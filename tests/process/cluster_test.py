@@ -55,6 +55,23 @@ class ListTest(ProcessTest):
         wait_until(lambda: all(readiness(node) == (200, "ok\n") for node in cluster.running),
                    lambda: f"ready nodes: {[readiness(node) for node in cluster.running]}")
 
+    def found_with_node_3_paused(self):
+        """Node 3 must answer before the founding, and may then join before it is paused. In that
+        case this starts over."""
+        cluster = self.new_list()
+        self.run_nodes(cluster)
+        cluster[1].wait_line(FOUNDS)
+        cluster[3].pause()
+
+        def outcome():
+            status, text = readiness(cluster[1]) or (0, "")
+            return (status == 200 or f"joined; waiting for {cluster[3].peer}" in text) and status
+        if wait_until(outcome, lambda: f"two founders: {readiness(cluster[1])}") != 200:
+            return cluster
+        self.assertEqual({1, 2, 3}, set(cluster.members()))
+        cluster.destroy()
+        return self.found_with_node_3_paused()
+
     def lose_disk(self, node):
         if node.running:
             node.kill()
@@ -138,10 +155,7 @@ class OneCommand(ListTest):
         self.assertFalse(cluster[1].logged(FOUNDS))
 
     def test_bootstrapping_starts_over_if_the_first_node_loses_its_disk_midway(self):
-        cluster = self.new_list()
-        self.run_nodes(cluster)
-        cluster[1].wait_line(FOUNDS)
-        cluster[3].pause()
+        cluster = self.found_with_node_3_paused()
         wait_until(lambda: (readiness(cluster[1]) or "") == (
             503, f"no open: 2 of 3 initial members have joined; waiting for "
                  f"{cluster[3].peer}\n"), lambda: f"two founders: {readiness(cluster[1])}")
@@ -159,10 +173,7 @@ class OneCommand(ListTest):
         self.assertEqual(1, ticket(cluster[2]))
 
     def test_readyz_names_every_initial_member_that_is_missing(self):
-        cluster = self.new_list()
-        self.run_nodes(cluster)
-        cluster[1].wait_line(FOUNDS)
-        cluster[3].pause()
+        cluster = self.found_with_node_3_paused()
         two = f"2 of 3 initial members have joined; waiting for {cluster[3].peer}"
         wait_until(lambda: two in readiness(cluster[1])[1], "two founders")
         cluster[2].pause()
