@@ -22,7 +22,7 @@ echo "${0##*/}" "$@" >>"$CALLS"
 [ "${0##*/}" != "$FAILING" ] || exit 1
 """
 STAND_INS = {**{f"scripts/{name}": RECORD for name in GATE_STEPS + FURTHER_STEPS},
-             **dict.fromkeys(("bench/compare", "bench/cost", "compiler"), RECORD),
+             **dict.fromkeys(("bench/compare", "bench/cost", "bench/limits", "compiler"), RECORD),
              "scripts/demo": RECORD + "cmake --preset release",
              "scripts/lint": RECORD + "cmake --preset debug",
              "scripts/when-idle": '#!/bin/sh\nexec "$@"'}
