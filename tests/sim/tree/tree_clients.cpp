@@ -119,6 +119,8 @@ void TreeClients::step(std::uint32_t number) {
   const Micros now = simulation_.events.now();
   const Micros timeout = client.timeout_ms * kMillisecond;
   if (client.connection != nullptr && client.connection->is_closed) {
+    // A request to close the session may take effect after its connection has ended.
+    if (client.connection->is_closing) client.session_valid_until = 0;
     client.connection.reset();
   } else if (client.connection != nullptr) {
     const Micros since = client.connection->is_attached ? client.session_valid_until
