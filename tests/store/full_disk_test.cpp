@@ -29,12 +29,15 @@ bool write_map(const char* path, const std::string& text) {
 /// Mounts a file system that only this process sees.
 bool mount_small_disk(const std::string& path, const std::string& size) {
   const uid_t user = ::geteuid();
+  const gid_t group = ::getegid();
   if (user == 0) {
     if (::unshare(CLONE_NEWNS) != 0) {
       return false;
     }
   } else if (::unshare(CLONE_NEWUSER | CLONE_NEWNS) != 0 ||
-             !write_map("/proc/self/uid_map", "0 " + std::to_string(user) + " 1")) {
+             !write_map("/proc/self/uid_map", "0 " + std::to_string(user) + " 1") ||
+             !write_map("/proc/self/setgroups", "deny") ||
+             !write_map("/proc/self/gid_map", "0 " + std::to_string(group) + " 1")) {
     return false;
   }
   return ::mount("none", "/", nullptr, MS_REC | MS_PRIVATE, nullptr) == 0 &&

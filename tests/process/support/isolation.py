@@ -2,6 +2,7 @@
 with the test and, where the kernel allows it, a private network or private mounts."""
 
 import ctypes
+import errno
 import fcntl
 import itertools
 import os
@@ -133,12 +134,30 @@ def wait_daemon(pid, timeout_s=15):
 def enter_namespaces(network=False, mounts=False):
     """Gives this process a private network or private mounts until it exits. Returns the reason if
     that is impossible, otherwise None. Must be called before any thread is started."""
+    # Try it in a child, because there is no way back. Ubuntu lets a user enter a namespace, but then
+    # forbids setting it up.
+    if (child := os.fork()) == 0:
+        code = errno.EINVAL
+        try:
+            _enter_namespaces(network, mounts)
+            code = 0
+        except OSError as error:
+            code = error.errno
+        finally:
+            os._exit(code)
+    if code := os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]):
+        return f"cannot create namespaces: {os.strerror(code)}"
+    _enter_namespaces(network, mounts)
+    return None
+
+
+def _enter_namespaces(network, mounts):
     user, group = os.getuid(), os.getgid()
     flags = (_CLONE_NEWNET if network else 0) | (_CLONE_NEWNS if mounts else 0)
     if user != 0:
         flags |= _CLONE_NEWUSER
     if _libc.unshare(flags) != 0:
-        return f"cannot create namespaces: {os.strerror(ctypes.get_errno())}"
+        raise OSError(ctypes.get_errno(), "cannot create namespaces")
     if user != 0:
         Path("/proc/self/setgroups").write_text("deny", "ascii")
         Path("/proc/self/uid_map").write_text(f"0 {user} 1", "ascii")
@@ -146,8 +165,7 @@ def enter_namespaces(network=False, mounts=False):
     if network:
         _bring_up_loopback()
     if mounts and _libc.mount(b"none", b"/", None, _MS_REC | _MS_PRIVATE, None) != 0:
-        return f"cannot make mounts private: {os.strerror(ctypes.get_errno())}"
-    return None
+        raise OSError(ctypes.get_errno(), "cannot make mounts private")
 
 
 def _bring_up_loopback():
