@@ -64,7 +64,10 @@ function(ticketd_add_test name)
   endif()
   add_test(NAME ${name} COMMAND ${arg_COMMAND})
   set_tests_properties(${name} PROPERTIES LABELS "${arg_LABELS}" TIMEOUT ${arg_TIMEOUT}
-                                          ENVIRONMENT "${arg_ENVIRONMENT}" ${arg_PROPERTIES})
+                                          ENVIRONMENT "${arg_ENVIRONMENT}"
+                                          # Doctest would pass if a filter matches no case.
+                                          FAIL_REGULAR_EXPRESSION "test cases: +0 "
+                                          ${arg_PROPERTIES})
   string(REPLACE ";" " " line "${name} ${arg_LABELS}:${arg_DEPENDS}")
   file(APPEND ${ticketd_catalog} "${line}\n")
 endfunction()
@@ -75,16 +78,14 @@ function(ticketd_python_test name file)
   ticketd_find_tier(${arg_LABELS})
   ticketd_find_seeded(${file})
   file(READ ${file} text)
-  foreach(each usual gate long)
-    if(each STREQUAL tier)
-      set(test ${name})
-    elseif(text MATCHES "tier\\(\"${each}\"\\)")
-      set(test ${name}_${each})
-    else()
-      continue()
-    endif()
+  string(REGEX MATCHALL "tier\\(\"[a-z]+" marks "${text}")
+  string(REGEX MATCHALL "usual|gate|long" tiers "${tier} ${marks}")
+  list(REMOVE_DUPLICATES tiers)
+  list(JOIN tiers , registered)
+  foreach(each IN LISTS tiers)
+    string(REGEX REPLACE "_${tier}$" "" test ${name}_${each})
     ticketd_add_test(${test}
-      COMMAND ${TICKETD_PYTHON3} -B ${PROJECT_SOURCE_DIR}/tests/run_cases.py ${each} ${tier}
+      COMMAND ${TICKETD_PYTHON3} -B ${PROJECT_SOURCE_DIR}/tests/run_cases.py ${each} ${registered}
               ${CMAKE_CURRENT_SOURCE_DIR}/${file} ${arg_ARGUMENTS}
       DEPENDS ${arg_DEPENDS} LABELS ${arg_LABELS} ${seeded} ${each} TIMEOUT ${arg_TIMEOUT}
       ENVIRONMENT ${arg_ENVIRONMENT} PROPERTIES ${arg_PROPERTIES})
@@ -132,8 +133,7 @@ function(ticketd_test name)
     list(APPEND arg_LABELS unit)
   endif()
   set(options DEPENDS test_${name} ${arg_DEPENDS} LABELS ${arg_LABELS} ${seeded}
-              TIMEOUT ${arg_TIMEOUT} ENVIRONMENT ${arg_ENVIRONMENT}
-              PROPERTIES FAIL_REGULAR_EXPRESSION "test cases: +0 " ${arg_PROPERTIES})
+              TIMEOUT ${arg_TIMEOUT} ENVIRONMENT ${arg_ENVIRONMENT} PROPERTIES ${arg_PROPERTIES})
   if(arg_SLOW_CASES)
     ticketd_add_test(${name}_slow COMMAND ${program} --test-suite=slow ${options})
     set(other_cases --test-suite-exclude=slow)

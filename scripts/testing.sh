@@ -1,5 +1,8 @@
 # Functions for scripts/test, scripts/search and .ci/run. Call them in the project's root.
 
+# Ctrl-C ends the whole run, even if the current step handles the signal itself.
+trap 'exit 130' INT
+
 # Prints the matching lines of the build's catalog, which cmake/Tests.cmake describes.
 select_tests() {  # preset, patterns for names or labels
   local catalog=build/$1/tests/catalog pattern

@@ -1,7 +1,9 @@
 """Runs a Python test for CTest: only its cases of one tier, and with a line for each skipped case,
 which scripts/test counts. A case fails if it lacks a package that scripts/setup installs.
 
-Usage: run_cases.py TIER TIER_OF_THE_FILE FILE [ARGUMENT...]
+Usage: run_cases.py TIER TIERS FILE [ARGUMENT...]
+
+TIERS are all tiers in which CTest runs the file, with commas. The first is for unmarked cases.
 """
 
 import re
@@ -32,14 +34,20 @@ def affected(skipped: str, cases: list[unittest.TestCase]) -> list[str]:
 
 
 def main() -> None:
-    _, tier, tier_of_file, *sys.argv = sys.argv
+    _, tier, listed, *sys.argv = sys.argv
+    tiers = listed.split(",")
 
     class Runner(unittest.TextTestRunner):  # pylint: disable=too-few-public-methods
         def run(self, test: unittest.TestSuite) -> unittest.TestResult:
-            cases = [case for case in cases_in(test) if tier_of(case, tier_of_file) == tier]
+            if lost := [each for each in cases_in(test) if tier_of(each, tiers[0]) not in tiers]:
+                sys.exit(f"no test runs {lost[0]}: CMake has not found its mark in this file")
+            cases = [case for case in cases_in(test) if tier_of(case, tiers[0]) == tier]
             if not cases:
                 sys.exit(f"{sys.argv[0]} has no case in the tier {tier}")
-            result = super().run(unittest.TestSuite(cases))
+            try:
+                result = super().run(unittest.TestSuite(cases))
+            except SystemExit as early:
+                raise AssertionError("a fixture has ended the test") from early
             is_good = result.wasSuccessful()
             for skipped, reason in result.skipped:
                 lacks_package = reason.endswith("run scripts/setup")

@@ -14,12 +14,14 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 REAL = (".ci/run", "CMakePresets.json", "cmake/Tests.cmake", "scripts/search", "scripts/test",
         "scripts/testing.sh", "tests/process/released/commits", "tests/process/support/tiers.py",
-        "tests/process/support/packages.py", "tests/run_cases.py")
+        "tests/process/support/packages.py", "tests/process/support/isolation.py",
+        "tests/process/support/pace.py", "tests/run_cases.py")
 GATE_STEPS = ("demo", "setup", "old-releases", "lint", "compatibility", "fault-run")
 FURTHER_STEPS = ("applications", "tryton", "jepsen", "planted-bugs")
 RECORD = """#!/bin/sh
 echo "${0##*/}" "$@" >>"$CALLS"
 [ "${0##*/}" != "$FAILING" ] || exit 1
+[ "${0##*/}" != "$INTERRUPTED" ] || { trap '' INT; kill -INT $PPID; exit 130; }
 """
 STAND_INS = {**{f"scripts/{name}": RECORD for name in GATE_STEPS + FURTHER_STEPS},
              **dict.fromkeys(("bench/compare", "bench/cost", "bench/limits", "compiler"), RECORD),
@@ -38,6 +40,21 @@ ticketd_add_test(compiled COMMAND true DEPENDS program LABELS unit threads)
 ticketd_add_test(sim_more_seeds COMMAND true LABELS gate)
 ticketd_add_test(sim_more_mixes COMMAND true LABELS gate)
 """
+GROUP = """
+cmake_minimum_required(VERSION 3.25)
+project(tiny CXX)
+set(TICKETD_SOURCES_PER_FILE 0)
+include(cmake/Tests.cmake)
+enable_testing()
+function(ticketd_compile_as)
+endfunction()
+add_compile_options(-O0)
+add_library(ticketd_options INTERFACE)
+add_library(doctest::doctest ALIAS ticketd_options)
+add_library(test_main OBJECT main.cpp)
+add_subdirectory(tests)
+"""
+DOCTEST = "#include <doctest/doctest.h>\n"
 # Split, so that CMake does not take this file for one with marked or seeded cases.
 MARK, SEEDED = "@ti" + "er", "seeded" + "_random"
 CASES = f"""# uses {SEEDED}
@@ -73,18 +90,21 @@ class TinyProject(unittest.TestCase):
         subprocess.run(["cp", "--parents", *REAL, self.tree], cwd=ROOT, check=True)
         for name, text in {**STAND_INS, "CMakeLists.txt": PROJECT,
                            "tests/process/cases_test.py": CASES}.items():
-            (self.tree / name).parent.mkdir(exist_ok=True)
-            (self.tree / name).write_text(text, "ascii")
-            (self.tree / name).chmod(0o755)
+            self.write(name, text)
         self.calls = []
+
+    def write(self, name, text):
+        (self.tree / name).parent.mkdir(exist_ok=True)
+        (self.tree / name).write_text(text, "ascii")
+        (self.tree / name).chmod(0o755)
 
     def assert_exit(self, code, command, **variables):
         """Returns the output of the command, and sets self.calls."""
         calls = self.tree / "calls"
         calls.write_bytes(b"")
         # Steps in the background inherit descriptor 3, so this also waits for them to end.
-        done = subprocess.run(f"{command} 2>&1 3>&1", shell=True, cwd=self.tree, check=False,
-                              stdout=subprocess.PIPE, text=True,
+        done = subprocess.run(f"env --default-signal {command} 2>&1 3>&1", shell=True,
+                              cwd=self.tree, check=False, stdout=subprocess.PIPE, text=True,
                               env={"PATH": os.environ["PATH"], "CALLS": calls, **variables})
         self.assertEqual(code, done.returncode, f"{variables}\n{done.stdout}")
         self.calls = calls.read_text("ascii").splitlines()
@@ -101,7 +121,7 @@ class Gate(TinyProject):
         self.assertEqual(typed, steps[:2])
 
     def test_it_runs_two_tiers_once_with_fixed_seeds_and_the_last_release(self):
-        said = self.assert_exit(0, ".ci/run")
+        said = self.assert_exit(0, ".ci/run", TICKETD_TEST_SEED="77")
         self.assertEqual(["case one fixed", "case gate fixed", "old-releases last"],
                          [call for word in ("case", "old") for call in self.calls if word in call])
         self.assertIn("summary of the asan build", said)
@@ -119,7 +139,7 @@ class Tests(TinyProject):
     def test_a_name_builds_installs_and_runs_only_what_it_selects(self):
         self.assert_exit(0, "scripts/test cases")
         self.assertEqual(["setup --only usual", "case one fixed"], self.calls)
-        self.assert_exit(0, "scripts/test 'cases_*'")
+        self.assert_exit(0, "scripts/test compiled 'cases_*'")
         self.assertCountEqual(["gate", "long"], self.cases())
         self.assertIn("setup", self.calls)
 
@@ -143,17 +163,48 @@ class Tests(TinyProject):
             said = self.assert_exit(1, "scripts/test", **{place: "require('absent', 'zsh')"})
             self.assertIn("FAILED: these tests need zsh", said)
 
-    def test_a_test_without_cases_fails(self):
-        (self.tree / "tests/process/cases_test.py").write_text(
-            "import unittest; unittest.main()", "ascii")
-        self.assertIn("has no case", self.assert_exit(1, "scripts/test cases"))
+    def test_a_case_is_skipped_if_namespaces_can_be_created_but_not_set_up(self):
+        said = self.assert_exit(0, "scripts/test", CASE="""if True:
+            from unittest import mock
+            from support import isolation
+            before = os.readlink("/proc/self/ns/net")
+            with mock.patch("fcntl.ioctl", side_effect=PermissionError(1, "")):
+                reason = isolation.enter_namespaces(network=True)
+            assert before == os.readlink("/proc/self/ns/net")
+            self.skipTest(reason)""")
+        self.assertIn("1  cannot create namespaces", said)
+
+    def test_a_test_fails_if_it_has_no_cases_or_would_leave_some_out(self):
+        for text, words in (("import unittest; unittest.main()", "has no case"),
+                            (CASES.replace('("gate")', "('gate')"), "no test runs test_in_the"),
+                            (CASES.replace('"FIXTURE", ""', '"", "exit(0)"'), "has ended")):
+            self.write("tests/process/cases_test.py", text)
+            self.assertIn(words, self.assert_exit(1, "scripts/test cases"))
+
+    def test_each_unit_test_of_a_group_runs_the_cases_of_all_its_sources(self):
+        self.write("CMakeLists.txt", GROUP)
+        self.write("tests/CMakeLists.txt", """
+            ticketd_test(first GROUP both SOURCES ../a.cpp ../b.cpp LABELS threads)
+            ticketd_test(second GROUP both SLOW_CASES SOURCES ../c.cpp)""")
+        self.write("main.cpp", "#define DOCTEST_CONFIG_IMPLEMENT_WITH_MAIN\n" + DOCTEST)
+        for name in "abc":
+            self.write(f"{name}.cpp", DOCTEST + f'TEST_CASE("") {{ FAIL("ran {name}"); }}')
+        for selection, cases in (("first", "ab"), ("second", "c"), ("unit", "abc")):
+            said = self.assert_exit(1, f"scripts/test --preset release {selection}")
+            self.assertCountEqual(cases, re.findall(r"ERROR: ran (\w)", said))
+        self.assertRegex(said, "repeat with: .* second_slow")  # which has no case
+
+    def test_an_interrupted_step_ends_the_whole_run(self):
+        for command in ("scripts/test --all", "scripts/search 60"):
+            self.assertNotIn("repeat", self.assert_exit(130, command, INTERRUPTED="fault-run"))
+            self.assertIn("fault-run", self.calls[-1])
 
     def test_wrong_arguments_run_no_test(self):
         for command in (".ci/run --all", "scripts/test --al", "scripts/test cases --all",
                         "scripts/test --all cases", "scripts/test --preset", "scripts/test case",
                         "scripts/test --preset fast", "scripts/test typo cases",
                         "scripts/test program", "scripts/search", "scripts/search 1h",
-                        "scripts/search 1 typo"):
+                        "scripts/search 1 typo", "scripts/search 1 compiled"):
             self.assert_exit(2, command)
             self.assertEqual([], self.cases())
 
@@ -175,6 +226,33 @@ class Search(TinyProject):
             (finding,) = (call for call in self.calls if failing in call)
             self.assert_exit(1, re.search("repeat with: (.*)", said)[1], FAILING=failing)
             self.assertEqual(finding, self.calls[-1])
+
+    def test_all_seeded_tests_get_their_turn(self):
+        self.write("CMakeLists.txt", PROJECT + "".join(
+            f"ticketd_add_test(model_{each} COMMAND true LABELS seeded)\n" for each in range(17)))
+        self.write("scripts/fault-run", "#!/bin/sh\nmkdir fails-in-the-second-round")
+        said = self.assert_exit(1, "scripts/search 60")
+        self.assertCountEqual(map(str, range(17)), re.findall(r"model_(\d+) .*Passed", said))
+
+
+class OldReleases(TinyProject):
+    def commit(self, version):
+        self.write("program", f"#!/bin/sh\necho {version}")
+        return self.assert_exit(0, "git add -A && git -c user.name=a -c user.email=a@example.com "
+                                   "commit -qm Release && git rev-parse --short HEAD").strip()
+
+    def test_each_release_is_built_once_and_from_its_own_commit(self):
+        shutil.copy(ROOT / "scripts/old-releases", self.tree / "scripts")
+        self.assertIn("use a clone", self.assert_exit(1, "scripts/old-releases last"))
+        self.assertIn("is no release", self.assert_exit(1, "scripts/old-releases HEAD"))
+        self.write("CMakeLists.txt", PROJECT + "add_custom_target(ticketd cp ../../program ticketd)")
+        self.assert_exit(0, "git init")
+        first, last, _ = map(self.commit, ("first", "last", "today"))
+        self.write("tests/process/released/commits", f"{first}\n{last}\n")
+        for argument, commit, version in (("last", last, "last"), ("", first, "first")):
+            said = self.assert_exit(0, f"scripts/old-releases {argument}")
+            self.assertEqual([commit], re.findall("building release (.*)", said))
+            self.assertEqual(f"{version}\n", self.assert_exit(0, f"build/releases/{commit}/ticketd"))
 
 
 if __name__ == "__main__":

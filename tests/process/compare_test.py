@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The parts of bench/compare and bench/cost that their smoke tests in CI do not reach."""
+"""The parts of bench/compare and bench/cost that their smoke tests do not reach."""
 
 import importlib
 import subprocess

@@ -123,7 +123,8 @@ class Compatibility(unittest.TestCase):
             self.assert_run(1, "ended early", CASE=ending)
 
     def test_a_case_fails_if_its_package_was_not_installed(self):
-        self.assert_run(1, "FAILED: one.Old.test_parts", CASE="self.skipTest('run scripts/setup')")
+        for reason in ("run scripts/setup", "run scripts/test --all to get pg"):
+            self.assert_run(1, "FAILED: one.Old.test_parts", CASE=f"self.skipTest('{reason}')")
 
     def test_all_files_run_unless_only_the_contracts_are_wanted(self):
         self.assert_run(0, f"== {len(CONTRACTS) + 3} cases tested", "")

@@ -13,6 +13,7 @@
 #include "base/random.h"
 #include "replica/members/old_members.h"
 #include "tests/replica/cluster.h"
+#include "tests/seed.h"
 
 namespace ticketd::replica::testing {
 namespace {
@@ -151,7 +152,7 @@ void check_upgrade(Random& random, const std::map<std::uint64_t, Obstacle>& obst
 }
 
 TEST_CASE("a new log format is activated once the last obstacle is gone, and no sooner") {
-  Random random(1);
+  Random random(test_seed());
   for (int history = 0; history < 18; ++history) {
     CAPTURE(history);
     check_upgrade(random, {{2, static_cast<Obstacle>(history % 3)},
@@ -163,7 +164,7 @@ TEST_CASE("the advice about other clusters covers exactly the members that were 
   constexpr raft::Micros kCounts = 10;
   const std::uint64_t earlier = kEarlierCluster, own = successor_of(earlier),
                       later = successor_of(own);
-  Random random(1);
+  Random random(test_seed());
   OldMembers members(own, kCounts);
   std::map<std::string, std::pair<raft::Time, std::uint64_t>> heard;
   raft::Time now(0);

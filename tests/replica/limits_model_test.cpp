@@ -11,6 +11,7 @@
 #include "base/random.h"
 #include "services/lock/encoding.h"
 #include "tests/replica/cluster.h"
+#include "tests/seed.h"
 
 namespace ticketd::replica::testing {
 namespace {
@@ -143,7 +144,7 @@ class LimitedLocks : Cluster {
 };
 
 TEST_CASE("a lock request is refused exactly if it would exceed a limit, or needs missing space") {
-  for (std::uint64_t seed = 0; seed < 8; ++seed) {
+  for (std::uint64_t seed = test_seed(); seed < test_seed() + 8; ++seed) {
     CAPTURE(seed);
     LimitedLocks cluster(seed);
     for (int step = 0; step < 250; ++step) cluster.step();

@@ -10,6 +10,7 @@
 #include "base/random.h"
 #include "services/ticket/peak_rate.h"
 #include "tests/replica/cluster.h"
+#include "tests/seed.h"
 
 namespace ticketd::replica::testing {
 namespace {
@@ -90,7 +91,7 @@ TEST_CASE("every member reports the busiest minute, however its numbers were req
   REQUIRE(cluster.join(2));
   REQUIRE(cluster.join(3));
   REQUIRE(cluster.upgrade());
-  Random random(1);
+  Random random(test_seed());
   MinuteCounts model;
   for (std::uint64_t step = 1; step <= 60; ++step) {
     CAPTURE(step);
@@ -113,7 +114,7 @@ TEST_CASE("every member reports the busiest minute, however its numbers were req
 }
 
 TEST_CASE("over many days, members that were down get the peak rate by combining their rates") {
-  Random random(1);
+  Random random(test_seed());
   MinuteCounts model;
   std::vector<ticket::PeakRateMeter> meters(3);
   std::uint64_t time_us = 0;

@@ -13,6 +13,7 @@
 #include "services/lock/encoding.h"
 #include "services/ticket/state_machine.h"
 #include "tests/replica/cluster.h"
+#include "tests/seed.h"
 
 namespace ticketd::replica::testing {
 namespace {
@@ -225,7 +226,7 @@ class WaitingHistory : Cluster {
 };
 
 TEST_CASE("a waiting request is answered as soon as its member's state fulfills it") {
-  for (std::uint64_t seed = 0; seed < 20; ++seed) {
+  for (std::uint64_t seed = test_seed(); seed < test_seed() + 20; ++seed) {
     CAPTURE(seed);
     WaitingHistory history(seed);
     for (int round = 0; round < 10; ++round) history.round();

@@ -10,6 +10,7 @@
 
 #include "base/random.h"
 #include "services/bulk_gate.h"
+#include "tests/seed.h"
 
 namespace ticketd::services {
 namespace {
@@ -121,7 +122,7 @@ class GateModel {
       expected_.push_back(-waiting_[0].id);
   }
 
-  Random random_{1};
+  Random random_{test_seed()};
   BulkGate gate_;
   raft::Time now_, admitted_at_, rests_until_, waits_until_, shared_until_, retry_at_ = kNever;
   bool has_small_request_ = false;

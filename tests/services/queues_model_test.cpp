@@ -12,6 +12,7 @@
 #include "base/random.h"
 #include "services/in_flight.h"
 #include "services/request_queue.h"
+#include "tests/seed.h"
 
 namespace ticketd::services {
 namespace {
@@ -127,7 +128,7 @@ class QueuesModel {
     in_flight_.expire(now_);
   }
 
-  Random random_{1};
+  Random random_{test_seed()};
   Queue queue_;
   InFlight<Answer<int>> in_flight_;
   raft::Time now_;

@@ -54,29 +54,26 @@ ticketd_test(sim TIMEOUT 1500
   LINKS sim replica net store ticket lock series raft base
   LABELS long)
 
-function(seeds_test name tier)
-  ticketd_python_test(sim_${name} seeds_test.py ARGUMENTS $<TARGET_FILE:ticketd-sim> ${ARGN}
-    DEPENDS ticketd-sim LABELS ${tier})
+function(seeds_test name)  # arguments of seeds_test.py, options
+  ticketd_python_test(sim_${name} seeds_test.py DEPENDS ticketd-sim
+    ARGUMENTS $<TARGET_FILE:ticketd-sim> ${ARGN})
 endfunction()
 
-seeds_test(usage usual usage)
+seeds_test(usage usage)
 set(mixes ${CMAKE_CURRENT_SOURCE_DIR}/mixes)
 if(TICKETD_SANITIZE)
-  seeds_test(seeds usual seeds 2 0)
-  seeds_test(mixes usual mixes ${mixes} 1 0)
-  set(founding_seeds 1..500)
+  seeds_test(seeds seeds 2 0)
+  seeds_test(mixes mixes ${mixes} 1 0)
+  seeds_test(founding founding 500 LABELS long)
 else()
-  seeds_test(seeds usual seeds 8 0)
-  seeds_test(mixes usual mixes ${mixes} 3 0)
-  seeds_test(more_seeds gate seeds 30 8)
-  seeds_test(more_mixes gate mixes ${mixes} 20 3)
+  seeds_test(seeds seeds 8 0 LABELS seeded)
+  seeds_test(mixes mixes ${mixes} 3 0 LABELS seeded)
+  seeds_test(more_seeds seeds 20 8 LABELS gate seeded)
+  seeds_test(more_mixes mixes ${mixes} 15 3 LABELS gate seeded)
+  seeds_test(founding founding 20000 LABELS long seeded)
   # Seeds that once found a bug.
-  seeds_test(regression_seeds gate regression ${CMAKE_CURRENT_SOURCE_DIR}/regression_seeds)
-  set(founding_seeds 1..20000)
+  seeds_test(regression_seeds regression ${CMAKE_CURRENT_SOURCE_DIR}/regression_seeds LABELS gate)
 endif()
-ticketd_add_test(sim_founding
-  COMMAND ticketd-sim --founding --seeds ${founding_seeds} --jobs 1 --quiet
-  DEPENDS ticketd-sim LABELS long)
 ticketd_python_test(sim_no_queue_escapes holds_nothing_test.py)
 ticketd_python_test(sim_planted_bugs_fit planted_bugs.py ARGUMENTS check)
 

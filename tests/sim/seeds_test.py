@@ -3,6 +3,7 @@
 
 Usage: seeds_test.py EXECUTABLE seeds COUNT AFTER [OPTION...]
        seeds_test.py EXECUTABLE mixes FILE COUNT_EACH AFTER
+       seeds_test.py EXECUTABLE founding COUNT
        seeds_test.py EXECUTABLE regression FILE
        seeds_test.py EXECUTABLE usage
 """
@@ -18,11 +19,18 @@ def run(arguments):
     return subprocess.run(arguments, check=False).returncode
 
 
-def seeds(executable, count, after, *options):
+def seed_options(count, after=0):
     """Counts up from TICKETD_TEST_SEED. Skips the first `after` seeds, which other tests run."""
     first = int(os.environ.get("TICKETD_TEST_SEED", "1")) + int(after)
-    command = [executable, "--seeds", f"{first}..{first + int(count) - 1}", "--jobs", "1",
-               "--quiet", *options]
+    return ["--seeds", f"{first}..{first + int(count) - 1}", "--jobs", "1", "--quiet"]
+
+
+def founding(executable, count):
+    return run([executable, "--founding", *seed_options(count)])
+
+
+def seeds(executable, count, after, *options):
+    command = [executable, *seed_options(count, after), *options]
     print("+", " ".join(command), flush=True)
     ran = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=False)
     print(ran.stdout, flush=True)
@@ -64,7 +72,7 @@ def usage(executable):
 
 def main():
     executable, what, *rest = sys.argv[1:]
-    tests = {test.__name__: test for test in (seeds, mixes, regression, usage)}
+    tests = {test.__name__: test for test in (seeds, mixes, founding, regression, usage)}
     return tests[what](executable, *rest)
 
 

@@ -5,6 +5,9 @@ ticketd_test(store GROUP store SLOW_CASES
           model_test.cpp second_attempt_test.cpp space_test.cpp state_test.cpp worker_test.cpp
   LINKS store_fixture store rapidcheck::rapidcheck
   LABELS threads)
+ticketd_add_test(store_million
+  COMMAND ${CMAKE_CURRENT_BINARY_DIR}/test_store --no-skip "--test-case=a million entries*"
+  DEPENDS test_store LABELS long)
 
 # These start no threads, so they do not run with the thread sanitizer.
 ticketd_test(store_formats GROUP store

@@ -118,7 +118,7 @@ TEST_CASE(
   check_bounds(300 << 20);
 }
 
-// Run it by hand: test_store --no-skip -tc="a million*"
+// The long test store_million runs this.
 TEST_CASE("a million entries of 1 KiB can be written to a map of 64 MiB" * doctest::skip()) {
   check_bounds(std::uint64_t{1} << 30);
 }

@@ -5,6 +5,7 @@
 #include <map>
 
 #include "base/random.h"
+#include "tests/seed.h"
 #include "tests/services/lock/applied.h"
 #include "tests/sim/lock/lock_model.h"
 
@@ -52,7 +53,7 @@ void check_table(Applied& locks) {
 
 TEST_CASE("random batches of lock requests get the same answers as in the model") {
   std::map<Verdict, int> verdicts;
-  for (std::uint64_t seed = 0; seed < 200; ++seed) {
+  for (std::uint64_t seed = test_seed(); seed < test_seed() + 200; ++seed) {
     CAPTURE(seed);
     Random random(seed);
     Applied locks;

@@ -12,6 +12,7 @@
 #include "services/tree/execution.h"
 #include "services/tree/path.h"
 #include "services/tree/reader.h"
+#include "tests/seed.h"
 #include "tests/services/tree/alone.h"
 #include "tests/services/tree/nodes.h"
 #include "tests/sim/tree/tree_audit.h"
@@ -206,7 +207,7 @@ class TreeAndModel : Alone {
 
 TEST_CASE("random operations have the same outcomes, events and reads as in a simple model") {
   std::set<Code> codes;
-  for (std::uint64_t seed = 0; seed < 60; ++seed) {
+  for (std::uint64_t seed = test_seed(); seed < test_seed() + 60; ++seed) {
     CAPTURE(seed);
     TreeAndModel run(seed);
     for (int entry = 0; entry < 80; ++entry) run.step();
