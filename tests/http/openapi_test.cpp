@@ -246,7 +246,7 @@ TEST_CASE("the parameters of series in the OpenAPI document have the program's l
   CHECK(length_max("query", "fingerprint") == series::kFingerprintBytesMax);
   CHECK(length_max("query", "highest") == series::kTextBytesMax);
   CHECK(body_fields("/series/{name}/format")["format"]["maxLength"] == series::kFormatBytesMax);
-  const Json& definition = body_fields("/series/{name}");
+  const Json definition = body_fields("/series/{name}");
   CHECK(definition["format"]["maxLength"] == series::kFormatBytesMax);
   // A generated client would send a default, and so replace what an administrator has set.
   for (const Json& part : definition) CHECK_FALSE(resolved(part).contains("default"));
