@@ -12,10 +12,15 @@ class Edit(NamedTuple):
 class Bug(NamedTuple):
     name: str
     what: str
-    edits: tuple
-    options: tuple = ()  # ticketd-sim options that find the bug
-    # Set if seeds cannot find the bug: a process test's file, a scenario's file, or a unit test's
-    # target.
+    edits: tuple[Edit, ...]
+    options: tuple[str, ...] = ()  # ticketd-sim options that find the bug
+    # Set if seeds rarely or never find the bug: a process test's file, a scenario's file, or a unit
+    # test's target.
     test: str = ""
-    harness: tuple = ()  # ticketd-jepsen options that find the bug
+    harness: tuple[str, ...] = ()  # ticketd-jepsen options that find the bug
     simulated: bool = True  # False if only ticketd-jepsen can find the bug
+
+    @property
+    def finder(self) -> str:
+        """Returns "seeds", "harness", or the test that must find the bug."""
+        return self.test or ("seeds" if self.simulated else "harness")

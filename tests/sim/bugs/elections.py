@@ -1,7 +1,7 @@
 """Bugs in votes, terms and elections, and leaders that do not step down."""
 
 from .bug import Bug, Edit
-from .options import ONE_BAD_MACHINE
+from .options import LATE_MESSAGES, ONE_BAD_MACHINE, TRUNCATIONS, mix
 
 BUGS = (
     Bug("vote-forgotten-at-restart", "a restart forgets the vote but keeps the term", (
@@ -23,7 +23,7 @@ BUGS = (
     Bug("disk-tested-only-when-ready", "a leader tests its disk only after its first commit", (
         Edit("replica/machine/machine.cpp", "  disk_.expire(now);\n",
              "  if (context_.node.ready_to_serve() || !context_.host.leads()) disk_.expire(now);\n"
-             ),)),
+             ),), mix("hung-disk,crashes")),
     Bug("vote-not-saved", "the term is saved without the vote", (
         Edit("raft/save_gate.cpp", "    save.hard_state = to_save;\n",
              "    save.hard_state = to_save;\n    save.hard_state->has_voted = false;\n"
@@ -37,7 +37,7 @@ BUGS = (
              "leading->first_index = log.last_index() + 1;"),)),
     Bug("two-votes-in-a-term", "a second candidate of the same term also gets a vote", (
         Edit("raft/election.cpp", "return hard.has_voted ? hard.voted_for == candidate : !leader;",
-             "return true;"),),
+             "return true;"),), mix(LATE_MESSAGES, nodes=5),
         harness=("--nemesis", "restarts", "--nodes", "5", "--clients", "300")),
     Bug("pre-vote-granted-beside-a-leader", "a node grants pre-votes while it has a live leader", (
         Edit("raft/election.cpp", "return request.term > current_term() && !has_live_leader();",
@@ -58,7 +58,7 @@ BUGS = (
         Edit("raft/election.cpp",
              "configuration().empty() ||\n"
              "      !log.is_up_to_date(request.last_log_index, request.last_log_term)",
-             "configuration().empty()"),)),
+             "configuration().empty()"),), mix(TRUNCATIONS)),
     Bug("quorum-of-a-half", "half of an even number of voters is enough to be elected", (
         Edit("raft/election.cpp", "return votes >= configuration().quorum_size();",
              "return votes >= (configuration().voter_count() + 1) / 2;"),)),
@@ -68,7 +68,8 @@ BUGS = (
              "!is_stuck;"),
         Edit("raft/snapshot_receive.cpp",
              "    if (role != Role::kFollower) {  // do not campaign with an outdated log\n"
-             "      become_follower(current_term(), std::nullopt);\n    }\n", ""),)),
+             "      become_follower(current_term(), std::nullopt);\n    }\n", ""),),
+        test="test_raft"),
     Bug("elections-late", "elections begin after twenty times the election timeout", (
         Edit("raft/election.cpp", "  election_due = now + timeout_min() +\n",
              "  election_due = now + 20 * options.election_timeout_max +\n"),)),
@@ -83,16 +84,12 @@ BUGS = (
              "  if (term < current_term() && !is<VoteResponse>(message)) {\n"),
         Edit("raft/election.cpp",
              "role != asked || response.term != asked_term || !knows(from)",
-             "role != asked || !knows(from)"),)),
+             "role != asked || !knows(from)"),), mix(LATE_MESSAGES, nodes=5)),
     Bug("old-leader-obeyed", "an append of an earlier term is accepted", (
         Edit("raft/step.cpp", "  if (term < current_term()) {\n",
              "  if (term < current_term() && !is<AppendRequest>(message)) {\n"),)),
     Bug("ahead-in-term-left-alone", "a node with a higher term does not answer an old leader", (
-        Edit("raft/step.cpp", "    answer_older_term(from, message);\n", ""),
-        Edit("raft/step.cpp",
-             "void Node::State::answer_older_term(MemberId from, const Message& message) {",
-             "[[maybe_unused]] void Node::State::answer_older_term(MemberId from,\n"
-             "                                                     const Message& message) {"),)),
+        Edit("raft/step.cpp", "    answer_older_term(from, message);\n", ""),)),
     Bug("no-check-quorum", "a leader without contact to a majority does not step down", (
         Edit("raft/clock.cpp",
              "if (elapsed(majority_heard_at()) >= timeout_max()) {  // CheckQuorum",
@@ -104,7 +101,7 @@ BUGS = (
              "saving_since_}"),)),
     Bug("slow-disk-leads-on", "a leader stays although each of its saves holds up the others", (
         Edit("raft/disk_lag.h", "      lagged_ += now - *since_;\n", ""),),
-        ONE_BAD_MACHINE),
+        mix("slow-disk", operations=20)),
     Bug("slow-votes-not-awaited", "a candidate gives up before slow disks have saved the votes", (
         Edit("raft/ready.cpp", "      election_due = election_due + time_for_slow_votes();\n",
              ""),), ONE_BAD_MACHINE),

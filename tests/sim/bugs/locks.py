@@ -1,7 +1,7 @@
 """Bugs in the lock service."""
 
 from .bug import Bug, Edit
-from .options import LOCK_CLIENTS, LOW_SPACE, SHORT_WITH_LOCKS
+from .options import LOCK_CLIENTS, LOW_SPACE, SHORT_WITH_LOCKS, SNAPSHOTS, mix
 
 ISOLATION_TEST = "tests/process/client_isolation_test.py"
 
@@ -17,7 +17,7 @@ BUGS = (
             Edit("services/lock/state_machine.cpp",
                  "lock.released_us = now_us_;",
                  "if (lock.releases.size() == 1) lock.released_us = now_us_;"),),
-        ("--lock-clients", "4")),
+        mix("none", nodes=1, operations=3000, lock_clients=2, clients=1)),
     Bug("retake-after-recovery-keeps-expiry",
         "a holder that takes its lock again after a recovery gets no new time to live", (
             Edit("services/lock/state_machine.cpp",
@@ -26,7 +26,8 @@ BUGS = (
         ("--faults", "crashes", "--lock-clients", "4")),
     Bug("lock-wait-ended-by-old-state",
         "a lagging member tells a waiter about a lock that the same owner held earlier", (
-        Edit("services/lock/waits.cpp", "index <= applied && is_own", "is_own"),), LOCK_CLIENTS),
+        Edit("services/lock/waits.cpp", "index <= applied && is_own", "is_own"),),
+        mix(SNAPSHOTS, lock_clients=4, series_clients=2)),
     Bug("waiter-is-checked-for-disconnect-only-once",
         "a waiter's connection is checked only once", (
             Edit("services/lock/waits.cpp",
@@ -41,7 +42,8 @@ BUGS = (
              "    }\n"
              "    if (wait.has_left()) {\n      end_wait("),), LOCK_CLIENTS),
     Bug("lock-table-kept-over-snapshot", "a snapshot does not remove old locks from the table", (
-        Edit("services/lock/locks.cpp", "  table_ = {};\n", ""),), LOCK_CLIENTS),
+        Edit("services/lock/locks.cpp", "  table_ = {};\n", ""),),
+        mix(SNAPSHOTS, lock_clients=4, series_clients=2)),
     Bug("abandoned-poll-still-counted", "a long poll with an unknown outcome keeps its slot", (
         Edit("services/lock/locks.cpp", "if (alive) --polls_;",
              "if (alive && !std::holds_alternative<Unknown>(answer)) --polls_;"),),
@@ -60,7 +62,7 @@ BUGS = (
         Edit("services/leader_service.h", "this->machine().obstacle(host().log_format())",
              "std::string()"),
         Edit("replica/replica_host.cpp", "machines_.obstacle(command, log_format())", "{}")),
-        LOCK_CLIENTS),
+        mix("upgrades", lock_clients=4)),
     Bug("locks-never-swept", "a lock expires only when a request names it", (
         Edit("services/lock/locks_leader.cpp", "  sweep();\n", ""),), LOCK_CLIENTS),
     Bug("queue-grows-without-space", "an owner may join a queue while space is low", (

@@ -8,6 +8,7 @@ BUGS = (
         ), test="test_replica"),
     Bug("successor-is-absent", "a leader in trouble keeps choosing a dead voter", (
         Edit("replica/machine/machine.cpp", "!peers_.is_present(id)", "false"),
+        Edit("replica/machine/ranking.cpp", "!voter.is_present || status", "status"),
         ), test="test_replica"),
     Bug("successor-is-a-learner", "a leader in trouble keeps choosing a learner", (
         Edit("replica/machine/machine.cpp", "!context_.members().is_voter(id)", "false"),

@@ -1,11 +1,9 @@
 """Bugs in founding a cluster, changing its members, and upgrading them."""
 
 from .bug import Bug, Edit
-from .options import MEMBERSHIP_CHANGES, ONE_BAD_MACHINE, SHORT
+from .options import CHANGING_MEMBERS, MEMBERSHIP_CHANGES, ONE_BAD_MACHINE, SHORT, mix
 
 FOUNDING = ("--founding",)
-WITH_LEARNER = ("--faults", "upgrades,stops,crashes", "--nodes", "2", "--learners", "1",
-                "--operations", "300")
 TIMEOUTS_TEST = "tests/process/timeouts_test.py"
 
 BUGS = (
@@ -26,7 +24,7 @@ BUGS = (
         Edit("raft/membership.cpp",
              "  if (commit_index() < leading->first_index) {\n    return Refusal::kNotReady;\n  "
              "}\n",
-             ""),)),
+             ""),), mix("membership,transfers,wipes,slow-disk,crashes")),
     Bug("two-changes-at-once",
         "a second configuration change begins before the first is committed", (
         Edit("raft/membership.cpp",
@@ -48,7 +46,8 @@ BUGS = (
         Edit("raft/membership.cpp", "return (!m.voter && m.promote) || has_to_replace(",
              "return !m.voter || has_to_replace("),
         Edit("raft/membership.cpp",
-             "  if (member.voter || !member.promote) {\n", "  if (member.voter) {\n"),)),
+             "  if (member.voter || !member.promote) {\n", "  if (member.voter) {\n"),),
+        mix(CHANGING_MEMBERS)),
     Bug("replaced-member-stays", "a replaced member is not removed", (
         Edit("raft/membership.cpp", "member.replaces && !configuration().has_vacancy_for(member);",
              "false;"),)),
@@ -63,27 +62,31 @@ BUGS = (
              "                     [full](const Progress& follower) {\n"
              "                       return follower.match_index >= full ||\n"
              "                              follower.id.node.value > 2;\n"
-             "                     });\n"),), FOUNDING),
+             "                     });\n"),), test="test_raft"),
     Bug("learner-replaces-a-joiner", "a permanent learner replaces a node that is about to vote", (
         Edit("raft/membership.cpp", "!existing->stays_learner() && !member.promote",
-             "existing->voter && !member.promote"),), MEMBERSHIP_CHANGES),
+             "existing->voter && !member.promote"),), test="test_raft"),
     Bug("second-replacement-forgets", "a second replacement overlooks the first one", (
         Edit("raft/membership.cpp", "      member.replaces = existing->replaces;\n", ""),),
-        MEMBERSHIP_CHANGES),
+        test="test_raft"),
     Bug("newest-configuration-forgotten", "a restart only uses committed configurations", (
-        Edit("raft/state.cpp", "std::move(restored.configurations),\n",
-             "[&restored] {\n"
-             "            auto known = std::move(restored.configurations);\n"
-             "            const Index committed =\n"
-             "                std::max(restored.hard_state.commit_index, restored.applied_index);\n"
-             "            while (known.size() > 1 && known.back().index > committed) "
-             "known.pop_back();\n"
-             "            return known;\n"
-             "          }(),\n"),)),
+        Edit("raft/state.cpp", "std::max(hard.commit_index, handed_out);",
+             """std::max(hard.commit_index, handed_out);
+             const Index last = log.last_index(), cached = log.cached_first();
+             std::vector<TermStart> starts;
+             std::vector<ConfigurationAt> known{log.configuration_at(log.compacted().index)};
+             for (Index i = log.compacted().index + 1; i <= last; i = i + 1) {
+               const Term term = *log.term_at(i);
+               if (starts.empty() || starts.back().term != term) starts.push_back({i, term});
+               if (i > hard.commit_index && !known.back().configuration.empty()) continue;
+               if (log.configuration_at(i).index == i) known.push_back(log.configuration_at(i));
+             }
+             log = Log(log.compacted(), starts, known, last,
+                       cached <= last ? log.slice(cached, last, SIZE_MAX) : Entries());"""),)),
     Bug("cut-configuration-stays", "a truncated configuration is still used", (
         Edit("raft/log.cpp",
              "  while (configurations_.back().index > last_) {\n    configurations_.pop_back();\n"
-             "    ENSURE(!configurations_.empty());\n  }\n", ""),)),
+             "    ENSURE(!configurations_.empty());\n  }\n", ""),), mix(CHANGING_MEMBERS)),
     Bug("removed-not-told", "a removed member can connect, and does not learn of its removal", (
         Edit("replica/members/member_book.cpp",
              "    return refuse(Why::kRemoved, \"the cluster has removed that member\");\n",
@@ -99,7 +102,8 @@ BUGS = (
         "a new log format is activated although a member cannot read it", (
         Edit("replica/members/format_upgrades.cpp",
              "    if (status->newest_format < format) {\n",
-             "    if (status->newest_format < format && member.id.node.value % 2 == 0) {\n"),)),
+             "    if (status->newest_format < format && member.id.node.value % 2 == 0) {\n"),),
+        mix(CHANGING_MEMBERS)),
     Bug("format-raised-over-a-silent-member",
         "a member that has not reported its release counts as upgraded", (
         Edit("replica/members/format_upgrades.cpp",
@@ -123,16 +127,16 @@ BUGS = (
             Edit("replica/members/format_upgrades.cpp",
                  "continue;\n    const std::string node = ",
                  "continue;\n    if (!member.voter) continue;\n    const std::string node = "),),
-        WITH_LEARNER),
+        mix("upgrades", nodes=1, learners=2)),
     Bug("format-forgotten-by-a-change", "a membership change resets the log format", (
         Edit("raft/configuration.cpp",
              "  std::erase_if(changed, [id](const Member& member) { return member.id == id; });\n"
              "  return with_members(std::move(changed));\n",
              "  std::erase_if(changed, [id](const Member& member) { return member.id == id; });\n"
-             "  return Configuration(std::move(changed));\n"),)),
+             "  return Configuration(std::move(changed));\n"),), mix("membership", operations=20)),
     Bug("full-cluster-forgotten", "a node forgets a cluster that may be open already", (
         Edit("replica/members/founding.cpp", "  if (newest.is_full()) return State::kFull;\n",
-             "  if (newest.is_full()) return State::kClosed;\n"),), FOUNDING),
+             "  if (newest.is_full()) return State::kClosed;\n"),), test="test_replica"),
     Bug("founded-over-a-silent-one",
         "a cluster is founded although a node on the list does not answer", (
         Edit("replica/members/founding.cpp",
@@ -143,8 +147,7 @@ BUGS = (
              "heard_.insert({address, {node, now, may_be_ahead}});"),), SHORT),
     Bug("dead-voter-has-space", "a dead voter counts toward the majority that has space", (
         Edit("replica/machine/space.cpp", "!member.voter || !peers.is_present(member.id)",
-             "!member.voter"),),
-        test="test_replica_models"),
+             "!member.voter"),), test="test_replica"),
     Bug("wrong-list-never-forgiven", "the time for a wrong list runs on while it is right", (
         Edit("server/join/list_entry.cpp",
              "    if (verdict.act != replica::Verdict::Act::kRefuse) wrong_since_.reset();\n",

@@ -14,12 +14,10 @@ BUGS = (
         test="tests/process/degraded_cluster_test.py"),
     Bug("reset-redirects-pending-counters",
         "RESET ends forwarding, also for earlier commands that still wait", (
-            Edit("redis/connection.h", "  void always_forward()",
-                 "  void redirect() { if_follower_ = ticket::IfFollower::kRefuse; }\n"
-                 "  void always_forward()"),
-            Edit("redis/dispatcher.cpp", "  principal_.forget();\n",
-                 "  principal_.forget();\n"
-                 "  if (!server_.options().forward) connection_.redirect();")),
+            Edit("redis/connection.cpp", "    dispatcher_.dispatch(*arguments, input);\n",
+                 '    if ((*arguments)[0] == "RESET" && !server_.options().forward) {\n'
+                 "      if_follower_ = ticket::IfFollower::kRefuse;\n    }\n"
+                 "    dispatcher_.dispatch(*arguments, input);\n"),),
         test="tests/process/pipelines_test.py"),
     Bug("watch-ignores-what-scripts-saw",
         "WATCH ignores what a script has read", (

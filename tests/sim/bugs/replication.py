@@ -1,6 +1,7 @@
 """Bugs in the log, commits, snapshots and reads of the consensus."""
 
 from .bug import Bug, Edit
+from .options import SNAPSHOTS, TRUNCATIONS, mix
 
 BUGS = (
     Bug("held-save-forgotten", "a follower that has fallen behind in applying never saves again", (
@@ -9,7 +10,7 @@ BUGS = (
     Bug("last-index-compared-first", "the longer log wins even if its last term is lower", (
         Edit("raft/log.cpp",
              "return term != last_term() ? term > last_term() : index >= last_;",
-             "return index != last_ ? index > last_ : term >= last_term();"),)),
+             "return index != last_ ? index > last_ : term >= last_term();"),), test="test_raft"),
     Bug("commit-by-a-half", "half of an even number of voters is enough to commit", (
         Edit("raft/quorum.h", "return values[values.size() / 2];",
              "return values[(values.size() - 1) / 2];"),)),
@@ -18,7 +19,7 @@ BUGS = (
         harness=("--nemesis", "power-cut")),
     Bug("leader-counts-itself-early", "a leader counts its own entries before they are durable", (
         Edit("raft/replication.cpp", "      gate.durable_index(), [](const Progress& follower)",
-             "      log.last_index(), [](const Progress& follower)"),)),
+             "      log.last_index(), [](const Progress& follower)"),), mix(TRUNCATIONS)),
     Bug("alone-waits-for-nobody", "a leader without followers commits before anything is durable", (
         Edit("raft/replication.cpp", "  leading->uncommitted_bytes += entry.charge();\n",
              "  leading->uncommitted_bytes += entry.charge();\n"
@@ -33,18 +34,19 @@ BUGS = (
     Bug("previous-term-not-compared", "an append compares only the previous index, not its term", (
         Edit("raft/append.cpp",
              "if (!log.matches(request.prev_log_index, request.prev_log_term)) {",
-             "if (request.prev_log_index > log.last_index()) {"),)),
+             "if (request.prev_log_index > log.last_index()) {"),), mix(TRUNCATIONS)),
     Bug("repeated-append-cuts", "a repeated append truncates the entries after it", (
         Edit("raft/append.cpp",
              "return entry.index > log.compacted().index && !log.matches(entry.index, entry.term);",
              "return entry.index > log.compacted().index;"),)),
     Bug("all-acknowledged", "a follower acknowledges its whole log instead of the compared part", (
         Edit("raft/append.cpp", "  acknowledge_append(from, proved);\n",
-             "  acknowledge_append(from, log.last_index());\n"),)),
+             "  acknowledge_append(from, log.last_index());\n"),), mix(TRUNCATIONS)),
     Bug("commit-beyond-the-match", "an append commits entries that it did not compare", (
         Edit("raft/append.cpp",
              "commit_as_follower(std::min(request.commit_index, proved));",
-             "commit_as_follower(std::min(request.commit_index, log.last_index()));"),)),
+             "commit_as_follower(std::min(request.commit_index, log.last_index()));"),),
+        mix(TRUNCATIONS)),
     Bug("compacted-index-matches", "an index that is not in the log matches any term", (
         Edit("raft/log.h", "return term_at(index) == term;",
              "return term_at(index).value_or(term) == term;"),)),
@@ -79,21 +81,22 @@ BUGS = (
         Edit("raft/snapshot_receive.cpp",
              "return snapshot_id.index <= commit_index() || log.matches(snapshot_id.index, "
              "snapshot_id.term);",
-             "return snapshot_id.index <= commit_index();"),)),
+             "return snapshot_id.index <= commit_index();"),), test="test_raft"),
     Bug("snapshot-taken-for-held",
         "a longer log counts as containing the snapshot without comparing terms", (
         Edit("raft/snapshot_receive.cpp",
              "return snapshot_id.index <= commit_index() || log.matches(snapshot_id.index, "
              "snapshot_id.term);",
-             "return snapshot_id.index <= log.last_index();"),)),
+             "return snapshot_id.index <= log.last_index();"),), mix(SNAPSHOTS)),
     Bug("snapshot-acknowledged-early",
         "a snapshot's entries are confirmed before they are durable", (
         Edit("raft/snapshot_receive.cpp",
              "                        .installed = true},\n       snapshot_id.index);",
-             "                        .installed = true});"),)),
+             "                        .installed = true});"),), test="test_raft"),
     Bug("read-without-a-round", "a leader answers reads without checking that it still leads", (
         Edit("raft/reads.cpp", "  if (reads.in_round.empty() || answered < reads.round) {",
              "  if (reads.in_round.empty() || (answered < reads.round && false)) {"),),
+        mix(TRUNCATIONS),
         harness=("--nemesis", "partition-leader", "--workload", "sequences")),
     Bug("read-before-own-commit",
         "a new leader answers reads before it has committed an entry of its term", (
@@ -102,6 +105,7 @@ BUGS = (
              "}\n",
              ""),
         Edit("replica/replica.cpp", "  if (ready && reads_.", "  if (leads() && reads_."),),
+        mix(TRUNCATIONS),
         harness=("--nemesis", "kill-all,kill-leader", "--workload", "sequences")),
     Bug("reads-wait-for-everybody", "a read waits for responses from every follower", (
         Edit("raft/reads.cpp",

@@ -22,7 +22,7 @@ BUGS = (
     Bug("requests-do-not-expire", "a request that waits to be appended never times out", (
         Edit("services/request_queue.h",
              "    if (!next_expiry_ || now < *next_expiry_) return expired;\n",
-             "    if (!next_expiry_ || now.value > 0) return expired;\n"),)),
+             "    if (!next_expiry_ || now.value > 0) return expired;\n"),), test="test_series"),
     Bug("time-since-election-counted-twice",
         "the time since the election is added to every new timestamp again", (
         Edit("replica/replica_host.cpp",
@@ -39,7 +39,7 @@ BUGS = (
     Bug("client-reads-not-timed", "a leader whose clients only read ignores its hung disk", (
         Edit("replica/replica_host.cpp",
              "  if (context.members().voter_count() == 1) return done;\n",
-             "  return done;\n"),)),
+             "  return done;\n"),), test="test_replica"),
     Bug("second-reign-keeps-old-clock",
         "the time without a leader counts if the next leader has led before", (
             Edit("replica/replica_host.cpp",

@@ -1,7 +1,7 @@
 """Bugs in series and their commands."""
 
 from .bug import Bug, Edit
-from .options import LOW_SPACE, SERIES_CLIENTS, SHORT
+from .options import LOST_REPLIES, LOW_SPACE, SERIES_CLIENTS, SNAPSHOTS, mix
 
 CHANGES = "services/series/changes/changes.cpp"
 SHUT_PERIODS = "services/series/changes/shut_periods.cpp"
@@ -31,7 +31,7 @@ BUGS = (
              "    const Place next{take.period, edits.next_number(series, take.period)};\n"
              "    edits.set_last(series, next, {}, false);\n"
              "  }\n"
-             "  if (edits.state().find(link))"),), SERIES_CLIENTS,
+             "  if (edits.state().find(link))"),), mix(LOST_REPLIES, series_clients=4),
         harness=("--nemesis", "cut-clients", "--workload", "series")),
     Bug("series-escapes-the-pause", "a series that is declared after a recovery is not paused", (
         Edit(CHANGES, "{.id = totals_.next_id++}",
@@ -40,11 +40,11 @@ BUGS = (
         Edit("services/leader_service.h", "host().confirm_read([",
              "[this](auto read) {\n"
              "      this->machine().number() == 's' ? read(true) : host().confirm_read(read);\n"
-             "    }(["),), SERIES_CLIENTS),
+             "    }(["),), mix(SNAPSHOTS, lock_clients=4, series_clients=2)),
     Bug("series-retry-reported-as-refused",
         "a repeated take is refused, although its first attempt may still get a number", (
         Edit("services/series/series.cpp", "(outcome.documents.empty()) return true;",
-             "(outcome.documents.empty()) return false;"),), SERIES_CLIENTS),
+             "(outcome.documents.empty()) return false;"),), mix(LOST_REPLIES, series_clients=4)),
     Bug("batch-retry-reported-as-refused",
         "a repeated batch is refused for a void, although its first attempt may have numbers", (
         Edit("services/series/series.cpp", "return outcome.is_refused();",
@@ -52,9 +52,7 @@ BUGS = (
     Bug("batch-partly-applied", "a refused batch keeps the numbers of its first takes", (
         Edit(TAKING, "      return refuse_batch(",
              "      if (i > 0 && outcome.runs[0].is_new) {\n"
-             "        const NumberRun& run = outcome.runs[0];\n"
-             "        issue(edits, series, {run.period, run.first}, {takes.data(), run.count},\n"
-             "              request.user);\n"
+             "        issue_run(edits, series, request, 0, outcome.runs[0]);\n"
              "      }\n"
              "      return refuse_batch("),), SERIES_CLIENTS),
     Bug("batch-numbers-a-reference-twice", "a reference that a batch has twice gets two numbers", (
@@ -112,7 +110,7 @@ BUGS = (
             Edit("services/series/series.cpp",
                  "  LeaderService::replaced(index);\n  load_totals();\n",
                  "  LeaderService::replaced(index);\n"),),
-        (*SHORT, "--series-clients", "2")),
+        mix(SNAPSHOTS, lock_clients=4, series_clients=2)),
     Bug("deleting-resumed-series-lowers-paused-count",
         "deleting a resumed series lowers the count of paused ones", (
             Edit("services/series/changes/changes.cpp",

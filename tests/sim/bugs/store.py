@@ -1,6 +1,7 @@
 """Bugs in the journal, checkpoints, snapshots and records."""
 
 from .bug import Bug, Edit
+from .options import BAD_JOURNALS, SNAPSHOTS, mix
 
 WRITEBACK_TEST = "tests/process/writeback_test.py"
 DATA_ROT = ("--faults", "data-rot,cold-state", "--nodes", "3", "--operations", "1000")
@@ -26,7 +27,7 @@ BUGS = (
     Bug("lists-believed", "lists and the filter's scan read the table unchecked", (
         Edit("store/records/checked_engine.cpp",
              "    return std::make_unique<CheckedWalk>(*table_, *segments_, range);",
-             "    return table_->walk(range);"),), DATA_ROT),
+             "    return table_->walk(range);"),), test="test_store_formats"),
     Bug("segment-rows-not-verified", "only a starting node finds a damaged row of a segment", (
         Edit("store/records/checked_engine.cpp",
              "  intact(Segments::load(*inner_.view(generation_), stored_->checksum()));\n", ""),
@@ -47,7 +48,7 @@ BUGS = (
              "  if (Status synced = file_.sync(); !synced) {\n"
              "    fatal(synced.error().message);\n",
              "  if (Status synced = file_.sync(); !synced) {\n"
-             "    (void)file_.sync();\n"),)),
+             "    (void)file_.sync();\n"),), mix(BAD_JOURNALS)),
     Bug("entries-not-flushed", "saves with only entries are not flushed", (
         Edit("store/journaled_disk.cpp",
              "  const bool flush = options_.durability == Durability::kHigh || "
@@ -59,7 +60,7 @@ BUGS = (
              "  if (!journal_.fits(waiting_save_->save)) {\n",
              "  if (!journal_.fits(waiting_save_->save) && in_flight_) {\n"
              "    journal_.give_back();\n    journal_.turn();\n  }\n"
-             "  if (!journal_.fits(waiting_save_->save)) {\n"),)),
+             "  if (!journal_.fits(waiting_save_->save)) {\n"),), mix(BAD_JOURNALS)),
     Bug("checkpoint-without-the-save",
         "a checkpoint marks a record as stored that it does not contain", (
         Edit("store/journaled_disk.cpp",
@@ -76,25 +77,27 @@ BUGS = (
              "    const CommitResult result = engine_.store(in_flight->batch);\n"),)),
     Bug("vote-not-flushed", "votes are not flushed at durability medium or low", (
         Edit("store/journaled_disk.cpp", "    if (same != hard_state_) {\n      return true;\n",
-             "    if (same != hard_state_) {\n      return false;\n"),)),
+             "    if (same != hard_state_) {\n      return false;\n"),), test="test_store_crash"),
     Bug("membership-not-flushed",
         "configurations are not flushed at durability medium or low", (
         Edit("store/journaled_disk.cpp",
              "    return entry.type == raft::EntryType::kConfiguration;\n  });",
-             "    return entry.type == raft::EntryType::kConfiguration && false;\n  });"),)),
+             "    return entry.type == raft::EntryType::kConfiguration && false;\n  });"),),
+        test="test_store_crash"),
     Bug("journal-checksum-ignored", "recovery accepts records with wrong checksums", (
         Edit("store/journaling/journal_format.cpp",
              "  if (sealed->checksum != record_hash64(bytes, payload, journal_id)) {\n",
-             "  if (sealed->checksum == 0 && journal_id == 0) {\n"),)),
+             "  if (sealed->checksum == 0 && journal_id == 0) {\n"),), mix(BAD_JOURNALS)),
     Bug("journal-replay-stops-at-damage",
         "recovery silently drops a damaged record and all records after it", (
         Edit("store/journaling/journal_replay.cpp",
              "        return taken.error();\n",
-             "        break;\n"),)),
+             "        break;\n"),), test="test_store_formats"),
     Bug("power-cut-taken-for-damage", "recovery considers a record lost in a power cut as damage", (
         Edit("store/journaling/journal_replay.cpp",
              "    if (record.header.sequence > next && next > flushed) {\n",
-             "    if (record.header.sequence > next && next > flushed + (1 << 20)) {\n"),)),
+             "    if (record.header.sequence > next && next > flushed + (1 << 20)) {\n"),),
+        mix("power-cuts,crashes,membership")),
     Bug("switch-forgets-the-vote",
         "installing a snapshot loses a vote that is only in the journal", (
         Edit("store/disk_install.cpp", "  batch.hard_state = pending_.hard_state;\n", ""),)),
@@ -103,11 +106,13 @@ BUGS = (
              "    other_generation_empty_ = true;\n    if (!end_loading"),
         Edit("store/disk_install.cpp",
              "void JournaledDisk::begin_switch() {\n  other_generation_empty_ = false;\n",
-             "void JournaledDisk::begin_switch() {\n  other_generation_empty_ = true;\n"),)),
+             "void JournaledDisk::begin_switch() {\n  other_generation_empty_ = true;\n"),),
+        mix(SNAPSHOTS)),
     Bug("cache-outlives-the-state", "cached records survive the installation of a snapshot", (
         Edit("store/overlay.cpp", "  cache_.clear();\n", ""),)),
     Bug("deferred-changes-outlive-the-state", "deferred changes survive a snapshot", (
-        Edit("store/overlay.cpp", "  deferred_ = {};\n", ""),)),
+        Edit("store/overlay.cpp", "  deferred_ = {};\n", ""),),
+        mix("compaction,pauses,partitions", operations=3000, clients=16)),
     Bug("change-overtakes-a-deferred-one", "a dense change is written although older ones wait", (
         Edit("store/records/deferred_changes.cpp",
              " || !are_dense(part, table)",
@@ -121,7 +126,7 @@ BUGS = (
     Bug("snapshot-dropped-while-read",
         "a snapshot is deleted while a member reads it", (
             Edit("store/snapshot/retention.h", "file->last_read < least->last_read",
-                 "file->last_read > least->last_read"),)),
+                 "file->last_read > least->last_read"),), mix(SNAPSHOTS)),
     Bug("recovery-forgets-the-end",
         "`ticketd recover` ignores entries that are not known to be committed", (
             Edit("replica/recovery.cpp",

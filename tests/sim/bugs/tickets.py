@@ -1,6 +1,7 @@
 """Bugs in sequences, idempotency keys, and the forwarding of their requests."""
 
 from .bug import Bug, Edit
+from .options import TRUNCATIONS, mix
 
 BUGS = (
     Bug("forwarded-reads-refused", "a follower refuses reads that it should forward", (
@@ -14,7 +15,8 @@ BUGS = (
         Edit("replica/tickets/tickets.cpp",
              "  if (call.id.term != replica_.node().current_term()) {",
              "  if (false) {"),
-        Edit("replica/leader_calls.cpp", "if (forward->id.term != term) {", "if (false) {"),)),
+        Edit("replica/leader_calls.cpp", "if (forward->id.term != term) {", "if (false) {"),),
+        test="test_replica"),
     Bug("forwarded-change-forgotten", "a leader forgets a forwarded change once it has answered", (
         Edit("replica/tickets/duplicate_filter.cpp",
              "call->second.reply = reply;", "asker->calls.erase(call);"),)),
@@ -49,7 +51,7 @@ BUGS = (
              "        state_.position().time_us + record.expires_us / 2) {\n"),)),
     Bug("keys-without-a-limit", "one idempotency key too many is remembered", (
         Edit("services/ticket/state_machine.cpp", "  if (counters_.keys() >= limits.keys) {\n",
-             "  if (counters_.keys() > limits.keys) {\n"),)),
+             "  if (counters_.keys() > limits.keys) {\n"),), mix(TRUNCATIONS)),
     Bug("key-compared-without-its-value",
         "a known key with a different number counts as the same request", (
         Edit("services/ticket/state_machine.cpp",
@@ -67,7 +69,7 @@ BUGS = (
              "||\n"),)),
     Bug("keys-full-too-early", "the last allowed idempotency key is refused", (
         Edit("services/ticket/state_machine.cpp", "  if (counters_.keys() >= limits.keys) {\n",
-             "  if (counters_.keys() + 1 >= limits.keys) {\n"),)),
+             "  if (counters_.keys() + 1 >= limits.keys) {\n"),), mix(TRUNCATIONS)),
     Bug("deleted-sequence-counted", "a deleted sequence is still counted", (
         Edit("services/ticket/state_machine.cpp", "  --counters_.sequences;\n", ""),)),
     Bug("removal-always-allowed", "sequences can be deleted without --allow-delete", (

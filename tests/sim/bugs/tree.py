@@ -1,7 +1,7 @@
 """Bugs in the tree service, ZooKeeper's protocol and `ticketd copy-tree`."""
 
 from .bug import Bug, Edit
-from .options import SHORT, TREE_CLIENTS
+from .options import LOST_REPLIES, SHORT, TREE_CLIENTS, mix
 
 ISOLATION_TEST = "tests/process/client_isolation_test.py"
 TIMEOUTS_TEST = "tests/process/timeouts_test.py"
@@ -16,13 +16,14 @@ BUGS = (
     Bug("contact-before-signs",
         "a node relies on its contact with the leader before the leader knows its clients", (
         Edit("services/tree/tree_leader.cpp", "if (confirmed) note_contact(now);",
-             "if (confirmed || true) note_contact(now);"),)),
+             "if (confirmed || true) note_contact(now);"),),
+        mix("partitions", operations=100, tree_clients=4)),
     Bug("isolated-member-keeps-clients", "a member without a leader never disconnects a client", (
         Edit("services/tree/tree_leader.cpp", "  if (!is_serving()) {\n",
              "  if (!contact_at_) {\n"),), TREE_CLIENTS),
     Bug("sweep-stops-after-a-page", "only the first page of unused nodes is deleted", (
         Edit("services/tree/tree_leader.cpp", "records.size() == range.limit) sweep(",
-             "paths.size() == range.limit) sweep("),), TREE_CLIENTS),
+             "paths.size() == range.limit) sweep("),), mix("none", nodes=1, tree_clients=4)),
     Bug("tree-contact-counts-from-the-reply",
         "a member dates its contact with the leader from the reply", (
             Edit("services/tree/tree_leader.cpp",
@@ -33,10 +34,12 @@ BUGS = (
         Edit("services/tree/execution.cpp",
              "  if (found->epoch != epoch) return Outcome::Fate::kFenced;\n",
              "  if (found->epoch > epoch) return std::nullopt;\n"),),
+        mix(LOST_REPLIES, tree_clients=4),
         harness=("--nemesis", "partition", "--workload", "tree-order")),
     Bug("writes-overtake", "a session's write is executed although an earlier one is missing", (
         Edit("services/tree/execution.cpp",
-             "  if (ordinal > found->ordinal + 1) return Outcome::Fate::kAhead;\n", ""),)),
+             "  if (ordinal > found->ordinal + 1) return Outcome::Fate::kAhead;\n", ""),),
+        mix(LOST_REPLIES, tree_clients=4)),
     Bug("deletions-not-watched", "a watch does not fire when its node is deleted", (
         Edit("services/tree/execution.cpp",
              "  outcome.events.push_back({Event::Kind::kDeleted, path, "
@@ -44,18 +47,18 @@ BUGS = (
              ""),)),
     Bug("session-quota-not-returned", "a deleted ephemeral node still counts for its session", (
         Edit("services/tree/execution.cpp", "  owner.ephemeral_bytes -= removed_path.size();\n",
-             ""),)),
+             ""),), mix(LOST_REPLIES, tree_clients=4)),
     Bug("listing-cache-never-shrinks", "the size of cached lists includes deleted children", (
         Edit("services/tree/listings.cpp", "  bytes_ -= kNameBytes + name.size();\n", ""),)),
     Bug("listing-stops-after-a-page", "a list expects more records than it has asked for", (
         Edit("services/tree/listings.cpp", "if (records.size() == range.limit) {",
-             "if (records.size() > range.limit) {"),), TREE_CLIENTS),
+             "if (records.size() > range.limit) {"),), mix("none", nodes=1, tree_clients=4)),
     Bug("session-checked-a-timeout-later", "a session may last almost twice its timeout", (
         Edit("services/tree/expiry.cpp", "awake_ + kAgain : end);",
              "awake_ + kAgain : awake_ + lease.timeout);"),)),
     Bug("count-stops-after-a-page", "a count takes a full page for the last one", (
         Edit("services/tree/reader.cpp", "is_last = records.size() < range.limit;",
-             "is_last = records.size() <= range.limit;"),), TREE_CLIENTS),
+             "is_last = records.size() <= range.limit;"),), mix("none", nodes=1, tree_clients=4)),
     Bug("expired-sessions-ended-at-once", "one entry deletes the nodes of all expired sessions", (
         Edit("services/tree/tree_leader.cpp", "    nodes += std::min(", "    nodes = std::min("),),
         test="test_tree"),
