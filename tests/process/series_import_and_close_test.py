@@ -245,6 +245,7 @@ class ImportAndClose(SeriesTest):  # pylint: disable=too-many-public-methods
         command = ProxiedCommand(self.node, ["series", action, self.name, *arguments, "--yes"],
                                  [*[Fault.NONE] * answered, refusal, Fault.NONE], timeout_ms=20_000)
         answer = command.answer()
+        self.assertLessEqual(command.largest_request_bytes, 128 << 10, "older nodes refuse this")
         if refusal not in command.injected:
             self.assert_exit(0, answer)
             return None
@@ -258,14 +259,14 @@ class ImportAndClose(SeriesTest):  # pylint: disable=too-many-public-methods
                  "fingerprint": "g" * 128} for number in numbers]
 
     def test_an_import_that_stops_at_any_request_says_so_and_is_completed(self):
-        documents = (self.long_documents("2", range(65_400, 65_600)) +
+        documents = (self.long_documents("2", range(65_400, 65_650)) +
                      self.long_documents("26", (1, 3)) + self.long_documents("3", (7, 9)))
         unnumbered = {**documents[0], "reference": "draft", "number": ""}
         file = self.export([*documents, unnumbered])
         for answered in itertools.count():
             self.name = f"s{answered}"
             self.ask("PUT", self.node, format="{period}-{number}")
-            self.take(self.node, documents[200]["reference"], period=26, date="2020-01-01",
+            self.take(self.node, documents[250]["reference"], period=26, date="2020-01-01",
                       fingerprint="g" * 128)
             before = self.succeed("get")
             if error := self.interrupted(answered, "import", file):

@@ -205,6 +205,19 @@ TEST_CASE("if disk reads hang, the leader hands over leadership, and every reque
   CHECK(std::get<Done>(cluster.change(cluster.await_leader(), take("a"))).first == 1);
 }
 
+TEST_CASE("a leader hands over leadership if disk reads hang, even if its clients only read") {
+  for (const ticket::Read& read :
+       {ticket::Read{Lookup{{"b"}}}, ticket::Read{Listing{"", "", 10}}}) {
+    Sequences cluster;
+    cluster.settle();
+    Cluster::Node& leader = cluster.at(cluster.await_leader());
+    leader.disk->clear_cache();
+    leader.disk->hang_reads();
+    leader.tickets->ask(read, ticket::IfFollower::kRefuse, [](const ticket::QueryAnswer&) {});
+    CHECK(cluster.world.run_until([&] { return !leader.replica->leads(); }));
+  }
+}
+
 TEST_CASE("a leader keeps leading while all disks read slowly but in time, whatever it applies") {
   for (const raft::Micros read_time : {2 * kSecond, 9 * kSecond / 2}) {
     Sequences cluster;

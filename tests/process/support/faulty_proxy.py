@@ -62,13 +62,14 @@ def error_for(request, fault):
     return frame(_RESPONSE_FRAME, bytes(payload), request[_VERSION_OFFSET])
 
 
-class ProxiedCommand:
+class ProxiedCommand:  # pylint: disable=too-many-instance-attributes
     """Starts `ticketd *words` in the background. Each of its requests, whether new or repeated,
     gets the next of `faults`, and the last fault repeats. `injected` lists the faults so far.
     A function among the faults is called before its request is passed on."""
 
     def __init__(self, node, words, faults, timeout_ms):
         self.words, self.injected = words, []
+        self.largest_request_bytes = 0
         self._target = (node.host, node.raft_port)
         self._listener = socket.create_server(("127.0.0.1", 0))
         began = time.monotonic()
@@ -117,6 +118,7 @@ class ProxiedCommand:
             node.sendall(hello)
             client.sendall(read_frame(node))
             request = read_frame(client)
+            self.largest_request_bytes = max(self.largest_request_bytes, len(request))
             self.injected.append(fault)
             if fault not in REFUSALS and fault is not Fault.REQUEST_LOST:
                 node.sendall(request)
