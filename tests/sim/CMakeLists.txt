@@ -76,6 +76,7 @@ else()
 endif()
 ticketd_python_test(sim_no_queue_escapes holds_nothing_test.py)
 ticketd_python_test(sim_planted_bugs_fit planted_bugs.py ARGUMENTS check)
+ticketd_python_test(sim_planted_bugs planted_bugs_test.py LABELS gate)
 
 # Known bugs of Raft implementations, one scenario each.
 ticketd_python_test(sim_scenarios scenarios_test.py
