@@ -245,14 +245,16 @@ class OldReleases(TinyProject):
         shutil.copy(ROOT / "scripts/old-releases", self.tree / "scripts")
         self.assertIn("use a clone", self.assert_exit(1, "scripts/old-releases last"))
         self.assertIn("is no release", self.assert_exit(1, "scripts/old-releases HEAD"))
-        self.write("CMakeLists.txt", PROJECT + "add_custom_target(ticketd cp ../../program ticketd)")
+        self.write("CMakeLists.txt",
+                   PROJECT + "add_custom_target(ticketd cp ../../program ticketd)")
         self.assert_exit(0, "git init")
         first, last, _ = map(self.commit, ("first", "last", "today"))
         self.write("tests/process/released/commits", f"{first}\n{last}\n")
         for argument, commit, version in (("last", last, "last"), ("", first, "first")):
             said = self.assert_exit(0, f"scripts/old-releases {argument}")
             self.assertEqual([commit], re.findall("building release (.*)", said))
-            self.assertEqual(f"{version}\n", self.assert_exit(0, f"build/releases/{commit}/ticketd"))
+            self.assertEqual(f"{version}\n",
+                             self.assert_exit(0, f"build/releases/{commit}/ticketd"))
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""Lets single cases run in another tier than their file. docs/internals/testing.md has the tiers."""
+"""Lets single cases run in another tier than their file. See docs/internals/testing.md."""
 
 from collections.abc import Callable
 from typing import Literal, TypeVar
