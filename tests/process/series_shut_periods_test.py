@@ -100,6 +100,7 @@ class ShutPeriods(SeriesTest):
                 self.assert_open(node, "2026-03", "2026-04")
                 self.assert_shut(node, "2026-01")
 
+    @tier("long")
     def test_an_import_of_unknown_time_is_named_until_the_next_take(self):
         node = self.start("e35b860")
         file = self.write(node, "reference,number\na,B2603-1\nb,B2609-1\n")
