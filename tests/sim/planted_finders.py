@@ -23,7 +23,7 @@ HARNESS_SEEDS = 15
 # A case that takes this long hangs. Process tests end themselves earlier, to stop their nodes.
 LIMIT_S = 600
 ENVIRONMENT = {"TICKETD": str(PROGRAMS / "ticketd"), "TICKETD_TEST_LIMIT_S": str(LIMIT_S - 60),
-               "TICKETD_TEST_SEED": "1", "RC_PARAMS": "seed=1"}
+               "TICKETD_TEST_SEED": "1"}
 
 LIST_PROCESS_CASES = """import sys, unittest
 for suite in unittest.defaultTestLoader.loadTestsFromModule(__import__(sys.argv[1])):
