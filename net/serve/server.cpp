@@ -353,6 +353,8 @@ void Server::Impl::destroy() {
   ready_set_->stop();
   check_timer_.cancel();
   close_timer_.cancel();
+  // Destroy these connections now, because a protocol's destructor may use its server.
+  to_resume_.clear();
 }
 
 Result<std::shared_ptr<Server::Impl>> Server::listen(asio::io_context& loop,
