@@ -142,7 +142,7 @@ function(ticketd_test name)
 endfunction()
 
 # `scripts/test` runs two tests on each core, because most of them wait. A test that computes for
-# long takes both places.
+# long takes both places, and starts first, so that it does not run alone at the end.
 function(ticketd_test_needs_a_core name)
-  set_tests_properties(${name} PROPERTIES PROCESSORS 2)
+  set_tests_properties(${name} PROPERTIES PROCESSORS 2 COST 100)
 endfunction()
