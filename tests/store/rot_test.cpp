@@ -184,14 +184,18 @@ TEST_CASE_FIXTURE(Rotting, "rot: a verification finds damage that no read has me
 
 TEST_CASE_FIXTURE(Rotting, "rot: a verification reports any huge number in the meta pages") {
   // Two tables of six words each, the last page, and the transaction.
-  constexpr std::size_t kFirstWord = 5;
-  for (std::size_t word = kFirstWord; word < kFirstWord + 14; ++word) {
-    CAPTURE(word);
-    const Damage enlarge = [&](std::string& bytes) {
-      bytes[8 * word + 5] ^= 1;
-      bytes[kRotPageBytes + 8 * word + 5] ^= 2;
-    };
-    CHECK(after(enlarge, true, [](TestReplica& replica) { replica.verify(); }) == kFatalExit);
+  constexpr std::size_t kFirstWord = 5, kTransaction = kFirstWord + 13;
+  for (const std::size_t page : {std::size_t{0}, kRotPageBytes}) {
+    for (std::size_t word = kFirstWord; word <= kTransaction; ++word) {
+      CAPTURE(page);
+      CAPTURE(word);
+      // LMDB takes its statistics from the page with the larger transaction, even if its readers
+      // use the other page.
+      const Damage enlarge = [&](std::string& bytes) {
+        bytes[page + 8 * word + 5] = bytes[page + 8 * kTransaction + 5] = 1;
+      };
+      CHECK(after(enlarge, true, [](TestReplica& replica) { replica.verify(); }) == kFatalExit);
+    }
   }
 }
 
