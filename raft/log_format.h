@@ -38,6 +38,8 @@ inline constexpr LogFormat kOpenPeriodsSince = 9;
 inline constexpr LogFormat kHighestSince = 9;
 /// Lock commands of version 2, and records with the holder's time to live.
 inline constexpr LogFormat kStoredTtlSince = 9;
-inline constexpr LogFormat kNewestLogFormat = 9;
+/// Lock commands in which a waiter's newest request replaces its earlier ones.
+inline constexpr LogFormat kNewestWaitSince = 10;
+inline constexpr LogFormat kNewestLogFormat = 10;
 
 }  // namespace ticketd::raft

@@ -6,7 +6,7 @@
 namespace ticketd::net {
 
 /// The version that this build tries first.
-inline constexpr std::uint8_t kProtocolVersion = 8;
+inline constexpr std::uint8_t kProtocolVersion = 9;
 /// The oldest version that this build supports. Older versions are supported so that nodes can be
 /// upgraded one by one.
 inline constexpr std::uint8_t kOldestProtocolVersion = 2;
