@@ -17,6 +17,8 @@ constexpr std::uint64_t kSecondUs = 1'000'000, kMinuteS = 60;
 constexpr std::uint64_t kClockSkewS = 60;
 /// Statistics include the busiest hours only if they cover a full day.
 constexpr std::uint64_t kDayS = 86'400;
+/// The shortest estimate. Even in a quiet cluster, one request can take this many numbers.
+constexpr std::uint64_t kDistanceMin = 1'000'000;
 /// --forward auto for a backup without sequences. A sequence may have been started after the
 /// backup, at a rate that no statistics show. A million numbers per second take 11 days to get this
 /// far, and the numbers stay exact in JavaScript.
@@ -48,8 +50,8 @@ std::uint64_t missed_s(const KnownTraffic& traffic, std::uint64_t time_s) {
 Result<Distance> estimate_distance(const KnownTraffic& traffic, std::uint64_t time_s,
                                    const std::string& since) {
   const std::string busiest = std::to_string(traffic.busiest_minute) + " numbers";
-  const std::uint64_t numbers =
-      replica::forward_after(missed_s(traffic, time_s), traffic.busiest_minute);
+  const std::uint64_t numbers = std::max(
+      kDistanceMin, replica::forward_after(missed_s(traffic, time_s), traffic.busiest_minute));
   if (numbers == replica::kLastNumber) {
     return Error{"an estimate for " + busiest + " per minute since " + utc(traffic.until_s) +
                  " would use up every sequence: give --forward N"};
@@ -121,7 +123,7 @@ Result<Distance> distance_to_recover(const KnownTraffic& traffic, std::uint64_t 
   if (!distance) return distance;
   const std::string assumed =
       distance->reason + "A burst at the end of the log counts as if it had lasted a minute.\n";
-  return Distance{std::max(kDistanceMin, distance->numbers),
+  return Distance{distance->numbers,
                   (traffic.busiest_minute > 0 ? assumed : "") + limits_of_log(traffic, time_s)};
 }
 
@@ -148,7 +150,7 @@ Result<Distance> distance_to_restore(const store::BackupPreface& preface, bool u
                ": give --forward N, with N high enough to skip all numbers issued since the "
                "backup. If no minute since had more than " +
                std::to_string(2 * traffic.busiest_minute) + " numbers, use --forward " +
-               std::to_string(std::max(kDistanceMin, distance->numbers))};
+               std::to_string(distance->numbers)};
 }
 
 }  // namespace ticketd::cli

@@ -13,9 +13,6 @@
 
 namespace ticketd::cli {
 
-/// The shortest distance that is estimated from less than a day of statistics, or from a log.
-inline constexpr std::uint64_t kDistanceMin = 1'000'000;
-
 struct Distance {
   std::uint64_t numbers = 0;
   /// Lines that say what the estimate assumes. Empty if the user gave the number.

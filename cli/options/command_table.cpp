@@ -96,12 +96,12 @@ backup with its hashes instead, and prints when it was made.
      R"(Creates the data directory --path for node --id, the only member of a new cluster with the
 state of the backup. Numbers issued after the backup must not be issued again, so every sequence
 moves forward: by --forward N, or with --forward auto by twice as much as could have been issued
-since, at the highest rate of the day before the backup. auto requires that a node ran for that
-whole day. If a sequence was moved by hand since the backup, put its true last number into
---floor. The command shows what it will do, and asks first. Then start the node, and let the
-others join it. Nothing is restored while anything listens at the address of a member of the old
-cluster, except an empty node that waits for data. If a data directory or a backup next to --path
-or FILE has higher numbers, --forward counts from those.
+since, at the highest rate of the day before the backup, and by at least 1,000,000. auto requires
+that a node ran for that whole day. If a sequence was moved by hand since the backup, put its
+true last number into --floor. The command shows what it will do, and asks first. Then start the
+node, and let the others join it. Nothing is restored while anything listens at the address of a
+member of the old cluster, except an empty node that waits for data. If a data directory or a
+backup next to --path or FILE has higher numbers, --forward counts from those.
 
 If you use no sequences, but only series, locks or the ZooKeeper tree, auto always works. It then
 moves by 10^12, in case a sequence was first used after the backup. If such a backup has series,

@@ -52,13 +52,13 @@ TEST_CASE("a burst counts as a whole minute only until the log shows its end") {
   CHECK(log.busiest_minute() == 300);
 }
 
-TEST_CASE("'recover' estimates like 'restore', but never less than a million") {
+TEST_CASE("'recover' estimates like 'restore', and never less than a million") {
   for (const std::uint64_t busiest : {0U, 10U, 5'000'000U}) {
     for (const std::uint64_t time_s : {kLossS, kLossS + 3'600}) {
-      CHECK(distance_to_recover({busiest, 0, kLossS}, time_s)->numbers ==
-            std::max<std::uint64_t>(
-                1'000'000,
-                distance_to_restore(preface_with(busiest, kFullDayS), true, time_s)->numbers));
+      const std::uint64_t distance = distance_to_recover({busiest, 0, kLossS}, time_s)->numbers;
+      CHECK(distance >= 1'000'000);
+      CHECK(distance ==
+            distance_to_restore(preface_with(busiest, kFullDayS), true, time_s)->numbers);
     }
   }
 }

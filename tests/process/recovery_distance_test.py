@@ -161,6 +161,13 @@ class Advice(DistanceTest):
         change_preface(self.backup, -HOUR_S, MILLION)
         self.assertNotIn("use --forward auto", self.assert_exit(2, self.restore(), "clock").err)
 
+    def test_the_estimate_for_a_quiet_cluster_skips_the_largest_range(self):
+        self.take("events", 5, self.node.start())
+        self.back_up_and_stop()
+        change_preface(self.backup, HOUR_S, 5)
+        for forward, expected in (("auto", MILLION), (7, 7)):
+            self.assertEqual(expected, distance(self.restore("--forward", forward)))
+
     def test_a_quiet_sequence_and_a_future_one_can_be_kept_within_32_bits(self):
         self.take("customers", 500, self.node.start())
         self.back_up_and_stop()
