@@ -222,6 +222,10 @@ void PeerLink::welcomed(const Welcome& welcome) {
 }
 
 void PeerLink::refused(const Refused& refused) {
+  // If this process was frozen, the refusal has waited in the socket, and its age is wrong.
+  if (refused.served_for_us && Clock::now() >= deadline_) {
+    return attempt_failed("the handshake timed out");
+  }
   // Only a peer that this node would accept as a member can fence it.
   Refused trusted = refused;
   Hello as_member;

@@ -6,6 +6,7 @@ ticketd_library(replica
           machine/machine.cpp machine/ranking.cpp machine/space.cpp
           members/fence.cpp members/format_upgrades.cpp members/founding.cpp members/joining.cpp
           members/member_book.cpp members/membership.cpp members/old_members.cpp members/peers.cpp
+          members/service_watch.cpp
           members/standing.cpp
           status/cluster_traffic.cpp status/entry_latency.cpp status/report.cpp
           status/space_advice.cpp

@@ -97,8 +97,9 @@ int status(const StatusCommand& command, RpcClient& rpc) {
   view.leader = leader_status(rpc, view.node);
   const std::vector<status::MemberRow> members = status::merged_members(view);
   std::string warnings;
-  for (const auto& notes : {status::machine_notes(members, view.node.now_s()),
-                            status::sequence_notes(view), status::learner_notes(view)}) {
+  for (const auto& notes :
+       {status::copy_notes(members), status::machine_notes(members, view.node.now_s()),
+        status::sequence_notes(view), status::learner_notes(view)}) {
     for (const std::string& note : notes) warnings += "warning: " + note + "\n";
   }
   if (!command.check) {

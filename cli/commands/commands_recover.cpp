@@ -85,9 +85,9 @@ Status ask_members(replica::RecoveryPlan& plan, NewerData& newer, const net::Sec
       const std::string at = escaped(place.address);
       return Error{node_name(status->self.node) + " at " + at +
                    " belongs to another cluster with the same data, which has a leader. Both "
-                   "clusters would issue the same numbers. If that cluster is the result of an "
-                   "earlier `recover` or `restore`, run `ticketd drop` on this directory, and let "
-                   "this node join it. If it is an older cluster, stop it first"};
+                   "clusters would issue the same numbers, so compare them. If your applications "
+                   "have moved to that cluster, run `ticketd drop` on this directory, and let this "
+                   "node join it. If it is an older cluster or a rehearsal, stop it first"};
     }
     if (status != nullptr && status->role == raft::Role::kLeader &&
         status->cluster_id == plan.before.cluster_id) {

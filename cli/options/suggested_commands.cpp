@@ -95,6 +95,7 @@ std::string SuggestedCommands::new_cluster(const std::string& address,
                                            const std::vector<std::uint64_t>& others) const {
   std::string text = "Start the node:\n  " + start() + "\n";
   if (others.empty()) return text;
+  text += "If the old cluster may still serve clients, compare both clusters before you go on.\n";
   if (has_list_) {
     return text +
            "Then start the other nodes. A node joins automatically if it has no data, or if\n"

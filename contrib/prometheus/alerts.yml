@@ -74,6 +74,10 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "The machine's clock differs from the other voters' clocks: set it, and turn on NTP"}
+      - alert: TicketdCopyRunning
+        expr: ticketd_copy_running > 0
+        labels: {severity: critical}
+        annotations: {summary: "A recovered or restored copy of the cluster runs, and may issue the same numbers: compare both, and stop one"}
       - alert: TicketdRepaired
         expr: increase(ticketd_repairs_total[1d]) > 0
         labels: {severity: warning}

@@ -255,6 +255,15 @@ tests:
       - eval_time: 45m
         alertname: TicketdClockWrong
         exp_alerts: [{exp_labels: {job: t, instance: a, severity: warning}, exp_annotations: {summary: "The machine's clock differs from the other voters' clocks: set it, and turn on NTP"}}]
+  - interval: 5m
+    input_series:
+      - {series: 'ticketd_copy_running{job="t",instance="a"}', values: '0x3 1x3 0x3'}
+    alert_rule_test:
+      - {eval_time: 15m, alertname: TicketdCopyRunning, exp_alerts: []}
+      - eval_time: 25m
+        alertname: TicketdCopyRunning
+        exp_alerts: [{exp_labels: {job: t, instance: a, severity: critical}, exp_annotations: {summary: "A recovered or restored copy of the cluster runs, and may issue the same numbers: compare both, and stop one"}}]
+      - {eval_time: 45m, alertname: TicketdCopyRunning, exp_alerts: []}
   # Nodes should verify every hour. Node a last did so after one hour, and restarts after four.
   # Node b has turned verification off.
   - interval: 5m

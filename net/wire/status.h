@@ -60,9 +60,18 @@ struct FenceReport {
   std::string replacement{};
   /// Time since the replacement first served a client.
   std::uint64_t replaced_for_us = 0;
+  /// The replacement's cluster id, or 0 if it is unknown.
+  std::uint64_t replacement_id = 0;
+  /// Time since the replacement last answered a member. Unset if the release does not report it.
+  std::optional<std::uint64_t> replacement_silent_for_us{};
+  /// Ids of the copies that never replace this cluster. At most kPrevailedOverMax.
+  std::vector<std::uint64_t> prevailed_over{};
+  /// A member's address at which a copy that has served clients answers the sender, or empty.
+  std::string running_copy{};
 
   bool operator==(const FenceReport&) const = default;
 };
+inline constexpr std::size_t kPrevailedOverMax = 256;
 
 /// Sent to every member a few times a second.
 struct MemberStatus {
@@ -137,6 +146,7 @@ struct MemberStatus {
   /// Unset if the sender's release cannot be fenced.
   std::optional<FenceReport> fence{};
 
+  bool is_fenced() const { return fence && !fence->replacement.empty(); }
   const LinkReport* link_with(raft::MemberId member) const {
     const auto found = std::ranges::find(links, member, &LinkReport::member);
     return found == links.end() ? nullptr : &*found;

@@ -33,6 +33,12 @@ void fields(A& wire, M& m) {
   wire("in_service_for_us", m.in_service_for_us);
   wire.text("replacement", m.replacement, raft::Addresses::kMaxAddressBytes);
   wire("replaced_for_us", m.replaced_for_us);
+  if (wire.since(9)) {
+    wire("replacement_id", m.replacement_id);
+    wire("replacement_silent_for_us", m.replacement_silent_for_us);
+    wire.list("prevailed_over", m.prevailed_over, kPrevailedOverMax);
+    wire.text("running_copy", m.running_copy, raft::Addresses::kMaxAddressBytes);
+  }
 }
 
 template <class A, Like<metrics::Answers> M>

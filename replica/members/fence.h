@@ -1,25 +1,23 @@
 // Keeps a cluster from issuing numbers after a recovery or a restore has replaced it.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <optional>
-#include <set>
 #include <string>
+#include <vector>
 
 #include "net/transport.h"
 #include "replica/context.h"
+#include "replica/members/service_watch.h"
 #include "services/state_machine.h"
 
 namespace ticketd::replica {
 
-class Peers;
-
-/// A replacement is a later generation (old_members.h) that has served clients, and answers at the
-/// address of a member. A node that knows of a replacement is fenced, and issues nothing, unless
-/// its cluster has been in service ever since the replacement's first client. A cluster enters
-/// service once it has a leader and its members have tried each other's addresses. It leaves
-/// service after some seconds without a leader. Members share all of this in their reports.
+/// Decides between this cluster and a *copy*: a later generation (old_members.h) that has served
+/// clients, and was found at the address of a member. If this cluster has been in service ever
+/// since the copy's first client, it prevails over that copy for good. Otherwise the copy is its
+/// replacement, and this node is fenced: it issues nothing. Members share both verdicts in their
+/// reports, and store them. docs/internals/members.md has the table of cases.
 ///
 /// Owned by Peers. Use only on the event loop's thread.
 class Fence {
@@ -31,14 +29,17 @@ class Fence {
   /// Call this after each entry with a command.
   void applied(const services::Command& command);
   void refused(const net::Peer& peer, const net::Refused& refused);
+  /// Call this after the MemberBook has got the report.
   void reported(raft::MemberId member, const net::MemberStatus& status);
   /// Call this at each report.
-  void watch_service();
+  void watch_service() { watch_.update(); }
   /// Call this in each turn. Returns true if the members need a report now.
   bool advance();
 
   /// Returns true while requests must wait, because a replacement may still be found.
-  bool delays_requests() const { return !replacement_ && (is_searching_ || !in_service_since_); }
+  bool delays_requests() const {
+    return !replacement_ && (watch_.is_searching() || !watch_.is_open());
+  }
   /// Returns a message for clients and operators, or an empty string if this node is not fenced.
   std::string why_fenced() const;
   /// Returns what to tell another cluster with the same data.
@@ -46,48 +47,39 @@ class Fence {
   net::FenceReport report() const;
 
  private:
-  /// A time of the event loop's clock. It may lie before that clock's origin.
-  using Moment = std::int64_t;
-  struct Replacement {
-    std::string address;
+  struct Copy {
+    /// 0 if release 1.2.0 has found the copy.
+    std::uint64_t cluster_id = 0;
+    std::string address{};
     Moment served_at = 0;
+    /// The last time at which it has answered a member.
+    Moment answered_at = kLongAgo;
   };
 
-  Moment ago(raft::Micros age) const;
-  raft::Micros age_of(Moment moment) const;
-  bool is_connected(raft::MemberId member) const;
-  bool is_majority_present() const;
-  bool has_tried(raft::MemberId member) const;
-  bool may_be_searching(raft::MemberId member) const;
+  Copy replacement_in(raft::MemberId member, const net::MemberStatus& status) const;
+  bool has_prevailed_over(std::uint64_t cluster_id) const;
   void note_served(Moment at);
-  void note_service(Moment since);
-  void note_replacement(Replacement found);
+  void note_service(raft::MemberId member, Moment since);
+  void note_copy(const Copy& copy);
+  void prevail_over(std::uint64_t cluster_id);
+  void give_way_to(const Copy& copy);
+  void lift();
   void remember();
 
   const Context& context_;
   const Peers& peers_;
+  ServiceWatch watch_{context_, peers_};
   /// When this cluster first served a client.
   std::optional<Moment> served_at_;
-  /// Set if and only if this node is fenced.
-  std::optional<Replacement> replacement_;
-  /// Unset while this node is fenced.
-  std::optional<Moment> in_service_since_;
-  /// The last time at which this node knew a leader.
-  raft::Time led_at_;
-  /// True from the start, and from each end of service, until this node has tried each member.
-  bool is_searching_ = true;
-  /// Unset while the search waits for a majority, because the network may be down until then.
-  std::optional<raft::Time> search_began_;
-  /// The members that have refused this node during its search.
-  std::set<raft::MemberId> refusing_;
-  /// Set while this node leads, and waits for the searches of the others.
-  std::optional<raft::Time> waits_until_;
-  /// Number of connected members at the last advance().
-  std::ptrdiff_t connected_ = 0;
+  /// Set if and only if this node is fenced. The cluster is then not open for this node.
+  std::optional<Copy> replacement_;
+  /// Cluster ids of copies.
+  std::vector<std::uint64_t> prevailed_over_;
+  /// The last cluster with the same data that has served clients and refused this node.
+  Copy last_met_;
   /// The replicated time after the last command. Not updated once `served_at_` is set.
   std::uint64_t applied_time_us_ = 0;
   bool has_news_ = false;
-  bool has_warned_ = false;
 };
 
 }  // namespace ticketd::replica

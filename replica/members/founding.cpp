@@ -142,8 +142,8 @@ Verdict decide_empty(const ListedNode& node, const View& view, std::size_t place
     const auto two = state == State::kClosed ? std::nullopt : in_two_clusters(view, members);
     if (!two) return join_one_of(view, members, place);
     return wait_for("a conflict to be resolved: " + *two +
-                    " belong to different clusters; run `ticketd drop` on the node whose data you "
-                    "want to discard");
+                    " belong to different clusters; compare them, then run `ticketd drop` on the "
+                    "node whose data you want to discard");
   }
   if (const auto other = view.one_of_another_list()) {
     return wait_for(view.address(*other) +

@@ -65,10 +65,10 @@ std::string OldMembers::present(raft::Time now) {
            ", or stop this cluster. The other one was recovered or restored, and may have higher "
            "numbers. Keep all data, and see \"Two clusters with the same data\" in recovery.md";
   }
-  return why + ": stop " + nodes +
-         ", and run `ticketd drop` on each stopped node before you restart it. If those nodes have "
-         "served clients in the meantime, first see \"Two clusters with the same data\" in "
-         "recovery.md";
+  return why + ": compare both clusters. Only if the other one has served no client since the " +
+         "recovery, stop " + nodes +
+         ", and run `ticketd drop` on each stopped node before you restart it. Otherwise see \"Two "
+         "clusters with the same data\" in recovery.md";
 }
 
 }  // namespace ticketd::replica

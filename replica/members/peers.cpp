@@ -47,8 +47,8 @@ std::string why_other_cluster_counts(const net::Hello& hello, raft::MemberId sel
   if (!founder) return {};
   return counts +
          ", but the data here belongs to a new cluster, perhaps because a volume was lost. Running "
-         "both clusters would issue tickets twice: run `ticketd drop` on this directory, then "
-         "`ticketd join " +
+         "both clusters would issue tickets twice: compare them, and unless clients have used this "
+         "one, run `ticketd drop` on this directory, then `ticketd join " +
          hello.addresses.peer + " --replace --id " + std::to_string(self.node.value) + "`";
 }
 
@@ -155,8 +155,8 @@ void Peers::warn_of_other_durability(raft::MemberId member, const net::MemberSta
 
 void Peers::reported(raft::MemberId member, const net::MemberStatus& status) {
   warn_of_other_durability(member, status);
-  fence_.reported(member, status);
   if (book_.reported(member, status, context_.now())) connect();
+  fence_.reported(member, status);
 }
 
 void Peers::probe_all() {

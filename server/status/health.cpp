@@ -55,8 +55,7 @@ std::string joined(const std::vector<std::string>& parts) {
 
 bool is_fenced(const net::StatusReply& node) {
   return std::ranges::any_of(node.members, [&node](const net::MemberView& view) {
-    return view.member.id == node.self && view.status && view.status->fence &&
-           !view.status->fence->replacement.empty();
+    return view.member.id == node.self && view.status && view.status->is_fenced();
   });
 }
 

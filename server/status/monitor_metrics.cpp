@@ -255,6 +255,9 @@ void Monitor::write_disk_metrics(metrics::Page& page) {
   page.only("ticketd_clock_error_seconds", Kind::kGauge,
             "How far this machine's clock is from the other voters' clocks, or 0 if they agree.",
             own.clock_error_s);
+  page.only("ticketd_copy_running", Kind::kGauge,
+            "1 while a copy of this cluster that has served clients answers at a member's address.",
+            std::uint64_t{own.fence->running_copy.empty() ? 0U : 1U});
   page.only("ticketd_repairs_total", Kind::kCounter,
             "Repairs of this node's data. A restart does not reset the count.", own.repairs);
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 #include "base/durability.h"
 #include "base/text/escaped.h"
@@ -130,6 +131,18 @@ std::vector<std::string> machine_notes(const std::vector<MemberRow>& members, st
   return notes;
 }
 
+std::vector<std::string> copy_notes(const std::vector<MemberRow>& members) {
+  std::set<std::string> notes;
+  for (const MemberRow& row : members) {
+    const bool is_current = row.status && row.last_heard_us.value_or(kSilentUs) < kSilentUs;
+    if (!is_current || !row.status->fence || row.status->fence->running_copy.empty()) continue;
+    notes.insert("a copy of this cluster runs at " + escaped(row.status->fence->running_copy) +
+                 ", and has served clients: compare both, and stop one (see \"Two clusters with "
+                 "the same data\" in recovery.md)");
+  }
+  return {notes.begin(), notes.end()};
+}
+
 std::vector<std::string> learner_notes(const StatusView& view) {
   if (!view.leader) return {};
   std::vector<std::string> notes = learner_faults(*view.leader);
@@ -147,7 +160,8 @@ std::string founding_note(const StatusView& view) {
 std::vector<std::string> warnings_of(const StatusView& view, std::uint64_t now_s) {
   std::map<std::string, std::vector<std::string>> versions, levels;
   const std::vector<MemberRow> members = merged_members(view);
-  std::vector<std::string> notes = machine_notes(members, now_s);
+  std::vector<std::string> notes = copy_notes(members);
+  for (std::string& note : machine_notes(members, now_s)) notes.push_back(std::move(note));
   for (const MemberRow& row : members) {
     const std::string node = number(row.member.id.node);
     if (!row.unreachable.empty()) {

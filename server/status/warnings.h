@@ -23,6 +23,9 @@ std::string replaced_note(const std::vector<MemberRow>& members);
 /// overdue, or whose machine is in trouble. `now_s` is Unix time.
 std::vector<std::string> machine_notes(const std::vector<MemberRow>& members, std::uint64_t now_s);
 
+/// Returns a sentence for each member's address at which a copy that has served clients answers.
+std::vector<std::string> copy_notes(const std::vector<MemberRow>& members);
+
 /// Returns a sentence for each permanent learner that is silent or does not keep up.
 std::vector<std::string> learner_notes(const StatusView& view);
 

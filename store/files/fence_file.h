@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "base/result.h"
 
@@ -18,6 +19,10 @@ struct FenceFile {
   std::string replacement{};
   /// Unix time at which the replacement first served a client.
   std::uint64_t replaced_ms = 0;
+  /// The replacement's cluster id, or 0 if it is unknown.
+  std::uint64_t replacement_id = 0;
+  /// Cluster ids of the copies that never replace this cluster.
+  std::vector<std::uint64_t> prevailed_over{};
 
   /// Returns nullopt if the file is missing or damaged.
   static std::optional<FenceFile> read(const std::string& directory);

@@ -1,6 +1,8 @@
 // Connections that fail in the handshake, or must be refused.
 #include <doctest/doctest.h>
 
+#include <thread>
+
 #include "tests/net/network.h"
 #include "tests/net/samples.h"
 
@@ -34,6 +36,23 @@ TEST_CASE("a refused dialer gets the reason, and retries until it is accepted") 
     CHECK(number_of(b.messages[0]) == 2);
     CHECK(b.transport().counters().accepted_connections == 1);
   }
+}
+
+TEST_CASE("a dialer that was frozen does not trust the age in a refusal that has waited") {
+  asio::io_context loop;
+  TestNode dialer(loop, 1);
+  BareListener listener(loop);
+  dialer.transport().set_peers({{member(2), address_of(listener.port())}});
+  std::optional<BareSocket> socket;
+  REQUIRE(run_until(loop, [&] {
+    if (!socket) socket = listener.accept();
+    if (socket) socket->read();
+    return socket && socket->bytes_read() > 0;
+  }));
+  socket->write(Refused{Refused::Reason::kWrongCluster, kOtherCluster, {}, "a copy", 1});
+  std::this_thread::sleep_for(to_duration(kElectionTimeout));
+  REQUIRE(run_until(loop, [&] { return !dialer.transport().unreachable(member(2)).empty(); }));
+  CHECK(dialer.refusals.empty());
 }
 
 TEST_CASE("a dialer keeps retrying even after a permanent refusal") {

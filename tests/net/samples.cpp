@@ -100,7 +100,8 @@ StatusReply status_reply() {
   const raft::Member self{id_of(1, 1), true, false, {}, 0xaa, kAddresses};
   const raft::Member joiner{id_of(2, 90), false, true, id_of(2, 40), 0xbb, kAddresses};
   m.members = {{self, Index(301), {}, member_status()}, {joiner, {}, 1500, {}, "refused", true}};
-  m.members[0].status->fence = FenceReport{true, 9'000'000, 8'000'000, "c:9000", 7'000'000};
+  m.members[0].status->fence = FenceReport{true, 9'000'000, 8'000'000,    "c:9000", 7'000'000,
+                                           0xcc, 6'000'000, {0xdd, 0xee}, "d:9000"};
   m.members[1].behind = "is receiving a snapshot";
   m.log_format = 4;
   m.tree_nodes = 17;

@@ -60,6 +60,7 @@ class FirstCluster(unittest.TestCase):
             self.assertRegex(self.open_page(url.replace("/status", path), user),
                              r"(?s)<html.*invoices")
         self.follow_checklist(text)
+        self.rehearse_a_recovery()
         self.follow_runbook()
 
     def follow_checklist(self, text: str) -> None:
@@ -75,6 +76,17 @@ class FirstCluster(unittest.TestCase):
             {check}{rehearsal}""")
         for line in ("differences: 0", "last number: INV-2026-00001"):
             self.assertIn(line, printed.splitlines(), printed)
+
+    def rehearse_a_recovery(self) -> None:
+        rehearsal, = blocks(section("docs/recovery.md", "Rehearse a recovery"))
+        printed = self.network.type(f"""PATH={BUILD}:$PATH
+            mkdir rehearsal && cd rehearsal
+            ssh root@{WITH_TLS[2]} systemctl stop ticketd
+            cp -r ../{WITH_TLS[2]}/var/lib/ticketd copy
+            ssh root@{WITH_TLS[2]} systemctl start ticketd
+            cp ../tickets/invoices.csv .
+            {rehearsal}""")
+        self.assertIn("last number: INV-2026-00001", printed.splitlines(), printed)
 
     def follow_runbook(self) -> None:
         """Restores the backup that lacks the first invoice on the same machines."""

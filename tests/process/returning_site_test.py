@@ -5,6 +5,8 @@ Three voters share a site, and a learner is far away. See "A site that returns" 
 tests/replica/fence_test.cpp has the cases that depend on time."""
 
 import contextlib
+import time
+from concurrent.futures import ThreadPoolExecutor
 
 import releases
 from support import isolation, zookeeper_wire
@@ -16,11 +18,13 @@ from support.load import Repeat
 from support.node import ticketd
 from support.slow_link import DistantLink
 from support.suggested_commands import follow
+from support.tiers import tier
 
 CREATE = 1  # in ZooKeeper's protocol
 FAR_HOST = "127.0.0.2"
 FENCED = f"fenced: this cluster was replaced .* at {FAR_HOST}:.*"
 PAUSED = "issuing no numbers: another cluster with the same data"
+COPY_RUNS = f"warning: a copy of this cluster runs at {FAR_HOST}:"
 REJECTED = "member 4 rejects this node: .* with the same data"
 
 
@@ -73,7 +77,7 @@ class ReturningSite(ProcessTest):
         file, key = authority.issue("node", names=f"subjectAltName=IP:127.0.0.1,IP:{FAR_HOST}")
         return ["--peer-cert", file, "--peer-key", key, "--peer-ca", authority.file]
 
-    def serve_and_lose_power(self, security=()):
+    def serve(self, security=()):
         for node in (*self.old, self.far):
             node.security = list(security)
         first = self.old[0].start()
@@ -85,6 +89,9 @@ class ReturningSite(ProcessTest):
         self.assert_exit(0, first.ticketd("backup", self.backup))
         self.assertEqual(200, curl("-d", "", f"{first.url}lock/job?owner=ann&ttl_ms=2000").status)
         self.cluster.wait_equal()
+
+    def serve_and_lose_power(self, security=()):
+        self.serve(security)
         self.cut_power(*self.old, self.far)
 
     def cut_power(self, *nodes):
@@ -244,6 +251,7 @@ class ReturningSite(ProcessTest):
             self.assert_old_site_serves()
             for node in self.old:
                 node.stop()
+                (node.directory / "fence").unlink()  # it says that this site has prevailed
         with self.noting("its host is not allowed"):
             self.boot("--peer-names", "127.0.0.1")
             self.old[0].wait_line(REJECTED)
@@ -255,6 +263,61 @@ class ReturningSite(ProcessTest):
                 self.far.rejoin()
                 self.boot()
                 self.assert_old_site_serves()
+
+    @tier("gate")
+    def test_a_forgotten_rehearsal_is_reported_and_does_not_fence_after_a_restart(self):
+        self.serve_and_lose_power()
+        self.recover(self.far)
+        self.boot()
+        self.assert_old_site_serves()
+        self.far.security = self.certificate("cut-off")
+        ticket(self.far.rejoin())
+        self.far.stop()
+        self.far.security = []
+        self.far.rejoin()
+        for node in self.old:
+            node.wait_line("in service throughout")
+        for node in self.old:
+            node.stop()
+        self.boot()
+        self.assert_old_site_serves()
+        wait_until(lambda: self.far.ticketd("next").code != 0, "a pause of the copy")
+        first = self.old[0]
+        first.wait_line(REJECTED)
+        self.assertIn(COPY_RUNS, first.ticketd("status", "--check").out)
+        self.assertIn("\nticketd_copy_running 1\n", curl(f"{first.url}metrics").text)
+        self.far.stop()
+        wait_until(lambda: COPY_RUNS not in first.ticketd("status").out, "the end of the warning")
+        self.assertIn("\nticketd_copy_running 0\n", curl(f"{first.url}metrics").text)
+
+    def test_a_site_that_was_frozen_answers_no_waiting_request_with_a_number(self):
+        self.serve()
+        for node in reversed(self.old):
+            node.pause()
+            time.sleep(0.3)  # the reports of the others wait in its sockets
+        self.far.stop()
+        ticket(self.recover(self.far).rejoin())
+        time.sleep(2)  # a shorter outage would not end the service
+        with ThreadPoolExecutor() as clients:
+            answers = clients.map(statuses, self.old)
+            for node in self.old:
+                node.resume()
+            self.assertNotIn(200, set().union(*answers))
+        for node in self.old:
+            node.wait_line(FENCED)
+        wait_until(lambda: self.far.ticketd("next").code == 0, "a number from the new site")
+
+    def test_a_fence_outlasts_an_upgrade_from_the_first_release_with_fences_and_the_way_back(self):
+        first_release = releases.program_of("5f65cde")
+        self.old[0].program = first_release  # it chooses the log format
+        self.serve_and_lose_power()
+        ticket(self.recover(self.far).rejoin())
+        self.boot_and_stay_out()
+        self.cut_power(*self.old, self.far)
+        for node, program in zip(self.old, (TICKETD, first_release)):
+            node.program = program
+            self.assertRegex(node.rejoin().ticketd("status", "--check").out, FENCED)
+            node.stop()
 
     def test_the_new_site_pauses_if_either_side_runs_the_previous_release(self):
         previous = releases.program_of("8f864e9")

@@ -18,3 +18,9 @@ ticketd_test(replica_models GROUP replica
   SOURCES conditions_model_test.cpp limits_model_test.cpp peak_rate_model_test.cpp
           waiting_model_test.cpp
   LINKS replica_fixture)
+
+ticketd_test(replica_two_clusters LABELS long TIMEOUT 1800
+  SOURCES two_clusters_test.cpp
+  LINKS replica_fixture)
+ticketd_add_test(replica_two_clusters_short LABELS gate DEPENDS test_replica_two_clusters
+  COMMAND test_replica_two_clusters "--test-suite-exclude=many orders")

@@ -142,6 +142,16 @@ void Cluster::crash(std::uint64_t id) {
 
 void Cluster::restart(std::uint64_t id) { make(at(id)); }
 
+void Cluster::freeze(std::uint64_t id) {
+  at(id).transport->freezer.freeze();
+  at(id).loop->freezer.freeze();
+}
+
+void Cluster::thaw(std::uint64_t id) {
+  at(id).transport->freezer.thaw();
+  at(id).loop->freezer.thaw();
+}
+
 std::uint64_t Cluster::await_leader() {
   std::uint64_t leader = 0;
   const bool found = world.run_until([&] {

@@ -46,6 +46,9 @@ class Cluster {
   bool upgrade();
   void crash(std::uint64_t id);
   void restart(std::uint64_t id);
+  void freeze(std::uint64_t id);
+  /// Like a real node, this one reads its sockets before its timers fire.
+  void thaw(std::uint64_t id);
   /// Waits for a leader that is ready to serve, and returns its id.
   std::uint64_t await_leader();
   Node& at(std::uint64_t id) { return nodes.at(id); }

@@ -42,11 +42,22 @@ void World::run_for(raft::Micros time) {
   now_ = end;
 }
 
+// --- Freezer -------------------------------------------------------------------------------------
+
+void Freezer::run(std::function<void()> event) {
+  is_frozen_ ? waiting_.push_back(std::move(event)) : event();
+}
+
+void Freezer::thaw() {
+  is_frozen_ = false;
+  for (const auto& event : std::exchange(waiting_, {})) event();
+}
+
 // --- FakeLoop ------------------------------------------------------------------------------------
 
 void FakeLoop::defer(std::function<void()> turn) {
-  world_.after(0, [alive = alive_, turn = std::move(turn)] {
-    if (*alive) turn();
+  world_.after(0, [this, alive = alive_, turn = std::move(turn)] {
+    if (*alive) freezer.run(turn);
   });
 }
 
@@ -59,7 +70,7 @@ void FakeLoop::set_alarm(raft::Time when) {
   when = when + alarm_delay;
   const raft::Micros delay = when > world_.now() ? when - world_.now() : 0;
   world_.after(delay, [this, alive = alive_, alarm] {
-    if (*alive && alarm == alarm_) handler_();
+    if (*alive && alarm == alarm_) freezer.run([this] { handler_(); });
   });
 }
 
@@ -291,11 +302,17 @@ bool FakeTransport::reach(raft::MemberId to, std::function<void(FakeTransport&)>
     const auto receiver = network.listening.find(to);
     if (sender == network.listening.end() || receiver == network.listening.end()) return;
     if (!network.connected(hello.from.node, hello.to.node)) return;
-    if (const auto refused = receiver->second->events_->check_hello(hello)) {
-      sender->second->events_->on_refused(hello.to, *refused);
+    FakeTransport& peer = *receiver->second;
+    if (peer.freezer.is_frozen()) {
+      const bool is_connected = hello.cluster_id == peer.self_.cluster_id;
+      if (is_connected) peer.freezer.run([deliver, &peer] { deliver(peer); });
       return;
     }
-    deliver(*receiver->second);
+    if (const auto refused = peer.events_->check_hello(hello)) {
+      if (sender->second->freezer.is_frozen()) return;  // its handshake times out
+      return sender->second->events_->on_refused(hello.to, *refused);
+    }
+    deliver(peer);
   });
   return true;
 }

@@ -2,6 +2,7 @@
 // and a network that delivers messages in order or not at all.
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <map>
 #include <memory>
@@ -40,6 +41,20 @@ class World {
   std::map<std::pair<raft::Time, std::uint64_t>, std::function<void()>> events_;
 };
 
+/// Holds back the events of a process while it is frozen.
+class Freezer {
+ public:
+  bool is_frozen() const { return is_frozen_; }
+  void freeze() { is_frozen_ = true; }
+  /// Runs the events that have waited.
+  void thaw();
+  void run(std::function<void()> event);
+
+ private:
+  bool is_frozen_ = false;
+  std::vector<std::function<void()>> waiting_;
+};
+
 class FakeLoop : public Loop {
  public:
   explicit FakeLoop(World& world) : world_(world) {}
@@ -53,6 +68,7 @@ class FakeLoop : public Loop {
 
   /// Alarms fire this late, as on a machine that is starved of processor time.
   raft::Micros alarm_delay = 0;
+  Freezer freezer;
 
  private:
   World& world_;
@@ -176,11 +192,15 @@ class FakeNetwork {
  public:
   explicit FakeNetwork(World& world) : world_(world) {}
   void cut(raft::NodeId node) { cut_.insert(node); }
-  void heal() { cut_.clear(); }
+  void cut_link(raft::NodeId a, raft::NodeId b) { cut_links_.emplace(std::minmax(a, b)); }
+  void heal() {
+    cut_.clear();
+    cut_links_.clear();
+  }
   /// If set, no net::MemberStatus arrives.
   bool hides_reports = false;
   bool connected(raft::NodeId a, raft::NodeId b) const {
-    return !cut_.contains(a) && !cut_.contains(b);
+    return !cut_.contains(a) && !cut_.contains(b) && !cut_links_.contains(std::minmax(a, b));
   }
   World& world() { return world_; }
 
@@ -210,6 +230,7 @@ class FakeNetwork {
  private:
   World& world_;
   std::set<raft::NodeId> cut_;
+  std::set<std::pair<raft::NodeId, raft::NodeId>> cut_links_;
 };
 
 class FakeTransport : public net::Transport {
@@ -230,6 +251,9 @@ class FakeTransport : public net::Transport {
             std::function<void(net::CallResult)> done) override;
   void close() override {}
   const std::vector<net::Peer>& peers() const { return peers_; }
+
+  /// Messages to a frozen process wait, as in a socket.
+  Freezer freezer;
 
  private:
   /// Runs `deliver` on the peer, after a handshake, unless the peer cannot be reached.

@@ -1,4 +1,5 @@
-// A cluster that a recovery has replaced stays out, unless it has been in service throughout.
+// A cluster that a recovery has replaced stays out, unless it has been in service throughout. These
+// cases depend on timing or on releases; two_clusters_test.cpp tries all orders of slow steps.
 #include "replica/members/fence.h"
 
 #include <doctest/doctest.h>
@@ -54,6 +55,12 @@ struct TwoSites : Cluster {
     world.run_for(2 * kSecond);
     return std::ranges::count_if(kVoters,
                                  [this](auto id) { return !fence(id).why_fenced().empty(); });
+  }
+  void prevail() {
+    REQUIRE(issues(kNew));
+    network.heal();
+    REQUIRE(fenced() == 0);
+    REQUIRE_FALSE(issues(kNew));
   }
   /// Lets one voter find a cluster that has served clients for a long time.
   void refuse(std::uint64_t id, std::uint64_t other_cluster) {
@@ -144,12 +151,105 @@ TEST_CASE_FIXTURE(TwoSites, "a cluster in service throughout is not fenced by ro
 TEST_CASE_FIXTURE(TwoSites,
                   "a long loss of the majority ends the service, but a short one does not") {
   REQUIRE(issues(kNew));
-  for (const raft::Micros outage : {3 * kSecond, 3 * kSecond, 9 * kSecond}) {
+  raft::Micros last_outage = 0;
+  SUBCASE("short") { last_outage = 3 * kSecond; }
+  SUBCASE("long") { last_outage = 9 * kSecond; }
+  for (const raft::Micros outage : {3 * kSecond, 3 * kSecond, last_outage}) {
+    separate();
+    world.run_for(2 * kSecond);
     for (const std::uint64_t id : kVoters) network.cut(raft::NodeId(id));
     world.run_for(outage);
     network.heal();
-    CHECK(fenced() == (outage > 5 * kSecond ? 3 : 0));
   }
+  CHECK(fenced() == (last_outage > 5 * kSecond ? 3 : 0));
+}
+
+TEST_CASE_FIXTURE(TwoSites, "a cluster that has prevailed pauses the copy as soon as it restarts") {
+  prevail();
+  for (const std::uint64_t id : kVoters) crash(id);
+  world.run_for(9 * kSecond);
+  REQUIRE(issues(kNew));
+  restart(1);
+  world.run_for(kSecond / 10);
+  CHECK_FALSE(issues(kNew));
+  CHECK(fence(1).why_fenced().empty());
+}
+
+TEST_CASE_FIXTURE(TwoSites, "a voter that has just lost its majority does not prevail alone") {
+  REQUIRE(issues(kNew));
+  world.run_for(2 * kSecond);
+  crash(1);
+  crash(2);
+  world.run_for(3 * kSecond);
+  network.heal();
+  world.run_for(6 * kSecond);
+  CHECK(at(3).fence.prevailed_over.empty());
+  CHECK(issues(kNew));
+}
+
+TEST_CASE_FIXTURE(TwoSites, "a report that has waited does not bring back an ended service") {
+  world.run_for(60 * kSecond);
+  const net::MemberStatus old_report = at(1).replica->report().own_status();
+  REQUIRE(issues(kNew));
+  for (const std::uint64_t id : kVoters) freeze(id);
+  world.run_for(9 * kSecond);
+  for (const std::uint64_t id : kVoters) thaw(id);
+  world.run_for(5 * kSecond);
+  at(2).replica->on_status(at(1).replica->node().self(), old_report);
+  network.heal();
+  CHECK(fenced() == 3);
+}
+
+TEST_CASE_FIXTURE(TwoSites, "a leader that wakes up does not lift the fence of the majority") {
+  const std::uint64_t sleeper = old_leader();
+  freeze(sleeper);
+  world.run_for(9 * kSecond);
+  refuse(sleeper % 3 + 1, cluster_id);
+  world.run_for(9 * kSecond);
+  thaw(sleeper);
+  world.run_for(9 * kSecond);
+  CHECK(fenced() == 3);
+}
+
+TEST_CASE_FIXTURE(TwoSites, "missing reports end the proof of service, but delay no request") {
+  const std::uint64_t leader = old_leader();
+  network.hides_reports = true;
+  CHECK_FALSE(world.run_until([&] { return fence(leader).delays_requests(); }, 9 * kSecond));
+  CHECK_FALSE(fence(leader).report().in_service_for_us);
+}
+
+TEST_CASE_FIXTURE(TwoSites,
+                  "a fence that release 1.2.0 has stored holds, unless the site has prevailed") {
+  std::ptrdiff_t expected = 3;
+  SUBCASE("no verdict") {}
+  SUBCASE("the others have prevailed") {
+    prevail();
+    separate();
+    expected = 0;
+  }
+  at(3).fence = {old_id, 1, at(4).address, 1};
+  reboot_old_site();
+  CHECK(fenced() == expected);
+}
+
+TEST_CASE_FIXTURE(TwoSites, "with release 1.2.0, a voter's fence stops a serving majority") {
+  net::MemberStatus status = at(3).replica->report().own_status();
+  status.fence = net::FenceReport{.replacement = at(4).address, .replaced_for_us = UINT64_MAX};
+  at(1).replica->on_status(learner, status);
+  CHECK(fence(1).why_fenced().empty());
+  at(1).replica->on_status(at(3).replica->node().self(), status);
+  CHECK(fenced() == 3);
+}
+
+TEST_CASE_FIXTURE(TwoSites, "a cluster that cannot store another verdict still goes on") {
+  for (std::uint64_t copy = 1; copy <= net::kPrevailedOverMax; ++copy) {
+    at(1).fence.prevailed_over.push_back(copy);
+  }
+  at(1).fence.cluster_id = old_id;
+  reboot(1);
+  world.run_for(3 * kSecond);
+  prevail();
+  CHECK(at(2).fence.prevailed_over.size() == net::kPrevailedOverMax);
 }
 
 TEST_CASE_FIXTURE(TwoSites,

@@ -108,7 +108,7 @@ TEST_CASE("an empty node bootstraps a cluster, joins one, or waits, depending on
   CHECK(verdict({kMe, open_cluster(7), full_cluster(8)}) == "join as 1 by b:1");
   CHECK(verdict({kMe, open_cluster(7), open_cluster(8)}) ==
         "wait for a conflict to be resolved: b:1 and c:1 belong to different clusters; "
-        "run `ticketd drop` on the node whose data you want to discard");
+        "compare them, then run `ticketd drop` on the node whose data you want to discard");
   CHECK(verdict({kEmptyNode, kEmptyNode, kNoAnswer}) ==
         "wait for this node to find itself on the --cluster list; no answer from c:1 (no "
         "such host); if this node cannot reach its own address, set it with --advertise-peer");

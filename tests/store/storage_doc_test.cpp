@@ -9,6 +9,7 @@
 #include "store/files/fence_file.h"
 #include "store/files/layout.h"
 #include "store/files/member_file.h"
+#include "store/files/small_file.h"
 #include "store/journaling/journal_format.h"
 #include "store/lmdb/log_table.h"
 #include "store/lmdb/schema.h"
@@ -159,7 +160,7 @@ std::string member_file() {
 
 std::string fence_file() {
   const TemporaryDirectory directory;
-  const FenceFile file{0xaa, 1'600'000'000'000, "b:1", 1'700'000'000'000};
+  const FenceFile file{0xaa, 1'600'000'000'000, "b:1", 1'700'000'000'000, 0xbb, {0xcc, 0xdd}};
   REQUIRE(file.write(directory.path()).ok());
   CHECK(FenceFile::read(directory.path()) == file);
   return read_text(in_directory(directory.path(), kFenceFile));
@@ -226,6 +227,15 @@ TEST_CASE("docs/internals/storage.md shows the bytes that the program writes") {
     CHECK((found != shown.end() && found->second == bytes));
   }
   CHECK(shown.size() == expected.size());
+}
+
+TEST_CASE("a fence file that ends after the part of version 1 still holds its fence") {
+  const TemporaryDirectory directory;
+  constexpr std::size_t kChecksumBytes = 8, kFirstPartBytes = 32;
+  const std::string first_part = fence_file().substr(kChecksumBytes, kFirstPartBytes);
+  REQUIRE(write_small_file(directory.path(), kFenceFile, kNewFenceFile, first_part).ok());
+  CHECK(FenceFile::read(directory.path()) ==
+        FenceFile{0xaa, 1'600'000'000'000, "b:1", 1'700'000'000'000});
 }
 
 TEST_CASE("docs/internals/storage.md names every file of a data directory") {

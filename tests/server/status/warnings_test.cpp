@@ -15,6 +15,21 @@ using Notes = std::vector<std::string>;
 
 TEST_CASE("a healthy cluster needs no attention") { CHECK(warnings_of(healthy(), kNow).empty()); }
 
+TEST_CASE("a running copy is reported once, and only by members that still answer") {
+  StatusView view = healthy();
+  for (const std::size_t index : {1U, 2U}) {
+    change(view, index, [](net::MemberView& member) {
+      member.status->fence = net::FenceReport{.running_copy = "d:9000"};
+    });
+    REQUIRE(warnings_of(view, kNow).size() == 1);
+    CHECK(warnings_of(view, kNow)[0].starts_with("a copy of this cluster runs at d:9000"));
+  }
+  for (const std::size_t index : {1U, 2U}) {
+    change(view, index, [](net::MemberView& member) { member.last_heard_us = kSilentUs; });
+  }
+  CHECK(warnings_of(view, kNow).empty());
+}
+
 TEST_CASE("members with different versions or settings are reported") {
   StatusView view = healthy();
   change(view, 2, [](net::MemberView& member) { member.status->version = "1.1.0"; });
