@@ -53,6 +53,12 @@ function call(name, argument) {
   return `SELECT ticketd.${name}(${json})::text AS result`;
 }
 
+/** Returns the only column of a row, which is an object, an array, or just the value. */
+function valueOf(row, column) {
+  if (Array.isArray(row)) return row[0];
+  return row !== null && typeof row === "object" ? row[column] : row;
+}
+
 /** A person may have voided the number of an earlier attempt. Throws any other error. */
 function indexOfVoid(error) {
   if (!(error instanceof errors.Void)) throw error;
@@ -128,7 +134,8 @@ class Transaction {
         `SELECT ticketd.claim($1, value ->> 0, (value ->> 1)::date)
          FROM json_array_elements($2::text::json)`,
         [series, JSON.stringify(wanted.map(keyAndDate))]);
-      return wanted.map(({ date, period }, row) => ({ reference: rows[row].claim, date, period }));
+      return wanted.map(({ date, period }, row) =>
+        ({ reference: valueOf(rows[row], "claim"), date, period }));
     };
     let documents;
     try {
@@ -151,9 +158,9 @@ class Transaction {
 
   async #result(statement) {
     const reply = await this.#run(statement, []);
-    const text = (reply?.rows ?? reply)?.[0]?.result;
-    if (text === undefined) throw new TypeError(USAGE);
+    const text = valueOf((reply?.rows ?? reply)?.[0], "result");
     if (text === null) throw new errors.TicketdError(NO_TRANSACTION);
+    if (typeof text !== "string" || typeof reply === "string") throw new TypeError(USAGE);
     return JSON.parse(text);
   }
 

@@ -17,7 +17,7 @@ from unittest import mock
 
 from support import claim_drivers, claiming, isolation
 from support.claim_drivers import MANUAL, PYTHON
-from support.claiming import DATE, Job, claims, ticketd
+from support.claiming import DATE, Job, claims, guard, ticketd
 from support.harness import ProcessTest, main
 from support.libraries import environment, require_node_modules
 from support.node import ROOT
@@ -179,6 +179,44 @@ class Drivers(Shop):
         with import_module("psycopg").connect() as connection:
             self.assertRaisesRegex(ticketd.Error, "too old.*install", claims.take,
                                    connection.execute, self.series)
+
+    def test_takes_the_guard_and_the_job_work_with_any_form_of_rows(self):
+        psycopg, rows = import_module("psycopg"), import_module("psycopg.rows")
+        connections = [psycopg.connect(row_factory=each) for each in (
+            rows.scalar_row, rows.dict_row, rows.namedtuple_row, rows.class_row(claims.Draft))]
+        connections.append(import_module("psycopg2").connect(
+            "", cursor_factory=import_module("psycopg2.extras").RealDictCursor))
+        cursors = [self.enterContext(contextlib.closing(each)).cursor() for each in connections]
+
+        def check(cursor, argument):
+            self.begin_again()
+            cursor.execute("SELECT 7 AS draft")
+            own_rows = cursor.fetchall()
+            guard.install(cursor, "invoices")
+            self.assertTrue(guard.is_installed(cursor, "invoices"))
+            claims.take(argument, self.series)
+            cursor.execute("SELECT 7 AS draft")
+            self.assertEqual(own_rows, cursor.fetchall())
+            cursor.connection.rollback()
+            self.job = Job(cursor.connection, self.client)
+            self.assert_settles(void="1")
+        check(cursors[0], lambda statement: cursors[0].execute(statement).fetchall())
+        for cursor in cursors[:-1]:
+            check(cursor, cursor.execute)
+        for cursor in cursors:
+            check(cursor, cursor)
+        self.install_format_1()
+        for cursor in cursors:
+            check(cursor, cursor)
+
+    def test_scalar_rows_work_with_asyncio_and_do_not_hide_autocommit(self):
+        async def take_one(autocommit):
+            async with await import_module("psycopg").AsyncConnection.connect(
+                    row_factory=import_module("psycopg.rows").scalar_row,
+                    autocommit=autocommit) as connection:
+                return await claims.take_async(connection.execute, self.series)
+        self.assertRaisesRegex(ticketd.Error, "needs a transaction", asyncio.run, take_one(True))
+        self.assertEqual("1", asyncio.run(take_one(False)).text)
 
     def test_takes_go_on_after_a_restore_of_the_table_in_format_1(self):
         self.install_format_1("TABLE ticketd.claims")

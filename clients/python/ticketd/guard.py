@@ -11,7 +11,7 @@ import sys
 from collections.abc import Iterable
 from typing import Any
 
-from ticketd import guard_sqlite
+from ticketd import _rows, guard_sqlite
 from ticketd.errors import Error
 
 _UNFIT_TABLE = "42P16"  # PostgreSQL's code, which ticketd.guard() raises
@@ -33,7 +33,7 @@ def install(cursor: Any, table: str, *, number: str = "number", reference: str =
         guard_sqlite.Table(cursor.connection, table).guard(number, reference, columns)
         return
     cursor.execute("SELECT 1 WHERE to_regproc('ticketd.guard') IS NULL")
-    if cursor.fetchall():
+    if _rows.fetch(cursor):
         cursor.execute(schema())
     try:
         cursor.execute("SELECT ticketd.guard(%s::regclass, %s, %s, %s, %s::text[])",
@@ -64,7 +64,7 @@ def is_installed(cursor: Any, table: str) -> bool:
                           WHERE tgrelid = relid AND tgname = own.tgname
                             AND tgenabled NOT IN ('O', 'A'))""",
                    (_qualified(table),))
-    return bool(cursor.fetchall())
+    return bool(_rows.fetch(cursor))
 
 
 def _is_sqlite(cursor: Any) -> bool:

@@ -31,6 +31,16 @@ test("only the same draft, date and period get a number again", async (t) => {
   assert.deepEqual(texts, ["a-1", "a-1", "b-1", "a-2", "a-3", "a-4"]);
 });
 
+test("rows may be arrays or plain values", async (t) => {
+  const [db, series] = await begin(t);
+  const arrays = async (text) => (await db.query({ text, rowMode: "array" })).rows;
+  const values = async (text) => (await arrays(text)).flat();
+  await assert.rejects(take(async (text) => (await values(text))[0], series), /returns its rows/);
+  const taken = [await take(arrays, series), await take(values, series)];
+  assert.deepEqual((await commit(db, series)).sort(), taken.map((it) => it.reference).sort());
+  await assert.rejects(take(values, series), /needs a transaction/);
+});
+
 test("a draft whose number was voided gets a new one", async (t) => {
   const [db, series] = await begin(t);
   const drafts = [{ draft: 1, date }, { draft: 2n }, { draft: '"{3},' }];

@@ -9,6 +9,7 @@ import logging
 from collections.abc import Container, Iterable
 from typing import Any
 
+from ticketd import _rows
 from ticketd.client import PAGE_SIZE, Client, Document, Series
 from ticketd.errors import Refusal
 
@@ -164,7 +165,7 @@ class Job:
         try:
             with self._connection.cursor() as cursor:
                 cursor.execute(statement, values)
-                rows = list(cursor.fetchall()) if cursor.description else []
+                rows = _rows.fetch(cursor) if cursor.description else []
         except Exception:
             with contextlib.suppress(Exception):
                 self._connection.rollback()

@@ -11,10 +11,10 @@ import asyncio
 import contextlib
 import functools
 import json
-from collections.abc import AsyncIterable, Callable, Iterator, Mapping
+from collections.abc import AsyncIterable, Callable, Iterator
 from typing import Any, NamedTuple
 
-from ticketd import errors
+from ticketd import _rows, errors
 from ticketd.client import Date, Document, Take
 
 Send = Callable[[list[Take]], list[Document]]
@@ -108,17 +108,16 @@ class Transaction:
 
     async def _result(self, statement: str) -> Any:
         rows = await self._run(statement)
-        if isinstance(rows, AsyncIterable):
-            rows = [row async for row in rows]
         try:
-            [row] = rows
-            text = row["result"] if isinstance(row, Mapping) else row[0]
+            with _rows.without_factory(rows):
+                [row] = [row async for row in rows] if isinstance(rows, AsyncIterable) else rows
+            text, *_ = _rows.as_tuple(row)
+            if text is not None:
+                return json.loads(text)
         except (TypeError, ValueError) as error:
             raise TypeError(f"the function must return the rows of its statement, not {rows!r}. "
                             "If it is asynchronous, use take_async()") from error
-        if text is None:
-            raise errors.Error(_NO_TRANSACTION)
-        return json.loads(text)
+        raise errors.Error(_NO_TRANSACTION)
 
     async def _run(self, statement: str) -> Any:
         return self._execute(statement)
@@ -146,7 +145,7 @@ class CursorTransaction(Transaction):
 
     async def _run(self, statement: str) -> Any:
         self._cursor.execute(statement)
-        return self._cursor.fetchall()
+        return _rows.fetch(self._cursor)
 
     async def _fail(self, error: dict[str, str]) -> None:
         with self._savepoint():
@@ -158,8 +157,8 @@ class CursorTransaction(Transaction):
             self._cursor.execute("""SELECT ticketd.claim(%s, value ->> 0, (value ->> 1)::date)
                                     FROM json_array_elements(%s::text::json)""",
                                  (series, json.dumps(list(map(_key_and_date, wanted)))))
-            return [Take(row["claim"] if isinstance(row, Mapping) else row[0], each.date,
-                         period=each.period) for row, each in zip(self._cursor.fetchall(), wanted)]
+            return [Take(row[0], each.date, period=each.period)
+                    for row, each in zip(_rows.fetch(self._cursor), wanted)]
 
         with self._savepoint():
             takes = claim(drafts)
