@@ -1,7 +1,9 @@
 #!/usr/bin/python3
 """A new number needs its claim: accidents, restores, and databases and workers of 1.1.0."""
 
+import os
 import re
+import subprocess
 import sys
 
 from support import claiming
@@ -129,6 +131,14 @@ class Guard(Claims):
             self.assert_refused(*lost)
             self.assert_commits(1)
 
+    def test_the_job_misses_a_restore_of_only_the_table_as_the_manual_warns(self):
+        dump = self.server.run("pg_dump", "--clean", "--table=invoices", "shop")
+        self.store(*self.claim())
+        self.assert_commits(1)
+        self.sql(dump)
+        self.assert_commits()
+        self.assert_settles()
+
     def test_the_job_warns_unless_a_table_checks_its_claims(self):
         self.assertEqual("", self.command(0, "settle").err)
         guard.install(self.cursor, "invoices")
@@ -142,6 +152,23 @@ class Guard(Claims):
                               "ENABLE ALWAYS": False}.items():
             self.sql(f"ALTER TABLE invoices {change} TRIGGER ticketd_guard")
             self.assertEqual(warns, "warning: no table" in self.command(0, "settle").err, change)
+            self.sql(claiming.GUARD)
+            self.assertEqual("", self.command(0, "settle").err)
+
+    def test_the_job_repeats_its_warning_only_at_a_terminal(self):
+        self.sql("""DROP TABLE invoices; CREATE ROLE cron LOGIN;
+                    GRANT USAGE ON SCHEMA ticketd TO cron;
+                    GRANT ALL ON ALL TABLES IN SCHEMA ticketd TO cron""")
+        not_the_owner = self.server.url("shop") + "&user=cron"
+        self.assertEqual("", self.command(0, "--database", not_the_owner, "settle").err)
+        self.command(0, "settle", error="^warning: no table")
+        self.assertEqual("", self.command(0, "settle").err)
+        screen, terminal = os.openpty()
+        self.addCleanup(os.close, screen)
+        with open(terminal, "wb") as errors:
+            subprocess.run([sys.executable, "-m", "ticketd.claims", "settle"], check=True,
+                           env=self.environment, stdout=subprocess.DEVNULL, stderr=errors)
+        self.assertIn(b"warning: no table", os.read(screen, 1000))
 
     def test_claims_of_format_1_are_migrated_and_both_releases_work_on_both_formats(self):
         def work(environment, *postings):

@@ -29,6 +29,7 @@ The refused numbers are unused, but their periods are closed.
 UNGUARDED = """\
 warning: no table checks its claims, so a bug can store a number that this job voids.
   Run `ticketd-claims install`, and then in SQL: SELECT ticketd.guard('TABLE', claims => true)"""
+WARNED = "the job has warned that no table checks its claims"
 MISPLACED_URL = "wrong arguments. Put --database URL before the action, and the URL in quotes"
 
 
@@ -79,9 +80,17 @@ def _print(report: Report, program: str) -> None:
 
 
 def _warn_unless_guarded(cursor: Any) -> None:
-    cursor.execute("""SELECT 1 FROM pg_trigger WHERE tgname = 'ticketd_guard'
-                      AND tgenabled IN ('O', 'A') AND position('true' IN tgargs) = 1""")
-    if not cursor.fetchall():
+    """Warns only once, except at a terminal, because cron mails each warning. A comment remembers
+    that, so that it works with each format of the tables."""
+    cursor.execute("""
+        SELECT NOT EXISTS (SELECT FROM pg_trigger WHERE tgname = 'ticketd_guard'
+                           AND tgenabled IN ('O', 'A') AND position('true' IN tgargs) = 1),
+               obj_description(oid, 'pg_class'), pg_has_role(relowner, 'USAGE')
+        FROM pg_class WHERE oid = 'ticketd.progress'::regclass""")
+    is_unguarded, comment, may_comment = cursor.fetchone()
+    if is_new := may_comment and is_unguarded != (comment == WARNED):
+        cursor.execute(f"COMMENT ON TABLE ticketd.progress IS '{WARNED if is_unguarded else ''}'")
+    if is_unguarded and (is_new or os.isatty(2)):
         print(UNGUARDED, file=sys.stderr)
 
 
