@@ -65,6 +65,13 @@ class Tables(DjangoProject):
             with self.subTest(is_sqlite=SQLITE in setting):
                 self.assertRegex(self.shell("python3 manage.py test").stderr, r"Ran \d\d tests")
 
+    def test_each_deployment_leaves_a_guard_or_a_warning(self):
+        self.append("settings.py",
+                    f'INSTALLED_APPS += ["ticketd.django"]\nDATABASES["small"] = {SQLITE}\n')
+        self.append("deployments.py", (PROGRAMS / "deployments.py").read_text("utf-8"))
+        self.append("shop/models.py", "")
+        self.assertRegex(self.shell("python3 deployments.py").stderr, r"Ran \d\d tests")
+
     def test_the_guard_needs_no_migration_and_outlasts_all(self):
         def migrate(body):
             (self.directory / "shop/models.py").write_text(MODEL + body, "utf-8")

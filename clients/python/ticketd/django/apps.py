@@ -1,16 +1,18 @@
 """Hooks into `check`, `migrate`, `flush` and deletions. Nothing here talks to ticketd."""
 
+import contextlib
+from collections.abc import Iterator
 from typing import Any
 
 from django.apps import AppConfig, apps
 from django.core import checks
 from django.core.management import CommandError
-from django.db import connections, migrations, router, transaction
+from django.db import connections, router, transaction
 from django.db.backends.signals import connection_created
 from django.db.models.signals import post_migrate, pre_delete, pre_migrate
 
 from ticketd import claims
-from ticketd.django import guard, refusals
+from ticketd.django import _migrating, guard, refusals
 from ticketd.django.conf import check_setting
 from ticketd.errors import Error
 
@@ -40,34 +42,48 @@ class TicketdConfig(AppConfig):
             guard.allow_flush(guarded, connection)
 
     def before_migrations(self, using: str, plan: Any = (), **_: Any) -> None:
-        """SQLite cannot drop a column that a trigger names."""
-        if connections[using].vendor == "sqlite" and any(
-                isinstance(step, migrations.AddField if is_backwards else migrations.RemoveField)
-                for migration, is_backwards in plan for step in migration.operations):
-            guard.remove(self._guarded(), using)
+        models = [model for model in self._migrated(using) if isinstance(model.guard, bool)]
+        if models and plan and connections[using].vendor in guard.VENDORS:
+            _migrating.watch(plan, models, using)
 
     def after_migrations(self, using: str, **_: Any) -> None:
         """Unlike a migration, this touches only the databases that have documents, updates them
         after an upgrade of this library, and guards a table that SQLite has made anew."""
-        models = [model for model in self.models_module.numbered_models()
-                  if router.allow_migrate_model(using, model)]
-        if not models:
+        if not (models := self._migrated(using)):
             return
         refusals.prepare_table(using)
-        claiming = []
-        with transaction.atomic(using), connections[using].cursor() as cursor:
-            if connections[using].vendor == "postgresql":
-                # Several servers may run `migrate` as they start.
-                cursor.execute("SELECT pg_advisory_xact_lock(hashtext('ticketd.claims'))")
-                if claiming := [model for model in models
-                                if issubclass(model, self.models_module.NumberedInTransaction)]:
+        claiming = [model for model in models if connections[using].vendor == "postgresql"
+                    and issubclass(model, self.models_module.NumberedInTransaction)]
+        models = [model for model in models if isinstance(model.guard, bool)]
+        errors = []
+        try:
+            if claiming:
+                with _step(using) as cursor:
                     cursor.execute(claims.schema())
-            try:
-                for model in models:
-                    if isinstance(model.guard, bool):
+            for model in models:
+                try:
+                    with _step(using):
                         guard.update(model, using, claims=model in claiming)
-            except Error as error:
-                raise CommandError(f"migrated, but the guard is missing: {error}") from error
+                except Error as error:
+                    errors.append(f"migrated, but the guard is missing: {error}")
+        finally:
+            guard.warn(guard.missing(models, using), using)
+        if errors:
+            raise CommandError("\n".join(errors))
+
+    def _migrated(self, using: str) -> list[Any]:
+        return [model for model in self.models_module.numbered_models()
+                if router.allow_migrate_model(using, model)]
 
     def _guarded(self) -> list[Any]:
         return [model for model in self.models_module.numbered_models() if model.guard is True]
+
+
+@contextlib.contextmanager
+def _step(using: str) -> Iterator[Any]:
+    """A transaction that changes one table. With two, it could deadlock with a request."""
+    with transaction.atomic(using), connections[using].cursor() as cursor:
+        if connections[using].vendor == "postgresql":
+            # Several servers may run `migrate` as they start.
+            cursor.execute("SELECT pg_advisory_xact_lock(hashtext('ticketd.claims'))")
+        yield cursor
