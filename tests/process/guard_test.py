@@ -259,6 +259,39 @@ class OnPostgres(Both.Tests):
         self.sql(re.search("Run: (.*)", str(caught.exception))[1])
         self.install()
 
+    def test_partitions_that_allow_no_unique_index_are_guarded_one_by_one(self):
+        for upper, lower in (("day", "tenant"), ("tenant", "day"), ("lower(tenant)", "tenant")):
+            self.sql(f"""DROP TABLE invoices;
+                CREATE TABLE invoices (tenant text, number text, reference text, day date)
+                    PARTITION BY RANGE ({upper});
+                CREATE TABLE branch PARTITION OF invoices DEFAULT PARTITION BY RANGE ({lower})""")
+            self.assertRaisesRegex(ticketd.Error, "Guard each partition", self.install)
+            self.assertRaises(self.cursor.connection.NotSupportedError, self.sql,
+                              "CREATE UNIQUE INDEX ON invoices (tenant, number)")
+        self.sql("CREATE TABLE bills (LIKE invoices) PARTITION BY RANGE (day)")
+        for year in (2025, 2026):
+            self.sql(f"""CREATE TABLE of_{year} PARTITION OF bills (number UNIQUE, reference UNIQUE)
+                         FOR VALUES FROM ('{year}-01-01') TO ('{year + 1}-01-01')""")
+            guard.install(self.cursor, f"of_{year}")
+        self.sql("INSERT INTO bills VALUES ('a', 'N1', 'r1', '2025-05-05')")
+        self.assert_writes({"UPDATE bills SET number = NULL": CHANGED,
+                            "UPDATE bills SET day = '2026-05-05'": CHANGED,
+                            "INSERT INTO bills VALUES ('a', 'N1', 'r2', '2025-06-06')": REPEATED,
+                            "INSERT INTO bills VALUES ('a', 'N1', 'r2', '2026-06-06')": None})
+
+    def test_a_change_of_the_type_can_rewrite_numbers_as_the_manual_warns(self):
+        self.sql("ALTER TABLE invoices ALTER number TYPE text USING lower(number)")
+        self.assertEqual([("n1",)], self.sql("SELECT number FROM invoices WHERE id = 1"))
+        self.assert_writes({ERASE: CHANGED})
+
+    def test_a_partial_dump_keeps_its_guard_only_where_the_functions_exist(self):
+        for part in ("--table=invoices", "--schema=public"):
+            dump = self.server.run("pg_dump", part, "postgres")
+            for first in ("", guard.schema()):
+                self.sql("DROP TABLE invoices; DROP SCHEMA IF EXISTS ticketd CASCADE")
+                self.server.run("psql", "postgres", text=first + dump)
+                self.assert_writes({ERASE: CHANGED if first else None})
+
     def test_a_deferred_constraint_is_enough_and_does_not_defer_the_guard(self):
         self.sql("DROP INDEX numbers; ALTER TABLE invoices ADD UNIQUE (number) INITIALLY DEFERRED")
         self.install()

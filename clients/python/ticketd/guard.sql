@@ -70,7 +70,18 @@ BEGIN
       AND (indpred IS NULL OR
            regexp_replace(replace(pg_get_expr(indpred, indrelid), '(' || quote_ident(name), '?'),
                           '::text|[() ]', '', 'g') IN ('?ISNOTNULL', '?<>''''', 'NOT?='''''));
-    IF NOT FOUND THEN
+    -- A unique index needs the partition keys of all levels. An expression has no attname.
+    IF NOT FOUND AND EXISTS (
+        SELECT FROM pg_partition_tree(documents) JOIN pg_partitioned_table ON partrelid = relid
+        CROSS JOIN unnest(partattrs::int2[]) AS key
+        LEFT JOIN pg_attribute ON attrelid = relid AND attnum = key
+        WHERE attname IS NULL OR attname <> ALL (series || name)) THEN
+        RAISE invalid_table_definition USING
+            MESSAGE = format('ticketd: %I must be unique within a series, but the partition key '
+                             'of %s allows no such index. Guard each partition instead',
+                             name, documents),
+            HINT = 'Numbers are then unique only within a partition. See docs/guard.md';
+    ELSIF NOT FOUND THEN
         RAISE invalid_table_definition USING
             MESSAGE = format('ticketd: %I must be unique within a series. Run: '
                              'CREATE UNIQUE INDEX ON %s (%s)', name, documents, listed),
