@@ -5,6 +5,7 @@ this. Models and migrations exist only in memory, so that all cases share one pr
 import contextlib
 import importlib
 import io
+import sqlite3
 import unittest
 import uuid
 from concurrent import futures
@@ -157,6 +158,12 @@ class OnSqlite(Both.Tests):
             self.sql(f'DROP TABLE "{table}"')
         super().setUp()
 
+    def test_no_request_gets_between_the_reads_and_the_writes_of_a_migration(self):
+        def request(*_):
+            with contextlib.closing(sqlite3.connect("small", timeout=0)) as other:
+                self.assertRaisesRegex(sqlite3.Error, "locked", other.execute, "BEGIN IMMEDIATE")
+        self.deploy([migrations.RunPython(request)])
+
     def test_a_table_that_is_rebuilt_under_its_old_name_gets_a_warning(self):
         define(table="fees")
         self.deploy_and_fail([REBUILD], [migrations.AlterModelTable("fee", "fees"), FAIL])
@@ -182,6 +189,9 @@ class OnPostgres(Both.Tests):
         self.assertRaisesRegex(IntegrityError, "its claim", self.assert_guarded, '"it\'s"', "fees")
         self.sql("SET ticketd.entering = on")
         self.assert_guarded('"it\'s"', "fees")
+
+    def test_a_migration_can_choose_its_isolation_level(self):
+        self.deploy([migrations.RunSQL("SET TRANSACTION ISOLATION LEVEL SERIALIZABLE"), WRITE])
 
     def test_a_guard_that_already_stops_all_writes_is_repaired(self):
         self.sql("ALTER TABLE shop_fee RENAME branch TO office")

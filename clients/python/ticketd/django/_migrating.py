@@ -32,17 +32,23 @@ def watch(plan: Any, models: list[Any], using: str) -> None:
     drops = any(isinstance(step, migrations.AddField if is_backwards else migrations.RemoveField)
                 for migration, is_backwards in plan for step in migration.operations)
     lifted = set(guarded if drops else ())
+    count = _count_guards(using)
+    if is_postgresql := connections[using].vendor == "postgresql":
+        _remove_broken(models, using)
+    missing = guard.missing(models, using)
 
     def run(method: Callable[..., Any], is_atomic: bool, *arguments: Any, **options: Any) -> Any:
-        count, missing = _count_guards(using), guard.missing(models, using)
+        """Reads only afterward, because a migration may begin with SET TRANSACTION."""
+        nonlocal count, missing
         try:
-            with (_following(models, using) if connections[using].vendor == "postgresql"
+            with (_following(models, using) if is_postgresql
                   else _restoring(guarded, lifted, using, is_atomic)):
                 state = method(*arguments, **options)
         except BaseException:
             guard.warn(missing if is_atomic else guard.missing(models, using), using)
             raise
-        if _count_guards(using) < count:  # a table may not have its model's name yet
+        before, count, missing = count, _count_guards(using), guard.missing(models, using)
+        if count < before:  # a table may not have its model's name yet
             guard.warn([model for model in models
                         if model.guard and not guard.is_installed(model, using)], using)
         return state
@@ -69,6 +75,9 @@ def _restoring(models: list[Any], lifted: set[Any], using: str, is_atomic: bool)
             lifted.add(model)
             with contextlib.suppress(Error):  # a later migration may add the unique index
                 guard.update(model, using)
+    with connections[using].cursor() as cursor:
+        # Take the write lock now. After a read, SQLite would fail instead of waiting for it.
+        cursor.execute("UPDATE django_migrations SET id = id WHERE 0")
     guard.remove(lifted, using)
     try:
         yield
@@ -91,7 +100,6 @@ def _following(models: list[Any], using: str) -> Iterator[None]:
             _follow_renaming(before.get(key, trigger), trigger, using)
         _remove_broken(models, using)
         return result
-    _remove_broken(models, using)
     with connections[using].execute_wrapper(run):
         yield
 
