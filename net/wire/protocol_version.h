@@ -26,6 +26,8 @@ inline constexpr std::uint8_t kOldestVersionOfClocks = 7;
 inline constexpr std::uint8_t kOldestVersionOfFences = 8;
 /// The first version in which members measure their links, and count arriving bytes as contact.
 inline constexpr std::uint8_t kOldestVersionOfLinkReports = 8;
+/// The first version whose members claim service only with answers from a majority.
+inline constexpr std::uint8_t kOldestVersionOfProvenService = 9;
 
 /// Returns the version of the first release that has this log format.
 constexpr std::uint8_t protocol_version_of(std::uint32_t log_format) {

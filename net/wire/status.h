@@ -12,6 +12,7 @@
 #include "base/metrics/traffic.h"
 #include "base/text/times.h"
 #include "net/tls/mode.h"
+#include "net/wire/protocol_version.h"
 #include "raft/configuration.h"
 #include "raft/role.h"
 #include "raft/types.h"
@@ -146,6 +147,11 @@ struct MemberStatus {
   /// Unset if the sender's release cannot be fenced.
   std::optional<FenceReport> fence{};
 
+  /// Missing fields do not show the release: a report that waits for a connection has the oldest
+  /// form.
+  bool release_supports(std::uint8_t protocol_version) const {
+    return protocol_version_of(std::max(newest_format, raft::kOldestLogFormat)) >= protocol_version;
+  }
   bool is_fenced() const { return fence && !fence->replacement.empty(); }
   const LinkReport* link_with(raft::MemberId member) const {
     const auto found = std::ranges::find(links, member, &LinkReport::member);

@@ -65,15 +65,17 @@ void Fence::refused(const net::Peer& peer, const net::Refused& refused) {
 
 void Fence::reported(raft::MemberId member, const net::MemberStatus& status) {
   watch_.update();
-  if (!status.fence) {
-    // A leader of an earlier release may have been in service since it started.
-    if (member == peers_.leader()) note_service(member, watch_.ago(status.uptime_us.value_or(0)));
-    return;
+  // A leader of an earlier release may have been in service since it started.
+  if (!status.release_supports(net::kOldestVersionOfFences) && member == peers_.leader()) {
+    note_service(member, status, watch_.ago(status.uptime_us.value_or(0)));
   }
+  if (!status.fence) return;
   const net::FenceReport& report = *status.fence;
   for (const std::uint64_t cluster_id : report.prevailed_over) prevail_over(cluster_id);
   if (report.served_for_us) note_served(watch_.ago(*report.served_for_us));
-  if (report.in_service_for_us) note_service(member, watch_.ago(*report.in_service_for_us));
+  if (report.in_service_for_us) {
+    note_service(member, status, watch_.ago(*report.in_service_for_us));
+  }
   if (status.is_fenced() && parse_address(report.replacement)) {
     note_copy(replacement_in(member, status));
   }
@@ -121,10 +123,12 @@ void Fence::note_copy(const Copy& copy) {
   }
 }
 
-void Fence::note_service(raft::MemberId member, Moment since) {
-  const bool fence_holds = replacement_ && replacement_->served_at <= since &&
-                           !watch_.has_lapsed(replacement_->answered_at);
-  if (!fence_holds && watch_.adopt(member, since) && replacement_) lift();
+void Fence::note_service(raft::MemberId member, const net::MemberStatus& status, Moment since) {
+  if (replacement_ && replacement_->served_at <= since) {
+    const bool is_proven = status.release_supports(net::kOldestVersionOfProvenService);
+    if (!is_proven || !watch_.has_lapsed(replacement_->answered_at)) return;
+  }
+  if (watch_.adopt(member, since) && replacement_) lift();
 }
 
 // --- Verdicts ------------------------------------------------------------------------------------

@@ -40,7 +40,9 @@ Moment ServiceWatch::answered_at(raft::MemberId member) const {
   const net::MemberStatus* status = peers_.book().status(member);
   if (status == nullptr) return kLongAgo;
   const std::uint64_t heard_us = peers_.book().heard_at(member)->value;
-  if (status->sent_us == 0) return static_cast<Moment>(heard_us);  // its release has no echoes
+  if (!status->release_supports(net::kOldestVersionOfLinkReports)) {
+    return static_cast<Moment>(heard_us);
+  }
   const net::LinkReport* link = status->link_with(context_.self());
   const bool echoes_this_process =
       link != nullptr && context_.began.value <= link->echo_us && link->echo_us <= heard_us;
@@ -126,8 +128,7 @@ bool ServiceWatch::may_be_searching(raft::MemberId member) const {
   if (member == context_.self()) return is_searching_;
   if (!context_.transport.speaks(member, net::kOldestVersionOfFences)) return false;
   const net::MemberStatus* status = peers_.book().status(member);
-  return status == nullptr || may_be_stale(member) ||
-         (status->fence && status->fence->is_searching);
+  return status == nullptr || may_be_stale(member) || !status->fence || status->fence->is_searching;
 }
 
 bool ServiceWatch::advance(bool may_open) {
