@@ -6,11 +6,38 @@
 #include "cli/series/commands_series.h"
 #include "cli/series/comparison.h"
 #include "cli/series/json_report.h"
+#include "cli/series/number_ranges.h"
 #include "cli/series/skipped_lines.h"
 #include "server/run.h"
 
 namespace ticketd::cli {
 namespace {
+
+/// Finds imported documents that may have been deleted. An application need not store the imports
+/// of a period, but if it lists one of them, it should list all that are not void.
+class MissingImports {
+ public:
+  void observe(const series::Document& document, bool is_listed) {
+    if (!document.is_imported || document.reference.empty()) return;
+    if (is_listed) {
+      listed_periods_.insert(document.period);
+    } else if (document.state == series::State::kIssued) {
+      missing_[document.period].add(document);
+    }
+  }
+
+  void warn(const std::string& prefix) const {
+    for (const auto& [period, numbers] : missing_) {
+      if (!listed_periods_.contains(period)) continue;
+      print_error("warning: " + prefix + "the list has imported documents, but lacks " +
+                  numbers.text());
+    }
+  }
+
+ private:
+  std::set<std::string> listed_periods_;
+  std::map<std::string, NumberRanges> missing_;
+};
 
 /// Collects the differences of one or more series.
 class SeriesCheck {
@@ -66,10 +93,11 @@ class SeriesCheck {
       if (command_.json) return json_.add_difference(name, found, numbering);
       lines_ += prefix + found.text(numbering) + "\n";
     });
+    MissingImports imports;
     Status read = client_.for_register(*shown, rules_.period, [&](const auto& page) {
       now_s_ = page.now_s;
       for (const series::Document& document : page.documents) {
-        comparison.add(document);
+        imports.observe(document, comparison.add(document));
         skipped.observe(name, document);
         registered_ += document.state < series::State::kBefore ? 1 : 0;
       }
@@ -77,6 +105,7 @@ class SeriesCheck {
     });
     if (!read) return read;
     comparison.finish();
+    imports.warn(prefix);
     if (!late.empty()) print_note(prefix + late_cancellations_text(late));
     listed_ += list.documents.size();
     from_before_ += comparison.from_before();

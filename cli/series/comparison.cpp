@@ -194,13 +194,13 @@ bool RegisterComparison::compare_next(const series::Document* document) {
   return true;
 }
 
-void RegisterComparison::add(const series::Document& document) {
+bool RegisterComparison::add(const series::Document& document) {
   bool is_listed = false;
   while (next_ && std::tie(next_->place.period, next_->place.number) <=
                       std::tie(document.period, *document.number)) {
     is_listed = compare_next(&document) || is_listed;
   }
-  if (is_listed) return;
+  if (is_listed) return true;
   if (document.is_imported) {
     if (!document.reference.empty()) ++unlisted_imports_;
   } else if (document.state == series::State::kVoid) {
@@ -208,6 +208,7 @@ void RegisterComparison::add(const series::Document& document) {
   } else if (document.state == series::State::kIssued) {
     report_({Difference::Kind::kUnused, nullptr, &document});
   }
+  return false;
 }
 
 void RegisterComparison::finish() {

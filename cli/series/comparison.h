@@ -72,7 +72,8 @@ class RegisterComparison {
   /// Reports the numbers below `start` as unknown too, and calls `on_match` with each line that is
   /// the register's document.
   void prepare_import(Report on_match) { on_match_ = std::move(on_match); }
-  void add(const series::Document& document);
+  /// Returns true if the list has a document with this number.
+  bool add(const series::Document& document);
   void finish();
   /// Number of lines of the list whose numbers are from before ticketd. They cannot be compared.
   std::uint64_t from_before() const { return from_before_; }
