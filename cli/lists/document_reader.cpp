@@ -265,7 +265,9 @@ class DocumentReader {
     if (const ColumnProfile* types = profile_->mixed_types())
       list_.warnings.push_back("Warning: the lines differ in the column " +
                                in_quotes(types->title) + "." + std::string(kAdviceForMixedSeries));
-    ask("unmatched-option", unmatched_voids(*profile_));
+    const auto [text, is_harmless] = unmatched_voids(*profile_);
+    if (is_harmless) return list_.warnings.push_back("Warning: " + text);
+    ask("unmatched-option", text);
   }
 
   void ask_about_lines() {
@@ -298,6 +300,13 @@ class DocumentReader {
     context_.selection.describe(notes);
     if (is_verbose_) rows_.describe();
     if (!notes_.skipped.empty()) notes.push_back(notes_.skipped.text());
+    if (!notes_.merged.empty()) {
+      notes.push_back(
+          "Warning: repeated numbers are read as items of one document. If this is your "
+          "application's list, add --strict. "
+          "Check these lines:\n  " +
+          notes_.merged.text());
+    }
     if (!list_.other_series.empty())
       notes.push_back("skipped other series: " + series::some_names(list_.other_series));
     const std::pair<const char*, std::size_t> counts[] = {

@@ -30,7 +30,7 @@ class SomeMessages {
 struct ListNotes {
   /// The line that is being read.
   std::size_t line_number = 0;
-  SomeMessages errors, skipped;
+  SomeMessages errors, skipped, merged;
   /// Lines that `import` or `resume` asks about.
   SomeMessages doubts;
   /// Counts of skipped lines.

@@ -26,6 +26,19 @@ bool may_have_references(const ColumnProfile& column, const ColumnProfile& numbe
   return 2 * values > std::min(lines, numbers.values.size());
 }
 
+/// Yes and no have a meaning only as the opposite of a --void.
+bool is_known_as_issued(const std::string& state, const ListOptions& options) {
+  const std::string said = words_of_title(state);
+  const auto is_opposite = [&said](const std::string& word) {
+    using std::ranges::count;
+    const std::string named = words_of_title(word);
+    return (count(kNoWords, said) > 0 && count(kYesWords, named) > 0) ||
+           (count(kYesWords, said) > 0 && count(kNoWords, named) > 0);
+  };
+  return kIssuedStates.find('|' + said + '|') != std::string_view::npos ||
+         std::ranges::any_of(options.void_words, is_opposite);
+}
+
 }  // namespace
 
 std::string overlooked_voids(const ListProfile& profile) {
@@ -51,12 +64,12 @@ std::string overlooked_voids(const ListProfile& profile) {
   return {};
 }
 
-std::string unmatched_voids(const ListProfile& profile) {
+UnmatchedVoid unmatched_voids(const ListProfile& profile) {
   const ListOptions& options = profile.options();
   const ColumnProfile* states = profile.used_as(ColumnRole::kState);
   if (states == nullptr) {
     if (options.void_words.empty() || profile.header().uses_all()) return {};
-    return "--void matches no line, because no column is the state: add --column state=TITLE.";
+    return {"--void matches no line, because no column is the state: add --column state=TITLE."};
   }
   std::set<std::string> unexplained;
   for (const auto& [word, uses] : states->values) {
@@ -64,11 +77,17 @@ std::string unmatched_voids(const ListProfile& profile) {
         !is_among(word, options.draft_words))
       unexplained.insert(word);
   }
+  // The profile forgets the states after the first kValuesMax.
+  const bool are_all_known = states->values.size() <= kValuesMax &&
+                             std::ranges::all_of(unexplained, [&](const auto& each) {
+                               return is_known_as_issued(each, options);
+                             });
   for (const std::string& word : options.void_words) {
     if (unexplained.empty() || profile.has_state(word)) continue;
-    return "--void " + series::shell_word(word) +
-           " matches no line, and these states would count as issued: " +
-           series::some_names(unexplained) + ".";
+    return {"--void " + series::shell_word(word) +
+                " matches no line, and these states would count as issued: " +
+                series::some_names(unexplained) + ".",
+            are_all_known};
   }
   return {};
 }

@@ -144,16 +144,19 @@ void RowReader::add_numbered(const ListRow& row, series::State state, Listed& li
 
 void RowReader::merge(Treatment treatment) {
   ++notes_.repeated;
-  if (treatment == Treatment::kDoubt && last_series_ != nullptr)
-    doubt_repetition(*last_series_, last_, notes_.line_number);
+  if (last_series_ != nullptr)
+    report_repetition(*last_series_, last_, notes_.line_number, treatment);
 }
 
-void RowReader::doubt_repetition(const OneSeries& one, const Listed& listed, std::size_t line) {
-  doubt({.kind = "repeated",
-         .line = line,
-         .text = listed.text(one.numbering) + " is on an earlier line too, and counts once",
-         .series = one.name,
-         .place = listed.place});
+void RowReader::report_repetition(const OneSeries& one, const Listed& listed, std::size_t line,
+                                  Treatment treatment) {
+  if (treatment == Treatment::kDrop) return;
+  const std::string text =
+      listed.text(one.numbering) + " is on an earlier line too, and counts once";
+  if (treatment == Treatment::kNote)
+    return notes_.merged.add("line " + std::to_string(line) + ": " + text);
+  doubt(
+      {.kind = "repeated", .line = line, .text = text, .series = one.name, .place = listed.place});
 }
 
 void RowReader::doubt(SkippedLine line) {
@@ -195,7 +198,7 @@ void RowReader::finish(Treatment of_repetitions) {
     if (of_repetitions == Treatment::kRead) continue;
     one.list.documents.remove_repetitions([&](const Listed& listed) {
       ++notes_.repeated;
-      if (of_repetitions == Treatment::kDoubt) doubt_repetition(one, listed, listed.line);
+      report_repetition(one, listed, listed.line, of_repetitions);
     });
   }
 }

@@ -55,7 +55,8 @@ class RowReader {
   Result<Listed> read_number(const ListRow& row, OneSeries& one);
   bool is_swapped(const ListRow& row, const OneSeries& one) const;
   void add_numbered(const ListRow& row, series::State state, Listed& listed, OneSeries& one);
-  void doubt_repetition(const OneSeries& one, const Listed& listed, std::size_t line);
+  void report_repetition(const OneSeries& one, const Listed& listed, std::size_t line,
+                         Treatment treatment);
   void doubt_expected(const PackedList& documents);
   void reject_details(OneSeries& one, const std::string& why);
   std::string_view period_of(const ListRow& row) const { return context_.numbers.period_of(row); }

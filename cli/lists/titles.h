@@ -28,6 +28,15 @@ inline constexpr std::string_view kVoidStems =
 inline constexpr std::string_view kDraftStems = " draft| entwurf| brouillon| borrador| bozza";
 inline constexpr std::string_view kYesWords[] = {" yes ", " y ",  " true ", " t ",   " 1 ",
                                                  " x ",   " ja ", " wahr ", " oui ", " si "};
+inline constexpr std::string_view kNoWords[] = {" no ", " n ",    " false ",  " f ",
+                                                " 0 ",  " nein ", " falsch ", " non "};
+/// Whole states that never mean void. Each is between bars.
+inline constexpr std::string_view kIssuedStates =
+    "| open | sent | viewed | due | overdue | past due | paid | unpaid | not paid | partial "
+    "| partially paid | partly paid | awaiting payment | pending | posted | approved | authorised "
+    "| authorized | submitted | finalized | billed | closed | uncollectible | draft "
+    "| offen | versendet | fällig | überfällig | Überfällig | bezahlt | teilbezahlt | entwurf "
+    "| payée | impayée | brouillon | pagada | pendiente | borrador | pagata | bozza | betaald |";
 inline constexpr std::string_view kIdTitles[] = {" id ", " uuid ", " guid ", " invoice id ",
                                                  " document id "};
 

@@ -63,7 +63,7 @@ inline const Treatments& treatments_of(LineKind kind) {
       {kCount,            "sum",     kRead,  kFail,  kNote,  kDoubt, kDoubt, kRead},
       {kPlaceholder,      "line",    kFail,  kRead,  kNote,  kNote,  kNote,  kRead},
       {kOtherFormat,      "line",    kRead,  kRead,  kDoubt, kDoubt, kRead,  kRead},
-      {kItem,             "line",    kRead,  kRead,  kDrop,  kDoubt, kDoubt, kRead},
+      {kItem,             "line",    kRead,  kRead,  kDrop,  kDoubt, kNote,  kRead},
       {kMayBeEntry,       "line",    kNote,  kFail,  kNote,  kDoubt, kDoubt, kFail},
   };
   // clang-format on

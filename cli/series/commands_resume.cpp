@@ -97,7 +97,7 @@ class Insertion {
     return planned && !paused_.empty() ? doubt_list() : planned;
   }
 
-  /// The old system's export needs no references, and may have a line for each item.
+  /// The old system's export needs no references.
   bool lists_only_imports() const {
     return !list_.may_lack_documents && std::ranges::all_of(plans_, [](const auto& each) {
       const Survey& survey = each.first;

@@ -120,7 +120,7 @@ class MovingIn(SeriesTest):
                                    "--highest", invoices[-1].text).out
                 self.assertIn(f"next number {new}", said)
 
-    def test_resume_asks_about_items_and_references_unless_all_documents_are_imported(self):
+    def test_resume_asks_about_references_unless_all_documents_are_imported(self):
         self.name = "items"
         self.succeed("create", "--format", "R{number}")
         file = self.node.directory.parent / "items.csv"
@@ -129,9 +129,9 @@ class MovingIn(SeriesTest):
         self.succeed("import", *words)
         self.succeed("resume", *words)
         self.succeed("take", "new")
-        for line in ("R3,drill\n", "drill,R4\n"):
+        for line, question in (("R3,drill\n", "reference=TITLE"), ("drill,R4\n", "not a number")):
             file.write_text(export + line)
-            self.assert_exit(1, self.series(self.node, "resume", *words), "Check these lines")
+            self.assert_exit(1, self.series(self.node, "resume", *words), question)
 
     def blunder(self, invoices):
         """Takes one step of a move, probably a wrong one, and ignores what ticketd says."""

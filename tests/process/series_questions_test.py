@@ -24,5 +24,32 @@ class MissingImports(Lists):
         self.assert_exit(0, answer, f"warning: {self.name}: .* lacks b-2")
 
 
+class Warnings(Lists):
+    def test_a_void_option_without_a_match_stops_an_import_only_if_a_state_is_unknown(self):
+        many = ["paid" + "." * count for count in range(30)]
+        for code, word, states in (
+                (0, "Canceled", ["Paid", "OPEN", "partially_paid", "Draft", "void", ""]),
+                (0, "ja", ["nein"]), (0, "false", ["true"]), (1, "yes", ["false", "true"]),
+                (1, "inactive", ["no"]), (1, "Canceled", ["Paid", "Cancelled"]),
+                (1, "Canceled", ["Paid", "Paid back"]), (1, "Canceled", ["*"]),
+                (1, "Canceled", [*many, "Reversed"])):
+            self.create("{number}")
+            text = "number,state\n" + "".join(
+                f"{number},{state}\n" for number, state in enumerate(states, 1))
+            self.assert_exit(code, self.give("import", text, "--void", word), "matches no line")
+            self.assertEqual(0 if code else len(states), len(self.register("text")))
+
+    def test_resume_only_warns_of_items_unless_they_differ_or_the_list_is_strict(self):
+        self.take_all(self.node, "ab")
+        text = "Key,No,Day,Item\na,R1,2025-03-01,nail\nb,R2,2025-03-02,saw\n"
+        columns = "--column=number=No", "--column=reference=Key", "--column=date=Day"
+        for item in ("b,R2,2025-03-02,axe\n", "a,R1,2025-03-01,axe\n", ",R2,,axe\n"):
+            self.assert_exit(0, self.give("resume", text + item, *columns), "Warning.*\n  line 4")
+            self.assert_exit(1, self.give("resume", text + item, *columns, "--strict"), "twice")
+        for other, message in (("b,R2,2025-03-03,saw\n", "listed twice"),
+                               ("c,R2,2025-03-02,saw\n", "another reference")):
+            self.assert_exit(1, self.give("resume", text + other, *columns), message)
+
+
 if __name__ == "__main__":
     main()

@@ -114,7 +114,7 @@ TEST_CASE("an import asks if a canceled document may count as issued") {
        {command + "Status", "No,Status,Payment status\nR1,sent,canceled\n", "/1="},
        {command + "Status", header + "R2,void,2025-03-04\nR2,,2025-03-04\n", voided},
        {command + "Canceled --void any-date", header + "R2,open,2025-03-04\n", voided},
-       {command + "Status --void gone", header, "/1= unmatched-option", "issued: 'paid'"},
+       {command + "Status --void gone", header, "/1=", "issued: 'paid'"},
        {command + "Status --void gone", "No,Status\nR1,\nR2,issued\n", "/1= /2="},
        {"import --column number=No --void gone", header, "/1= unmatched-option", "state=TITLE"}});
 }

@@ -36,9 +36,10 @@ TEST_CASE("only an import skips or merges a line that may be a document without 
                             {"uuid;bill\nc;R3\n", "", "not-a-row", "refused"},
                             {"c;3\n", "", "not-a-row", "refused"}}) {
     const std::string saved = each.above + "Name,Id,No\nElm,a,R1\nFir,b,R2\n" + each.below;
-    const std::string resumed = each.resume_refuses ? "refused" : "/1=a /2=b skipped-lines";
+    const std::string question = each.kind == "repeated" ? "" : " skipped-lines";
+    const std::string resumed = each.resume_refuses ? "refused" : "/1=a /2=b" + question;
     check_outcomes({{"check" + columns, saved, "/1=a /2=b " + each.kind, "line "},
-                    {"resume" + columns, saved, resumed},
+                    {"resume" + columns, saved, resumed, "line "},
                     {"check --strict" + columns, saved, each.strict},
                     {"resume --strict" + columns, saved, each.strict}});
   }
