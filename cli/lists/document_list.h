@@ -10,6 +10,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/result.h"
@@ -33,6 +34,8 @@ struct SeriesList {
   std::set<std::string> unnumbered_voids;
   /// The reason of each void, by Listed::name().
   std::map<std::string, std::string> reasons;
+  /// Only for `import`: the highest number that --where leaves out, by period and Listed::is_bare.
+  std::map<std::pair<std::string, bool>, Listed> unselected{};
   /// Why dates or fingerprints cannot be read. A list from before these columns may
   /// have others with the same names, so this is an error only if the series uses them.
   std::optional<Error> bad_details;

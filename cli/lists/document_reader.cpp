@@ -191,6 +191,8 @@ class DocumentReader {
       rows_.count_row(*line.row);
       notes_.has_other_formats = true;
     }
+    if (kind == kUnselected && is_import_ && !is_unselected_sum(line, context_))
+      rows_.leave_out(*line.row);
     // The series would issue such a number again.
     if (kind == kUnselected && rules_.use == ListUse::kResume &&
         context_.numbers.has_number(*line.row))

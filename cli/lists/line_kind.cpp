@@ -217,4 +217,8 @@ LineClass classify(const ListLine& line, const LineContext& context) {
                                               : LineClass{kind};
 }
 
+bool is_unselected_sum(const ListLine& line, const LineContext& context) {
+  return as_sum(line, context).has_value();
+}
+
 }  // namespace ticketd::cli

@@ -107,5 +107,7 @@ struct LineContext {
 };
 
 LineClass classify(const ListLine& line, const LineContext& context);
+/// Returns true if a line of the kind kUnselected is a sum.
+bool is_unselected_sum(const ListLine& line, const LineContext& context);
 
 }  // namespace ticketd::cli

@@ -173,6 +173,18 @@ void RowReader::expect(std::string_view number) {
         notes_.at_line(in_quotes(number) + " would not be imported, because its line is skipped"));
 }
 
+void RowReader::leave_out(const ListRow& row) {
+  if (context_.numbers.of(row) == nullptr) return;
+  const OneSeries& one = series_.begin()->second;
+  // A reader remembers its cells, and this one must not affect the selected rows.
+  Result<Listed> listed = NumberReader(one.numbering, "")
+                              .read(text_in(row.number, columns_.is_register()), period_of(row));
+  if (!listed) return;
+  listed->line = notes_.line_number;
+  Listed& highest = one.list.unselected[{listed->place.period, listed->is_bare}];
+  if (listed->place.number >= highest.place.number) highest = *std::move(listed);
+}
+
 void RowReader::doubt_expected(const PackedList& documents) {
   for (std::size_t i = 0; i < documents.size() && !expected_.empty(); ++i)
     expected_.erase({documents.place(i).period, documents.place(i).number});

@@ -32,6 +32,8 @@ class RowReader {
   void doubt(SkippedLine line);
   /// For an import: finish() doubts the current line, unless a row has this printed number too.
   void expect(std::string_view number);
+  /// For an import: remembers the number of a row that --where leaves out, if it fits the series.
+  void leave_out(const ListRow& row);
   /// Decides what the dates mean, and sorts the documents.
   void finish(Treatment of_repetitions);
   /// Adds warnings that say how dates and states were understood.

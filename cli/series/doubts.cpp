@@ -65,7 +65,61 @@ void doubt_restart(const Survey& survey, const Plan& plan, Doubts& all) {
   }
 }
 
+/// Returns the period before which earlier imports and continuations have shut the series, or "".
+std::string first_open_period(const Survey& survey) {
+  std::string newest;
+  for (const series::Period& period : survey.shown.periods) {
+    if (period.contents.imported > 0 || period.first_line() > survey.summary().definition.start)
+      newest = period.label;
+  }
+  return survey.shown.detail(series::kFirstOpenDetail).value_or(newest);
+}
+
+/// Returns true if a period without numbers will be shut after an import up to the period `newest`.
+bool will_be_shut(const Survey& survey, const std::string& label, const std::string& newest) {
+  if (!survey.numbering.restarts()) return false;
+  const auto keeps_it_open = [&label](const series::Period& period) {
+    return period.label < label &&
+           period.counts.documents() + period.counts.lost > period.contents.imported;
+  };
+  const series::Date today = series::Date::at(survey.shown.now_s);
+  return label < newest && label <= series::period_of(today, survey.summary().definition.restart) &&
+         std::ranges::none_of(survey.shown.periods, keeps_it_open);
+}
+
+/// The other system may have used one counter for several types of documents.
+void doubt_unselected(const Survey& survey, const Plan& plan, Doubts& all) {
+  if (survey.list.unselected.empty()) return;
+  NumberByPeriod last = survey.last;
+  std::string newest = first_open_period(survey);
+  bool has_counters = false;
+  for (const Listed& listed : survey.list.documents.all()) {
+    const auto& [period, number] = listed.place;
+    last[period] = std::max(last[period], number);
+    newest = std::max(newest, period);
+    has_counters = has_counters || listed.is_bare;
+  }
+  for (const auto& [key, listed] : survey.list.unselected) {
+    const auto& [period, number] = listed.place;
+    // Among printed numbers, bare digits are something else, such as the number of a check.
+    if (listed.is_bare && !has_counters) continue;
+    if (number < first_free(survey, plan, period) || is_final(survey.shown, period, {})) continue;
+    if (last.contains(period) ? number <= last.at(period) : will_be_shut(survey, period, newest))
+      continue;
+    all.push_back(
+        {"skipped-lines",
+         "--where leaves out " + survey.on_line(listed) +
+             ", so the series would issue that number again. If such lines share the counter of "
+             "the series, select them too. Or confirm, and before the first take run " +
+             series::command_for("continue", survey.summary().name, " " + std::to_string(number),
+                                 series::period_option(period)) +
+             ".",
+         listed.line, listed.file});
+  }
+}
+
 void doubt_import(const Survey& survey, const Plan& plan, Doubts& all) {
+  doubt_unselected(survey, plan, all);
   doubt_restart(survey, plan, all);
   for (const Listed& added : survey.list.documents.at(plan.additions)) {
     const series::Period& period = survey.period(added.place.period);

@@ -5,6 +5,7 @@ import re
 
 from series_lists_test import Lists
 from support.harness import main
+from support.suggested_commands import follow
 
 
 class MissingImports(Lists):
@@ -49,6 +50,61 @@ class Warnings(Lists):
         for other, message in (("b,R2,2025-03-03,saw\n", "listed twice"),
                                ("c,R2,2025-03-02,saw\n", "another reference")):
             self.assert_exit(1, self.give("resume", text + other, *columns), message)
+
+
+class Selections(Lists):
+    OPTIONS = "--column=number=No", "--where=Type=Sale"
+
+    def asked_about(self, sales, others):
+        """Returns the numbers that an import of the sales asks about."""
+        lines = [f"Credit,{each}\n" for each in others.split()]
+        lines += [f"Sale,{each}\n" for each in sales.split()]
+        report = self.report("import", "Type,No\n" + "".join(lines), *self.OPTIONS)
+        self.assertEqual("dry-run", report["outcome"], report)
+        return " ".join(re.search(r"leaves out (\S+)", each["message"])[1]
+                        for each in report["doubts"] if each["kind"] == "skipped-lines")
+
+    def test_an_import_asks_only_about_numbers_that_the_series_would_issue(self):
+        for form, sales, others, expected in (
+                ("R{number}", "R2 R4", "R5 R7 R1 900", "R7"),
+                ("R{number}", "R2 R4", "R1 R3 R4 C9 900 none", ""),
+                ("R{number}", "2 4", "5", "R5"), ("{number}", "2 4", "5", "5"),
+                ("{period}-{number}", "b-1", "a-1 b-1", "a-1"),
+                ("{year}-{number}", "2021-2 2023-1", "2021-3 2024-1", "2021-3 2024-1"),
+                ("{year}-{number}", "2021-2 2023-1", "2020-9 2022-9", "")):
+            self.create(form)
+            self.assertEqual(expected, self.asked_about(sales, others), (sales, others))
+
+    def test_the_question_depends_on_the_register(self):
+        self.create("R{number}", start=5, max=9)
+        self.assertEqual("", self.asked_about("R1", "R4 R10"))
+        self.assertEqual("R5", self.asked_about("R1", "R5 R10"))
+        self.assert_exit(0, self.give("import", "number\nR5\n"))
+        self.assertEqual("", self.asked_about("R7", "R6"))
+        self.create("{year}-{number}")
+        self.assert_exit(0, self.series(self.node, "continue", "2023-1"))
+        self.assertEqual("", self.asked_about("2021-1", "2022-1 2023-1"))
+        self.create("{year}-{number}")
+        self.take(self.node, "a", date="2020-05-01")
+        self.assertEqual("2020-2 2021-1", self.asked_about("2022-1", "2019-1 2020-2 2021-1"))
+        self.assert_exit(0, self.series(self.node, "close", "--until=2020-12-31", "--yes"))
+        self.assertEqual("2021-1", self.asked_about("2022-1", "2020-2 2021-1"))
+
+    def test_sums_and_lines_of_other_series_are_no_reason_to_ask(self):
+        self.create("{number}")
+        text = f"Type,No,Book\nSale,1,{self.name}\nCredit,2,other\nTotal,2,\n"
+        self.assert_exit(0, self.give("import", text, *self.OPTIONS, "--column=series=Book"))
+
+    def test_the_question_has_the_command_that_protects_the_number(self):
+        self.create("{year}-{number}")
+        words = "import", "Type,No\nSale,2025-1\nCredit,2025-2\n", *self.OPTIONS
+        said = self.assert_exit(1, self.give(*words), r"2025-2 \(line 3\)").err
+        self.assertEqual([], self.register("text"))
+        self.assert_exit(0, self.give(*words, "--yes"))
+        self.assert_exit(0, follow(said, "series continue", self.node))
+        self.assert_exit(0, self.give(*words))
+        self.assert_exit(0, self.give(*words, "--replace", "--dry-run"), "leaves out 2025-2")
+        self.assertEqual("2025-3", self.take(self.node, "new", date="2025-06-01").text)
 
 
 if __name__ == "__main__":
