@@ -37,21 +37,23 @@ ListOptions current_options(const ListProfile& profile) {
   return options;
 }
 
-/// Like candidates(). But in a language that the advice does not know, any column of recurring
-/// words may have the states.
+/// Returns the chosen column, or else all that the user can choose from.
+ListProfile::Columns possible_columns(const ListProfile& profile, ColumnRole role) {
+  const ColumnProfile* chosen = profile.choice(role);
+  return chosen != nullptr ? ListProfile::Columns{chosen} : profile.alternatives(role);
+}
+
+/// Recurring words alone suggest states only in a language that the advice does not know.
 std::set<std::string> possible_titles(const ListProfile& profile, ColumnRole role) {
-  std::set<std::string> titles;
-  for (const ColumnProfile* column : profile.candidates(role)) titles.insert(column->title);
   const auto is_understood = [](const ColumnProfile& column) {
     return column.named_as || has_stem(column.words, kNumberStems) ||
            has_stem(column.words, kOtherNumberStems) || has_stem(column.words, " invoice | date ");
   };
-  if (role != ColumnRole::kState || !titles.empty() ||
+  if (role == ColumnRole::kState && profile.candidates(role).empty() &&
       std::ranges::any_of(profile.columns(), is_understood))
-    return titles;
-  for (const ColumnProfile& column : profile.columns()) {
-    if (column.has_categories()) titles.insert(column.title);
-  }
+    return {};
+  std::set<std::string> titles;
+  for (const ColumnProfile* column : possible_columns(profile, role)) titles.insert(column->title);
   return titles;
 }
 
@@ -90,7 +92,10 @@ std::string sample_of(const ColumnProfile& column, bool is_counted) {
 
 std::string table_of_columns(const ListProfile& profile) {
   const ListProfile::Columns states = profile.candidates(ColumnRole::kState);
-  const ColumnProfile* references = profile.choice(ColumnRole::kReference);
+  std::set<const ColumnProfile*> possible;
+  for (const ColumnRole role : all_roles()) {
+    for (const ColumnProfile* column : possible_columns(profile, role)) possible.insert(column);
+  }
   const ColumnProfile* types = profile.mixed_types();
   std::string text = "\nThe columns, with a sample of each:";
   std::size_t count = 0, hidden = 0;
@@ -99,7 +104,7 @@ std::string table_of_columns(const ListProfile& profile) {
     const std::string mark = column.is_mostly(column.in_format) ? "  <- fits the format"
                              : column.is_mostly(column.dates)   ? "  <- dates"
                                                                 : "";
-    if (++count > kColumnsShownMax && mark.empty() && !is_counted && &column != references) {
+    if (++count > kColumnsShownMax && mark.empty() && !is_counted && !possible.contains(&column)) {
       ++hidden;
     } else {
       text += "\n  " + sample_of(column, is_counted || column.has_categories()) + mark;

@@ -146,9 +146,10 @@ std::optional<std::size_t> column_of_numbers(const SampleRows& rows, const ListC
   for (const ListProfile::NumberTest& fit : {by_title, by_prefix}) {
     ListProfile profile(header, options, fit, false);
     for (const std::vector<Cell>& row : rows) profile.add(row, true);
-    const ColumnProfile* chosen = profile.choice(ColumnRole::kNumber);
-    if (chosen != nullptr && !has_stem(chosen->words, kOtherNumberStems))
-      return header.find(chosen->title);
+    const ListProfile::Columns best = profile.candidates(ColumnRole::kNumber);
+    if (best.size() == 1 && profile.likeliest_numbers() &&
+        !has_stem(best.front()->words, kOtherNumberStems))
+      return header.find(best.front()->title);
   }
   return std::nullopt;
 }

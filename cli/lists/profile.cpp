@@ -23,11 +23,20 @@ std::size_t most_texts_in(const std::vector<ColumnProfile>& columns) {
   return most;
 }
 
+bool has_enough_numbers(const ColumnProfile& column, std::size_t most_texts) {
+  // A column with far fewer numbers than another one refers to other documents.
+  return column.has_texts ? 2 * column.in_format >= most_texts : column.is_mostly(column.counters);
+}
+
+bool has_title_of_numbers(const ColumnProfile& column) {
+  // Above digits, a mere "No." may count the lines.
+  return !has_stem(column.words, kOtherNumberStems) && says_only(column.words, kNumberStems) &&
+         (column.has_texts || has_stem(column.words, kInvoiceStems) || column.words == " number ");
+}
+
 /// Is positive if the title or the cells speak for numbers, and negative if they rule them out.
 int evidence_of_numbers(const ColumnProfile& column, std::size_t most_texts) {
-  // A column with far fewer numbers than another one refers to other documents.
-  if (column.has_texts ? 2 * column.in_format < most_texts : !column.is_mostly(column.counters))
-    return -1;
+  if (!has_enough_numbers(column, most_texts)) return -1;
   const auto points = [&column](std::string_view stems, int worth) {
     return has_stem(column.words, stems) ? worth : 0;
   };
@@ -43,10 +52,9 @@ int evidence_of_numbers(const ColumnProfile& column, std::size_t most_texts) {
 int rank_as_number(const ColumnProfile& column, std::size_t most_texts) {
   if (evidence_of_numbers(column, most_texts) < 0) return 0;
   const bool is_other = has_stem(column.words, kOtherNumberStems);
-  const bool is_clear = !is_other && says_only(column.words, kNumberStems);
+  const bool is_clear = has_title_of_numbers(column);
   if (column.has_texts) return is_clear ? 5 : is_other ? 3 : 4;
-  // Above digits, a mere "No." may count the lines.
-  return is_clear && (has_stem(column.words, kInvoiceStems) || column.words == " number ") ? 2 : 1;
+  return is_clear ? 2 : 1;
 }
 
 int rank_as_date(const ColumnProfile& column) {
@@ -54,7 +62,8 @@ int rank_as_date(const ColumnProfile& column) {
       has_stem(column.words, kVoidStems) ||
       (is_digits(column.example) && !has_stem(column.words, kDateStems)))
     return 0;
-  return says_only(column.words, kDateStems) ? 2 : 1;
+  // Some programs have one column for both directions: "Invoice/Bill Date".
+  return says_only(column.words, std::string(kDateStems) + "| bill ") ? 1 : 0;
 }
 
 /// Returns true if the cells and the numbers correspond one to one.
@@ -216,11 +225,45 @@ ListProfile::Columns ListProfile::candidates(ColumnRole role) const {
   });
 }
 
+ListProfile::Columns ListProfile::alternatives(ColumnRole role) const {
+  using enum ColumnRole;
+  const Columns best = candidates(role);
+  const ColumnProfile* numbers = choice(kNumber);
+  const std::optional<std::size_t> likeliest = likeliest_numbers();
+  const auto fits = [&](const ColumnProfile& column) {
+    if (std::ranges::binary_search(best, &column)) return true;
+    if (role == kNumber) return column.counters > 0;
+    if (role == kDate) return column.dates > 0 && &column != numbers;
+    if (role == kState)
+      return rank_as_state(column) > 0 || column.has_state_title() || column.has_categories();
+    return role == kReference && !best.empty() && likeliest &&
+           identifies_documents(column, columns_[*likeliest]);
+  };
+  return best_of(columns_, [&](const ColumnProfile& column) { return fits(column) ? 1 : 0; });
+}
+
+/// The best candidate needs a title that says its role, or else cells that no other column has.
+bool ListProfile::is_beyond_doubt(const ColumnProfile& column, ColumnRole role) const {
+  if (column.named_as) return true;
+  if (role == ColumnRole::kNumber) {
+    const auto is_rival = [&, most_texts = most_texts_in(columns_)](const ColumnProfile& other) {
+      return !other.named_as && other.has_texts == column.has_texts &&
+             has_enough_numbers(other, most_texts);
+    };
+    // Quantities and ids are digits too, so it is not enough that no other column has digits.
+    return likeliest_numbers() &&
+           (has_title_of_numbers(column) || std::ranges::count_if(columns_, is_rival) == 1);
+  }
+  if (role != ColumnRole::kState) return true;
+  const auto is_rival = [this](const ColumnProfile& other) { return rank_as_state(other) > 0; };
+  return says_only(column.words, kStatusStems) || says_only(column.words, " state ") ||
+         has_stem(column.words, kVoidStems) ||
+         (rank_as_state(column) > 1 && std::ranges::count_if(columns_, is_rival) == 1);
+}
+
 const ColumnProfile* ListProfile::choice(ColumnRole role) const {
   const Columns best = candidates(role);
-  // Quantities and ids are digits too, so it is not enough that no other column has digits.
-  if (best.size() != 1 || (role == ColumnRole::kNumber && !likeliest_numbers())) return nullptr;
-  return best.front();
+  return best.size() == 1 && is_beyond_doubt(*best.front(), role) ? best.front() : nullptr;
 }
 
 std::optional<std::size_t> ListProfile::likeliest_numbers() const {

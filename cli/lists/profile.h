@@ -72,7 +72,9 @@ class ListProfile {
   bool has_state(const std::string& word) const { return found_voids_.contains(word); }
   /// Returns the column that the user has named for this role, or else all that fit it best.
   Columns candidates(ColumnRole role) const;
-  /// Returns the only candidate, or null.
+  /// Returns all columns whose cells allow this role, for the user to choose from.
+  Columns alternatives(ColumnRole role) const;
+  /// Returns the only candidate, or null if the titles leave a choice.
   const ColumnProfile* choice(ColumnRole role) const;
   /// Returns the position of the column that looks most like numbers, even if it has rivals.
   std::optional<std::size_t> likeliest_numbers() const;
@@ -81,6 +83,7 @@ class ListProfile {
 
  private:
   void add_cell(const Cell& written, bool is_issued, ColumnProfile& column) const;
+  bool is_beyond_doubt(const ColumnProfile& column, ColumnRole role) const;
   int rank_as_state(const ColumnProfile& column) const;
   int rank_as_reference(const ColumnProfile& column, const ColumnProfile* numbers) const;
 

@@ -107,5 +107,29 @@ class Selections(Lists):
         self.assertEqual("2025-3", self.take(self.node, "new", date="2025-06-01").text)
 
 
+class Suggestions(Lists):
+    def test_the_user_chooses_among_all_columns_that_fit_unless_a_title_is_clear(self):
+        day = "2025-03-01"
+        for role, titles, cells, offered in (
+                ("date", "No,synced_at", f"R1,{day}T04:00:00Z", "'synced_at'"),
+                ("date", "No,Synced,Tax period", f"R1,{day},{day}", "'Synced', 'Tax period'"),
+                ("date", "No,Synced,BUDAT", f"R1,{day},20250228", "'BUDAT', 'Synced'"),
+                ("number", "Ref,Source", "R2,R1", "'Ref', 'Source'"),
+                ("number", "No,RefNumber", "1,41", "'No', 'RefNumber'"),
+                ("number", "Batch,Page,Ref", "1,2,41", "'Batch', 'Page', 'Ref'"),
+                ("state", "No,State,Sync status", "R1,posted,ok", "'State', 'Sync status'"),
+                ("state", "No,Card status,Status", "R1,voided,open", "'Card status', 'Status'"),
+                ("reference", "No,id,key,uuid", "R1,a,b,c", "'id', 'key', 'uuid'")):
+            for width in (1, 50):
+                with self.subTest(titles=titles, width=width):
+                    padding = "".join(f"field {index}," for index in range(width))
+                    text = f"{padding}{titles}\n{',' * width}{cells}\n"
+                    said = self.assert_exit(1, self.give("import", text), f"{role}=TITLE").err
+                    self.assertRegex(said, f"Choose the {role}: .* one of {offered}(, or|[.])")
+                    for title in offered.split(", "):
+                        self.assertIn(f"\n  {title} ", said)
+        self.assert_exit(1, self.give("import", f"No,Synced,Date\nR1,{day},{day}\n"), "date=Date")
+
+
 if __name__ == "__main__":
     main()
