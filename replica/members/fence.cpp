@@ -58,7 +58,6 @@ void Fence::refused(const net::Peer& peer, const net::Refused& refused) {
   watch_.update();
   watch_.refused(peer.id);
   if (!refused.served_for_us) return;
-  if (watch_.has_lapsed(last_met_.answered_at)) has_news_ = true;
   last_met_ = {refused.cluster_id, peer.address, watch_.ago(*refused.served_for_us), watch_.ago(0)};
   if (is_later(refused.cluster_id, context_.options.cluster_id)) note_copy(last_met_);
 }
@@ -77,19 +76,16 @@ void Fence::reported(raft::MemberId member, const net::MemberStatus& status) {
     note_service(member, status, watch_.ago(*report.in_service_for_us));
   }
   if (status.is_fenced() && parse_address(report.replacement)) {
-    note_copy(replacement_in(member, status));
+    note_copy(replacement_in(member, report));
   }
 }
 
-Fence::Copy Fence::replacement_in(raft::MemberId member, const net::MemberStatus& status) const {
-  const net::FenceReport& report = *status.fence;
-  Copy copy{report.replacement_id, report.replacement, watch_.ago(report.replaced_for_us)};
-  // Release 1.2.0 does not say when the copy has answered. Its voters keep their right to fence.
-  if (report.replacement_silent_for_us || context_.members().is_voter(member)) {
-    const Moment claimed = watch_.ago(report.replacement_silent_for_us.value_or(0));
-    copy.answered_at = claimed - (watch_.ago(0) - watch_.answered_at(member));
-  }
-  return copy;
+Fence::Copy Fence::replacement_in(raft::MemberId member, const net::FenceReport& report) const {
+  // Release 1.2.0 does not report the silence. It is safer to assume that the copy answers.
+  const Moment claimed = watch_.ago(report.replacement_silent_for_us.value_or(0));
+  const Moment report_delay = watch_.ago(0) - watch_.answered_at(member);
+  return {report.replacement_id, report.replacement, watch_.ago(report.replaced_for_us),
+          claimed - report_delay};
 }
 
 bool Fence::advance() {
@@ -199,9 +195,9 @@ net::Activity Fence::activity() const {
     }
   }
   if (replacement_) return net::Activity::kFenced;
-  // A copy that has answered without fencing this node must pause now.
-  const bool may_be_replaced = watch_.is_starting() && watch_.has_lapsed(last_met_.answered_at);
-  return may_be_replaced ? net::Activity::kStarting : net::Activity::kMayIssue;
+  // A copy ignores a starting node, which it expects to fence. One that has lost must pause first.
+  const bool yields_to_any_copy = watch_.is_starting() && prevailed_over_.empty();
+  return yields_to_any_copy ? net::Activity::kStarting : net::Activity::kMayIssue;
 }
 
 net::FenceReport Fence::report() const {

@@ -56,7 +56,7 @@ class Fence {
     Moment answered_at = kLongAgo;
   };
 
-  Copy replacement_in(raft::MemberId member, const net::MemberStatus& status) const;
+  Copy replacement_in(raft::MemberId member, const net::FenceReport& report) const;
   bool has_prevailed_over(std::uint64_t cluster_id) const;
   void note_served(Moment at);
   void note_service(raft::MemberId member, const net::MemberStatus& status, Moment since);

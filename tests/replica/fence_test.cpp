@@ -170,17 +170,21 @@ TEST_CASE_FIXTURE(TwoSites, "a cluster that has prevailed pauses the copy as soo
   world.run_for(9 * kSecond);
   REQUIRE(issues(kNew));
   restart(1);
+  CHECK(fence(1).activity() == net::Activity::kMayIssue);
   world.run_for(kSecond / 10);
   CHECK_FALSE(issues(kNew));
   CHECK(fence(1).why_fenced().empty());
 }
 
 TEST_CASE_FIXTURE(TwoSites, "a voter that has just lost its majority does not prevail alone") {
-  REQUIRE(issues(kNew));
+  bool serves_first = false;
+  SUBCASE("the copy serves before the loss") { serves_first = issues(kNew); }
+  SUBCASE("the copy serves right after the loss") {}
   world.run_for(2 * kSecond);
   crash(1);
   crash(2);
-  world.run_for(3 * kSecond);
+  world.run_for(serves_first ? 3 * kSecond : kSecond / 10);
+  REQUIRE(issues(kNew));
   network.heal();
   world.run_for(6 * kSecond);
   CHECK(at(3).fence.prevailed_over.empty());
@@ -247,9 +251,50 @@ TEST_CASE_FIXTURE(TwoSites,
 
 TEST_CASE_FIXTURE(TwoSites, "missing reports end the proof of service, but delay no request") {
   const std::uint64_t leader = old_leader();
+  REQUIRE(issues(kNew));
   network.hides_reports = true;
   CHECK_FALSE(world.run_until([&] { return fence(leader).delays_requests(); }, 9 * kSecond));
   CHECK_FALSE(fence(leader).report().in_service_for_us);
+  network.hides_reports = false;
+  REQUIRE(fenced() == 0);
+  network.heal();
+  CHECK(fenced() == 3);
+}
+
+TEST_CASE_FIXTURE(TwoSites, "the answers of a learner prove no service") {
+  const std::uint64_t leader = old_leader();
+  network.hides_reports = true;
+  net::MemberStatus status{.applied_index = {}, .newest_format = raft::kNewestLogFormat};
+  for (int second = 0; second < 9; ++second) {
+    status.links = {{at(leader).replica->node().self(), world.now().value}};
+    at(leader).replica->on_status(learner, status);
+    world.run_for(kSecond);
+  }
+  CHECK_FALSE(fence(leader).report().in_service_for_us);
+}
+
+TEST_CASE_FIXTURE(TwoSites, "a report that has waited says nothing about a copy's last answer") {
+  net::MemberStatus old_report = at(3).replica->report().own_status();
+  old_report.fence = net::FenceReport{.replacement = at(4).address,
+                                      .replaced_for_us = UINT64_MAX,
+                                      .replacement_id = cluster_id,
+                                      .replacement_silent_for_us = 0};
+  world.run_for(3 * kSecond);
+  at(1).replica->on_status(at(3).replica->node().self(), old_report);
+  CHECK(fenced() == 0);
+  refuse(1, cluster_id);
+  at(1).replica->on_status(at(3).replica->node().self(), old_report);
+  CHECK(fence(1).report().replacement_silent_for_us == 0);
+}
+
+TEST_CASE_FIXTURE(TwoSites,
+                  "after a restart, a real recovery is not taken for an earlier rehearsal") {
+  prevail();
+  for (const std::uint64_t id : kVoters) network.cut(raft::NodeId(id));
+  refuse(3, successor_of(cluster_id));
+  reboot_old_site();
+  network.heal();
+  CHECK(fenced() == 3);
 }
 
 TEST_CASE_FIXTURE(TwoSites,
@@ -266,12 +311,10 @@ TEST_CASE_FIXTURE(TwoSites,
   CHECK(fenced() == expected);
 }
 
-TEST_CASE_FIXTURE(TwoSites, "with release 1.2.0, a voter's fence stops a serving majority") {
+TEST_CASE_FIXTURE(TwoSites, "with release 1.2.0, any member's fence stops a serving majority") {
   net::MemberStatus status = at(3).replica->report().own_status();
   status.fence = net::FenceReport{.replacement = at(4).address, .replaced_for_us = UINT64_MAX};
   at(1).replica->on_status(learner, status);
-  CHECK(fence(1).why_fenced().empty());
-  at(1).replica->on_status(at(3).replica->node().self(), status);
   CHECK(fenced() == 3);
 }
 
