@@ -207,6 +207,7 @@ void take_lock(LockExchange& given, lock::Locks& locks) {
   lock::Take take{given.lock_name(), given.owner()};
   given.read_ttl(take);
   take.wait_ms = given.wait_ms();
+  take.poll = given.number("poll", 1, kFencingNumberMax).value_or(0);
   take.text = given.text("text");
   const Operation* counted = take.wait_ms == 0 ? &lock::kChangeOperation : &lock::kWaitOperation;
   if (given.refuse(counted)) return;

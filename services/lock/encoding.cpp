@@ -30,7 +30,7 @@ void fields(auto& io, Is<Take> auto& take) {
   io.number(take.ttl_ms, 1, kTtlMsMax);
   io.number(take.wait_ms, 0, kWaitMsMax);
   io.text(take.text);
-  io.added(take.is_ttl_exact);
+  io.added(take.is_ttl_exact, take.poll);
 }
 
 void fields(auto& io, Is<Renew> auto& renew) {
@@ -125,6 +125,7 @@ void fields(auto& io, Is<Waiter> auto& waiter) {
   io.number(waiter.until_us);
   io.number(waiter.take_index);
   io.flag(waiter.has_repeated);
+  io.added(waiter.poll);
 }
 
 void fields(auto& io, Is<Released> auto& released) {

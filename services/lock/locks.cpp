@@ -2,6 +2,7 @@
 // long polls from the member's own table of locks.
 #include "services/lock/locks.h"
 
+#include <limits>
 #include <set>
 #include <string_view>
 #include <utility>
@@ -25,6 +26,8 @@ using services::Unknown;
 namespace {
 
 constexpr const char* kShuttingDown = "this node is shutting down; try another one";
+/// A Leave with this index cancels no Take. It only tells the owner whether it holds the lock.
+constexpr std::uint64_t kNoTake = std::numeric_limits<std::int64_t>::max();
 
 /// Returns the answer to a long poll that this member must end early. A client in the lock's queue
 /// gets Unknown, because it stays in the queue and may still get the lock.
@@ -74,6 +77,8 @@ void Locks::ask(Request request, Done done) {
 }
 
 bool Locks::adapt_to_log_format(Request& request) const {
+  if (host().log_format() >= raft::kNewestWaitSince) return true;
+  if (auto* take = std::get_if<Take>(&request)) take->poll = 0;
   if (host().log_format() >= raft::kStoredTtlSince) return true;
   if (auto* take = std::get_if<Take>(&request)) take->is_ttl_exact = false;
   if (auto* renew = std::get_if<Renew>(&request)) renew->is_ttl_exact = false;
@@ -126,8 +131,9 @@ void Locks::attempt(std::function<bool(Draft&)> run, const Outcome& refused, raf
 
 void Locks::take(Take take, HasLeft has_left, Done done) {
   if (take.wait_ms == 0) return ask(std::move(take), std::move(done));
-  Wait wait{take.name,           take.owner,     0, 0, host().now() + take.wait_ms * 1'000,
-            std::move(has_left), std::move(done)};
+  const bool keeps_place = take.poll != 0 && host().log_format() >= raft::kNewestWaitSince;
+  const raft::Time until = host().now() + take.wait_ms * 1'000 / (keeps_place ? 2 : 1);
+  Wait wait{take.name, take.owner, 0, 0, until, std::move(has_left), std::move(done), keeps_place};
   begin_wait(std::move(take), std::move(wait), [](const Wait& /*wait*/, const Outcome& outcome) {
     return outcome.verdict == Verdict::kQueued;
   });
@@ -196,7 +202,7 @@ void Locks::answer_dequeued(const std::string& name) {
 void Locks::answer_waits(std::vector<Wait> waits, Verdict verdict) {
   const services::Position& position = host().state().position();
   for (Wait& wait : waits) {
-    if (wait.has_left()) {
+    if (wait.has_left() || wait.needs_confirmation(table_.find(wait.name))) {
       end_wait(std::move(wait));
     } else {
       wait.done(Outcome{
@@ -205,8 +211,8 @@ void Locks::answer_waits(std::vector<Wait> waits, Verdict verdict) {
   }
 }
 
-/// Ends a wait that has timed out or whose client has disconnected. Removing an owner from the
-/// queue takes a log entry, which also reveals whether the owner got the lock at the last moment.
+/// Ends a wait that has timed out, needs confirmation, or whose client has disconnected. For an
+/// owner, that takes a log entry, which also reveals whether it got the lock at the last moment.
 void Locks::end_wait(Wait wait) {
   if (wait.has_left()) {
     const Done done = std::exchange(wait.done, [](const Answer& /*answer*/) {});
@@ -215,7 +221,8 @@ void Locks::end_wait(Wait wait) {
     return;
   }
   if (wait.owner.empty()) return ask(Show{wait.name}, std::move(wait.done));
-  ask(Leave{wait.name, wait.owner, wait.index}, [done = std::move(wait.done)](Answer answer) {
+  const Leave leave{wait.name, wait.owner, wait.keeps_place ? kNoTake : wait.index};
+  ask(leave, [done = std::move(wait.done)](Answer answer) {
     if (auto* outcome = std::get_if<Outcome>(&answer)) {
       const bool holds = outcome->verdict == Verdict::kRefused;
       outcome->verdict = holds ? Verdict::kDone : Verdict::kRefused;

@@ -26,8 +26,8 @@ struct Holder {
   std::uint64_t since_ms = 0;
   /// 0 if the lock never expires.
   std::uint64_t expires_us = 0;
-  /// If the holder got the lock from the queue and has sent only one request, this is the log index
-  /// of that Take. Otherwise 0. Abandon can release the lock only if it names this index.
+  /// If the holder got the lock from the queue and only one request can tell it so, this is the log
+  /// index of that Take. Otherwise 0. Abandon can release the lock only if it names this index.
   std::uint64_t only_take = 0;
   /// True if the holder got the lock before a recovery. Its fencing number must never be confirmed
   /// again, because a lost log entry may have given the lock to a different owner.
@@ -44,7 +44,10 @@ struct Waiter {
   std::uint64_t until_us = 0;
   /// The log index of the owner's latest Take.
   std::uint64_t take_index = 0;
+  /// True if that Take has not replaced all others, so that Abandon must not undo it.
   bool has_repeated = false;
+  /// The Take::poll of that Take.
+  std::uint64_t poll = 0;
 };
 
 /// A past release, remembered so that a retry of the Release gets the same answer.

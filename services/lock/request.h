@@ -51,6 +51,10 @@ struct Take {
   std::string text{};
   /// See kTtlMsDefault.
   bool is_ttl_exact = false;
+  /// Counts the owner's waiting requests from 1, or is 0. The one with the highest count replaces
+  /// the others, so Abandon can undo it. A counted request is answered after half of `wait_ms`, and
+  /// keeps the place for the rest, so that a client never has to close one while it still waits.
+  std::uint64_t poll = 0;
 };
 
 /// Extends the lock so that it lasts at least `ttl_ms` from now. Never moves the expiry earlier,

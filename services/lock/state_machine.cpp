@@ -144,11 +144,16 @@ class Execution {
     // Two Takes in the same batch have the same log index, so Abandon cannot tell them apart. Set
     // has_repeated for the owner's second Take, so that abandoning the first does not undo it.
     waiter.has_repeated = !enqueued_.emplace(take.name, take.owner).second;
+    waiter.poll = take.poll;
     const auto place = std::ranges::find(lock.queue, take.owner, &Waiter::owner);
     if (place != lock.queue.end()) {
-      waiter.has_repeated = true;
-      waiter.ttl_ms = std::max(waiter.ttl_ms, place->ttl_ms);
-      *place = std::move(waiter);
+      waiter.ttl_ms = place->ttl_ms = std::max(waiter.ttl_ms, place->ttl_ms);
+      if (take.poll == 0) waiter.has_repeated = true;
+      if (take.poll == 0 || take.poll >= place->poll) {
+        *place = std::move(waiter);
+      } else if (place->take_index == index_) {  // overtaken by a poll of this batch
+        place->has_repeated = true;
+      }
     } else if (lock.queue.size() < kQueueMax) {
       lock.queue.push_back(std::move(waiter));
     } else {

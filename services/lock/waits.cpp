@@ -39,11 +39,9 @@ std::vector<Wait> Waits::take_fulfilled(const std::string& name, const Table& ta
     const auto last = by_lock_.lower_bound({name, owner, end});
     for (auto at = by_lock_.lower_bound({name, owner, least}); at != last;) {
       const auto each = at++;
-      const std::uint64_t index = each->second.wait.index;
-      // Keep waiting if the owner got the lock through a different Take request. That request may
-      // still be abandoned, which would release the lock.
-      const bool is_own = owner.empty() || held->only_take == 0 || held->only_take == index;
-      if (index <= applied && is_own) fulfilled.push_back(take(each));
+      const Wait& wait = each->second.wait;
+      const bool may_end = wait.keeps_place || !wait.needs_confirmation(held);
+      if (wait.index <= applied && may_end) fulfilled.push_back(take(each));
     }
   };
   const std::uint64_t number = held == nullptr ? 0 : held->view.number;

@@ -32,6 +32,15 @@ struct Wait {
   raft::Time until;
   HasLeft has_left;
   Done done;
+  /// True if the owner stays in the queue when the wait ends. See Take::poll.
+  bool keeps_place = false;
+
+  /// Returns true if the owner has got the lock through a different Take. That request may still
+  /// be abandoned, which would release the lock.
+  bool needs_confirmation(const Summary* held) const {
+    return held != nullptr && held->view.owner == owner && held->only_take != 0 &&
+           held->only_take != index;
+  }
 };
 
 /// Holds each Wait until it is fulfilled, it times out, or its client disconnects. The lock queues
@@ -41,7 +50,8 @@ class Waits {
  public:
   void add(raft::Time now, Wait wait);
   /// Removes and returns the waits for lock `name` that are now fulfilled according to `table`.
-  /// `table` must reflect the log up to index `applied`.
+  /// `table` must reflect the log up to index `applied`. A wait that needs confirmation is
+  /// returned only if it keeps its place: the member with the newest poll may be frozen.
   std::vector<Wait> take_fulfilled(const std::string& name, const Table& table,
                                    std::uint64_t applied);
   /// Like take_fulfilled(), for the waits whose owners neither hold the lock nor are in its queue.

@@ -18,20 +18,25 @@ Request random_request(Random& random, const Applied& locks, const std::string& 
   const bool as_holder = seen.is_held() && random.chance(1, 2);
   const std::string owner = as_holder ? seen.owner : std::to_string(random.below(5));
   const std::uint64_t number = std::max<std::uint64_t>(seen.number, 3) - random.below(3) / 2;
-  switch (random.below(6)) {
+  switch (random.below(7)) {
     case 0:
       return Renew{name, owner, number, random.between(1, 9) * tick_ms, random.chance(1, 4)};
     case 1:
       return Release{name, owner, number};
     case 2:
       return Leave{name, owner};
+    case 3: {
+      const std::uint64_t last = std::max<std::uint64_t>(locks.state.position().index.value, 3);
+      return Abandon{name, owner, last - random.below(3)};
+    }
     default:
       return Take{name,
                   owner,
                   random.between(1, 9) * tick_ms,
                   random.below(3) * 6 * tick_ms,
                   "",
-                  random.chance(1, 4)};
+                  random.chance(1, 4),
+                  random.below(4)};
   }
 }
 
@@ -76,9 +81,11 @@ TEST_CASE("random batches of lock requests get the same answers as in the model"
         const Outcome& outcome = effects.outcomes.at(i);
         REQUIRE(outcome.locks.at(0).name == names[i]);
         REQUIRE(outcome.time_us == locks.now_us);
+        const std::uint64_t number_before = model.last_number();
         REQUIRE_NOTHROW(model.apply(batch[i], outcome));
         // The model accepts any larger number, but without a recovery they are consecutive.
-        if (model.granted > 0) {
+        // No outcome shows the number of a grant that an Abandon undoes at once.
+        if (model.last_number() != number_before) {
           REQUIRE(model.last_number() == locks.wall_clock_ms * 1'000 + model.granted);
         }
         ++verdicts[outcome.verdict];

@@ -158,6 +158,31 @@ TEST_CASE("abandoning a lock request does not undo a later request in the same l
   CHECK(locks.after(Abandon{"a", "bob", index}).owner == "bob");
 }
 
+TEST_CASE("only the poll with the highest count can be abandoned, in any order of arrival") {
+  Applied locks;
+  const std::uint64_t number = locks.after(Take{"a", "ann", kTtlMs}).number;
+  const auto poll = [](std::uint64_t count) {
+    return Take{.name = "a", .owner = "bob", .ttl_ms = kTtlMs, .wait_ms = kLong, .poll = count};
+  };
+  const Abandon first{"a", "bob", locks.apply(poll(1)).index};
+  const Abandon newest{"a", "bob", locks.apply(poll(3)).index};
+  const Abandon overtaken{"a", "bob", locks.apply(poll(2)).index};
+  CHECK(locks.after(first).waiting == 1);
+  CHECK(locks.after(overtaken).waiting == 1);
+  SUBCASE("its owner leaves the queue") { CHECK(locks.after(newest).waiting == 0); }
+  SUBCASE("a lock that its owner has just got is released") {
+    CHECK(locks.after(Release{"a", "ann", number}).owner == "bob");
+    CHECK(locks.after(overtaken).is_held());
+    CHECK_FALSE(locks.after(newest).is_held());
+  }
+  SUBCASE("polls that share a log entry keep the place") {
+    for (const std::vector<Request>& both :
+         {std::vector<Request>{poll(5), poll(4)}, {poll(6), poll(7)}}) {
+      CHECK(locks.after(Abandon{"a", "bob", locks.apply_all(both).outcomes[0].index}).waiting == 1);
+    }
+  }
+}
+
 TEST_CASE("a lock transaction changes nothing if one of its locks has changed since it was read") {
   Applied locks;
   const View held = locks.after(Take{"a", "ann", kTtlMs});

@@ -26,7 +26,7 @@ BUGS = (
         ("--faults", "crashes", "--lock-clients", "4")),
     Bug("lock-wait-ended-by-old-state",
         "a lagging member tells a waiter about a lock that the same owner held earlier", (
-        Edit("services/lock/waits.cpp", "index <= applied && is_own", "is_own"),),
+        Edit("services/lock/waits.cpp", "wait.index <= applied && may_end", "may_end"),),
         mix(SNAPSHOTS, lock_clients=4, series_clients=2)),
     Bug("waiter-is-checked-for-disconnect-only-once",
         "a waiter's connection is checked only once", (
@@ -36,11 +36,11 @@ BUGS = (
         SHORT_WITH_LOCKS),
     Bug("lock-abandoned-after-its-answer",
         "a member abandons a wait that it has answered, which releases the lock", (
-        Edit("services/lock/locks.cpp", "    if (wait.has_left()) {\n      end_wait(",
+        Edit("services/lock/locks.cpp", "    if (wait.has_left() || ",
              "    if (!wait.owner.empty()) {\n"
              "      ask(Abandon{wait.name, wait.owner, wait.index}, [](const Answer&) {});\n"
              "    }\n"
-             "    if (wait.has_left()) {\n      end_wait("),), LOCK_CLIENTS),
+             "    if (wait.has_left() || "),), LOCK_CLIENTS),
     Bug("lock-table-kept-over-snapshot", "a snapshot does not remove old locks from the table", (
         Edit("services/lock/locks.cpp", "  table_ = {};\n", ""),),
         mix(SNAPSHOTS, lock_clients=4, series_clients=2)),

@@ -22,6 +22,12 @@ bool is_from_client(const lock::Request& request) {
          !std::holds_alternative<lock::Sweep>(request);
 }
 
+/// Omits Take::poll, which members drop while the log format is older.
+std::string identity_of(lock::Request request) {
+  if (auto* take = std::get_if<lock::Take>(&request)) take->poll = 0;
+  return lock::encode(request);
+}
+
 }  // namespace
 
 void LockAudit::committed(const services::Command& command) {
@@ -44,6 +50,11 @@ void LockAudit::committed(const services::Command& command) {
     require(outcome.index == index.value && outcome.time_us == time_us, "a lock outcome has index ",
             outcome.index, " and time ", outcome.time_us, " us, expected index ", index,
             " and time ", time_us, " us");
+    const auto* take = std::get_if<lock::Take>(&requests[i]);
+    require(
+        take == nullptr || take->poll == 0 ||
+            reference_.configuration(index).configuration.log_format() >= raft::kNewestWaitSince,
+        "entry ", index, " has a counted poll, which the log format does not allow");
     model_.apply(requests[i], outcome);
     record(requests[i], outcome);
   }
@@ -54,18 +65,18 @@ void LockAudit::record(const lock::Request& request, const lock::Outcome& outcom
   const bool is_refused_commit =
       std::holds_alternative<lock::Commit>(request) && outcome.verdict != Verdict::kDone;
   if (is_refused_commit || !is_from_client(request)) return;
-  Change& change = changes_[lock::encode(request)];
+  Change& change = changes_[identity_of(request)];
   change.outcomes.push_back(outcome);
   check_count(request, change);
 }
 
 void LockAudit::sent(const lock::Request& request) {
-  if (lock::is_change(request)) ++changes_[lock::encode(request)].times_sent;
+  if (lock::is_change(request)) ++changes_[identity_of(request)].times_sent;
 }
 
 void LockAudit::not_done(const lock::Request& request) {
   if (!lock::is_change(request)) return;
-  Change& change = changes_.at(lock::encode(request));
+  Change& change = changes_.at(identity_of(request));
   --change.times_sent;
   check_count(request, change);
 }
@@ -108,7 +119,7 @@ void LockAudit::check_change(const lock::Request& request, std::uint64_t committ
     return logged.index == outcome.index && logged.time_us == outcome.time_us &&
            logged.verdict == outcome.verdict && logged.locks == outcome.locks;
   };
-  const std::vector<lock::Outcome>& in_log = changes_.at(lock::encode(request)).outcomes;
+  const std::vector<lock::Outcome>& in_log = changes_.at(identity_of(request)).outcomes;
   if (std::ranges::any_of(in_log, explains)) return;
   const bool is_logged = !in_log.empty() && in_log.back().index > committed;
   fail("a lock request of kind ", request.index(), " is answered as of entry ", outcome.index,

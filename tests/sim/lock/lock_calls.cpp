@@ -116,8 +116,9 @@ void LockCalls::check_answer(const LockCall& call) {
   const auto* take = std::get_if<lock::Take>(&call.request);
   if (take != nullptr && audit_.model().was_dequeued(*take, call.committed + 1, outcome->index))
     return;
-  require(!has_timed_out || waited >= wait_of(call), "a lock request asked to wait for ",
-          wait_of(call), " us, but timed out after only ", waited, " us");
+  const Micros least = wait_of(call) / (take != nullptr && take->poll != 0 ? 2 : 1);
+  require(!has_timed_out || waited >= least, "a lock request asked to wait for ", least,
+          " us, but timed out after only ", waited, " us");
 }
 
 /// Clients compute the time that is left from the outcome's time. So it must be the leader's time

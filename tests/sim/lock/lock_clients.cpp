@@ -144,8 +144,9 @@ void LockClients::take(Client& client) {
     };
   } else {
     const std::uint64_t wait_ms = random_.chance(1, 4) ? 0 : log_uniform(random_, 1, kWaitMsMax);
-    call.request =
-        lock::Take{client.name, client.owner, client.ttl_ms, wait_ms, std::to_string(++last_id_)};
+    lock::Take take{client.name, client.owner, client.ttl_ms, wait_ms, std::to_string(++last_id_)};
+    if (client.ttl_ms % 2 == 0) take.poll = last_id_;  // half of the owners count their requests
+    call.request = std::move(take);
   }
   ask_to_hold(client, std::move(call), client.ttl_ms);
 }

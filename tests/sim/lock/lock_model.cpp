@@ -191,12 +191,18 @@ Verdict LockModel::predict(const lock::Take& take) {
   // A lock::Abandon names the request to undo by its log index. If an owner has two requests in one
   // entry, that index is ambiguous, so neither request may be undone.
   const bool is_second = std::exchange(lock.queued_at[take.owner], index_) == index_;
-  const bool is_repeated = is_second || place != lock.queue.end();
+  const bool is_repeated = is_second || (place != lock.queue.end() && take.poll == 0);
   if (place == lock.queue.end()) place = lock.queue.emplace(place);
+  place->ttl_ms = std::max(place->ttl_ms, take.ttl_ms);
+  if (take.poll != 0 && take.poll < place->poll) {
+    if (place->owner.only_take == index_) place->owner.only_take = 0;
+    return Verdict::kQueued;
+  }
   *place = {{take.owner, take.text, is_repeated ? 0 : index_},
-            std::max(place->ttl_ms, take.ttl_ms),
+            place->ttl_ms,
             now_us_ + take.wait_ms * 1'000,
-            index_};
+            index_,
+            take.poll};
   return Verdict::kQueued;
 }
 

@@ -59,7 +59,7 @@ class LockModel {
   };
   struct Waiter {
     Owner owner;
-    std::uint64_t ttl_ms = 0, until_us = 0, take_index = 0;
+    std::uint64_t ttl_ms = 0, until_us = 0, take_index = 0, poll = 0;
   };
   struct Released {
     std::uint64_t at_us = 0;
