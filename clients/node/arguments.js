@@ -1,10 +1,12 @@
 // The register keeps what it gets forever, so nothing is converted or ignored silently.
 "use strict";
 
+const { clearTimeout, setTimeout } = require("./builtins.js").timers;
 const { inspect, types } = require("./builtins.js").util;
 
 // How programs print a value that was never set, including the nil UUID.
 const UNSET = /^([0-]{24,}|None|null|NULL|undefined|<nil>|\[object \w+])$/;
+const SLOW_HIGHEST_MS = 5000;
 
 /** Returns the options, if they are an object that has no other names than these. */
 function only(options, ...names) {
@@ -60,12 +62,20 @@ function milliseconds(name, seconds, least, most) {
 }
 
 /** Returns the value of the option `highest`. A function without `return` must not mean none. */
-async function highestOf(option) {
-  const highest = await (typeof option === "function" ? option() : option);
+async function highestOf(option, name) {
+  const highest = await (typeof option === "function" ? warnIfSlow(option(), name) : option);
   if (option !== undefined && highest === undefined) {
     throw new TypeError("highest gave undefined. Return your newest number, or null for none");
   }
   return highest;
+}
+
+function warnIfSlow(answer, name) {
+  const warn = () => console.warn(`ticketd: the function for highest of '${name}' has not ` +
+    `answered for ${SLOW_HIGHEST_MS / 1000} s. If it needs a connection from a pool that the ` +
+    "callers have used up, pass highest as a value instead");
+  const timer = setTimeout(warn, SLOW_HIGHEST_MS).unref();
+  return Promise.resolve(answer).finally(() => clearTimeout(timer));
 }
 
 module.exports = { UNSET, highestOf, integer, milliseconds, only, refuseUnset, required, strings };

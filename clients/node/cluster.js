@@ -6,7 +6,7 @@ const http = require("./builtins.js").http;
 const https = require("./builtins.js").https;
 // Not the global ones, which the tests of an application may replace with fake timers.
 const { performance } = require("./builtins.js").perfHooks;
-const { clearTimeout, setTimeout } = require("./builtins.js").timers;
+const { clearImmediate, clearTimeout, setImmediate, setTimeout } = require("./builtins.js").timers;
 const { urlToHttpOptions } = require("./builtins.js").url;
 const errors = require("./errors.js");
 
@@ -14,6 +14,8 @@ const DEFAULT_URL = "http://127.0.0.1:8000";
 const NOT_TICKETD = " (port 8000 does not answer like ticketd. Django's server uses it too: give " +
   "ticketd another --http-port, and set TICKETD_NODES)";
 const PAUSE_MS = 100;
+// One URL may be a proxy for several nodes, of which one is silent.
+const MIN_ATTEMPTS = 3;
 const RETRIED_STATUSES = [502, 503, 504];
 const REDIRECTS = [301, 307, 308];
 const MAX_REPLY_LENGTH = 16 << 20;
@@ -92,20 +94,24 @@ class Node {
       path: this.#prefix + request.target,
       headers: { ...this.#headers }, // tracing libraries add their own
     });
-    let timer, abort;
+    let stopTimer, abort;
     try {
       return await new Promise((resolve, reject) => {
-        timer = setTimeout(() => reject(new Error("timed out")), timeoutMs);
+        stopTimer = limitTime(sent, timeoutMs, () => reject(new Error("timed out")));
         abort = () => reject(new Error("aborted"));
         request.signal?.addEventListener("abort", abort);
-        sent.on("response", (response) => read(response, resolve, reject));
+        sent.on("response", (response) => {
+          // A waiter goes on to the next node, and must not leave a connection at each.
+          if (request.waitMs && response.statusCode === 409) sent.shouldKeepAlive = false;
+          read(response, resolve, reject);
+        });
         sent.on("error", reject).end(request.body);
       });
     } catch (error) {
       sent.destroy();
       if (!sent.reusedSocket || !["ECONNRESET", "EPIPE"].includes(error.code)) throw error;
     } finally {
-      clearTimeout(timer);
+      stopTimer();
       request.signal?.removeEventListener("abort", abort);
     }
     return this.#exchange(request, timeoutMs); // the node had closed an idle connection
@@ -203,7 +209,6 @@ class Failures {
 class Cluster {
   #nodes;
   #retrySeconds;
-  #timeoutSeconds;
   #preferred;
 
   constructor(urls,
@@ -216,7 +221,7 @@ class Cluster {
     this.size = urls.length;
     this.#preferred = new Preference(this.#nodes);
     this.#retrySeconds = retrySeconds;
-    this.#timeoutSeconds = timeoutSeconds;
+    this.timeoutMs = timeoutSeconds * 1000;
   }
 
   /** `request` has `method` and `target`, and may have `body` and `signal`. Its `isExpected(json)`
@@ -226,6 +231,7 @@ class Cluster {
    * counts, or a silent one could use up that time. */
   async ask(request, { timeoutMs, retryMs = Infinity } = {}) {
     const began = performance.now();
+    const attempts = retryMs ? Math.max(this.size, MIN_ATTEMPTS) : this.size;
     let failures;
     let index = this.#preferred.index;
     for (;;) {
@@ -243,7 +249,7 @@ class Cluster {
         request.signal?.throwIfAborted();
         failures ??= new Failures(this.size);
         failures.add(error);
-        const limitMs = Math.min(failures.count >= this.size ? retryMs : Infinity,
+        const limitMs = Math.min(failures.count >= attempts ? retryMs : Infinity,
                                  this.#retrySeconds * 1000);
         failures.throwIfFinal(error, performance.now() - began >= limitMs);
         if (error instanceof errors.Refusal) continue;
@@ -256,7 +262,7 @@ class Cluster {
   async askNode(index, request, timeoutMs = Infinity) {
     const node = this.#nodes[index];
     try {
-      const limitMs = Math.min(timeoutMs, this.#timeoutSeconds * 1000) + (request.waitMs ?? 0);
+      const limitMs = Math.min(timeoutMs, this.timeoutMs) + (request.waitMs ?? 0);
       const reply = await node.ask(request, limitMs);
       this.#preferred.noteAnswer(index, reply.sent);
       return reply;
@@ -277,6 +283,24 @@ class Cluster {
   close() {
     for (const node of this.#nodes) node.close();
   }
+}
+
+/** Blames the node only for its own delays, and not for those of a busy event loop: each step of
+ * connecting gets the whole time, and input is read before `expire` is called. Returns a function
+ * that stops the timer. */
+function limitTime(request, timeoutMs, expire) {
+  let lastLook;
+  const timer = setTimeout(() => { lastLook = setImmediate(expire); }, timeoutMs);
+  const restart = () => {
+    clearImmediate(lastLook);
+    timer.refresh();
+  };
+  request.once("socket", (socket) => {
+    restart();
+    if (!socket.connecting) return;
+    for (const step of ["lookup", "connect", "secureConnect"]) socket.once(step, restart);
+  });
+  return () => clearTimeout(timer);
 }
 
 function read(response, resolve, reject) {

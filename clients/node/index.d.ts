@@ -156,7 +156,7 @@ export class Series {
   takeMany(takes: Iterable<Take>, options?: TakeOptions): Promise<string[]>;
   /** Voids the reference and its number. Repeat the fingerprint of its take. Pass the `number`
    * that you have stored for it, if any: a register that has lost it throws RegisterBehind. A void
-   * that finds no number checks `highest`, like a take. */
+   * that finds no number checks `highest`, or else the remembered number. */
   void(reference: string, reason: string,
        options?: Pick<Take, "fingerprint"> & { number?: string | null } & TakeOptions):
     Promise<Document>;

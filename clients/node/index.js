@@ -110,7 +110,7 @@ class Series {
     if (!number) {
       const { json } = await this.#change(call, request);
       // An empty cluster says of every reference that it has no number.
-      if (!json.text) await this.#confirm(call, (await this.#highest(call)).document.text);
+      if (!json.text) await this.#confirm(call, await this.#knownHighest(call));
       return documentOf(json);
     }
     await this.#confirm(call, number, reference);
@@ -156,10 +156,16 @@ class Series {
     const known = this.#newest.get(cluster);
     if (given.highest) return { document: { text: given.highest }, stored: known?.stored };
     if (known && typeof this.#stored !== "function") return known;
-    const stored = strings({ highest: await highestOf(this.#stored) }).highest ?? "";
+    const stored = strings({ highest: await highestOf(this.#stored, this.name) }).highest ?? "";
     const follows = known &&
       (["", known.stored].includes(stored) || continues(known.document.text, stored));
     return { document: follows ? known.document : { text: stored }, stored };
+  }
+
+  /** Never calls the function for `highest`, whose connection the caller may hold. */
+  async #knownHighest(call) {
+    if (typeof this.#stored !== "function") return (await this.#highest(call)).document.text;
+    return call.given.highest || this.#newest.get(call.cluster)?.document.text;
   }
 
   /** A new number is later than those that were known before its request. Other cases need a
@@ -191,7 +197,7 @@ class Series {
   /** A batch with two fingerprints for one reference takes nothing, but checks `highest`.
    * It is not repeated, because a void must not wait for the end of a pause. */
   async #checkWithoutReading(call) {
-    const highest = (await this.#highest(call)).document.text;
+    const highest = await this.#knownHighest(call);
     if (!highest) return;
     const [reference, date] = [`check-${Math.random()}`, new Date().toISOString().slice(0, 10)];
     for (const period of [undefined, "any"]) { // the format decides whether a take needs one

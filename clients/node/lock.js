@@ -2,11 +2,10 @@
 "use strict";
 
 const { randomUUID } = require("./builtins.js").crypto;
-const { setMaxListeners } = require("./builtins.js").events;
 const { hostname } = require("./builtins.js").os;
 const { performance } = require("./builtins.js").perfHooks;
 const { clearTimeout, setTimeout } = require("./builtins.js").timers;
-const { setTimeout: sleep } = require("./builtins.js").timersPromises;
+const { setImmediate: endOfTurn, setTimeout: sleep } = require("./builtins.js").timersPromises;
 const { milliseconds, only, required, strings } = require("./arguments.js");
 const { PAUSE_MS } = require("./cluster.js");
 const errors = require("./errors.js");
@@ -19,9 +18,14 @@ const MAX_RENEWAL_MS = 10_000;
 const MAX_LATE_REPLIES = 3;
 // Even a caller that does not want to wait repeats its requests for this long.
 const FAILOVER_MS = 3000;
-// A request keeps a waiter's place only until it ends. So requests overlap, at different nodes.
+// A poll keeps a waiter's place for PLACE_MS, and is answered after half of that time. Two polls
+// overlap, at different nodes. After two silent nodes, a third must still be in time.
 const POLL_MS = 3000;
 const PLACE_MS = 4 * POLL_MS;
+const POLL_TIMEOUT_MS = 1250;
+const MAX_POLLS = 2;
+// A caller that gives up waits for this share of the client's timeout to leave the queue.
+const LEAVING_SHARE = 1 / 3;
 // A take may arrive after its owner has died or released the lock. So it asks for at most this
 // long, and a renewal asks for the rest.
 const MAX_GRANT_MS = 10_000;
@@ -79,9 +83,11 @@ class Lock {
     }
   }
 
-  #lastsUntil(time) {
-    return sleep(Math.max(0, time - performance.now()), null, { signal: this.lost })
-      .then(() => !this.lost.aborted, () => false);
+  /** In a busy event loop, even a timer of 0 ms would wait for the next piece of work. */
+  async #lastsUntil(time) {
+    const left = time - performance.now();
+    if (left > 0) await sleep(left, null, { signal: this.lost }).catch(() => {});
+    return !this.lost.aborted;
   }
 
   #lose() {
@@ -104,6 +110,8 @@ class Owner {
   #name;
   #text;
   #id = `${hostname()}:${process.pid}:${randomUUID()}`;
+  #polls = new Set();
+  #pollsSent = 0;
 
   constructor(cluster, name, ttlMs, text) {
     this.ttlMs = ttlMs;
@@ -166,33 +174,36 @@ class Owner {
 
   /** Resolves when it is worth trying to take the lock again. */
   async #waitInQueue(deadline, signal) {
-    let hasGotIt, refusal, wake, timer;
-    const granted = () => {
-      hasGotIt = true;
-      wake();
-    };
     const refusing = new Set(); // the nodes that have refused their last poll
-    const failed = (node) => (error) => {
-      if (!error.retry && refusing.add(node).size === this.#cluster.size) refusal = error;
-      if (!(error instanceof errors.LockHeld)) setTimeout(wake, PAUSE_MS).unref();
-    };
-    for (const node of this.#cluster.rotation()) {
-      if (refusal) throw refusal;
-      const left = deadline - performance.now();
-      if (hasGotIt || signal.aborted || left <= 0) return;
-      refusing.delete(node);
-      this.#cluster.askNode(node, this.#takeRequest(signal, PLACE_MS)).then(granted, failed(node));
-      await new Promise((resolve) => {
-        wake = resolve;
-        timer = setTimeout(wake, Math.min(left + 2, POLL_MS)); // a timer may be 2 ms early
-      });
-      clearTimeout(timer);
+    const nodes = this.#cluster.rotation();
+    for (let now, due = 0; !signal.aborted && (now = performance.now()) < deadline;) {
+      if (now >= due && this.#polls.size < MAX_POLLS) {
+        const node = nodes.next().value;
+        refusing.delete(node);
+        this.#poll(node, signal);
+        due = now + POLL_MS;
+      }
+      const pause = now < due ? due - now : POLL_MS;
+      const ended = await firstOf(this.#polls, Math.min(pause, deadline - now));
+      if (!ended) continue;
+      const { poll, node, error } = ended;
+      this.#polls.delete(poll);
+      if (!error) return;
+      if (!error.retry && refusing.add(node).size === this.#cluster.size) throw error;
+      if (!(error instanceof errors.LockHeld)) due = Math.min(due, performance.now() + PAUSE_MS);
     }
   }
 
-  #takeRequest(signal, waitMs) {
+  #poll(node, signal) {
+    const request = this.#takeRequest(signal, { wait_ms: PLACE_MS, poll: ++this.#pollsSent });
+    const poll = this.#cluster.askNode(node, { ...request, waitMs: PLACE_MS / 2 }, POLL_TIMEOUT_MS)
+      .then(() => ({ poll }), (error) => ({ poll, node, error }));
+    this.#polls.add(poll);
+  }
+
+  #takeRequest(signal, waiting) {
     const ttlMs = Math.min(this.ttlMs, MAX_GRANT_MS);
-    return this.#request("POST", { ttl_ms: ttlMs, wait_ms: waitMs, text: this.#text }, signal);
+    return this.#request("POST", { ttl_ms: ttlMs, text: this.#text, ...waiting }, signal);
   }
 
   #request(method, parameters, signal) {
@@ -209,14 +220,14 @@ async function acquire(cluster, name, options) {
   const owner = new Owner(cluster, required("name", name), ttlMs, strings({ text }).text);
   signal?.throwIfAborted();
   const requests = new AbortController();
-  setMaxListeners(Infinity, requests.signal);
   const abort = () => requests.abort(signal?.reason);
   signal?.addEventListener("abort", abort);
   try {
     const reply = await owner.take(performance.now() + waitMs, requests.signal).finally(abort);
-    return new Lock(owner, reply);
+    // Otherwise a caller that yields with setImmediate() would work twice before any timer runs.
+    return await endOfTurn(new Lock(owner, reply));
   } catch (error) {
-    await owner.giveBack();
+    await firstOf([owner.giveBack()], cluster.timeoutMs * LEAVING_SHARE);
     throw error;
   } finally {
     signal?.removeEventListener("abort", abort);
@@ -251,6 +262,13 @@ async function* holdersOf(cluster, name, options) {
     if (number !== known) yield holder;
     known = number;
   }
+}
+
+/** Resolves like the first of the promises, or to undefined after `ms`. */
+function firstOf(promises, ms) {
+  let timer;
+  const late = new Promise((resolve) => { timer = setTimeout(resolve, ms); });
+  return Promise.race([...promises, late]).finally(() => clearTimeout(timer));
 }
 
 function requestOf(method, name, parameters, isExpected, signal) {

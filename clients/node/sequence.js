@@ -58,7 +58,7 @@ class Sequence {
 
   async #fetch(cluster, count) {
     if (!this.#highest.has(cluster)) {
-      this.#highest.set(cluster, storedId(await highestOf(this.#stored)));
+      this.#highest.set(cluster, storedId(await highestOf(this.#stored, this.name)));
     }
     for (;;) {
       const first = await this.#ask(cluster, count);
@@ -77,6 +77,11 @@ class Sequence {
       isExpected: (it) =>
         it.count === count && typeof it.first === "string" && /^\d+$/.test(it.first),
       mayBeRedirected: true,
+    }).catch((error) => {
+      if (error.code !== "sequence-behind") throw error;
+      const { detail, ...others } = error.details;
+      const more = `The sequence is '${this.name}', and your highest is ${highest}`;
+      throw conflict(error.code, `${detail}. ${more}`, { ...others, highest: `${highest}` });
     });
     const first = BigInt(json.first);
     if (highest && first <= highest) { // ticketd 1.1 ignores the parameter

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """The rules that the locks of both libraries share. Each case runs both languages side by side."""
 
+import contextlib
 import itertools
 import json
 import re
@@ -13,14 +14,16 @@ from functools import partial
 from pathlib import Path
 from urllib.parse import parse_qsl
 
+import releases
 from support.figures import report
 from support.harness import ProcessTest, main, wait_until
-from support.http_client import curl
+from support.http_client import Connection, curl, request_bytes
 from support.libraries import environment
 from support.node import ROOT, Log
 from support.pace import assert_holds
 from support.packages import require
 from support.scripted_server import SILENCE, ScriptedServer, response
+from support.tiers import tier
 
 DRIVERS = Path(__file__).parent / "drivers"
 COMMANDS = {"python": [sys.executable, "-uB", DRIVERS / "lock_driver.py"],
@@ -55,6 +58,18 @@ class User:
         self._process.stdin.flush()
         return self.says("^answer: .*") == "answer: gone"
 
+    def kill(self):
+        self._process.kill()
+        self._process.wait()
+
+    def connections(self):
+        """Looks twice, because one may replace another during a look."""
+        def look():
+            for file in Path(f"/proc/{self._process.pid}/fd").iterdir():
+                with contextlib.suppress(FileNotFoundError):
+                    yield str(file.readlink())
+        return sum(name.startswith("socket:") for name in set(look()) & set(look()))
+
     def release(self):
         with self._process.stdin as stream:
             stream.write(b"\n")
@@ -78,7 +93,21 @@ def wait_for_queue(node, name, length):
 
 class OnNodes(ProcessTest):
     def test_waiters_keep_their_places_and_the_holder_its_lock_while_their_node_is_frozen(self):
-        cluster = self.new_cluster(3)
+        self.take_turns_with_a_frozen_leader(self.new_cluster(3))
+
+    @tier("long")
+    def test_waiters_keep_their_places_with_older_releases_and_during_an_upgrade(self):
+        for name, upgraded in (("8f864e9", ()), ("5f65cde", ()), ("5f65cde", (2,))):
+            cluster = self.new_cluster()
+            for node in map(cluster.add, (1, 2, 3)):
+                if node.id not in upgraded:
+                    node.program = releases.program_of(name)
+                (node.start if node.id == 1 else partial(node.join, cluster[1]))()
+            cluster.wait_voters(1, 2, 3)
+            with self.noting(f"{name}, with {upgraded} upgraded"):
+                self.take_turns_with_a_frozen_leader(cluster)
+
+    def take_turns_with_a_frozen_leader(self, cluster):
         frozen, healthy, third = cluster.leader(), *cluster.followers()
         urls = [frozen.url, healthy.url, third.url]
         pool = self.enterContext(ThreadPoolExecutor())
@@ -96,7 +125,7 @@ class OnNodes(ProcessTest):
 
         def take_turns(language):
             holder, waiter, last, watcher = users[language]
-            assert_holds(lambda: not holder.log.find("lost"), "the lock is held", PLACE_SECONDS + 4)
+            assert_holds(lambda: waiter.connections() <= 2, "two connections", PLACE_SECONDS + 4)
             self.assertEqual((None, []), (holder.log.find("lost"), waiter.log.lines))
             holder.release()
             watcher.says(f"^{waiter.number()} {language}$")
@@ -110,6 +139,42 @@ class OnNodes(ProcessTest):
         frozen.pause()
         self.addCleanup(frozen.resume)
         in_both_languages(take_turns)
+
+    def test_a_waiter_that_was_killed_after_several_requests_is_passed_over(self):
+        def pass_over(language):
+            holder = User(self, language, urls, "hold", 600)
+            holder.number()
+            killed = User(self, language, urls, "hold", 600)
+            wait_for_queue(node, language, 1)
+            assert_holds(lambda: killed.connections() <= 2, "two connections", 7.5)
+            killed.kill()
+            holder.release()
+            wait_until(lambda: not shown(node, language), "a free lock")
+        node = self.new_cluster(1)[1]
+        urls = 3 * [node.url]
+        in_both_languages(pass_over)
+        self.assertIn("\nticketd_locks_expired_total 0\n", curl(f"{node.url}metrics").text)
+
+    def test_an_older_poll_gets_the_lock_if_the_node_of_the_newest_is_frozen(self):
+        def poll(node, query):
+            connection = self.enterContext(Connection(node.http_endpoint))
+            connection.send(request_bytes("POST", f"/lock/a?wait_ms=3600000&{query}"))
+            return connection
+        cluster = self.new_cluster(3)
+        healthy, frozen = cluster.leader(), cluster.followers()[0]
+        number = poll(healthy, "owner=first&ttl_ms=600000").response().text
+        newest = poll(frozen, "owner=waiter&ttl_ms=600000&poll=2")
+        wait_for_queue(healthy, "a", 1)
+        frozen.pause()
+        self.addCleanup(frozen.resume)
+        older = poll(healthy, "owner=waiter&poll=1")
+        poll(healthy, "owner=last")
+        wait_for_queue(healthy, "a", 2)
+        curl("-X", "DELETE", f"{healthy.url}lock/a?owner=first&number={number}")
+        self.assertEqual(200, older.response().status)
+        newest.close()
+        frozen.resume()
+        assert_holds(lambda: shown(healthy, "a")["owner"] == "waiter", "the lock is held", 2)
 
     def test_a_waiter_that_gives_up_leaves_the_queue(self):
         def give_up(language):
@@ -194,6 +259,8 @@ class WithScriptedServers(ProcessTest):
         def hold(language):
             urls = [f"http://{ScriptedServer(self, [it]).address}" for it in (SILENCE, granted)]
             self.assertEqual(2**62 + 1, User(self, language, urls, "hold", 10, 0).number())
+            proxy = f"http://{ScriptedServer(self, [SILENCE, granted]).address}"
+            self.assertEqual(2**62 + 1, User(self, language, [proxy], "hold", 10, 0).number())
         in_both_languages(hold)
 
     def test_a_renewal_may_be_as_slow_as_the_take(self):

@@ -16,16 +16,19 @@ from random import Random
 from support import isolation
 from support.cut_links import CutLinks
 from support.harness import ProcessTest, main, seeded_random, wait_until
-from support.libraries import environment
+from support.libraries import environment, require_gevent
 from support.library_history import CHECKER, ID_KINDS, Record, check_ids, check_lock
 from support.node import ROOT, Log
 from support.pace import assert_holds, scaled
 from support.packages import require
 from support.slow_link import SlowLink
+from support.tiers import tier
 
 HERE = Path(__file__).resolve().parent
 PYTHON = [sys.executable, "-B", HERE / "drivers/trial_worker.py"]
 COMMANDS = {"threads": [*PYTHON, "threads"], "asyncio": [*PYTHON, "asyncio"],
+            "gevent": [sys.executable, "-Bm", "gevent.monkey", PYTHON[-1], "gevent"],
+            "late gevent": [*PYTHON, "gevent"],
             "node": ["node", HERE / "drivers/trial_worker.mjs"]}
 ROUNDS = scaled(1)
 OUTAGE_SECONDS = 10
@@ -110,6 +113,8 @@ class Worker:
 
 
 class Trial(ProcessTest):
+    python_styles = ("threads", "asyncio")
+
     def setUp(self):
         require("node", "nodejs")
         assert CHECKER.exists(), f"{CHECKER} does not exist: build the target ticketd-jepsen"
@@ -117,7 +122,7 @@ class Trial(ProcessTest):
         self.records = []
         self.peer_links = self.enterContext(CutLinks())
         self.cluster = self.new_cluster(3, links=self.peer_links)
-        self.workers = [Worker(self, style) for style in ("threads", "asyncio", "node", "node")]
+        self.workers = [Worker(self, style) for style in (*self.python_styles, "node", "node")]
 
     def work(self, without=None):
         """Waits until each worker has got ids with and without a cache, and has held the lock."""
@@ -234,6 +239,12 @@ class Trial(ProcessTest):
         self.assertEqual((0, 0), (ids.code, lock.code), f"\n{ids}\n{lock}")
         print(re.search(r"locks changed hands \d+ times", lock.out)[0], file=sys.stderr)
         self.assert_one_wrong_record_is_found()
+
+
+@tier("long")
+class WithGevent(Trial):
+    python_styles = ("gevent", "late gevent")  # patched before and after the import
+    setUpClass = staticmethod(require_gevent)
 
 
 if __name__ == "__main__":

@@ -2,6 +2,7 @@
 """Both libraries notice that a register has lost a number which the application has stored."""
 
 import datetime
+import functools
 import re
 import sys
 from pathlib import Path
@@ -103,14 +104,28 @@ class Python(ProcessTest):
             self.assertEqual("(2021) 011", void("b", "(2021) 011"))
         self.assertEqual(410, self.status_of("GET", "s/refs/b"))
 
-    def test_a_void_that_finds_no_number_needs_the_newest_stored_one(self):
-        self.client.create("s")
-        self.assertEqual(BEHIND, outcome(self.client.void("s", "a", "why", highest="1")))
-        self.client.store("s", "1")
-        for _ in range(2):
-            self.assertEqual(BEHIND, outcome(self.client.void("s", "a", "why")))
+    def test_a_void_that_finds_no_number_needs_the_passed_or_remembered_one(self):
+        clients = self.client, self.client_of("shop")
+        for client in clients:
+            client.create("s")
+            client.store("s", "")
+            self.assertEqual(BEHIND, outcome(client.void("s", "a", "why", highest="2")))
+            client.take("s", "b")
+        self.lose_the_register()
+        for client in clients:
+            client.create("s")
+            self.assertEqual(BEHIND, outcome(client.void("s", "a", "why")))
         self.assertEqual(200, self.status_of("PUT", "s/refs/b"))
-        self.assertEqual("", self.client.void("s", "a", "why"))
+        self.assertEqual(["", ""], [client.void("s", "a", "why") for client in clients])
+
+    def test_only_a_take_asks_the_function_for_highest(self):
+        self.client.create("s")
+        self.client.take("s", "a")
+        for client in (self.client, self.client_of("shop")):
+            client.store("s", "7")
+            self.assertEqual("1", client.void("s", "a", "why", number="1"))
+            self.assertEqual("", client.void("s", "b", "why"))
+            self.assertEqual(BEHIND, outcome(client.take("s", "c")))
 
     def test_a_user_who_may_not_read_can_void_and_never_gets_another_number(self):
         shop = self.client_of("shop")
@@ -124,15 +139,15 @@ class Python(ProcessTest):
         for name, text, options in (("yearly", "{year}-{number}", {"date": "2020-01-02"}),
                                     ("labeled", "{period}-{number}", {"period": "2020"})):
             shop.create(name, format=text)
-            shop.store(name, "2020-1")
-            self.assertEqual(BEHIND, outcome(shop.void(name, "a", "why", number="2020-1")))
-            self.assertEqual(BEHIND, outcome(shop.void(name, "b", "why")))
+            void = functools.partial(shop.void, name, highest="2020-1")
+            self.assertEqual(BEHIND, outcome(void("a", "why", number="2020-1")))
+            self.assertEqual(BEHIND, outcome(void("b", "why")))
             self.assertEqual("2020-1", self.client.take(name, "a", **options))
-            self.assertEqual("2020-1", shop.void(name, "a", "why", number="2020-1"))
+            self.assertEqual("2020-1", void("a", "why", number="2020-1"))
             for period in ("any", datetime.date.today().year):
                 self.assertEqual(404, self.status_of("GET", f"{name}/numbers/{period}-1"))
             self.assertEqual(200, self.status_of("PUT", f"{name}/pause"))
-            self.assertEqual("", shop.void(name, "c", "why"))
+            self.assertEqual("", void("c", "why"))
 
 
 @tier("gate")

@@ -169,7 +169,7 @@ class OnANode(ProcessTest):
         self.assertRaises(OSError, ids.next)
         self.assertRaises(ValueError, ids.next)
         for _ in range(2):
-            self.assertRaises(errors.SequenceBehind, ids.next)
+            self.assertRaisesRegex(errors.SequenceBehind, "'a/b', and your highest is 11", ids.next)
         self.after(11)
         self.assertEqual((range(12, 15), 15), (ids.take(3), ids.next()))
         self.assertEqual(["count=3&highest=11", "count=1&highest=14"], self.queries)

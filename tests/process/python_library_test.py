@@ -133,20 +133,31 @@ class OnANode(ProcessTest):
             self.assertEqual(2, os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]))
             self.assertEqual(("x-3", 1), (self.take("c"), connect.call_count))
 
-    def test_hooks_in_http_client_see_each_request_of_a_series(self):
+    def test_a_connection_that_was_in_use_during_a_fork_is_not_reused(self):
+        def connect_and_fork(*arguments):
+            connection = create_connection(*arguments)
+            in_fork(list)
+            return connection
+        create_connection = socket.create_connection
+        with mock.patch("socket.create_connection", side_effect=connect_and_fork) as connect:
+            self.series.create()
+            self.series.create()
+        self.assertEqual(2, connect.call_count)
+
+    def test_hooks_in_http_client_see_each_request(self):
         self.take("a")
         request, getresponse = (self.enterContext(mock.patch.object(
             HTTPConnection, name, autospec=True, side_effect=getattr(HTTPConnection, name)))
             for name in ("request", "getresponse"))
         self.take("b")
-        self.client.sequence("on the same connection").next()
+        self.client.sequence("on the same connection").next()  # asks again after 0
         self.series.take_many([Take("c", period="x")])
         self.series.void("c", "why")
         self.series.lookup("c")
         self.series.periods()
-        self.assertEqual(["PUT", "POST", "PUT", "GET", "GET"],
+        self.assertEqual(["PUT", "POST", "POST", "POST", "PUT", "GET", "GET"],
                          [call.args[1] for call in request.call_args_list])
-        self.assertEqual(5, getresponse.call_count)
+        self.assertEqual(7, getresponse.call_count)
 
     def test_a_fork_returns_to_the_first_node_and_a_late_reply_does_not_undo_that(self):
         cluster = python_library("cluster")
@@ -205,22 +216,6 @@ class WithBrokenServers(ProcessTest):
                 url = f"http://127.0.0.1:{listener.getsockname()[1]}"
                 with self.assertRaisesRegex(errors.Unavailable, "timed out"):
                     Client(url, retry_seconds=0, timeout=0.2).series("a").take("b")
-
-    def test_the_shortcut_for_usual_responses_agrees_with_the_full_parser(self):
-        def read(*pieces):
-            ours, theirs = socket.socketpair(type=socket.SOCK_SEQPACKET)  # keeps the pieces apart
-            with ours, theirs:
-                for piece in filter(None, pieces):
-                    theirs.send(piece)
-                return exchange(ours, b"request", 20)
-
-        exchange = python_library("exchange").exchange
-        length = "Content-Length: 2\r\n"
-        for other in ("", "Date: 1\r\n", "Connection: close\r\n", "Idempotency-Replayed: true\r\n"):
-            for status, headers in ((200, length + other), (200, other + length), (409, length)):
-                text = f"HTTP/1.1 {status} OK\r\n{headers}\r\n42".encode()
-                self.assertEqual({(status, b"42", "Replayed" in headers, "close" in headers)},
-                                 {read(text[:end], text[end:]) for end in range(len(text))})
 
     def test_a_batch_is_repeated_until_each_take_has_a_number(self):
         server = ScriptedServer(self, [response(200, json.dumps({"numbers": numbers}))

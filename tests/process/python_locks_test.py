@@ -10,6 +10,7 @@ from unittest import mock
 from support.harness import ProcessTest, main, wait_until
 from support.http_client import curl
 from support.libraries import in_fork, python_library
+from support.scripted_server import SILENCE, ScriptedServer, response
 
 ticketd = python_library()
 errors = ticketd.errors
@@ -100,6 +101,26 @@ class Locks(ProcessTest):
                 await asyncio.to_thread(wait_until, lambda: self.waiting() == 3, "a free place")
             return await asyncio.gather(*tasks)
         self.assertEqual(3, len(set(asyncio.run(run()))))
+
+    def test_a_cancellation_does_not_wait_until_each_silent_node_was_asked(self):
+        def answer(request):
+            if "ttl_ms" not in request.target:
+                departures.append(request)
+            return SILENCE if len(departures) < 3 else response(409, '{"name":"not-lock-holder"}')
+
+        async def turn():
+            async with ticketd.Client(3 * [f"http://{server.address}"], timeout=1).lock("a"):
+                pass
+
+        async def run():
+            task = asyncio.create_task(turn())
+            await asyncio.to_thread(wait_until, lambda: server.requests, "the take")
+            task.cancel()
+            await asyncio.wait([task])
+        server, departures = ScriptedServer(self, [answer]), []
+        asyncio.run(run())
+        self.assertLess(len(departures), 3)
+        wait_until(lambda: len(departures) >= 3, "the other attempts to leave")
 
     def test_wrong_arguments_are_refused_at_once(self):
         for wrong in ({"name": None}, {"ttl": 0.5}, {"ttl": 3e6}, {"ttl": float("nan")},

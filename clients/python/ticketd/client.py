@@ -179,16 +179,17 @@ class Series:
              number: str | None = None, highest: str | None = None) -> Document:
         """Voids the reference and its number. Repeat the fingerprint of its take. Pass the `number`
         that you have stored for it, if any: a register that has lost it raises RegisterBehind.
-        A void that finds no number checks `highest`, like a take."""
+        A void that finds no number checks `highest`, or else the remembered number."""
         reference, number = _checked(reference), str(number or "")
         _refuse_unset(reference=reference)
         cluster = self._client.cluster
         target = self._path(["refs", reference, "void"], reason=reason, fingerprint=fingerprint)
         request = Request("PUT", target, _has(reference=reference, state="void"))
+        highest = str(highest or self._remembered(cluster))
         if not number:
             document = _document_of(self._change(cluster, request).json)
             if not document.text:  # an empty cluster says that of every reference
-                self._confirm(self._highest(cluster, highest).document.text, highest)
+                self._confirm(highest, highest)
             return document
         self._confirm(number, highest, reference)
         document = _document_of(cluster.ask(request).json)
@@ -229,6 +230,12 @@ class Series:
             return _Newest(known.document, stored)
         return _Newest(Document(stored), stored)
 
+    def _remembered(self, cluster: Cluster) -> str:
+        """Never calls the function for `highest`, whose connection the caller may hold."""
+        if known := self._newest.get(cluster):
+            return known.document.text
+        return "" if callable(self._stored) else self._stored or ""
+
     def _remember(self, cluster: Cluster, before: _Newest, document: Document,
                   is_replayed: bool) -> None:
         """A new number is later than those that were known before its request. Other cases need a
@@ -239,7 +246,7 @@ class Series:
             if is_next or _is_later(document, known):
                 self._newest[cluster] = _Newest(document, "" if is_replayed else before.stored)
 
-    def _confirm(self, number: str, highest: str | None, reference: str = "") -> None:
+    def _confirm(self, number: str, highest: str, reference: str = "") -> None:
         """Raises if the register has lost a stored number."""
         if not number:
             return
@@ -252,11 +259,11 @@ class Series:
         except (errors.Forbidden, errors.NoToken):
             self._check_without_reading(highest)
 
-    def _check_without_reading(self, highest: str | None) -> None:
+    def _check_without_reading(self, highest: str) -> None:
         """A batch with two fingerprints for one reference takes nothing, but checks `highest`.
         It is not repeated, because a void must not wait for the end of a pause."""
         cluster = self._client.cluster
-        if not (highest := self._highest(cluster, highest).document.text):
+        if not highest:
             return
         take = {"reference": uuid.uuid4(), "date": datetime.date.today()}
         for period in (None, "any"):  # the format decides whether a take needs one

@@ -15,13 +15,15 @@ from typing import Any, NamedTuple
 from urllib.parse import quote, urlsplit
 
 from ticketd.errors import Error, Refusal, Unavailable, refusal_of
-from ticketd.exchange import Response, exchange, response_on
-from ticketd.forks import Process, this_process
+from ticketd.exchange import Response, response_on
+from ticketd.forks import Process, fork_count, this_process
 
 DEFAULT_URL = "http://127.0.0.1:8000"
 NOT_TICKETD = (" (port 8000 does not answer like ticketd. Django's server uses it too: give ticketd"
                " another --http-port, and set TICKETD_NODES)")
 PAUSE_SECONDS = 0.1
+# One URL may be a proxy for several nodes, of which one is silent.
+MIN_ATTEMPTS = 3
 RETRIED_STATUSES = (502, 503, 504)
 REDIRECTS = (301, 307, 308)
 # How often a client looks for a ready node earlier in its list, and how long that node may take.
@@ -40,8 +42,6 @@ class Request(NamedTuple):
     wait: float = 0
     # With --redirect, only the leader answers such a request.
     may_be_redirected: bool = False
-    # This is faster, but tracers and recorders that hook into http.client miss the request.
-    bypasses_http_client: bool = False
 
 
 class Reply(NamedTuple):
@@ -67,13 +67,10 @@ class Node:
         self._token = token
         is_secure = self.url.scheme == "https"
         self._tls = ssl.create_default_context(cafile=ca_file) if is_secure else None
-        host = re.sub(":443$" if is_secure else ":80$", "", self.url.netloc)
+        self._ca_file = ca_file
         self._headers = {"Accept": "application/json, application/problem+json"}
         if token:
             self._headers["Authorization"] = f"Bearer {token}"
-        self._header_lines = "".join(f"{name}: {value}\r\n" for name, value in {
-            "Host": host if host.isascii() else host.encode("idna").decode(),
-            "Accept-Encoding": "identity", **self._headers}.items())
         # By process, because the child of a fork must not share its parent's sockets.
         self._idle: dict[Process, list[HTTPConnection]] = collections.defaultdict(list)
 
@@ -97,11 +94,13 @@ class Node:
                 self._idle[this_process()].pop().close()
 
     def _new_connection(self, timeout: float) -> HTTPConnection:
+        if self._tls and not isinstance(self._tls, ssl.SSLContext):  # gevent has replaced the class
+            self._tls = ssl.create_default_context(cafile=self._ca_file)
         return (HTTPSConnection(self.url.netloc, timeout=timeout, context=self._tls)
                 if self._tls else HTTPConnection(self.url.netloc, timeout=timeout))
 
     def _exchange(self, connection: HTTPConnection, request: Request, timeout: float) -> Reply:
-        sent = time.monotonic()
+        sent, idle, forks = time.monotonic(), self._idle[this_process()], fork_count()
         try:
             response = self._send(connection, request, timeout)
             text = response.body.decode(errors="replace")
@@ -112,10 +111,12 @@ class Node:
             connection.close()
             self.close()  # a firewall may have dropped the idle connections too
             raise
-        if response.ends_connection:
-            connection.close()
+        # A waiter goes on to the next node, and must not leave a connection at each.
+        has_waited_in_vain = request.wait and response.status == 409
+        if connection.sock and forks == fork_count() and not has_waited_in_vain:
+            idle.append(connection)
         else:
-            self._idle[this_process()].append(connection)
+            connection.close()
         if response.status != 200:
             details = body if body.get("name") else {}
             raise refusal_of({"detail": self._excerpt(text, response.status), **details,
@@ -123,21 +124,11 @@ class Node:
         return Reply(body, response.is_replayed, sent)
 
     def _send(self, connection: HTTPConnection, request: Request, timeout: float) -> Response:
-        if request.bypasses_http_client:
-            if not connection.sock:
-                connection.connect()
-            return exchange(connection.sock, self._encoded(request), timeout)
         if connection.sock:
             connection.sock.settimeout(timeout)
         connection.request(request.method, self.url.path + request.target, request.body,
                            self._headers)
         return response_on(connection)
-
-    def _encoded(self, request: Request) -> bytes:
-        body = request.body or b""
-        length = "" if request.method == "GET" else f"Content-Length: {len(body)}\r\n"
-        return (f"{request.method} {self.url.path}{request.target} HTTP/1.1\r\n"
-                f"{self._header_lines}{length}\r\n").encode("ascii") + body
 
     def _excerpt(self, text: str, status: int) -> str:
         """Describes a response that is not ticketd's. A proxy's page may quote the request."""
@@ -234,9 +225,9 @@ class Cluster:
         if not (retry_seconds >= 0 and timeout > 0):  # pylint: disable=chained-comparison
             raise ValueError(f"cannot retry for {retry_seconds} s, with {timeout} s per node")
         self.size = len(nodes)
+        self.timeout = timeout
         self._nodes = nodes
         self._retry_seconds = retry_seconds
-        self._timeout = timeout
         self._preferred = Preference(nodes)
 
     def ask(self, request: Request, timeout: float = math.inf,
@@ -245,6 +236,7 @@ class Cluster:
         `retry_seconds` counts, or a silent one could use up that time."""
         began, failures = time.monotonic(), None
         index = self._preferred.index
+        attempts = max(self.size, MIN_ATTEMPTS) if retry_seconds else self.size
         while True:
             try:
                 return self.ask_node(index, request, timeout)
@@ -256,7 +248,7 @@ class Cluster:
             self._preferred.move_to(index)
             failures = failures or _Failures(self.size)
             failures.add(last)
-            limit = retry_seconds if failures.count >= self.size else math.inf
+            limit = retry_seconds if failures.count >= attempts else math.inf
             is_late = time.monotonic() - began >= min(limit, self._retry_seconds)
             failures.raise_if_final(last, is_late)
             if isinstance(last, Unavailable):
@@ -266,7 +258,7 @@ class Cluster:
         """Makes one attempt. Raises Unavailable if the same node may soon do better."""
         node = self._nodes[index]
         try:
-            reply = node.ask(request, min(timeout, self._timeout) + request.wait)
+            reply = node.ask(request, min(timeout, self.timeout) + request.wait)
         except (Refusal, OSError, HTTPException) as error:
             if isinstance(error, Refusal) and error.status not in RETRIED_STATUSES and not (
                     request.may_be_redirected and error.status in REDIRECTS):

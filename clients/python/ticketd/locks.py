@@ -1,7 +1,7 @@
 """Takes, renews and watches locks."""
 
 import asyncio
-import concurrent.futures
+import collections
 import contextlib
 import itertools
 import logging
@@ -12,13 +12,14 @@ import socket
 import threading
 import time
 import uuid
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from typing import Any, NamedTuple
 from urllib.parse import urlencode
 
 from ticketd import errors
 from ticketd.cluster import PAUSE_SECONDS, Cluster, Reply, Request, segment_of
-from ticketd.forks import this_process
+from ticketd.forks import Process, this_process
+from ticketd.threads import in_thread, start
 
 MAX_TTL_SECONDS = 30 * 24 * 3600
 # The holder is told of a loss after this share of the time to live, and has the rest to stop.
@@ -28,9 +29,14 @@ MAX_RENEWAL_SECONDS = 10
 MAX_LATE_REPLIES = 3
 # Even a caller that does not want to wait repeats its requests for this long.
 FAILOVER_SECONDS = 3
-# A request keeps a waiter's place only until it ends. So requests overlap, at different nodes.
+# A poll keeps a waiter's place for PLACE_SECONDS, and is answered after half of that time. Two
+# polls overlap, at different nodes. After two silent nodes, a third must still be in time.
 POLL_SECONDS = 3
 PLACE_SECONDS = 4 * POLL_SECONDS
+POLL_TIMEOUT_SECONDS = 1.25
+MAX_POLLS = 2
+# A caller that gives up waits for this share of the client's timeout to leave the queue.
+LEAVING_SHARE = 1 / 3
 # A take may arrive after its owner has died or released the lock. So it asks for at most this
 # long, and a renewal asks for the rest.
 MAX_GRANT_SECONDS = 10
@@ -118,7 +124,9 @@ class Lock:
         self._owner.finish()
         if hasattr(self, "lost"):
             self.lost.set()
-        self._owner.give_back(getattr(self, "number", None))
+            self._owner.give_back(self.number)
+        else:
+            self._owner.leave()
 
     def __enter__(self) -> "Lock":
         return self.acquire()
@@ -129,14 +137,14 @@ class Lock:
     async def __aenter__(self) -> "Lock":
         self._use()
         try:
-            await _in_thread(self._acquire)
+            await in_thread(self._acquire)
         except BaseException:
-            await _in_thread(self.release)
+            await in_thread(self.release)
             raise
         return self
 
     async def __aexit__(self, *_: object) -> None:
-        await _in_thread(self.release)
+        await in_thread(self.release)
 
     def _use(self) -> None:
         """Two users of one object would be one owner, and so would both hold the lock."""
@@ -147,18 +155,19 @@ class Lock:
         owner = self._owner
         try:
             reply = owner.take(time.monotonic() + self._wait)
+            self._process = this_process()
             self.number = int(reply.json["number"])
             self.lost = Loss(owner.trusted_until(reply))
             owner.raise_if_done()
-            _start(owner.keep_renewing, reply, self.lost)
+            start(owner.keep_renewing, reply, self.lost)
         except BaseException:
             owner.finish()
-            owner.give_back(None)
+            owner.leave()
             raise
         return self
 
 
-class _Owner:
+class _Owner:  # pylint: disable=too-many-instance-attributes
     """Sends the requests of one Lock."""
 
     def __init__(self, cluster: Cluster, name: str, ttl: float, text: str) -> None:
@@ -167,8 +176,15 @@ class _Owner:
         self._name = name
         self._ttl = ttl
         self._text = text
-        self._id = f"{socket.gethostname()}:{os.getpid()}:{uuid.uuid4().hex}"
+        self._ids: dict[Process, str] = collections.defaultdict(
+            lambda: f"{socket.gethostname()}:{os.getpid()}:{uuid.uuid4().hex}")
         self._polled: queue.SimpleQueue[errors.Error | None] = queue.SimpleQueue()
+        self._polls_sent = self._polls_ended = 0
+
+    @property
+    def _id(self) -> str:
+        """A wait that outlives a fork goes on in the child as another owner."""
+        return self._ids[this_process()]
 
     def take(self, deadline: float) -> Reply:
         """A wait has used an unknown part of the time to live. So only the reply to a take that
@@ -211,7 +227,7 @@ class _Owner:
         # The holder may have seen the loss first, and released the lock because of it.
         was_released_in_time = self.is_done and time.monotonic() < self.trusted_until(reply)
         lost.set()
-        if not was_released_in_time:
+        if not was_released_in_time and reply.json["owner"] == self._id:
             _log.warning("lost the lock %r: %s", self._name, failure or "no renewal in time")
 
     def finish(self) -> None:
@@ -221,6 +237,13 @@ class _Owner:
     def raise_if_done(self) -> None:
         if self.is_done:
             raise errors.Error(f"the lock {self._name!r} was released before it was acquired")
+
+    def leave(self) -> None:
+        """Goes on in the background if the nodes are silent."""
+        try:
+            start(self.give_back, None).join(self._cluster.timeout * LEAVING_SHARE)
+        except RuntimeError:  # Python is exiting, or out of threads
+            self.give_back(None)
 
     def give_back(self, number: int | None) -> None:
         """Without a number, leaves the queue, and releases the lock if the owner has got it."""
@@ -234,35 +257,41 @@ class _Owner:
                 _log.warning("the lock %r was not released, and will expire: %s", self._name, error)
 
     def _take_now(self, retry_seconds: float) -> Reply | None:
-        """Returns None if the reply came too late to be of use."""
+        """Returns None if the reply came too late to be of use, or is for the parent process."""
         reply = self._cluster.ask(self._take_request(), retry_seconds=retry_seconds)
         if self._ttl > MAX_GRANT_SECONDS:
             try:
                 reply = self._cluster.ask(self._renewal(reply), retry_seconds=retry_seconds)
             except errors.NotLockHolder:
                 return None
-        return reply if time.monotonic() - reply.sent < self._ttl * TRUSTED_SHARE / 2 else None
+        is_in_time = time.monotonic() - reply.sent < self._ttl * TRUSTED_SHARE / 2
+        return reply if is_in_time and reply.json["owner"] == self._id else None
 
     def _wait_in_queue(self, deadline: float) -> None:
         """Returns when it is worth trying to take the lock again."""
         refusing: set[int] = set()  # the nodes that have refused their last poll
-        for node in self._cluster.rotation():
-            refusing.discard(node)
-            _start(self._poll, node, refusing)
-            due = min(time.monotonic() + POLL_SECONDS, deadline)
+        nodes, due = self._cluster.rotation(), -math.inf
+        while not self.is_done and (now := time.monotonic()) < deadline:
+            if now >= due and self._polls_sent - self._polls_ended < MAX_POLLS:
+                refusing.discard(node := next(nodes))
+                self._polls_sent += 1
+                start(self._poll, node, self._polls_sent, refusing)
+                due = now + POLL_SECONDS
             with contextlib.suppress(queue.Empty):
-                while error := self._polled.get(timeout=max(0, due - time.monotonic())):
-                    if not error.retry and len(refusing) == self._cluster.size:
-                        raise error
-                    if not isinstance(error, errors.LockHeld):
-                        due = min(due, time.monotonic() + PAUSE_SECONDS)
-                return
-            if time.monotonic() >= deadline:
-                return
+                pause = due - now if now < due else POLL_SECONDS
+                error = self._polled.get(timeout=min(pause, deadline - now))
+                self._polls_ended += 1
+                if not error:
+                    return
+                if not error.retry and len(refusing) == self._cluster.size:
+                    raise error
+                if not isinstance(error, errors.LockHeld):
+                    due = min(due, time.monotonic() + PAUSE_SECONDS)
 
-    def _poll(self, node: int, refusing: set[int]) -> None:
+    def _poll(self, node: int, count: int, refusing: set[int]) -> None:
+        request = self._take_request(PLACE_SECONDS, count)._replace(wait=PLACE_SECONDS / 2)
         try:
-            reply = self._cluster.ask_node(node, self._take_request(PLACE_SECONDS))
+            reply = self._cluster.ask_node(node, request, POLL_TIMEOUT_SECONDS)
         except errors.Error as error:
             if not error.retry:
                 refusing.add(node)
@@ -272,8 +301,8 @@ class _Owner:
         if self.is_done:  # the request was overtaken by the release
             self.give_back(int(reply.json["number"]))
 
-    def _take_request(self, wait: float = 0) -> Request:
-        return self._request("POST", wait, text=self._text,
+    def _take_request(self, wait: float = 0, poll: int | None = None) -> Request:
+        return self._request("POST", wait, text=self._text, poll=poll,
                              ttl_ms=_milliseconds(min(self._ttl, MAX_GRANT_SECONDS)))
 
     def _renewal(self, taken: Reply) -> Request:
@@ -281,9 +310,10 @@ class _Owner:
 
     def _request(self, method: str, wait: float = 0, **parameters: object) -> Request:
         def is_expected(reply: dict[str, Any]) -> bool:
-            return "held" in reply if method == "DELETE" else reply.get("owner") == self._id
+            return "held" in reply if method == "DELETE" else reply.get("owner") == owner
 
-        target = _target(self._name, wait, owner=self._id, **parameters)
+        owner = self._id
+        target = _target(self._name, wait, owner=owner, **parameters)
         return Request(method, target, is_expected, wait=wait)
 
 
@@ -322,22 +352,3 @@ def _target(name: str, wait: float, **parameters: object) -> str:
 
 def _milliseconds(seconds: float) -> int:
     return math.ceil(seconds * 1000)
-
-
-def _start(function: Callable[..., object], *arguments: Any) -> None:
-    threading.Thread(target=function, args=arguments, daemon=True).start()
-
-
-async def _in_thread(function: Callable[[], object]) -> None:
-    """Unlike asyncio.to_thread(), uses no pool, in which waiters could block a release. The
-    function runs even if the task is canceled."""
-    def run() -> None:
-        try:
-            future.set_result(function())
-        except Exception as error:  # pylint: disable=broad-except
-            future.set_exception(error)
-
-    future: concurrent.futures.Future[object] = concurrent.futures.Future()
-    future.set_running_or_notify_cancel()
-    _start(run)
-    await asyncio.wrap_future(future)

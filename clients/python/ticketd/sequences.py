@@ -2,6 +2,7 @@
 
 import functools
 import re
+import threading
 from collections.abc import Callable
 from typing import Any
 
@@ -27,17 +28,18 @@ class Sequence:
         requests = _Requests(name, highest)
         self._new_supply: Callable[[Cluster], Supply] = lambda cluster: Supply(
             functools.partial(requests.fetch, cluster), cache)
-        # By cluster too, because each throwaway node begins empty.
-        self._supplies: dict[tuple[Process, Cluster], Supply] = {}
+        # By cluster too, because each throwaway node begins empty. And by the kind of lock, because
+        # one from before gevent's patch would block all greenlets.
+        self._supplies: dict[tuple[Process, Cluster, object], Supply] = {}
 
     def next(self) -> int:
         """Returns a new id, which is never 0."""
-        return self._allowed(self._supply().take(1))
+        return self._allowed(self._take(1))
 
     def take(self, count: int) -> range:
         """Returns up to 1,000,000 consecutive new ids."""
         count = _integer("count", count, 0, MAX_COUNT)
-        return self._range(self._supply().take(count), count) if count else range(0)
+        return self._range(self._take(count), count) if count else range(0)
 
     async def next_async(self) -> int:
         return self._allowed(await self._supply().take_async(1))
@@ -46,9 +48,14 @@ class Sequence:
         count = _integer("count", count, 0, MAX_COUNT)
         return self._range(await self._supply().take_async(count), count) if count else range(0)
 
+    def _take(self, count: int) -> int:
+        process = this_process()
+        first = self._supply().take(count)
+        return first if process == this_process() else self._take(count)  # the parent has those
+
     def _supply(self) -> Supply:
         cluster = self._current_cluster()
-        key = this_process(), cluster
+        key = this_process(), cluster, threading.Lock
         return self._supplies.get(key) or self._supplies.setdefault(key, self._new_supply(cluster))
 
     def _range(self, first: int, count: int) -> range:
@@ -87,8 +94,13 @@ class _Requests:  # pylint: disable=too-few-public-methods
 
         highest = self._highest[cluster]
         target = f"{self._path}?count={count}" + (f"&highest={highest}" if highest else "")
-        reply = cluster.ask(Request("POST", target, is_expected, may_be_redirected=True,
-                                    bypasses_http_client=True))
+        try:
+            reply = cluster.ask(Request("POST", target, is_expected, may_be_redirected=True))
+        except errors.SequenceBehind as refusal:
+            refusal.details["detail"] += (
+                f". The sequence is {self._name!r}, and your highest is {highest}")
+            refusal.details["highest"] = str(highest)
+            raise
         first = int(reply.json["first"])
         if highest and first <= highest:  # ticketd 1.1 ignores the parameter
             raise errors.conflict(

@@ -2,16 +2,14 @@
 
 import asyncio
 import contextlib
-import contextvars
 import copy
-import dataclasses
 import logging
 import threading
 import time
 from collections.abc import Callable
-from concurrent.futures import ThreadPoolExecutor
 
 from ticketd.errors import Error
+from ticketd.threads import in_thread
 
 MAX_COUNT = 1_000_000
 PREFETCH_PAUSE_SECONDS = 1
@@ -19,37 +17,16 @@ PREFETCH_PAUSE_SECONDS = 1
 _log = logging.getLogger("ticketd")
 
 
-class _Job:
-    """Runs a function on a thread, once the other tasks that are ready have had their turn."""
-
-    def __init__(self, thread: ThreadPoolExecutor, function: Callable[[], None]) -> None:
-        async def run() -> None:
-            context = contextvars.copy_context()
-            await asyncio.wrap_future(thread.submit(lambda: context.run(function)))
-
-        self._ended = asyncio.Event()
-        self._task = asyncio.create_task(run())
-        self._task.add_done_callback(lambda _: self._ended.set())
-
-    def has_ended(self) -> bool:
-        return self._task.done()
-
-    async def wait(self) -> None:
-        """A canceled waiter does not cancel the job. This is cheaper than asyncio.shield()."""
-        await self._ended.wait()
-        self._task.result()
-
-
-@dataclasses.dataclass
-class _Group:
+class _Group:  # pylint: disable=too-few-public-methods
     """Callers that share a request. The first one to get `turn` sends it. If that caller is
     interrupted, the next one sends it again."""
 
-    count: int = 0
-    outcome: int | Error | None = None
-    turn: threading.Lock = dataclasses.field(default_factory=threading.Lock)
-    # One thread waits on behalf of all tasks of an event loop.
-    jobs: dict[asyncio.AbstractEventLoop, _Job] = dataclasses.field(default_factory=dict)
+    def __init__(self) -> None:
+        self.count = 0
+        self.outcome: int | Error | None = None
+        self.turn = threading.Lock()
+        # One thread waits on behalf of all tasks of an event loop.
+        self.jobs: dict[asyncio.AbstractEventLoop, asyncio.Task[None]] = {}
 
     def first_id(self) -> int:
         if isinstance(self.outcome, Error):  # each caller needs its own traceback
@@ -105,7 +82,6 @@ class Supply:
         self._sending = threading.Lock()
         self._joining = threading.Lock()
         self._unsent = _Group()
-        self._thread_for_tasks = ThreadPoolExecutor(1)  # the event loop's own pool may be busy
 
     def take(self, count: int) -> int:
         """Returns the first of `count` consecutive ids."""
@@ -120,9 +96,10 @@ class Supply:
             return first
         group, offset = self._join(count)
         loop = asyncio.get_running_loop()
-        if loop not in group.jobs or group.jobs[loop].has_ended():
-            group.jobs[loop] = _Job(self._thread_for_tasks, lambda: self._serve(group))
-        await group.jobs[loop].wait()
+        if loop not in group.jobs or group.jobs[loop].done():
+            # The task starts after the other tasks that are ready have joined.
+            group.jobs[loop] = loop.create_task(in_thread(lambda: self._serve(group)))
+        await asyncio.shield(group.jobs[loop])
         return group.first_id() + offset
 
     def _join(self, count: int) -> tuple[_Group, int]:

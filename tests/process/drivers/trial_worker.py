@@ -1,7 +1,7 @@
 """Takes ids and turns at a lock for library_trial_test.py, and prints each result as a Record of
 support/library_history.py. Any error that a retry cannot help ends the process.
 
-    trial_worker.py threads|asyncio SEED RESERVE
+    trial_worker.py threads|asyncio|gevent SEED RESERVE
 
 Commands on standard input are confirmed with a record "done":
 
@@ -13,6 +13,7 @@ Commands on standard input are confirmed with a record "done":
 
 import asyncio
 import contextlib
+import importlib
 import math
 import os
 import random
@@ -135,6 +136,9 @@ def main():
     threading.excepthook = crash
     random.seed(seed)
     worker = Worker(reserve)
+    if style == "gevent":
+        importlib.import_module("gevent.monkey").patch_all()
+        sys.stdin = importlib.import_module("gevent.fileobject").FileObject(0, "r")
     if style == "asyncio":
         start(asyncio.run, worker.run_tasks())
     else:

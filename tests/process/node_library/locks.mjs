@@ -2,8 +2,9 @@
 import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
 import { test } from "node:test";
+import { setImmediate as endOfTurn } from "node:timers/promises";
 import { Client, errors } from "../../../clients/node/index.js";
-import { proxy, until } from "./servers.mjs";
+import { proxy, serve, until } from "./servers.mjs";
 
 const client = new Client({ timeoutSeconds: 60 });
 const waiting = (name) => client.lock(name, { waitSeconds: 0 })
@@ -49,6 +50,39 @@ test("an aborted take gives the lock back", async (t) => {
   link.beforeReply = () => wait.abort();
   await assert.rejects(link.client.lock(t.name, { signal: wait.signal }), { name: "AbortError" });
   assert.equal(await client.holder(t.name), null);
+});
+
+test("an abort does not wait until each silent node was asked", async (t) => {
+  const wait = new AbortController();
+  let requests = 0;
+  const url = await serve(t, (request, response) => {
+    wait.abort();
+    if (++requests === 4) response.end('{"held":false}');
+  });
+  const silent = new Client({ nodes: [url, url, url], timeoutSeconds: 1 });
+  await assert.rejects(silent.lock("a", { signal: wait.signal }), { name: "AbortError" });
+  assert.ok(requests < 4);
+  await until(() => requests === 4);
+});
+
+const block = (ms) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+
+test("a holder keeps its lock if it blocks for a quarter of its time to live", async (t) => {
+  const lock = await client.lock(t.name, { ttlSeconds: 12 });
+  t.after(() => lock.release());
+  for (let piece = 0; piece < 5; piece++) {
+    block(3000);
+    await endOfTurn();
+    assert.ok(!lock.lost.aborted, `lost after piece ${piece}`);
+  }
+});
+
+test("a blocked event loop does not make a new connection time out", async (t) => {
+  let hasEnded = false;
+  const asked = new Client({ timeoutSeconds: 1, retrySeconds: 0 }).holder(t.name)
+    .catch((error) => error).finally(() => { hasEnded = true; });
+  for (; !hasEnded; await endOfTurn()) block(1100);
+  assert.equal(await asked, null);
 });
 
 test("a signal ends a watch", async (t) => {

@@ -111,12 +111,25 @@ test("a take beyond the cache drops all older ids", async (t) => {
 test("the application is asked until it has named its highest id", async (t) => {
   const answers = [undefined, 2 ** 53, "11"];
   const [ids, link] = await after(t, 10, { highest: async () => answers.shift() });
-  for (const error of [TypeError, TypeError, errors.SequenceBehind, errors.SequenceBehind]) {
+  const named = RegExp(`SequenceBehind: .*'${t.name}', and your highest is 11`);
+  for (const error of [TypeError, TypeError, errors.SequenceBehind, named]) {
     await assert.rejects(ids.next(), error);
   }
   await after(t, 11);
   assert.deepEqual([...await ids.take(3), await ids.next()], from(12, 4));
   assert.deepEqual(link.queries.slice(2), ["count=3&highest=11", "count=1&highest=14"]);
+});
+
+test("a function for highest that hangs is named in a warning, and still counts", async (t) => {
+  const { mock } = t.mock.method(console, "warn", () => {});
+  const warned = (name) => mock.calls.some((it) => it.arguments[0].includes(`of '${name}'`));
+  const hanging = (name) => () => until(() => warned(name)).then(() => "7");
+  await client.sequence("prompt", { highest: () => null }).next();
+  const ids = client.sequence("slow ids", { highest: hanging("slow ids") });
+  const series = client.series("slow series", { start: 1, highest: hanging("slow series") });
+  await Promise.all([assert.rejects(ids.next(), errors.SequenceBehind),
+                     assert.rejects(series.take("a"), errors.RegisterBehind)]);
+  assert.ok(!warned("prompt"));
 });
 
 test("ids stay exact, and none is above the maximum", async (t) => {

@@ -1,6 +1,6 @@
 """The client libraries, and the packages from npm that their tests need."""
 
-import importlib
+import importlib.util
 import json
 import os
 import signal
@@ -26,6 +26,11 @@ def python_library(module=""):
 def require_node_modules(*names):
     if not all((NODE_MODULES / name).exists() for name in names):
         raise unittest.SkipTest(absent(*names))
+
+
+def require_gevent():
+    if not importlib.util.find_spec("gevent"):
+        raise unittest.SkipTest(absent("python3-gevent"))
 
 
 def environment(**variables):

@@ -1,0 +1,82 @@
+"""Runs one case of python_gevent_test.py. The second argument says when gevent patches Python.
+
+    gevent_cases.py CASE before-import|after-import|after-use
+"""
+
+import importlib
+import os
+import signal
+import sys
+
+import gevent
+from gevent import monkey
+
+
+def patch_if(moment):
+    if sys.argv[2] == moment:
+        monkey.patch_all()
+
+
+signal.alarm(60)
+patch_if("before-import")
+client = importlib.import_module("ticketd").Client(retry_seconds=60)
+ordered, cached = client.sequence("ids"), client.sequence("ids", cache=20)
+patch_if("after-import")
+ordered.next()
+client.close()
+patch_if("after-use")
+
+
+def print_results(greenlets):
+    for each in greenlets:
+        os.write(1, f"{each.get()}\n".encode())
+
+
+def fork(greenlets, in_parent=lambda: None):
+    """Both processes print what the greenlets return."""
+    if child := os.fork():
+        in_parent()
+    signal.alarm(60)
+    print_results(greenlets)
+    if child:
+        assert os.waitpid(child, 0)[1] == 0
+
+
+def turn():
+    with client.lock("a") as lock:
+        gevent.sleep(0.01)
+        assert not lock.lost
+        return lock.number
+
+
+def wait_for_queue(length):
+    while True:
+        try:
+            client.lock("a", wait=0).acquire()
+        except sys.modules["ticketd"].errors.LockHeld as error:
+            if error.details["lock"]["waiting"] == length:
+                return
+        gevent.sleep(0.1)
+
+
+def share():
+    print_results([gevent.spawn(call) for call in 4 * (ordered.next, cached.next, turn)])
+
+
+def fork_during_takes():
+    greenlets = [gevent.spawn(cached.next) for _ in range(4)]
+    greenlets[0].join()  # the cache is full now, and others are about to use it
+    fork([each for each in greenlets if not each.ready()])
+
+
+def fork_during_a_wait():
+    def resign():
+        wait_for_queue(2)
+        lock.release()
+    lock = client.lock("a").acquire()
+    waiter = gevent.spawn(turn)
+    wait_for_queue(1)
+    fork([waiter], resign)
+
+
+globals()[sys.argv[1]]()

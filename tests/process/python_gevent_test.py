@@ -1,0 +1,46 @@
+#!/usr/bin/python3
+"""The Python library with gevent, whose threads share one real thread and outlive a fork."""
+
+import sys
+from pathlib import Path
+
+from support.certificates import Authority
+from support.harness import ProcessTest, main
+from support.libraries import output_of, require_gevent
+from support.node import ROOT
+
+CASES = Path(__file__).parent / "drivers/gevent_cases.py"
+MOMENTS = ("before-import", "after-import")
+
+
+class Gevent(ProcessTest):
+    def assert_distinct(self, least, case, moments, **variables):
+        """Checks the ids and fencing numbers that the case prints."""
+        require_gevent()
+        variables = variables or {"NODES": self.new_cluster(1)[1].url}
+        for moment in moments:
+            numbers = output_of(sys.executable, "-B", CASES, case, moment,
+                                PYTHONPATH=ROOT / "clients/python", **variables).split()
+            self.assertCountEqual(set(numbers), numbers, moment)
+            self.assertGreaterEqual(len(numbers), least, moment)
+
+    def test_greenlets_share_sequences_and_take_turns_whenever_python_was_patched(self):
+        self.assert_distinct(12, "share", (*MOMENTS, "after-use"))
+
+    def test_a_client_from_before_the_patch_can_use_tls(self):
+        cluster = self.new_cluster()
+        authority = Authority(cluster.directory, "authority")
+        certificate, key = authority.issue("node")
+        node = cluster.add(1, "--tls-cert", certificate, "--tls-key", key).start()
+        self.assert_distinct(12, "share", ["after-import"], NODES=f"https://{node.http}",
+                             TICKETD_TLS_CA=authority.file)
+
+    def test_a_take_that_outlives_a_fork_gives_each_process_its_own_id(self):
+        self.assert_distinct(2, "fork_during_takes", MOMENTS)
+
+    def test_a_wait_that_outlives_a_fork_gives_each_process_its_own_turn(self):
+        self.assert_distinct(2, "fork_during_a_wait", MOMENTS)
+
+
+if __name__ == "__main__":
+    main()
