@@ -147,7 +147,7 @@ class Numbered(models.Model):
                                  fingerprint=row.fingerprint())
         else:
             answer = series.void(row.reference, REASON, fingerprint=row.fingerprint(),
-                                 number=row.number)
+                                 number=row.number, highest=row._highest())
         if row.number and answer.text != row.number:
             raise IntegrityError(f"the row has {row.number}, but its reference has {answer.text}")
         fields = {"state": answer.state, "number": answer.text or row.number}
