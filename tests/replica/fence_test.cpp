@@ -186,7 +186,7 @@ TEST_CASE_FIXTURE(TwoSites, "a voter that has just lost its majority does not pr
   world.run_for(serves_first ? 3 * kSecond : kSecond / 10);
   REQUIRE(issues(kNew));
   network.heal();
-  world.run_for(6 * kSecond);
+  world.run_for(9 * kSecond);
   CHECK(at(3).fence.prevailed_over.empty());
   CHECK(issues(kNew));
 }
