@@ -13,6 +13,9 @@ namespace ticketd::raft {
 /// Distances only decide how long a node waits, and the order of candidates. Safety does not depend
 /// on them, so they may be outdated, and members may disagree.
 struct Distances {
+  /// A voter with this rank or a higher one is not expected to win an election.
+  static constexpr std::uint8_t kUnfit = 16;
+
   struct To {
     MemberId member;
     Micros round_trip = 0;

@@ -100,6 +100,7 @@ bool Node::State::may_campaign() const {
                        committed_configuration().configuration.is_voter(self());
   const bool is_stuck =
       disk_hangs || elapsed(gate.outstanding_since().value_or(now)) >= options.election_timeout_max;
+  if (is_stopping) return false;
   return (configuration().is_voter(self()) || leaving) && !is_stuck &&
          reception.install == SnapshotReception::Install::kNone;
 }

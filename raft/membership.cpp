@@ -258,8 +258,10 @@ void Node::State::configuration_committed() {
 
 void Node::State::leave_leadership() {
   // If a successor campaigns immediately, the cluster need not wait for an election timeout.
-  if (const std::optional<MemberId> successor = best_successor(log.last_index())) {
-    send(*successor, TimeoutNowRequest{current_term()});
+  for (const Progress* successor : successors()) {
+    if (successor->match_index != log.last_index()) continue;
+    send(successor->id, TimeoutNowRequest{current_term()});
+    break;
   }
   become_follower(current_term(), std::nullopt);
 }

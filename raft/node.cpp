@@ -112,6 +112,15 @@ Answer<ReadId> Node::read(Time now) {
   return state_->read();
 }
 
+std::vector<MemberId> Node::successors(Time now) {
+  state_->advance_clock(now);
+  std::vector<MemberId> ids;
+  for (const Progress* each : state_->successors()) {
+    if (state_->is_fit(*each) && state_->has_committed_entries(*each)) ids.push_back(each->id);
+  }
+  return ids;
+}
+
 Answer<MemberId> Node::transfer_leadership(Time now, std::optional<MemberId> target,
                                            bool by_operator) {
   state_->advance_clock(now);
@@ -119,6 +128,11 @@ Answer<MemberId> Node::transfer_leadership(Time now, std::optional<MemberId> tar
 }
 
 void Node::appoint() { state_->appointed_in = current_term(); }
+
+void Node::stop_campaigning() {
+  state_->is_stopping = true;
+  if (role() == Role::kPreCandidate) state_->become_follower(current_term(), std::nullopt);
+}
 
 Answer<Node::Admitted> Node::add_learner(Time now, Member member, bool replace) {
   state_->advance_clock(now);
@@ -233,9 +247,8 @@ std::vector<FollowerStatus> Node::followers(Time now) const {
   std::vector<FollowerStatus> statuses;
   if (state_->leading) {
     for (const Progress& follower : state_->leading->followers) {
-      FollowerStatus status{follower.id,         follower.match_index,
-                            follower.next_index, follower.state,
-                            std::nullopt,        state_->has_committed_entries(follower)};
+      FollowerStatus status{follower.id, follower.match_index, follower.next_index, follower.state,
+                            std::nullopt};
       if (follower.heard_at) {
         ENSURE_LE(*follower.heard_at, now);
         status.last_heard = now - *follower.heard_at;

@@ -77,8 +77,6 @@ struct FollowerStatus {
   ReplicationState state = ReplicationState::kProbe;
   /// Microseconds since the follower's last message. Unset if this leader has not received any.
   std::optional<Micros> last_heard;
-  /// True if the follower has every committed entry that could have arrived by now.
-  bool is_current = false;
 };
 
 /// The Raft state machine of one cluster member: elections, log replication, membership changes,
@@ -138,14 +136,18 @@ class Node {
   void announce(Index index);
   /// Starts a linearizable read (thesis 6.4). The answer always arrives in Ready::reads.
   Answer<ReadId> read(Time now);
-  /// Hands leadership to `target`, or to the most suitable voter if `target` is unset. Watch
-  /// leader() for the result. After election_timeout_max the node gives up and continues to lead.
-  /// Returns kNoSuchMember if the target is this node or not a voter, and kNoLiveQuorum if the
-  /// target has been silent for election_timeout_max.
+  /// Returns the voters that could take over from this leader at once, the best one first.
+  std::vector<MemberId> successors(Time now);
+  /// Hands leadership to `target`. If that is unset, chooses the best voter, and another one if
+  /// that voter drops out. Watch leader() for the result. After election_timeout_max the node gives
+  /// up and continues to lead. Returns kNoSuchMember if the target is this node or not a voter, and
+  /// kNoLiveQuorum if the target has been silent for election_timeout_max.
   Answer<MemberId> transfer_leadership(Time now, std::optional<MemberId> target,
                                        bool by_operator = false);
   /// Records that an operator wants this leader.
   void appoint();
+  /// Call this when the node begins to shut down. It still votes, but begins no more elections.
+  void stop_campaigning();
 
   // Membership changes (thesis 4.1). Only one may be uncommitted at a time. A change is refused if
   // the new configuration would not have a live majority.

@@ -13,6 +13,7 @@ using Install = SnapshotReception::Install;
 void Node::State::take_ready(Ready& ready) {
   ENSURE(ready.empty());
   if (leading) {
+    if (leading->transfer) replace_unfit_target();
     replicate();
     begin_read_round();
   }

@@ -46,6 +46,8 @@ struct Transfer {
   MemberId target;
   Time gives_up_at;
   bool by_operator = false;
+  /// True if the caller has named no target.
+  bool to_anyone = false;
 };
 
 /// State that exists only while this node leads.
@@ -152,7 +154,8 @@ struct Node::State {
   /// Number of refused votes and pre-votes since the last candidacy began. A voter may be counted
   /// twice, which at worst starts the next election attempt early.
   std::size_t refusals = 0;
-  bool disk_hangs = false;  // see Node::set_disk_hangs()
+  bool disk_hangs = false;   // see Node::set_disk_hangs()
+  bool is_stopping = false;  // see Node::stop_campaigning()
   /// How long a voter probably needs to save its vote: the duration of this node's last save, or
   /// the time after which a vote arrived too late. The latter counts until there is a leader.
   Micros save_time = 0, late_vote_time = 0;
@@ -307,7 +310,9 @@ struct Node::State {
 
   // transfer.cpp (thesis 3.10)
   Answer<MemberId> transfer_leadership(std::optional<MemberId> target, bool by_operator);
-  std::optional<MemberId> best_successor(Index required = Index(0)) const;
+  bool is_fit(const Progress& follower) const;
+  std::vector<const Progress*> successors() const;
+  void replace_unfit_target();
   void push_transfer();
   void handle(MemberId from, const TimeoutNowRequest& request);
 

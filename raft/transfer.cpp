@@ -1,5 +1,7 @@
 // Leadership transfer (thesis 3.10).
+#include <algorithm>
 #include <tuple>
+#include <vector>
 
 #include "base/check.h"
 #include "raft/state.h"
@@ -19,32 +21,46 @@ Answer<MemberId> Node::State::transfer_leadership(std::optional<MemberId> target
   if (target && (*target == self() || !configuration().is_voter(*target))) {
     return Refusal::kNoSuchMember;
   }
-  if (!target) {
-    target = best_successor();
+  const bool to_anyone = !target;
+  if (const auto best = successors(); to_anyone && !best.empty()) {
+    target = best.front()->id;
   }
   if (!target || !is_live(*target)) {
     return Refusal::kNoLiveQuorum;
   }
   const Micros limit = options.election_timeout_max + margin(*target) + time_for_slow_votes();
-  leading->transfer = Transfer{*target, now + limit, by_operator};
+  leading->transfer = Transfer{*target, now + limit, by_operator, to_anyone};
   push_transfer();
   return *target;
 }
 
-/// Returns the best of the live voters that have the log up to `required`.
-std::optional<MemberId> Node::State::best_successor(Index required) const {
-  const auto flaws = [this](const Progress& follower) {
-    return std::tuple(!has_committed_entries(follower), distances.to(follower.id).rank,
-                      log.last_index() - follower.match_index);
-  };
-  const Progress* best = nullptr;
+bool Node::State::is_fit(const Progress& follower) const {
+  return !follower.lost_contact && distances.to(follower.id).rank < Distances::kUnfit;
+}
+
+/// Returns the live voters in the order in which every handover considers them. Unfit ones come
+/// last: ranks may be outdated, and a leader that must leave has nothing to lose by trying.
+std::vector<const Progress*> Node::State::successors() const {
+  ENSURE(leading);
+  std::vector<const Progress*> voters;
   for (const Progress& follower : leading->followers) {
-    if (follower.voter && is_live(follower.id) && follower.match_index >= required &&
-        (best == nullptr || flaws(follower) < flaws(*best))) {
-      best = &follower;
-    }
+    if (follower.voter && is_live(follower.id)) voters.push_back(&follower);
   }
-  return best != nullptr ? std::optional<MemberId>(best->id) : std::nullopt;
+  std::ranges::sort(voters, {}, [this](const Progress* each) {
+    return std::tuple(!is_fit(*each), !has_committed_entries(*each), distances.to(each->id).rank,
+                      log.last_index() - each->match_index, each->id);
+  });
+  return voters;
+}
+
+void Node::State::replace_unfit_target() {
+  Transfer& transfer = *leading->transfer;
+  const Progress* target = find_follower(transfer.target);
+  if (!transfer.to_anyone || target == nullptr || is_fit(*target)) return;
+  const auto best = successors();
+  if (best.empty() || !is_fit(*best.front())) return;
+  transfer.target = best.front()->id;
+  push_transfer();
 }
 
 /// Sends TimeoutNow once the target holds every entry. The target can catch up because proposals

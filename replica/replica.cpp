@@ -368,6 +368,8 @@ void Replica::shut_down(std::function<void()> done) {
   life_ = std::max(life_, services::Life::kStopping);
   for (services::Service* service : services_.all) service->stop();
   if (context_.has_ended()) return context_.loop.defer(std::move(done));
+  node_.stop_campaigning();
+  report_.send();  // the leader may be stopping too, and must choose another successor
   // After a handover, keep answering for a moment, because members that do not know the new leader
   // yet still send their requests here.
   const auto hand_over = [this]() -> std::optional<raft::Time> {
@@ -381,8 +383,8 @@ void Replica::shut_down(std::function<void()> done) {
     farthest = std::max(farthest, member.round_trip);
   }
   const auto at_rest = [this, done, hand_over, farthest, asked_until = hand_over()]() mutable {
-    // A new leader has no successor until a follower has answered it.
-    if (!asked_until) asked_until = hand_over();
+    // A new leader has no successor until a follower has answered it, and a transfer may fail.
+    if (!asked_until || node_.ready_to_serve()) asked_until = hand_over();
     // The news needs half a round trip to reach them, and so do their last requests.
     if (asked_until && !peers_.other_leader()) {
       asked_until = std::max(*asked_until, now() + 2 * farthest);
@@ -391,7 +393,9 @@ void Replica::shut_down(std::function<void()> done) {
     const bool idle = !waits_.has_entries() &&
                       std::all_of(services_.all.begin(), services_.all.end(),
                                   [](const services::Service* each) { return each->is_idle(); });
-    if ((leads() && !alone) || !idle || now() < asked_until.value_or(now())) return false;
+    // The voters of a candidate that vanishes would wait for an election timeout.
+    const bool is_needed = leads() || node_.role() == raft::Role::kCandidate;
+    if ((is_needed && !alone) || !idle || now() < asked_until.value_or(now())) return false;
     context_.loop.defer(
         done);  // `done` may close this replica, which must not happen inside a turn
     return true;

@@ -42,6 +42,8 @@ struct LinkReport {
   std::optional<std::uint64_t> round_trip_us{};
   /// Total of the bytes from that member that have arrived as parts of incomplete messages.
   std::uint64_t streamed_bytes = 0;
+  /// True if the sender no longer hears that member, or has lost its connection to it.
+  bool is_down = false;
 
   bool operator==(const LinkReport&) const = default;
 };
@@ -146,6 +148,7 @@ struct MemberStatus {
   raft::Term doubted_term{};
   /// Unset if the sender's release cannot be fenced.
   std::optional<FenceReport> fence{};
+  bool is_stopping = false;
 
   /// Missing fields do not show the release: a report that waits for a connection has the oldest
   /// form.

@@ -76,6 +76,7 @@ void fields(A& wire, M& m) {
   wire("echo_age_us", m.echo_age_us);
   wire("round_trip_us", m.round_trip_us);
   wire("streamed_bytes", m.streamed_bytes);
+  if (wire.since(9)) wire("is_down", m.is_down);
 }
 
 template <class A, Like<MemberStatus> M>
@@ -128,6 +129,7 @@ void fields(A& wire, M& m) {
     wire("doubted_term", m.doubted_term);
   }
   if (wire.since(8)) wire("fence", m.fence);
+  if (wire.since(9)) wire("is_stopping", m.is_stopping);
 }
 
 template <class A, Like<MemberView> M>

@@ -16,7 +16,6 @@ namespace {
 
 /// Long enough for all members to have measured a change of the network.
 constexpr raft::Micros kFarForAtLeast = 3'000'000, kFarForReportsMin = 12;
-constexpr raft::Micros kTimeoutsOfShortRest = 6;
 
 }  // namespace
 
@@ -29,8 +28,7 @@ Machine::Machine(const Context& context, const Peers& peers, const Applier& appl
       links_(context),
       report_(std::move(report)),
       trial_(context, peers, links_, report_),
-      rest_(kTimeoutsBetweenHandovers * context.options.raft.election_timeout_max),
-      short_rest_(kTimeoutsOfShortRest * context.options.raft.election_timeout_max) {}
+      rest_(kTimeoutsBetweenHandovers * context.options.raft.election_timeout_max) {}
 
 // --- Measuring -----------------------------------------------------------------------------------
 
@@ -47,9 +45,11 @@ void Machine::describe(net::MemberStatus& status) const {
   status.disk_hangs = disk_.hangs();
   status.is_starved = starvation_.is_starved();
   status.checkpoint_us = disk_.slowest_checkpoint(now);
-  status.rests_after = rest_.lasts(now) || short_rest_.lasts(now) ? rests_after_ : Trouble::kNone;
+  status.rests_after = rest_.lasts(now) ? rests_after_ : Trouble::kNone;
   status.doubted_term = trial_.doubted_term();
+  status.is_stopping = context_.host.life() >= services::Life::kStopping;
   links_.describe(status);
+  for (net::LinkReport& link : status.links) link.is_down = !peers_.is_present(link.member);
 }
 
 void Machine::sent(const net::MemberStatus& status) {
@@ -65,10 +65,7 @@ void Machine::reported(raft::MemberId member, const net::MemberStatus& status) {
 }
 
 void Machine::leader_changed() {
-  // If the near successor has lost its leadership, the next leader may really be far.
-  if (rests_after_ == Trouble::kDistance && context_.node.current_term() > handed_over_in_ + 1) {
-    rests_after_ = Trouble::kNone;
-  }
+  if (context_.node.leader() && !context_.host.leads()) awaits_successor_ = false;
   const raft::Term deposed_in = context_.node.deposed_in();
   if (std::exchange(deposed_in_, deposed_in) != deposed_in) {
     rest(context_.node.left_for_disk() ? Trouble::kDisk : Trouble::kNetwork, context_.now());
@@ -79,11 +76,16 @@ void Machine::leader_changed() {
 
 /// Judges this member by its last report, as the others do. Members that disagree about their order
 /// would campaign at the same time, and split the votes.
+const net::MemberStatus* Machine::last_report(raft::MemberId member) const {
+  return member == context_.self() ? &sent_ : peers_.book().status(member);
+}
+
 void Machine::rank_voters() {
   std::vector<Voter> voters;
   for (const raft::Member& member : context_.members().members()) {
-    const auto* status = member.id == context_.self() ? &sent_ : peers_.book().status(member.id);
-    if (member.voter) voters.push_back({member.id, status, peers_.is_present(member.id)});
+    const net::MemberStatus* status = last_report(member.id);
+    const bool runs = peers_.is_present(member.id) && (status == nullptr || !status->is_stopping);
+    if (member.voter) voters.push_back({member.id, status, runs});
   }
   ranking_ = Ranking(voters);
   raft::Distances distances{.reach = reach()};
@@ -127,7 +129,7 @@ void Machine::expire(raft::Time now) {
   if (!peers_.held_back().empty()) return;
   for (const Trouble trouble :
        {Trouble::kDisk, Trouble::kProcessor, Trouble::kSpace, Trouble::kDistance}) {
-    if (!has(trouble, now) || does_other_rest_after(trouble)) continue;
+    if (!has(trouble, now) || must_wait(trouble, now)) continue;
     if (const auto successor = better_voter(trouble, now))
       return hand_over(trouble, *successor, now);
   }
@@ -137,57 +139,46 @@ bool Machine::has(Trouble trouble, raft::Time now) const {
   if (trouble == Trouble::kDistance) {
     return too_far_at_ && now >= *too_far_at_ && !context_.node.is_appointed();
   }
-  const store::SpaceReport space = context_.disk.space();
-  // A full disk soon stops all requests. Then wait only if the last handover led to no election.
-  const bool is_urgent =
-      trouble == Trouble::kSpace && space.full && context_.node.current_term() > handed_over_in_;
-  if (now < next_handover_ && !is_urgent) return false;
   if (trouble == Trouble::kDisk) return disk_.holds_up_requests(now);
   if (trouble == Trouble::kProcessor) return starvation_.is_starved();
+  const store::SpaceReport space = context_.disk.space();
   return (space.low || space.full) && majority_has_space(context_, peers_);
 }
 
-/// If so, the trouble has moved with the leadership, and would again. Only free space is a fact
-/// that does not depend on who leads.
-bool Machine::does_other_rest_after(Trouble trouble) const {
-  return trouble != Trouble::kSpace &&
-         std::ranges::any_of(context_.members().members(), [&](const raft::Member& member) {
-           const net::MemberStatus* status = peers_.book().status(member.id);
-           return status != nullptr && status->rests_after == trouble &&
-                  peers_.is_present(member.id);
-         });
+/// During a rest, a handover that has failed is not repeated. Neither is one whose cause is back,
+/// because that cause may move with the leadership.
+bool Machine::must_wait(Trouble trouble, raft::Time now) const {
+  if (awaits_successor_ && rest_.lasts(now)) return true;
+  // Leadership cannot return to a resting voter for distance, or to a full one for any cause.
+  if (trouble == Trouble::kDistance || context_.disk.space().full) return false;
+  return std::ranges::any_of(context_.members().members(), [&](const raft::Member& member) {
+    const net::MemberStatus* status = last_report(member.id);
+    return status != nullptr && status->rests_after == trouble && peers_.is_present(member.id);
+  });
 }
 
 std::optional<raft::MemberId> Machine::better_voter(Trouble trouble, raft::Time now) const {
-  std::optional<raft::MemberId> best;
-  std::uint8_t limit = trouble == Trouble::kDistance ? Ranking::kFar : Ranking::kTroubled;
-  for (const raft::FollowerStatus& follower : context_.node.followers(now)) {
-    const raft::MemberId id = follower.id;
-    const net::MemberStatus* status = peers_.book().status(id);
-    if (status == nullptr || !context_.members().is_voter(id) || !peers_.is_present(id)) continue;
-    if (!follower.is_current || ranking_.rank(id) >= limit) continue;
+  const std::uint8_t limit = trouble == Trouble::kDistance ? Ranking::kFar : Ranking::kTroubled;
+  for (const raft::MemberId id : context_.node.successors(now)) {
+    const net::MemberStatus* status = last_report(id);
+    if (status == nullptr || ranking_.rank(id) >= limit) continue;
     if (trouble == Trouble::kDisk && !disk_.is_outdone_by(*status, now)) continue;
     if (trouble == Trouble::kDistance && !ranking_.is_much_nearer(id, context_.self())) continue;
-    best = id;
-    limit = ranking_.rank(id);
+    return id;
   }
-  return best;
+  return std::nullopt;
 }
 
 void Machine::hand_over(Trouble trouble, raft::MemberId successor, raft::Time now) {
   if (!context_.node.transfer_leadership(now, successor)) return;
   rest(trouble, now);
   report_();  // otherwise the successor could hand back before it knows of the trouble
-  handed_over_in_ = context_.node.current_term();
-  const raft::Time again =
-      now + kTimeoutsBetweenHandovers * context_.options.raft.election_timeout_max;
+  awaits_successor_ = true;
   const LogEvent event("handing_over", {{"peer", successor.node.value}});
   if (trouble == Trouble::kDistance) {
-    too_far_at_ = again;
     return logger::info("node {} is much nearer to a majority; transferring leadership to it",
                         successor.node.value);
   }
-  next_handover_ = again;
   const char* why = trouble == Trouble::kProcessor ? "is starved of processor time"
                     : trouble == Trouble::kSpace   ? "is short of space"
                     : context_.disk.is_busy()      ? "has a disk that writes checkpoints slowly"
@@ -196,7 +187,7 @@ void Machine::hand_over(Trouble trouble, raft::MemberId successor, raft::Time no
 }
 
 void Machine::rest(Trouble trouble, raft::Time now) {
-  (trouble == Trouble::kNetwork ? short_rest_ : rest_).begin(now);
+  rest_.begin(now);
   rests_after_ = trouble;
 }
 

@@ -20,8 +20,8 @@ namespace ticketd::replica {
 
 /// A follower in trouble holds up nobody, because the others form a majority. So one rule is
 /// enough: a leader hands over to a voter that would do much better. If there is none, it stays.
-/// Afterwards it *rests*: other voters are preferred, and do not hand over for the same cause. Slow
-/// saves are the Raft core's part (raft::DiskLag), and a slow network the followers' (LinkTrial).
+/// Afterwards it *rests*: other voters are preferred, and nobody hands over for the same cause.
+/// Slow saves are left to the Raft core (raft::DiskLag), and a slow network to LinkTrial.
 /// Owned by a Replica. Use only on the event loop's thread.
 class Machine {
  public:
@@ -49,10 +49,11 @@ class Machine {
   bool holds_nothing() const { return disk_.holds_nothing(); }
 
  private:
+  const net::MemberStatus* last_report(raft::MemberId member) const;
   void rank_voters();
   raft::Micros reach() const;
   bool has(net::Trouble trouble, raft::Time now) const;
-  bool does_other_rest_after(net::Trouble trouble) const;
+  bool must_wait(net::Trouble trouble, raft::Time now) const;
   std::optional<raft::MemberId> better_voter(net::Trouble trouble, raft::Time now) const;
   void hand_over(net::Trouble trouble, raft::MemberId successor, raft::Time now);
   void rest(net::Trouble trouble, raft::Time now);
@@ -69,12 +70,11 @@ class Machine {
   Ranking ranking_{std::vector<Voter>()};
   /// When this leader hands over if it stays far from a majority.
   std::optional<raft::Time> too_far_at_;
-  /// The earliest time for another handover because of this machine.
-  raft::Time next_handover_;
-  /// A lost contact is often a single stall, so the rest after it is shorter.
-  Backoff rest_, short_rest_;
+  Backoff rest_;
   net::Trouble rests_after_ = net::Trouble::kNone;
-  raft::Term deposed_in_, handed_over_in_;
+  /// True from the start of a handover until another member leads.
+  bool awaits_successor_ = false;
+  raft::Term deposed_in_;
 };
 
 }  // namespace ticketd::replica

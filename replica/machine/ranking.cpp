@@ -1,6 +1,7 @@
 #include "replica/machine/ranking.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace ticketd::replica {
 namespace {
@@ -18,16 +19,30 @@ MaybeMicros measured_by(const Voter& from, const Voter& to) {
   return link != nullptr ? link->round_trip_us : std::nullopt;
 }
 
+bool hears(const Voter& one, const Voter& other) {
+  if (!one.is_present || one.status == nullptr || other.status == nullptr) return false;
+  // Nobody reports the links of a release up to 1.1.0.
+  if (one.status->sent_us == 0 || other.status->sent_us == 0) return true;
+  const net::LinkReport* link = one.status->link_with(other.id);
+  return link != nullptr && !link->is_down;
+}
+
+bool are_linked(const Voter& one, const Voter& other) {
+  return one.id == other.id || (hears(one, other) && hears(other, one));
+}
+
 MaybeMicros time_to_majority(const Voter& leader, const std::vector<Voter>& voters, bool with_all) {
   std::vector<raft::Micros> round_trips{0};
   for (const Voter& other : voters) {
     if (other.id == leader.id || !(other.is_present || with_all)) continue;
     const MaybeMicros there = measured_by(leader, other);
     const MaybeMicros back = measured_by(other, leader);
-    // Only one of the two may know that it was busy.
-    if (there && back) round_trips.push_back(std::min(*there, *back));
-    // A member of an earlier release measures nothing, and may be very near.
-    if (other.is_present && !(there && back)) return std::nullopt;
+    if (there && back && (!other.is_present || are_linked(leader, other))) {
+      round_trips.push_back(std::min(*there, *back));  // only one may know that it was busy
+    } else if (!with_all) {
+      // The other voter would be cut off, or it measures nothing and may be very near.
+      return std::nullopt;
+    }
   }
   if (round_trips.size() <= voters.size() / 2) return std::nullopt;
   std::ranges::sort(round_trips);
@@ -40,9 +55,7 @@ std::uint8_t flaws_of_machine(const Voter& voter) {
       status->disk_hangs) {
     return Ranking::kTroubled;
   }
-  const bool rests =
-      status->rests_after != net::Trouble::kNone && status->rests_after != net::Trouble::kDistance;
-  return rests ? Ranking::kRests : 0;
+  return status->rests_after != net::Trouble::kNone ? Ranking::kRests : 0;
 }
 
 }  // namespace
@@ -51,10 +64,13 @@ Ranking::Ranking(const std::vector<Voter>& voters) {
   for (const Voter& voter : voters) {
     ranked_.push_back({voter.id, time_to_majority(voter, voters, false),
                        time_to_majority(voter, voters, true), flaws_of_machine(voter)});
+    const auto reached = std::ranges::count_if(
+        voters, [&voter](const Voter& other) { return are_linked(voter, other); });
+    if (std::cmp_less_equal(reached, voters.size() / 2)) ranked_.back().flaws |= kNoMajority;
   }
   for (Ranked& each : ranked_) {
     for (const Ranked& rival : ranked_) {
-      if (rival.flaws >= kRests) continue;
+      if ((rival.flaws & (kRests | kTroubled)) != 0) continue;
       if (is_much_shorter(rival.now, each.now)) each.flaws |= kFar;
       if (is_much_shorter(rival.once_all_run, each.once_all_run)) each.flaws |= kFarOnceAllRun;
     }

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "net/wire/status.h"
+#include "raft/distances.h"
 #include "raft/types.h"
 
 namespace ticketd::replica {
@@ -14,15 +15,23 @@ struct Voter {
   raft::MemberId id;
   /// Null if the voter has not reported yet.
   const net::MemberStatus* status = nullptr;
+  /// False if the voter is silent or is shutting down.
   bool is_present = false;
 };
 
-/// Orders the voters for handovers and elections: well before troubled, then by their time to a
-/// majority. Similar times have the same rank, so that all members arrive at the same order.
+/// Orders the voters for handovers and elections: those that reach a majority first, then well
+/// before troubled, then by their time to a majority. Similar times have the same rank, so that all
+/// members arrive at the same order.
 class Ranking {
  public:
   /// A rank is the sum of a voter's flaws.
-  enum Flaw : std::uint8_t { kFarOnceAllRun = 1, kFar = 2, kRests = 4, kTroubled = 8 };
+  enum Flaw : std::uint8_t {
+    kFarOnceAllRun = 1,
+    kFar = 2,
+    kRests = 4,
+    kTroubled = 8,
+    kNoMajority = raft::Distances::kUnfit
+  };
 
   explicit Ranking(const std::vector<Voter>& voters);
 

@@ -64,10 +64,12 @@ MemberStatus member_status() {
           true,
           true,
           9'000'000,
-          {{id_of(2, 90), 8'000'000, 120'000, 80'000, 1 << 20}},
+          {{id_of(2, 90), 8'000'000, 120'000, 80'000, 1 << 20, true}},
           40'000,
           Trouble::kNetwork,
-          Term(7)};
+          Term(7),
+          std::nullopt,
+          true};
 }
 
 StatusReply status_reply() {

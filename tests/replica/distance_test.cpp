@@ -80,6 +80,39 @@ TEST_CASE_FIXTURE(Sites, "a far leader stays while the near voters have no major
   CHECK(leader_after(5) != 1);
 }
 
+TEST_CASE_FIXTURE(Sites, "a far leader stays while only it reaches both near sites") {
+  REQUIRE((join(4) && join(5)));
+  place({0, 120, 120, 128, 128});
+  REQUIRE(leader_after(2) == 1);
+  bool is_one_way = false;
+  SUBCASE("one near voter has no majority") { crash(3); }
+  SUBCASE("each near voter has a majority") {}
+  SUBCASE("only one direction is down") { is_one_way = true; }
+  const auto usual = network.distance;
+  network.distance = [=](std::uint64_t from, std::uint64_t to) {
+    const bool is_down = from != 1 && to != 1 && from / 2 != to / 2 && (from < to || !is_one_way);
+    return is_down ? 3'600 * kSecond : usual(from, to);
+  };
+  const raft::Term term = node(1).current_term();
+  CHECK(leader_after(10) == 1);
+  CHECK(node(1).current_term() == term);
+  network.distance = usual;
+  CHECK(leader_after(5) != 1);
+}
+
+TEST_CASE_FIXTURE(Sites, "a far voter that has to lead during its rest hands over again") {
+  place({0, 100, 100});
+  REQUIRE(leader_after(7) == 2);
+  at(3).disk->space_report().low = true;
+  world.run_for(kSecond / 2);
+  at(2).replica->shut_down([] {});
+  REQUIRE(leader_after(1) == 1);
+  at(3).disk->space_report().low = false;
+  crash(2);
+  restart(2);
+  CHECK(leader_after(5) != 1);
+}
+
 TEST_CASE_FIXTURE(Sites, "a far leader does not hand over to a voter in trouble") {
   at(2).disk->space_report().low = true;
   place({0, 100, 100});
@@ -95,7 +128,7 @@ TEST_CASE_FIXTURE(Sites, "a deposed leader gets leadership back for its place on
     return from == 1 || to == 1 ? 25'000U : 50'000U;
   };
   REQUIRE(leader_after(5) == 1);
-  for (const raft::Micros rest : {3U, 6U, 12U}) {
+  for (const raft::Micros rest : {15U, 30U}) {
     network.cut(raft::NodeId(1));
     world.run_for(2 * kSecond);
     network.heal();
@@ -123,6 +156,18 @@ TEST_CASE_FIXTURE(
   CHECK_FALSE(has_stopped);
   CHECK(leader_after(1) == 3);
   CHECK(has_stopped);
+}
+
+TEST_CASE_FIXTURE(Sites, "a leader that stops prefers its neighbor while no voter has a majority") {
+  place({0, 100, 0});
+  REQUIRE(leader_after(3) == 1);
+  // After a restart of the neighbor, this link is the last one to be reported.
+  network.distance = [usual = network.distance](std::uint64_t from, std::uint64_t to) {
+    return from == 3 && to == 2 ? 3'600 * kSecond : usual(from, to);
+  };
+  REQUIRE(leader_after(2) == 1);
+  at(1).replica->shut_down([] {});
+  CHECK(leader_after(1) == 3);
 }
 
 TEST_CASE_FIXTURE(Sites, "an operator's choice outweighs distance, but not trouble, for one term") {

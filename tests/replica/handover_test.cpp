@@ -17,6 +17,8 @@ enum class Flaw : std::uint8_t {
   kBehind,
   kHungDisk,
   kDead,
+  kStopping,
+  kReachesOnlyLeader,
   kLearner
 };
 
@@ -39,6 +41,31 @@ struct Handovers : Cluster {
     }
     if (flaw == Flaw::kBehind || flaw == Flaw::kHungDisk) disk.hang();
     if (flaw == Flaw::kDead) crash(id);
+    if (flaw == Flaw::kStopping) at(id).replica->shut_down([] {});
+    if (flaw == Flaw::kReachesOnlyLeader) {
+      network.distance = [id](std::uint64_t from, std::uint64_t to) {
+        return (from == id || to == id) && from != 1 && to != 1 ? 3'600 * kSecond : 0;
+      };
+    }
+  }
+  /// Ends the process, which closes its connections.
+  void kill(std::uint64_t id) {
+    const raft::MemberId member = at(id).replica->node().self();
+    crash(id);
+    for (auto& [other, node] : nodes) {
+      if (node.replica == nullptr) continue;
+      node.replica->on_unreachable(member);
+      node.replica->on_disconnected(member);
+    }
+  }
+  void stop(std::uint64_t id, raft::Micros time_to_exit) {
+    at(id).replica->shut_down([=, this] { world.after(time_to_exit, [=, this] { kill(id); }); });
+  }
+  bool does_other_site_serve_within(raft::Micros time) {
+    const auto serves = [this](std::uint64_t id) {
+      return at(id).replica->node().ready_to_serve();
+    };
+    return world.run_until([&] { return serves(3) || serves(4) || serves(5); }, time);
   }
   void stall_all_checkpoints() {
     for (auto& [id, node] : nodes) {
@@ -59,17 +86,18 @@ struct Handovers : Cluster {
 TEST_CASE("a leader in any trouble passes over a first candidate with any flaw" *
           doctest::test_suite("slow")) {
   using enum Flaw;
-  for (const Flaw trouble : {kLowSpace, kFullDisk, kStarved, kSlowReads}) {
-    for (const Flaw flaw :
-         {kLowSpace, kFullDisk, kStarved, kSlowReads, kBehind, kHungDisk, kDead, kLearner}) {
+  for (const Flaw trouble : {kLowSpace, kFullDisk, kStarved, kSlowReads, kStopping}) {
+    for (const Flaw flaw : {kLowSpace, kFullDisk, kStarved, kSlowReads, kBehind, kHungDisk, kDead,
+                            kStopping, kReachesOnlyLeader, kLearner}) {
       if (flaw == kSlowReads && trouble != kSlowReads) continue;  // nothing is read
       INFO("trouble ", trouble, ", flaw ", flaw);
       Handovers cluster(flaw == kLearner);
       const std::uint64_t term = cluster.term();
       cluster.afflict(2, flaw);
       if (flaw == kBehind) cluster.take(1);
-      const raft::Micros until_reported =
-          flaw == kHungDisk || flaw == kStarved ? 8 * kSecond : kSecond;
+      const raft::Micros until_reported = flaw == kHungDisk || flaw == kStarved ? 8 * kSecond
+                                          : flaw == kReachesOnlyLeader          ? 2 * kSecond
+                                                                                : kSecond;
       REQUIRE(cluster.leader_after(until_reported) == 1);
       cluster.afflict(1, trouble);
       if (trouble == kSlowReads) cluster.take(1);
@@ -154,9 +182,44 @@ TEST_CASE_FIXTURE(Handovers, "a starved leader stays until another voter has rec
 }
 
 TEST_CASE_FIXTURE(Handovers, "two leaders in a row hand over for lack of space") {
-  for (const std::uint64_t leader : {1U, 2U}) {
-    afflict(leader, Flaw::kLowSpace);
-    CHECK(leader_after(kSecond) == leader + 1);
+  afflict(1, Flaw::kLowSpace);
+  REQUIRE(leader_after(kSecond) == 2);
+  SUBCASE("at once if the disk is full") { afflict(2, Flaw::kFullDisk); }
+  SUBCASE("after the rest if it still serves") {
+    afflict(2, Flaw::kLowSpace);
+    REQUIRE(leader_after(13 * kSecond) == 2);
+    CHECK(std::holds_alternative<ticket::Done>(take(2)));
+    world.run_for(kSecond);
+  }
+  CHECK(leader_after(kSecond) == 3);
+}
+
+TEST_CASE("nobody waits for a timeout if a leader and its successor stop at about the same time") {
+  for (const raft::Micros time_to_exit : {0U, 1'000'000U}) {
+    for (const std::uint64_t first : {1U, 2U}) {
+      // The second signal comes at each step of the handover.
+      for (const raft::Micros gap : {0U, 3'000U, 7'000U, 11'000U, 15'000U}) {
+        INFO("node ", first, " stops ", gap, " us earlier; exits take ", time_to_exit, " us");
+        Handovers cluster;
+        cluster.network.delay = 2'000;
+        cluster.stop(first, time_to_exit);
+        cluster.world.run_for(gap);
+        cluster.stop(3 - first, time_to_exit);
+        CHECK(cluster.does_other_site_serve_within(kSecond / 10));
+      }
+    }
+  }
+}
+
+TEST_CASE_FIXTURE(Handovers, "a leader that stops chooses again if its successor dies") {
+  stop(1, 0);
+  SUBCASE("the connections close") {
+    kill(2);
+    CHECK(does_other_site_serve_within(kSecond / 10));
+  }
+  SUBCASE("the machine vanishes") {
+    crash(2);
+    CHECK(does_other_site_serve_within(at(3).replica->node().election_timeout() + kSecond / 10));
   }
 }
 

@@ -4,14 +4,17 @@ from .bug import Bug, Edit
 
 BUGS = (
     Bug("successor-is-behind", "a leader in trouble hands over to a voter that lacks entries", (
-        Edit("replica/machine/machine.cpp", "!follower.is_current", "false"),
+        Edit("raft/node.cpp", "state_->has_committed_entries(*each)", "true"),
+        Edit("raft/transfer.cpp", "!has_committed_entries(*each)", "false"),
+        Edit("raft/transfer.cpp", "log.last_index() - each->match_index", "0"),
         ), test="test_replica"),
     Bug("successor-is-absent", "a leader in trouble keeps choosing a dead voter", (
-        Edit("replica/machine/machine.cpp", "!peers_.is_present(id)", "false"),
-        Edit("replica/machine/ranking.cpp", "!voter.is_present || status", "status"),
+        Edit("raft/transfer.cpp", "is_live(follower.id)", "true"),
+        Edit("replica/machine/machine.cpp", "status, runs}", "status, runs || true}"),
+        Edit("replica/machine/ranking.cpp", "!link->is_down", "true"),
         ), test="test_replica"),
     Bug("successor-is-a-learner", "a leader in trouble keeps choosing a learner", (
-        Edit("replica/machine/machine.cpp", "!context_.members().is_voter(id)", "false"),
+        Edit("raft/transfer.cpp", "follower.voter &&", "true &&"),
         ), test="test_replica"),
     Bug("successor-is-starved", "a leader in trouble hands over to a starved voter", (
         Edit("replica/machine/ranking.cpp", "status->is_starved", "false"),
@@ -23,7 +26,14 @@ BUGS = (
         Edit("replica/machine/ranking.cpp", "status->disk_hangs", "false"),
         ), test="test_replica"),
     Bug("only-one-handover", "a node hands over for trouble only once in its life", (
-        Edit("replica/machine/machine.cpp", "now < next_handover_", "next_handover_.value != 0"),
+        Edit("replica/machine/machine.cpp", "awaits_successor_ && rest_.lasts(now)",
+             "rests_after_ != Trouble::kNone"),
+        ), test="test_replica"),
+    Bug("stopping-voter-is-chosen", "a leader waits for a successor that is shutting down", (
+        Edit("replica/machine/machine.cpp", "!status->is_stopping", "true"),
+        ), test="test_replica"),
+    Bug("stopping-candidate-leaves", "a candidate shuts down in the middle of its election", (
+        Edit("replica/replica.cpp", "node_.role() == raft::Role::kCandidate", "false"),
         ), test="test_replica"),
     Bug("checkpoint-counts-as-slow-read", "a leader under full load hands over", (
         Edit("replica/machine/disk_watch.cpp", "caught_up_at_ = now;", "{}"),
