@@ -1,7 +1,7 @@
 """Bugs that show only between far sites, or over bad links."""
 
 from .bug import Bug, Edit
-from .options import SHORT
+from .options import SHORT, mix
 
 FAR = (*SHORT, "--faults", "distances")
 THIN = (*SHORT, "--faults", "thin-links")
@@ -23,6 +23,9 @@ BUGS = (
     Bug("far-leader-stays", "a leader never hands over to a nearer voter", (
         Edit("replica/machine/machine.cpp", "now >= *too_far_at_", "false"),
         ), FAR),
+    Bug("dead-link-still-counts", "a far leader hands over to a voter without a majority", (
+        Edit("replica/machine/ranking.cpp", "!link->is_down", "true"),
+        ), mix("distances,partitions,crashes", nodes=5, operations=50)),
     Bug("appointment-is-forgotten", "a far leader hands over although an operator chose it", (
         Edit("raft/transfer.cpp", "request.by_operator", "false"),
         ), FAR),

@@ -53,6 +53,8 @@ void Drills::run() {
   network_drill(plan.faults.has(Fault::kThinLinks), &Drills::all_links_are_thin);
   network_drill(can_survive(Fault::kThinLinks) || can_survive(Fault::kWrongMtu),
                 &Drills::one_network_is_bad);
+  network_drill(can_survive(Fault::kDistances) && can_survive(Fault::kPartitions),
+                &Drills::followers_are_divided);
   drill(plan.faults.has(Fault::kMembership), [this] { request_impossible_join(); });
   // Run this drill last, because it may leave behind nodes that the cluster refused to admit.
   drill(plan.faults.has(Fault::kMembership), [this] { request_conflicting_changes(); });

@@ -131,6 +131,8 @@ class Drills {
   void one_network_is_bad();
   void leader_is_far();
   void learner_is_far();
+  void require_elections_to_end(const Cuts& cuts);
+  void followers_are_divided();
 
   // Defined in drills_operators.cpp.
   void request_impossible_join();

@@ -1,5 +1,6 @@
 // Drills with far machines, thin links, and connections that pass only small messages.
 #include <algorithm>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -17,6 +18,12 @@ Micros report_interval(const Knobs& knobs) { return 5 * knobs.raft.heartbeat_int
 
 /// Time for all members to learn of a longer round trip: up to three periods of measurement.
 Micros measuring_time(const Knobs& knobs) { return 3 * (kSecond + 4 * report_interval(knobs)); }
+
+/// Time for a leader to notice that it is far, and to hand over.
+Micros time_to_hand_over(const Knobs& knobs) {
+  const Micros hesitation = std::max(3 * kSecond, 12 * report_interval(knobs));
+  return measuring_time(knobs) + hesitation + 4 * knobs.round_trip_max;
+}
 
 /// Returns the size of a request that fills the link until reports are late and timeouts expire.
 std::size_t bytes_that_fill(std::uint64_t bytes_per_second, const Knobs& knobs) {
@@ -110,8 +117,7 @@ void Drills::one_network_is_bad() {
 /// A near voter takes over and stays, unless an operator chooses the far one.
 void Drills::leader_is_far() {
   const Knobs& knobs = simulation_.knobs;
-  const Micros hesitation = std::max(3 * kSecond, 12 * report_interval(knobs));
-  const Micros handover_limit = measuring_time(knobs) + hesitation + 4 * knobs.round_trip_max;
+  const Micros handover_limit = time_to_hand_over(knobs);
   Process& far = *simulation_.leader();
   simulation_.log(far, "moves to a round trip of ", knobs.round_trip_max, " us");
   simulation_.network.uplink(far.index()).position = knobs.round_trip_max / 2;
@@ -157,6 +163,45 @@ void Drills::learner_is_far() {
     }
   });
   knobs.log_tail = log_tail;
+}
+
+/// While the faults stay as they are, a leader that reaches all running voters may only make way
+/// for one that does too, and has not led yet. So elections end, and do not just become rarer.
+void Drills::require_elections_to_end(const Cuts& cuts) {
+  std::set<const Process*> former;
+  while (true) {
+    const Process& leader = *simulation_.leader();
+    const raft::Term term = leader.replica().node().current_term();
+    require(former.insert(&leader).second, "drill: elections do not end: process ", leader.index(),
+            " leads again in term ", term);
+    for (const Cut& each : cuts) {
+      require(each.from != leader.index() && each.to != leader.index(), "drill: process ",
+              leader.index(), " has taken over, although it reaches fewer voters");
+    }
+    const auto has_left = [&leader] { return !leader.replica().leads(); };
+    if (!simulation_.run_until(has_left, time_to_hand_over(simulation_.knobs), 1)) return;
+    await_successor(term, {0, election_time_limit()});
+  }
+}
+
+/// The leader is far, but some links between the near voters are down, and perhaps a voter too.
+void Drills::followers_are_divided() {
+  Process& far = *simulation_.leader();
+  const bool may_crash =
+      configuration().voter_count() >= 5 && simulation_.plan.faults.has(Fault::kCrashes);
+  Process* dead = may_crash && random_.chance(1, 2) ? &random_follower() : nullptr;
+  if (dead != nullptr) dead->crash();
+  std::vector<std::uint32_t> near;
+  for (const Process* each : running({&far})) {
+    if (configuration().is_voter(each->durable().member())) near.push_back(each->index());
+  }
+  const Cuts cuts = draw_partition(random_, near);
+  simulation_.log(far, "moves away, and ", cuts.size(), " paths between its followers are cut");
+  simulation_.network.uplink(far.index()).position = simulation_.knobs.round_trip_max / 2;
+  cut(cuts);
+  require_elections_to_end(cuts);
+  heal(cuts);
+  if (dead != nullptr) simulation_.operators.restart(*dead);
 }
 
 }  // namespace ticketd::sim
