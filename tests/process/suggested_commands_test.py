@@ -50,7 +50,8 @@ NOT_FOLLOWED = {
     "upgrade_test.py runs it": {"membership": "upgrade", "execution": "upgrade"},
     "the tests of series run it": {
         "commands_series": "series void", "commands_continue": "series continue",
-        "doubts": "series import", "series": "upgrade", "commands_resume": "series create",
+        "doubts": "series import, series continue", "series": "upgrade",
+        "commands_resume": "series create",
         "refusals": "series create, series list", "replacement": "series import"},
     "the data is damaged or lost": {
         "founding": "drop", "lmdb_disk": "drop", "peers": "drop, join", "schema": "drop",
