@@ -14,7 +14,7 @@ from unittest import mock
 import django
 from django.apps import apps
 from django.core.management import CommandError, call_command
-from django.db import IntegrityError, connections, migrations, models
+from django.db import DatabaseError, IntegrityError, connections, migrations, models
 from django.db.migrations.loader import MigrationLoader
 from django.db.migrations.state import ModelState
 
@@ -164,6 +164,11 @@ class OnSqlite(Both.Tests):
                 self.assertRaisesRegex(sqlite3.Error, "locked", other.execute, "BEGIN IMMEDIATE")
         self.deploy([migrations.RunPython(request)])
 
+    def test_a_new_table_can_replace_one_that_a_later_migration_drops(self):
+        self.deploy([NO_INDEX, migrations.RenameModel("Fee", "Former"), create(define())], [WRITE],
+                    [migrations.DeleteModel("Former")])
+        self.assert_guarded()
+
     def test_a_table_that_is_rebuilt_under_its_old_name_gets_a_warning(self):
         define(table="fees")
         self.deploy_and_fail([REBUILD], [migrations.AlterModelTable("fee", "fees"), FAIL])
@@ -192,6 +197,13 @@ class OnPostgres(Both.Tests):
 
     def test_a_migration_can_choose_its_isolation_level(self):
         self.deploy([migrations.RunSQL("SET TRANSACTION ISOLATION LEVEL SERIALIZABLE"), WRITE])
+        self.deploy([migrations.RunSQL("""SET TRANSACTION ISOLATION LEVEL SERIALIZABLE;
+                                          ALTER TABLE shop_fee DROP date""")])
+        self.assert_guarded()
+
+    def test_a_migration_that_fails_in_its_own_transaction_keeps_its_error(self):
+        self.assertRaisesRegex(DatabaseError, "misspelled", self.deploy,
+                               [migrations.RunSQL(["BEGIN", "SELECT misspelled"])], atomic=False)
 
     def test_a_guard_that_already_stops_all_writes_is_repaired(self):
         self.sql("ALTER TABLE shop_fee RENAME branch TO office")

@@ -9,7 +9,7 @@ import re
 from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple
 
-from django.db import connections, migrations, transaction
+from django.db import DatabaseError, InterfaceError, connections, migrations, transaction
 
 from ticketd.django import guard
 from ticketd.errors import Error
@@ -45,7 +45,9 @@ def watch(plan: Any, models: list[Any], using: str) -> None:
                   else _restoring(guarded, lifted, using, is_atomic)):
                 state = method(*arguments, **options)
         except BaseException:
-            guard.warn(missing if is_atomic else guard.missing(models, using), using)
+            with contextlib.suppress(DatabaseError, InterfaceError):  # keep the migration's error
+                missing = missing if is_atomic else guard.missing(models, using)
+            guard.warn(missing, using)
             raise
         before, count, missing = count, _count_guards(using), guard.missing(models, using)
         if count < before:  # a table may not have its model's name yet
@@ -73,8 +75,12 @@ def _restoring(models: list[Any], lifted: set[Any], using: str, is_atomic: bool)
     def restore() -> None:
         for model in guard.missing(models, using):
             lifted.add(model)
-            with contextlib.suppress(Error):  # a later migration may add the unique index
-                guard.update(model, using)
+            try:
+                with contextlib.suppress(Error):  # a later migration may add the unique index
+                    guard.update(model, using)
+            except connections[using].Database.OperationalError as error:
+                if "already exists" not in str(error):  # a renamed table still has the triggers
+                    raise
     with connections[using].cursor() as cursor:
         # Take the write lock now. After a read, SQLite would fail instead of waiting for it.
         cursor.execute("UPDATE django_migrations SET id = id WHERE 0")
@@ -94,7 +100,8 @@ def _following(models: list[Any], using: str) -> Iterator[None]:
     def run(execute: Callable[..., Any], statement: object, *others: Any) -> Any:
         if not re.search(r"(?is)\bALTER\s+TABLE\s.*\s(RENAME|DROP)\s", str(statement)):
             return execute(statement, *others)
-        before = _triggers(using)
+        must_be_first = re.search(r"(?i)\bSET\s+TRANSACTION\s", str(statement))
+        before = {} if must_be_first else _triggers(using)
         result = execute(statement, *others)
         for key, trigger in _triggers(using).items():
             _follow_renaming(before.get(key, trigger), trigger, using)
