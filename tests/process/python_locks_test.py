@@ -3,6 +3,7 @@
 
 import asyncio
 import json
+import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
@@ -72,6 +73,22 @@ class Locks(ProcessTest):
             second.release()
             self.assertRaisesRegex(errors.Error, "released before", acquired.result)
         wait_until(lambda: not self.client.holder("a"), "a free lock", 5)
+
+    def test_a_poll_that_was_overtaken_by_the_release_leaves_no_place_in_the_queue(self):
+        def overtaken(index, request, timeout):
+            if request.wait:
+                lock.release()
+                self.assertRaises(errors.Error, waiter.result)
+                polls.append(threading.current_thread())
+            return ask_node(index, request, 60 if request.wait else timeout)
+        self.enterContext(self.client.lock("a", ttl=600))
+        lock, ask_node, polls = self.client.lock("a"), self.client.cluster.ask_node, []
+        self.client.cluster.ask_node = overtaken
+        with mock.patch("ticketd.locks.PLACE_SECONDS", 2), ThreadPoolExecutor() as pool:
+            waiter = pool.submit(lock.acquire)
+            wait_until(lambda: polls, "the poll")
+        polls[0].join()
+        self.assertEqual(0, self.waiting())
 
     def test_an_interrupted_take_gives_the_lock_back(self):
         ask = self.client.cluster.ask

@@ -296,6 +296,8 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
             if not error.retry:
                 refusing.add(node)
             self._polled.put(error)
+            if self.is_done and isinstance(error, errors.LockHeld):
+                self.give_back(None)  # a poll that arrived after the release has kept a place
             return
         self._polled.put(None)
         if self.is_done:  # the request was overtaken by the release
