@@ -46,7 +46,9 @@ def turn():
     with client.lock("a") as lock:
         gevent.sleep(0.01)
         assert not lock.lost
-        return lock.number
+    holder = client.holder("a")
+    assert lock.lost and not (holder and holder.number == lock.number), "not released"
+    return lock.number
 
 
 def wait_for_queue(length):
