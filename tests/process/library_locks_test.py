@@ -22,7 +22,7 @@ from support.libraries import environment
 from support.node import ROOT, Log
 from support.pace import assert_holds
 from support.packages import require
-from support.scripted_server import SILENCE, ScriptedServer, response
+from support.scripted_server import KEEP_OPEN, SILENCE, ScriptedServer, response
 from support.tiers import tier
 
 DRIVERS = Path(__file__).parent / "drivers"
@@ -296,6 +296,19 @@ class WithScriptedServers(ProcessTest):
                        [refused(409, "lock-held", True), refused(503, "busy", True), granted])
             urls = [f"http://{ScriptedServer(self, it).address}" for it in scripts]
             self.assertEqual(2**62 + 1, User(self, language, urls, "hold", 600).number())
+        in_both_languages(wait)
+
+    def test_a_waiter_counts_its_polls_and_leaves_busy_and_silent_nodes_whatever_its_timeout(self):
+        def wait(language):
+            busy = refused(503, "busy", True).replace("Connection: close", KEEP_OPEN)
+            server = ScriptedServer(self, [refused(409, "lock-held", True), busy, busy,
+                                           SILENCE, SILENCE, granted])
+            waiter = User(self, language, 5 * [f"http://{server.address}"], "hold", 600, 600, 600)
+            wait_until(lambda: len(server.requests) >= 5, "two silent polls")
+            self.assertLessEqual(waiter.connections(), 2)
+            waiter.number()
+            self.assertEqual(list("12345"),
+                             [parameters_of(each)["poll"] for each in server.requests[1:6]])
         in_both_languages(wait)
 
     def test_late_replies_and_final_refusals_end_the_wait(self):

@@ -112,7 +112,7 @@ class Node:
             self.close()  # a firewall may have dropped the idle connections too
             raise
         # A waiter goes on to the next node, and must not leave a connection at each.
-        has_waited_in_vain = request.wait and response.status == 409
+        has_waited_in_vain = request.wait and response.status >= 409
         if connection.sock and forks == fork_count() and not has_waited_in_vain:
             idle.append(connection)
         else:

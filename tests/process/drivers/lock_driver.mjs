@@ -2,9 +2,9 @@
 import { once } from "node:events";
 import { Client } from "../../../clients/node/index.js";
 
-async function hold(name, ttl, wait = Infinity) {
+async function hold(name, ttl, wait = Infinity, timeout = undefined) {
   const options = { ttlSeconds: +ttl, waitSeconds: +wait, text: "node" };
-  const lock = await new Client().lock(name, options);
+  const lock = await new Client({ timeoutSeconds: timeout && +timeout }).lock(name, options);
   console.log(`holds ${lock.number}`);
   lock.lost.addEventListener("abort", () => console.log("lost"));
   while (String(await once(process.stdin, "data")).trim()) {

@@ -1,7 +1,7 @@
 """Uses one lock, and prints what happens. An empty line on standard input releases the lock. Any
 other line asks whether it is lost.
 
-    lock_driver.py hold NAME TTL [WAIT]
+    lock_driver.py hold NAME TTL [WAIT [TIMEOUT]]
     lock_driver.py watch NAME
 """
 
@@ -12,8 +12,9 @@ import threading
 import ticketd  # pylint: disable=import-error
 
 
-def hold(name, ttl, wait="inf"):
-    lock = ticketd.Client().lock(name, ttl=float(ttl), wait=float(wait), text="python").acquire()
+def hold(name, ttl, wait="inf", timeout=None):
+    client = ticketd.Client(timeout=float(timeout)) if timeout else ticketd.Client()
+    lock = client.lock(name, ttl=float(ttl), wait=float(wait), text="python").acquire()
     print("holds", lock.number)
     threading.Thread(target=lambda: lock.lost.wait() and os.write(1, b"lost\n")).start()
     while sys.stdin.readline().strip():

@@ -7,6 +7,8 @@ import threading
 Request = collections.namedtuple("Request", "target headers body")
 # Instead of a response: the server keeps the connection open and sends nothing.
 SILENCE = None
+# After a response with this header, the server waits for another request.
+KEEP_OPEN = "Connection: Keep-Alive"
 
 
 def response(status, body="", location=None):
@@ -42,6 +44,8 @@ class ScriptedServer(http.server.ThreadingHTTPServer):
 
 
 class _Handler(http.server.BaseHTTPRequestHandler):
+    close_connection = True
+
     def do_GET(self):  # pylint: disable=invalid-name
         health = self.server.health
         self.server.checks += 1
@@ -60,5 +64,6 @@ class _Handler(http.server.BaseHTTPRequestHandler):
             self.rfile.read()
         else:
             self.wfile.write(text.encode())
+            self.close_connection = KEEP_OPEN not in text
 
     do_PUT = do_DELETE = do_POST
