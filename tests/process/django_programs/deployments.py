@@ -215,7 +215,8 @@ class OnPostgres(Both.Tests):
         self.deploy([migrations.RunSQL([
             "ALTER TABLE shop_fee RENAME branch TO former",
             "ALTER TABLE shop_fee ADD branch integer, ADD UNIQUE (branch, number)",
-            "UPDATE shop_fee SET branch = former", "ALTER TABLE shop_fee DROP former"])])
+            "UPDATE shop_fee SET branch = former, former = 0",
+            "ALTER TABLE shop_fee DROP former"])])
         self.assert_guarded()
 
     def test_migrate_holds_no_table_while_it_waits_for_a_request(self):

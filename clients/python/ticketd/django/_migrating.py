@@ -14,6 +14,8 @@ from django.db import DatabaseError, InterfaceError, connections, migrations, tr
 from ticketd.django import guard
 from ticketd.errors import Error
 
+OLDEST_POSTGRESQL = 13_00_00  # older ones have no guards
+
 
 class Trigger(NamedTuple):
     """An enabled guard in PostgreSQL."""
@@ -27,21 +29,26 @@ class Trigger(NamedTuple):
 
 def watch(plan: Any, models: list[Any], using: str) -> None:
     """Wraps the migrations of the plan. Django creates them anew for each `migrate`."""
+    is_postgresql = connections[using].vendor == "postgresql"
+    if is_postgresql and connections[using].pg_version < OLDEST_POSTGRESQL:
+        return
     guarded = [model for model in models if guard.is_installed(model, using)]
     # SQLite cannot drop a column that a trigger names.
     drops = any(isinstance(step, migrations.AddField if is_backwards else migrations.RemoveField)
                 for migration, is_backwards in plan for step in migration.operations)
     lifted = set(guarded if drops else ())
     count = _count_guards(using)
-    if is_postgresql := connections[using].vendor == "postgresql":
-        _remove_broken(models, using)
+    first_names: dict[str, list[str]] = {}
+    if is_postgresql:
+        first_names = {each.table: each.guarded for each in _triggers(using).values()}
+        _remove_broken(models, first_names, using)
     missing = guard.missing(models, using)
 
     def run(method: Callable[..., Any], is_atomic: bool, *arguments: Any, **options: Any) -> Any:
         """Reads only afterward, because a migration may begin with SET TRANSACTION."""
         nonlocal count, missing
         try:
-            with (_following(models, using) if is_postgresql
+            with (_following(models, first_names, using) if is_postgresql
                   else _restoring(guarded, lifted, using, is_atomic)):
                 state = method(*arguments, **options)
         except BaseException:
@@ -95,17 +102,17 @@ def _restoring(models: list[Any], lifted: set[Any], using: str, is_atomic: bool)
 
 
 @contextlib.contextmanager
-def _following(models: list[Any], using: str) -> Iterator[None]:
+def _following(models: list[Any], first_names: dict[str, list[str]], using: str) -> Iterator[None]:
     """Looks at statements, so that it also covers RunSQL, and writes in the same migration."""
     def run(execute: Callable[..., Any], statement: object, *others: Any) -> Any:
-        if not re.search(r"(?is)\bALTER\s+TABLE\s.*\s(RENAME|DROP)\s", str(statement)):
+        if not re.search(r"(?is)\bALTER\s+TABLE\s.*\s(RENAME|DROP|ADD)\s", str(statement)):
             return execute(statement, *others)
         must_be_first = re.search(r"(?i)\bSET\s+TRANSACTION\s", str(statement))
         before = {} if must_be_first else _triggers(using)
         result = execute(statement, *others)
         for key, trigger in _triggers(using).items():
             _follow_renaming(before.get(key, trigger), trigger, using)
-        _remove_broken(models, using)
+        _remove_broken(models, first_names, using)
         return result
     with connections[using].execute_wrapper(run):
         yield
@@ -141,10 +148,12 @@ def _follow_renaming(old: Trigger, new: Trigger, using: str) -> None:
             cursor.execute(f"ALTER TABLE {new.table} ENABLE ALWAYS TRIGGER ticketd_guard")
 
 
-def _remove_broken(models: list[Any], using: str) -> None:
-    """A guard that names a missing column refuses all writes, even those of the migration."""
+def _remove_broken(models: list[Any], first_names: dict[str, list[str]], using: str) -> None:
+    """A guard that names a missing column refuses all writes, even those of the migration. And if
+    a new column gets a guarded one's first name, the guard may have followed the wrong one."""
     broken = {each.table for each in _triggers(using).values()
-              if not set(each.guarded) <= set(each.columns.values())}
+              if set(each.guarded) != {*each.guarded, *first_names.get(each.table, ())}
+              .intersection(each.columns.values())}
     with connections[using].cursor() as cursor:
         for model in models if broken else ():
             cursor.execute("SELECT to_regclass(%s)::text", [guard.table_of(model, using)])
