@@ -148,7 +148,7 @@ void Fence::give_way_to(const Copy& copy) {
     if (copy.answered_at > replacement_->answered_at) replacement_ = copy;
     return;
   }
-  // Of two replacements, name one that answers.
+  // Keep the known replacement, unless it is silent and this one answers.
   if (replacement_ &&
       (!watch_.is_fresh(copy.answered_at) || !watch_.has_lapsed(replacement_->answered_at))) {
     return;

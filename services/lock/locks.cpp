@@ -217,7 +217,9 @@ void Locks::end_wait(Wait wait) {
   if (wait.has_left()) {
     const Done done = std::exchange(wait.done, [](const Answer& /*answer*/) {});
     done(interrupted(wait, "the client closed its side of the connection"));
-    if (!wait.owner.empty()) abandon(std::move(wait));
+    // A client that closes an overdue poll has only given up on this member.
+    const bool is_overdue = wait.keeps_place && host().now() >= wait.until;
+    if (!wait.owner.empty() && !is_overdue) abandon(std::move(wait));
     return;
   }
   if (wait.owner.empty()) return ask(Show{wait.name}, std::move(wait.done));

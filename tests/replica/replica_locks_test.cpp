@@ -225,6 +225,24 @@ TEST_CASE("a waiter that has disconnected does not block the next waiter") {
   CHECK(gone.answer);
 }
 
+TEST_CASE("closing a poll leaves the queue, unless a frozen node has owed its answer") {
+  for (const raft::Micros frozen_for : {2 * kSecond, 8 * kSecond}) {
+    LockCluster cluster;
+    cluster.hold("ann");
+    const std::uint64_t follower = cluster.follower();
+    LockCall& poll = cluster.begin(
+        follower,
+        Take{.name = "a", .owner = "bob", .ttl_ms = kMinuteMs, .wait_ms = 12'000, .poll = 1});
+    cluster.world.run_for(20'000);
+    cluster.freeze(follower);
+    cluster.world.run_for(frozen_for);
+    poll.is_gone = true;
+    cluster.thaw(follower);
+    cluster.world.run_for(2 * kSecond);
+    CHECK(cluster.show().waiting == (frozen_for > 6 * kSecond ? 1 : 0));
+  }
+}
+
 TEST_CASE("a waiter that disconnects during a partition is removed once the partition heals") {
   LockCluster cluster;
   cluster.hold("ann");
