@@ -19,9 +19,8 @@ struct Voter {
   bool is_present = false;
 };
 
-/// Orders the voters for handovers and elections: those that reach a majority first, then well
-/// before troubled, then by their time to a majority. Similar times have the same rank, so that all
-/// members arrive at the same order.
+/// Orders the voters for handovers and elections by their flaws. Similar times to a majority have
+/// the same rank, so that all members arrive at the same order.
 class Ranking {
  public:
   /// A rank is the sum of a voter's flaws.
