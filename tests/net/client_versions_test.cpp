@@ -70,7 +70,7 @@ TEST_CASE("a probe tries an older protocol version if the node closes the connec
   Probed expected = std::get<Probed>(sample("Probed"));
   expected.activity = Activity::kMayIssue;  // older versions do not carry it
   CHECK(*probed == expected);
-  CHECK(versions == std::vector<int>{8, 7, 6, 5, 4, 3});
+  CHECK(versions == std::vector<int>{9, 8, 7, 6, 5, 4, 3});
 }
 
 /// Plays a node of this release behind a proxy that closes the first `broken` connections. Returns

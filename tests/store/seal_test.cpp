@@ -192,14 +192,14 @@ TEST_CASE("a newer schema is refused even if the seal is valid") {
   {
     Environment environment({options.path, options.map_bytes});
     WriteTransaction transaction(environment);
-    put_value(transaction, open_tables(transaction).meta, kSchemaKey, std::string("\x0a\0\0\0", 4));
+    put_value(transaction, open_tables(transaction).meta, kSchemaKey, std::string("\x0b\0\0\0", 4));
     transaction.commit();
   }
   seal_again(options);
   TestLoop loop;
   const auto disk = open_disk(options, loop);
   REQUIRE_FALSE(disk.ok());
-  CHECK(contains(disk.error().message, "schema version 10"));
+  CHECK(contains(disk.error().message, "schema version 11"));
 }
 
 TEST_CASE("a node that reads a damaged page exits with an error message") {
