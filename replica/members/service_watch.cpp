@@ -64,7 +64,7 @@ Moment ServiceWatch::majority_answered_at() const {
 
 // --- Service -------------------------------------------------------------------------------------
 
-std::optional<ServiceWatch::Service> ServiceWatch::service() const {
+std::optional<ServiceWatch::Span> ServiceWatch::service() const {
   return service_ && !has_lapsed(service_->proven_at) ? service_ : std::nullopt;
 }
 
@@ -80,7 +80,7 @@ void ServiceWatch::update() {
   if (!peers_.leader()) return;
   led_at_ = ago(0);
   if (is_open_ && is_fresh(proven_at)) {
-    service_ = Service{service() ? service_->since : led_at_, proven_at};
+    service_ = Span{service() ? service_->since : led_at_, proven_at};
   }
 }
 
@@ -88,7 +88,7 @@ bool ServiceWatch::adopt(raft::MemberId member, Moment since) {
   const Moment proven_at = majority_answered_at();
   if (!peers_.leader() || !is_fresh(answered_at(member)) || !is_fresh(proven_at)) return false;
   is_open_ = true;
-  service_ = Service{service() ? std::min(since, service_->since) : since, proven_at};
+  service_ = Span{service() ? std::min(since, service_->since) : since, proven_at};
   return true;
 }
 

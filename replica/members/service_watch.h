@@ -25,7 +25,7 @@ inline constexpr Moment kLongAgo = std::numeric_limits<Moment>::min() / 2;
 /// Owned by Fence. Use only on the event loop's thread.
 class ServiceWatch {
  public:
-  struct Service {
+  struct Span {
     Moment since = 0;
     /// A majority has answered reports of this time.
     Moment proven_at = 0;
@@ -48,7 +48,7 @@ class ServiceWatch {
   bool is_starting() const;
   bool is_connected(raft::MemberId member) const;
   /// Returns nullopt unless the cluster is in service.
-  std::optional<Service> service() const;
+  std::optional<Span> service() const;
 
   Moment ago(raft::Micros age) const;
   raft::Micros age_of(Moment moment) const { return static_cast<raft::Micros>(ago(0) - moment); }
@@ -70,7 +70,7 @@ class ServiceWatch {
   /// Unlike the service, this outlasts slow reports, which must not delay requests.
   bool is_open_ = false;
   /// Unset while the cluster is not open.
-  std::optional<Service> service_;
+  std::optional<Span> service_;
   /// The last time at which this node knew a leader.
   Moment led_at_;
   /// True from the start, and from each outage, until this node has tried each member.
