@@ -12,7 +12,7 @@ Usage: planted_bugs.py list
 import sys
 from pathlib import Path
 
-from bugs import (connections, elections, lock_command, locks, machines, members, networks,
+from bugs import (connections, elections, fences, lock_command, locks, machines, members, networks,
                   overload, redis, register, repair, replication, requests, series, store, tickets,
                   tree, verification)
 from bugs.bug import Bug
@@ -21,8 +21,9 @@ from planted_switches import can_switch
 ROOT = Path(__file__).resolve().parent.parent.parent
 HINTS = ROOT / "tests" / "sim" / "bugs" / "hints"
 
-SUBJECTS = (elections, replication, members, store, requests, tickets, locks, series, tree, redis,
-            connections, lock_command, verification, register, repair, machines, overload, networks)
+SUBJECTS = (elections, fences, replication, members, store, requests, tickets, locks, series, tree,
+            redis, connections, lock_command, verification, register, repair, machines, overload,
+            networks)
 BUGS = [bug for subject in SUBJECTS for bug in subject.BUGS]
 
 
