@@ -15,3 +15,8 @@ ticketd_library(server COLD
           status/stall_watch.cpp
   LINKS replica hosts access status register http redis zookeeper net store ticket tree raft serve tls
         metrics base Asio::Asio)
+
+# Most of these sources read Asio and all front ends, so even two together are slow to rebuild.
+if(TICKETD_SOURCES_PER_FILE GREATER 0)
+  set_target_properties(server PROPERTIES UNITY_BUILD OFF)
+endif()
