@@ -81,9 +81,9 @@ class FirstCluster(unittest.TestCase):
         rehearsal, = blocks(section("docs/recovery.md", "Rehearse a recovery"))
         printed = self.network.type(f"""PATH={BUILD}:$PATH
             mkdir rehearsal && cd rehearsal
-            ssh root@{WITH_TLS[2]} systemctl stop ticketd
+            ssh root@{WITH_TLS[2]} systemctl disable --now ticketd
             cp -r ../{WITH_TLS[2]}/var/lib/ticketd copy
-            ssh root@{WITH_TLS[2]} systemctl start ticketd
+            ssh root@{WITH_TLS[2]} systemctl enable --now ticketd
             cp ../tickets/invoices.csv .
             {rehearsal}""")
         self.assertIn("last number: INV-2026-00001", printed.splitlines(), printed)
