@@ -44,6 +44,14 @@ class Behind(ProcessTest):
             self.assertEqual("9\n", node.ticketd("next", name, "--highest", 8).out)
             self.assertEqual("10", post(node, f"seq/{name}?highest=").text)
 
+    def test_only_a_new_sequence_says_what_to_send_for_an_empty_table(self):
+        node = self.new_cluster(1, redis=True)[1]
+        advice = "send an empty highest instead of 0"
+        self.assertIn(advice, post(node, "seq/rows?highest=0").text)
+        self.assertIn(advice, str(redis_client.transaction(node, "TICKET rows HIGHEST 0")))
+        self.assertEqual("0", post(node, "seq/rows?highest=").text)
+        self.assertNotIn(advice, post(node, "seq/rows?highest=7").text)
+
     def test_each_take_of_a_pipeline_or_a_transaction_has_its_own_highest(self):
         def takes(name):
             return [("TICKET", name, "highest", each) for each in (0, 0, "", 0, 0, 3, 2)]
