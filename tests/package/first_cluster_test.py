@@ -62,6 +62,7 @@ class FirstCluster(unittest.TestCase):
         self.follow_checklist(text)
         self.rehearse_a_recovery()
         self.follow_runbook()
+        self.replace_a_machine(WITH_TLS[2])
 
     def follow_checklist(self, text: str) -> None:
         """Issues an invoice that the backup lacks. Then runs the nightly check, and rehearses a
@@ -76,6 +77,11 @@ class FirstCluster(unittest.TestCase):
             {check}{rehearsal}""")
         for line in ("differences: 0", "last number: INV-2026-00001"):
             self.assertIn(line, printed.splitlines(), printed)
+        export, = re.findall("`(ticketd export .*?)`",
+                             section("docs/recovery.md", "Rehearse a restore"))
+        self.assertIn("trial-ids\t1000009", self.network.type(f"""PATH={BUILD}:$PATH
+            mkdir without-series && cd without-series && cp ../tickets/backup .
+            {re.sub("ticketd series resume .*", export, rehearsal)}"""))
 
     def rehearse_a_recovery(self) -> None:
         rehearsal, = blocks(section("docs/recovery.md", "Rehearse a recovery"))
@@ -92,12 +98,15 @@ class FirstCluster(unittest.TestCase):
         """Restores the backup that lacks the first invoice on the same machines."""
         empty, restore, start = blocks((ROOT / "docs/guides/restore.md").read_text("utf-8"))
         for name in WITH_TLS:
-            self.network.type_at(name, empty)
-        self.network.type_at(WITH_TLS[0], f"""mkdir -p /var/backups
+            self.network.type_at(name, f"{empty}rm /tmp/enabled-timer")
+        restore = f"{restore.strip()} --yes --config /etc/ticketd/ticketd.conf"
+        advice = self.network.type_at(WITH_TLS[0], f"""mkdir -p /var/backups
             cp /var/lib/ticketd-backup/hour-* /var/backups/tickets
-            {restore.strip()} --yes --config /etc/ticketd/ticketd.conf""")
+            ! {restore}""")
+        distance, = re.findall(r"(?s)a full day.*use --forward (\d+)", advice)
+        self.network.type_at(WITH_TLS[0], restore.replace("auto", distance))
         for name in WITH_TLS:
-            self.network.type_at(name, start)
+            self.network.type_at(name, f"{start}test -f /tmp/enabled-timer")
         printed = self.network.type_at(WITH_TLS[0], """
             printf 'reference,number\\na,INV-2026-00001\\n' > invoices.csv
             export TICKETD_CONFIG=/etc/ticketd/ticketd.conf TICKETD_REQUEST_TIMEOUT=30s
@@ -106,6 +115,17 @@ class FirstCluster(unittest.TestCase):
             until ticketd status --check | grep 'healthy: 3 of 3'; do sleep 0.2; done
             ticketd series take invoices b --date 2026-03-31""")
         self.assertEqual("INV-2026-00002", printed.splitlines()[-1], printed)
+        self.assertEqual(10 + int(distance),
+                         int(self.network.type_at(WITH_TLS[0], "ticketd next trial-ids")))
+
+    def replace_a_machine(self, name: str) -> None:
+        prepare, = blocks(section("docs/recovery.md", "Replace a machine"))
+        self.network.type_at(name, f"""systemctl disable --now ticketd
+            rm -r /var/lib/ticketd/* /tmp/enabled-timer
+            {prepare}systemctl start ticketd
+            until ticketd status --check | grep 'healthy: 3 of 3'; do sleep 0.2; done
+            test -f /tmp/enabled-timer
+            systemctl start ticketd-backup""")
 
     def open_page(self, url: str, user: str) -> str:
         """Logs in like a browser, and checks certificates as strictly as Python 3.13 does."""

@@ -23,7 +23,9 @@ units=/lib/systemd/system
 setting() { sed -n "s/^$1=//p" "$unit"; }
 cd /
 case "$*" in
-"enable --now ticketd")
+"enable ticketd")
+    exec test -f $units/ticketd.service ;;
+"enable --now ticketd" | "start ticketd")
     unit=$units/ticketd.service
     exec runuser -u "$(setting User)" -- $(setting ExecStart) --daemonize --pid-file /tmp/pid ;;
 "disable --now ticketd")
@@ -32,7 +34,7 @@ case "$*" in
     while [ -e "/proc/$process/cwd" ]; do sleep 0.1; done
     exit ;;
 "enable --now ticketd-backup.timer")
-    exec test -f $units/ticketd-backup.timer ;;
+    exec cp $units/ticketd-backup.timer /tmp/enabled-timer ;;
 "start ticketd-backup")
     unit=$units/ticketd-backup.service
     export STATE_DIRECTORY="/var/lib/$(setting StateDirectory)"
