@@ -14,6 +14,7 @@ from pathlib import Path
 from random import Random
 
 from support import isolation
+from support.copied_code import build_go, build_java
 from support.cut_links import CutLinks
 from support.harness import ProcessTest, main, seeded_random, wait_until
 from support.libraries import environment, require_gevent
@@ -64,7 +65,7 @@ class Worker:
 
     def start(self):
         self.process = subprocess.Popen(  # pylint: disable=consider-using-with
-            ["setpriv", "--pdeathsig", "KILL", *COMMANDS[self._style],
+            ["setpriv", "--pdeathsig", "KILL", *self._trial.commands[self._style],
              str(self._trial.random.randrange(1, 2**30)), str(RESERVE)],
             env=environment(NODES=",".join(self.links.urls),
                             PYTHONPATH=f"{ROOT / 'clients/python'}:{HERE}"),
@@ -113,7 +114,10 @@ class Worker:
 
 
 class Trial(ProcessTest):
-    python_styles = ("threads", "asyncio")
+    commands = COMMANDS
+    styles = ("threads", "asyncio", "node", "node")  # two workers of each language
+    id_kinds = ("ordered", "cached")
+    can_fork = True
 
     def setUp(self):
         require("node", "nodejs")
@@ -122,14 +126,14 @@ class Trial(ProcessTest):
         self.records = []
         self.peer_links = self.enterContext(CutLinks())
         self.cluster = self.new_cluster(3, links=self.peer_links)
-        self.workers = [Worker(self, style) for style in (*self.python_styles, "node", "node")]
+        self.workers = [Worker(self, style) for style in self.styles]
 
     def work(self, without=None):
-        """Waits until each worker has got ids with and without a cache, and has held the lock."""
+        """Waits until each worker has got ids of each kind, and has held the lock."""
         since = time.monotonic_ns()
         for worker in self.workers:
             if worker is not without:
-                for kind in ("ordered", "cached", "holds"):
+                for kind in (*self.id_kinds, "holds"):
                     worker.wait_for(kind, since)
 
     def take_from_reserves(self):
@@ -192,12 +196,12 @@ class Trial(ProcessTest):
 
     def faults(self):
         yield (self.kill_all_nodes,)
-        in_python, in_node = self.workers[:2], self.workers[2:]
+        languages = self.workers[:2], self.workers[2:]
         for _ in range(ROUNDS):
             faults = [(self.kill_leader,), (self.freeze_leader,), (self.cut_off_leader,)]
-            faults += [(self.fork_holder, worker) for worker in in_python]
+            faults += [(self.fork_holder, worker) for worker in languages[0] if self.can_fork]
             for fault in (self.kill_holder, self.freeze_holder, self.cut_off_holder):
-                faults += [(fault, self.random.choice(each)) for each in (in_python, in_node)]
+                faults += [(fault, self.random.choice(each)) for each in languages]
             self.random.shuffle(faults)
             yield from faults
 
@@ -210,11 +214,11 @@ class Trial(ProcessTest):
         self.assertIn(finding, self.assert_exit(1, check(records)).out)
 
     def assert_one_wrong_record_is_found(self):
-        ordered, cached, holds = map(self.of_kind, ("ordered", "cached", "holds"))
-        self.assert_finds("issued twice", check_ids, cached[-1], pid=0,
+        ordered, holds = map(self.of_kind, ("ordered", "holds"))
+        self.assert_finds("issued twice", check_ids, self.of_kind(self.id_kinds[-1])[-1], pid=0,
                           first=ordered[0].last, last=ordered[0].last)
         now = time.monotonic_ns()
-        for call in (ordered[0], cached[0]):
+        for call, *_ in map(self.of_kind, self.id_kinds):
             self.assert_finds("got a lower number", check_ids, call, began=now, ended=now)
         successor = next(each for each in holds if each.pid != holds[0].pid)
         last = holds[holds.index(successor) - 1]
@@ -243,8 +247,29 @@ class Trial(ProcessTest):
 
 @tier("long")
 class WithGevent(Trial):
-    python_styles = ("gevent", "late gevent")  # patched before and after the import
+    styles = ("gevent", "late gevent", "node", "node")  # patched before and after the import
     setUpClass = staticmethod(require_gevent)
+
+
+@tier("long")
+class GoAndJava(Trial):
+    """The code of docs/go-and-java.md, which has no caches."""
+    styles = ("go", "go", "java", "java")
+    id_kinds = ("ordered",)
+    can_fork = False
+
+    @classmethod
+    def setUpClass(cls):
+        cls.commands = {"go": build_go().driver, "java": build_java().driver}
+
+    def kill_all_nodes(self):
+        with self.random.choice(self.workers).holding():
+            for node in self.cluster.nodes.values():
+                node.kill()
+            for worker in self.workers:
+                worker.wait_for("failed", 0)
+            for node in self.cluster.nodes.values():
+                node.rejoin()
 
 
 if __name__ == "__main__":
