@@ -1,0 +1,143 @@
+#!/usr/bin/python3
+"""Runs the SQL of docs/guides/ids.md and docs/guides/election.md on PostgreSQL and MariaDB."""
+
+import importlib
+import importlib.util
+import re
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+from support import isolation
+from support.harness import main, wait_until
+from support.markdown import names, rows
+from support.node import ROOT
+from support.packages import absent, require
+from support.postgres import Postgres
+
+IDS, ELECTION = "docs/guides/ids.md", "docs/guides/election.md"
+MARIADB = "/usr/sbin/mariadbd"
+
+
+def found_in(page, pattern):
+    return re.findall(pattern, (ROOT / page).read_text("utf-8"), re.DOTALL)
+
+
+def statements_for(database, page):
+    """Returns the last code in each cell of the table's row for this database."""
+    row, = (cells for name, *cells in rows(page) if name == database)
+    return [code for cell in row for code in names(cell)[-1:]]
+
+
+def run(session, script):
+    """Returns the rows of the last statement, or how many it has changed."""
+    for statement in script.strip().rstrip(";").split(";"):
+        session.execute(statement)
+    return list(session.fetchall()) if session.description else session.rowcount
+
+
+class PostgreSQL(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.server = cls.enterClassContext(Postgres())
+        cls.driver = importlib.import_module("psycopg2")
+
+    def connect(self):
+        connection = self.driver.connect(self.server.url("postgres"), options="-c lock_timeout=50s")
+        self.addCleanup(connection.close)
+        connection.autocommit = True
+        return connection.cursor()
+
+    def shop(self, integer, numbering):
+        """Returns a session. The last order was 3, and is deleted. A foreign key points to 2."""
+        session = self.connect()
+        run(session, f"""DROP TABLE IF EXISTS items, orders;
+            CREATE TABLE orders (id {numbering} PRIMARY KEY, cents int);
+            CREATE TABLE items (order_id {integer} NOT NULL,
+                CONSTRAINT items_order FOREIGN KEY (order_id) REFERENCES orders (id));
+            INSERT INTO orders (cents) VALUES (1), (1), (1);
+            INSERT INTO items VALUES (2);
+            DELETE FROM orders WHERE id = 3""")
+        return session
+
+    def assert_takes_only_given_ids(self, session, order_id):
+        for wrong in ("INSERT INTO orders (cents) VALUES (1)", "INSERT INTO items VALUES (3)"):
+            self.assertRaisesRegex(self.driver.Error, "not-null|default value|foreign key",
+                                   run, session, wrong)
+        insert, = found_in(IDS, r'"(INSERT INTO orders [^"]*)"')
+        largest, = set(found_in(IDS, r'"(SELECT max[^"]*)"'))
+        run(session, f"{insert}; INSERT INTO items VALUES (?)".replace("?", str(order_id)))
+        self.assertEqual([(order_id,)], run(session, largest))
+
+    def assert_moves_and_widens(self, session, remove_default):
+        run(session, remove_default)
+        self.assert_takes_only_given_ids(session, 42001)
+        widen, = found_in(IDS, f"```sql\n-- {type(self).__name__}\n(.*?)```")
+        run(session, widen)
+        self.assert_takes_only_given_ids(session, 2**62)
+
+    def test_a_column_with_a_foreign_key_loses_its_default_and_is_widened(self):
+        read, _ = statements_for("PostgreSQL, `serial`", IDS)
+        for kind, numbering in (("`serial`", "serial"),
+                                ("identity", "int GENERATED ALWAYS AS IDENTITY")):
+            session = self.shop("int", numbering)
+            self.assertEqual([(3,)], run(session, read))
+            self.assert_moves_and_widens(session, statements_for(f"PostgreSQL, {kind}", IDS)[-1])
+
+    def test_a_leader_that_freezes_in_a_transaction_neither_blocks_nor_overwrites_the_next(self):
+        tables, = found_in(ELECTION, "```sql\n(.*?)```")
+        pending, fence, finish = found_in(ELECTION, r'database.execute\("(.*?)"')
+        timeout, = statements_for(type(self).__name__, ELECTION)
+
+        def begin(session, turn):
+            return run(session, "BEGIN; " + fence.replace("?", str(1798224000123000 + turn)))
+        old, new = self.connect(), self.connect()
+        run(old, f"{tables} INSERT INTO jobs (name) VALUES ('report'); {timeout}")
+        self.assertEqual(1, begin(old, 1))
+        run(old, finish.replace("?", "'%s'") % ("east", "report"))
+        self.assertEqual(1, begin(new, 2))  # waits for the timeout
+        self.assertEqual([("report",)], run(new, pending))
+        run(new, finish.replace("?", "'%s'") % ("west", "report") + "; COMMIT")
+        self.assertRaises(self.driver.Error, run, old, "COMMIT")
+        self.assertEqual(1, begin(new, 2), "the same number must pass again")
+        self.assertEqual([("report", "west")], run(new, "COMMIT; SELECT * FROM jobs"))
+        self.assertEqual(0, begin(self.connect(), 1))
+
+
+class MariaDB(PostgreSQL):
+    @classmethod
+    def setUpClass(cls):
+        # pylint: disable=consider-using-with
+        require(MARIADB, "mariadb-server-core")
+        if not importlib.util.find_spec("pymysql"):
+            raise unittest.SkipTest(absent("python3-pymysql"))
+        cls.driver = importlib.import_module("pymysql")
+        directory = Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="ticketd-test-")))
+        (directory / "shop").mkdir()
+        cls.socket, log = str(directory / "socket"), directory / "log"
+        # Without accounts, the server needs no system tables. It ignores --user unless it is root.
+        server = cls.enterClassContext(subprocess.Popen(
+            ["setpriv", "--pdeathsig", "KILL", MARIADB, "--no-defaults", f"--datadir={directory}",
+             f"--socket={cls.socket}", "--skip-networking", "--skip-grant-tables", "--user=root",
+             "--innodb-log-file-size=4M"], stderr=cls.enterClassContext(log.open("w"))))
+        cls.addClassCleanup(server.kill)
+        isolation.started.add(server.pid)
+        wait_until(lambda: "ready for connections" in log.read_text("utf-8"), log.read_text, 60)
+
+    def connect(self):
+        flag, = found_in(ELECTION, r"the flag `(\w+)`")
+        return self.enterContext(self.driver.connect(
+            unix_socket=self.socket, user="shop", database="shop", autocommit=True,
+            client_flag=getattr(self.driver.constants.CLIENT, flag))).cursor()
+
+    def test_a_column_with_a_foreign_key_loses_its_default_and_is_widened(self):
+        read, remove_default = statements_for("MySQL, MariaDB", IDS)
+        for integer in ("INT", "INT UNSIGNED", "BIGINT", "BIGINT UNSIGNED"):
+            session = self.shop(integer, f"{integer} AUTO_INCREMENT")
+            self.assertIn(" AUTO_INCREMENT=4 ", run(session, read)[0][1])
+            self.assert_moves_and_widens(session, remove_default.replace(" INT ", f" {integer} "))
+
+
+if __name__ == "__main__":
+    main()
