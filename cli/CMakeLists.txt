@@ -1,7 +1,8 @@
 # The command line, the environment and the configuration file as values; a fuzz target links no more.
 ticketd_library(cli_options COLD
   SOURCES options/command_table.cpp options/completions.cpp options/config_file.cpp
-          options/given.cpp options/help.cpp options/man_pages.cpp options/option_sources.cpp
+          options/given.cpp options/go_start_line.cpp
+          options/help.cpp options/man_pages.cpp options/option_sources.cpp
           options/option_table.cpp options/option_values.cpp options/options.cpp
           options/options_bench.cpp options/options_copy.cpp options/options_lock.cpp
           options/options_node.cpp options/options_series.cpp options/package_files.cpp
@@ -18,7 +19,7 @@ add_subdirectory(lists)
 ticketd_library(cli COLD
   SOURCES commands/backup_file.cpp commands/bench_view.cpp commands/commands.cpp
           commands/commands_backup.cpp commands/commands_bench.cpp commands/commands_client.cpp
-          commands/commands_found.cpp
+          commands/commands_found.cpp commands/foreign_data.cpp
           commands/commands_copy.cpp commands/commands_drop_verify.cpp
           commands/commands_export_import.cpp commands/commands_leave.cpp
           commands/commands_recover.cpp commands/commands_restore.cpp commands/commands_run.cpp

@@ -113,6 +113,7 @@ void Session::take(Hello hello) {
     return refuse({Refused::Reason::kTooManyConnections, 0, {}, "too many connections"});
   }
   if (!core_->knows_itself()) {
+    core_->note_early(std::move(hello));
     return refuse_at_start();
   }
   // A proxy that closes connections makes a dialer fall back to an older version. That version

@@ -80,6 +80,8 @@ class TcpTransport : public Transport {
   virtual void answer_probes(std::function<Probed(const Probe&)> probed) = 0;
   /// Refuses connections until start(), and tells the callers that this node is waiting to join.
   virtual void turn_away() = 0;
+  /// Returns the greeting of the last member that was refused before start().
+  virtual std::optional<Hello> early_hello() const = 0;
   /// Starts to accept and dial connections. `events` must remain valid until close() has returned.
   virtual void start(TransportEvents& events) = 0;
   /// Sets the security settings for new connections, and replaces the existing connections. After

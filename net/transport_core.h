@@ -50,6 +50,7 @@ class TransportCore final : public TcpTransport,
   std::uint16_t port() const override;
   void answer_probes(std::function<Probed(const Probe&)> probed) override;
   void turn_away() override;
+  std::optional<Hello> early_hello() const override { return early_hello_; }
   void start(TransportEvents& events) override;
   void set_self(Hello prototype) override;
   void set_peers(std::vector<Peer> peers) override;
@@ -121,6 +122,7 @@ class TransportCore final : public TcpTransport,
   void lost(raft::MemberId peer);
   /// Call this when a link is ready.
   void is_ready(PeerLink& link);
+  void note_early(Hello hello) { early_hello_ = std::move(hello); }
   void count_drop() { ++counters_.messages_dropped; }
 
  private:
@@ -170,6 +172,7 @@ class TransportCore final : public TcpTransport,
   std::function<Probed(const Probe&)> probed_;
   bool accepts_ = false;
   std::optional<Hello> self_;
+  std::optional<Hello> early_hello_;
   std::shared_ptr<serve::Listener> listener_;
   std::shared_ptr<serve::ReadySet> ready_set_;
   std::map<raft::MemberId, Links> links_;

@@ -119,6 +119,7 @@ class NodeProcess {
                    [this](const std::function<void()>& job) { run_aside(job); },
                    {.opened = [this] { answer_probes(); },
                     .needs_others = [this] { wait_for_others(); },
+                    .early_hello = [this] { return transport_->early_hello(); },
                     .waits =
                         [this](const std::string& reason) {
                           waits_for_ = reason;

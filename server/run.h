@@ -117,11 +117,16 @@ struct Begin {
   bool learner = false;
   /// For kStart and kJoin: true if existing data in the directory is destroyed first.
   bool force = false;
-  /// For kRejoin: advice to append to the error if the directory contains no node. Begins with a
-  /// space, or is empty.
+  /// Advice to append to the error if the directory contains no node, or if a Redis `contact` names
+  /// no leader. Begins with a space, or is empty.
   std::string advice{};
   /// True if this program has replaced one that met damage (store::restart()).
   bool follows_damage = false;
+  /// True for a start line of tidwall's ticketd, which is used for every start. kStart then founds
+  /// a cluster only if there is no sign of an old one, and `contact` is a Redis address.
+  bool is_go_line = false;
+  /// The --dir of such a line, which may also hold other nodes. Empty if it is not used.
+  std::string parent{};
 };
 
 class Signals;

@@ -7,6 +7,7 @@
 
 #include "base/log/logger.h"
 #include "cli/commands/commands.h"
+#include "cli/commands/foreign_data.h"
 #include "cli/console.h"
 #include "cli/daemon/daemon.h"
 #include "cli/daemon/node_log.h"
@@ -78,6 +79,9 @@ int run(const RunCommand& command, const ReadAgain& read_again) {
   // With --daemonize, this process must still receive signals, to forward them to the daemon.
   const bool forks = command.daemonize && is_first_program;
   if (!forks) server::hold_signals();
+  if (is_first_program) {
+    if (Status checked = check_for_foreign_data(command); !checked) return fail(checked.error());
+  }
   std::optional<PidFile> pid_file;
   if (!command.pid_file.empty()) {
     Result<PidFile> reserved = PidFile::reserve(command.pid_file);

@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "cli/options/go_start_line.h"
 #include "cli/options/help.h"
 #include "cli/options/option_sources.h"
 #include "cli/options/option_values.h"
@@ -293,6 +294,9 @@ Result<Invocation> parse_arguments(const std::vector<std::string>& arguments,
     return text ? Result<Invocation>(Invocation{{}, HelpCommand{*text}}) : text.error();
   }
   Result<Given> given = read_arguments(arguments);
+  // Our own reading goes first: `-dir`, for example, is short for `-d -i r`.
+  std::optional<GoStartLine> go_line = given ? std::nullopt : GoStartLine::find(arguments);
+  if (go_line) given = read_arguments(go_line->arguments());
   if (!given) return given.error();
   // Handle help and version first. They must work even if everything else is invalid, including the
   // configuration file.
@@ -308,6 +312,9 @@ Result<Invocation> parse_arguments(const std::vector<std::string>& arguments,
   }
   const Result<std::vector<std::string>> ignored = add_sources(*given, surroundings);
   if (!ignored) return ignored.error();
+  if (go_line) {
+    if (Status translated = go_line->translate(*given); !translated) return translated.error();
+  }
 
   // Validate even the options that the command does not need, to reveal errors in a shared
   // configuration.
@@ -328,6 +335,7 @@ Result<Invocation> parse_arguments(const std::vector<std::string>& arguments,
   if (checks) check_files(surroundings, values);
   if (values.fault()) return *values.fault();
   if (runs) std::get<RunCommand>(invocation.command).ignored = *ignored;
+  if (go_line) go_line->complete(std::get<RunCommand>(invocation.command), *given);
   if (shows) {
     // `ticketd config` does not read key files, because the user may lack permission to read them.
     invocation.command =

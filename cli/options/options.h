@@ -44,7 +44,7 @@ struct RunCommand {
   std::string pid_file;
   /// Empty if no configuration file is used.
   std::string config_file;
-  /// Advice on how to start the node from now on. Empty unless the command is `join`.
+  /// A note about the start line, such as the one to use after `join`. May be empty.
   std::string next_start{};
   LogOptions::Format log_format = LogOptions::Format::kText;
   /// The settings from which the options above were parsed.

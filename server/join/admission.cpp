@@ -169,10 +169,11 @@ Status check_identity(const store::Opened& opened, const std::string& path, cons
 }
 
 Status apply_to_join(store::LmdbDisk& disk, const Begin& begin) {
-  store::Identity identity;
+  // Keep the token of an earlier attempt, because only its reply may have been lost.
+  store::Identity identity = disk.opened().identity.value_or(store::Identity{});
   identity.node = begin.node;
-  identity.join_token = replica::random_id();
-  identity.replace = begin.replace;
+  if (identity.join_token == 0) identity.join_token = replica::random_id();
+  identity.replace = identity.replace || begin.replace;
   identity.learner = begin.learner;
   identity.contacts = {begin.contact};
   return disk.set_identity(identity);

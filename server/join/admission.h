@@ -28,7 +28,7 @@ Error no_database(const Begin& begin);
 /// Fails if `start` or `join` asks for a different node than the one in the directory.
 Status check_identity(const store::Opened& opened, const std::string& path, const Begin& begin);
 
-/// Stores the request of `join` on an empty disk.
+/// Stores the request of `join` on a disk whose node has not been admitted.
 Status apply_to_join(store::LmdbDisk& disk, const Begin& begin);
 
 /// Makes an empty disk the first member of a new cluster. If `founders` is not empty, the cluster

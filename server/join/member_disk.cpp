@@ -1,6 +1,9 @@
 #include "server/join/member_disk.h"
 
+#include <algorithm>
 #include <asio/post.hpp>
+#include <chrono>
+#include <thread>
 #include <utility>
 
 #include "base/check.h"
@@ -8,6 +11,7 @@
 #include "base/log/logger.h"
 #include "replica/services.h"
 #include "server/join/advertised.h"
+#include "server/join/cluster_search.h"
 #include "server/loop_writer.h"
 #include "store/files/file_system.h"
 #include "store/files/restart.h"
@@ -54,14 +58,16 @@ Status MemberDisk::take_step(StartStep step) {
     case StartStep::kRefuse:
       return refuse();
     case StartStep::kFound:
+      if (begin_.is_go_line) return found_unless_called();
       return found_cluster(*disk_, begin_.node, addresses_, {});
     case StartStep::kApply:
-      if (Status stored = apply_to_join(*disk_, begin_); !stored) return stored;
-      return request_admission();
+      return join();
     case StartStep::kFollowList:
       return follow_list();
     case StartStep::kAskForAdmission:
       if (Status resumed = resume(); !resumed) return resumed;
+      // The stored address may have been mistyped.
+      if (standing() == Standing::kApplying && begin_.how == Begin::How::kJoin) return join();
       return request_admission();
     case StartStep::kAskForReadmission:
       return request_readmission();
@@ -109,6 +115,49 @@ Status MemberDisk::refuse() {
   if (standing() == Standing::kEmpty) return no_database(begin_);
   forbid_repairs(options_.path);
   return Error{disk_->opened().exclusion};
+}
+
+/// Members keep dialing a node that has lost its data, at least twice per election timeout. If one
+/// does, the node joins instead of exiting, because a supervisor would restart it until none does.
+Status MemberDisk::found_unless_called() {
+  constexpr raft::Micros kRound = 100'000;
+  constexpr raft::Micros kListenMin = 2'000'000;
+  const raft::Micros listen_time = std::max(kListenMin, 2 * options_.election_timeout);
+  logger::info("{} has no node: listening for members of an existing cluster", options_.path);
+  std::string obstacle;
+  std::optional<net::Hello> call;
+  for (raft::Micros listened = 0; !call; listened += kRound) {
+    if (listened >= listen_time && obstacle.empty()) {
+      obstacle = obstacle_to_founding(options_, begin_);
+      if (obstacle.empty()) return found_cluster(*disk_, begin_.node, addresses_, {});
+      logger::warn("waiting for a member to call, because {}. Start the other nodes, or add --join",
+                   obstacle);
+      callbacks_.waits("a member to call, because " + obstacle);
+      callbacks_.needs_others();
+    }
+    run_blocking_([&] { std::this_thread::sleep_for(std::chrono::microseconds(kRound)); });
+    call = callbacks_.early_hello();
+  }
+  callbacks_.waits("");
+  const std::string known = "the member at " + call->addresses.peer +
+                            " knows this address as node " + std::to_string(call->to.node.value);
+  if (call->to.node != begin_.node) return Error{known + ": correct --id or --raddr"};
+  logger::warn("{}, whose data is lost: joining its cluster again", known);
+  return apply(call->addresses.peer, true);
+}
+
+Status MemberDisk::join() {
+  Result<std::string> contact = begin_.contact;
+  if (begin_.is_go_line) run_blocking_([&] { contact = ask_redis_for_leader(begin_); });
+  return contact ? apply(*contact, begin_.replace) : contact.error();
+}
+
+Status MemberDisk::apply(const std::string& contact, bool replace) {
+  Begin request = begin_;
+  request.contact = contact;
+  request.replace = replace;
+  if (Status stored = apply_to_join(*disk_, request); !stored) return stored;
+  return request_admission();
 }
 
 /// Replaces the data with an empty database, whose node then rejoins like any node in doubt.
@@ -172,7 +221,7 @@ void MemberDisk::find_on_list() {
 
 Status MemberDisk::resume() {
   find_on_list();
-  is_joining_ = begin_.how == Begin::How::kJoin;
+  is_joining_ = begin_.how == Begin::How::kJoin && !begin_.is_go_line;
   return check_identity(disk_->opened(), options_.path, begin_);
 }
 

@@ -28,8 +28,10 @@ class MemberDisk {
     /// Called after the disk has been opened, if the node has a --cluster list. From then on, the
     /// node can answer probes.
     std::function<void()> opened;
-    /// Called when this node cannot continue until other nodes on the --cluster list are running.
+    /// Called when this node cannot continue until other nodes are running.
     std::function<void()> needs_others;
+    /// See net::TcpTransport::early_hello().
+    std::function<std::optional<net::Hello>()> early_hello;
     /// Called with the reason why the node is waiting, and with an empty string when the wait ends.
     std::function<void(const std::string& reason)> waits;
   };
@@ -84,6 +86,9 @@ class MemberDisk {
   Status open_unless_damaged(store::DirectoryLock lock);
   Status take_step(replica::StartStep step);
   Status refuse();
+  Status found_unless_called();
+  Status apply(const std::string& contact, bool replace);
+  Status join();
   Status repair();
   ListEntry answer_probes();
   Status follow_list();

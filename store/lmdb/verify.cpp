@@ -51,6 +51,19 @@ Verdict look_for_schema(const std::string& path) {
   }
 }
 
+Verdict look_for_tables(const std::string& path, std::initializer_list<const char*> names) try {
+  const Result<Environment::Options> options = options_to_read(path);
+  if (!options) return {kRefusedExit, {}};
+  const Environment environment(*options);
+  const ReadTransaction view(environment);
+  for (Table table = 0; const char* name : names) {
+    if (mdb_dbi_open(view.handle(), name, 0, &table) != MDB_SUCCESS) return {kRefusedExit, {}};
+  }
+  return {};
+} catch (const std::exception& error) {
+  return {kRefusedExit, error.what()};
+}
+
 /// Reports the encoded identity. A database without one has the default identity.
 Verdict look_for_identity(const std::string& path) {
   const Verdict kUnreadable{kRefusedExit, {}};
@@ -193,6 +206,10 @@ Result<Verified> verify_directory(const std::string& directory,
 
 bool holds_our_schema(const std::string& path) {
   return has_succeeded(run_in_child([&] { return look_for_schema(path); }, path));
+}
+
+bool holds_tables(const std::string& path, std::initializer_list<const char*> names) {
+  return has_succeeded(run_in_child([&] { return look_for_tables(path, names); }, path));
 }
 
 std::optional<Identity> identity_in(const std::string& path) {

@@ -1,6 +1,7 @@
 // Verifies a database before it is used.
 #pragma once
 
+#include <initializer_list>
 #include <optional>
 #include <string>
 
@@ -29,6 +30,8 @@ Status verify_schema(const Environment& environment, const std::string& path);
 /// Returns true if the database has a schema of any version of ticketd. Checks nothing else. Runs
 /// in a child process, because the file may be damaged or belong to a different program.
 bool holds_our_schema(const std::string& path);
+/// Like holds_our_schema(), for the tables of another program.
+bool holds_tables(const std::string& path, std::initializer_list<const char*> names);
 
 /// Returns the identity of the node in that database, or nullopt if the database cannot be read.
 /// The contacts are other members. Runs in a child process.

@@ -45,6 +45,8 @@ NOT_FOLLOWED = {
         "commands_drop_verify": "restore", "lmdb_disk": "restore"},
     "durability_test.py runs it after a power cut": {"admission": "recover"},
     "repair_test.py runs it": {"repair": "join, recover, restore"},
+    "other_servers_test.py runs it": {"go_start_line": "join"},
+    "manual_test.py runs it": {"foreign_data": "import", "go_start_line": "start"},
     "cluster_test.py runs it": {"founding": "found"},
     "returning_site_test.py runs it": {"fence": "backup, drop"},
     "upgrade_test.py runs it": {"membership": "upgrade", "execution": "upgrade"},

@@ -1,0 +1,126 @@
+#include "cli/options/go_start_line.h"
+
+#include <algorithm>
+#include <tuple>
+
+#include "cli/options/values.h"
+
+namespace ticketd::cli {
+namespace {
+
+/// The Go server's flags, with their defaults.
+const std::map<std::string, std::string>& go_flags() {
+  static const std::map<std::string, std::string> kFlags = {
+      {"id", "1"},  {"saddr", ":11001"}, {"raddr", ":12001"},
+      {"join", ""}, {"dir", "data"},     {"durability", "high"}};
+  return kFlags;
+}
+
+Result<Address> parse_go_address(const std::string& text, const std::string& empty_host) {
+  if (!text.starts_with(':')) return parse_address(text);
+  const bool is_ipv6 = empty_host.find(':') != std::string::npos;
+  return parse_address((is_ipv6 ? "[" + empty_host + "]" : empty_host) + text);
+}
+
+}  // namespace
+
+std::optional<GoStartLine> GoStartLine::find(const std::vector<std::string>& arguments) {
+  GoStartLine line;
+  for (auto at = arguments.begin(); at != arguments.end(); ++at) {
+    const std::string& word = *at;
+    if (!word.starts_with('-')) return std::nullopt;
+    const std::size_t dashes = word.starts_with("--") ? 2 : 1;  // Go accepts both
+    const std::size_t equals = word.find('=');
+    const std::string name = word.substr(0, equals).substr(dashes);
+    const bool value_may_follow = equals == std::string::npos && at + 1 != arguments.end();
+    if (go_flags().contains(name)) {
+      const std::string attached = equals == std::string::npos ? "" : word.substr(equals + 1);
+      line.typed_[name] = value_may_follow ? *++at : attached;
+      continue;
+    }
+    line.arguments_.push_back(word);
+    const OptionRow* row = dashes == 2 ? find_option(name) : find_option(word.back());
+    if (row != nullptr && row->value != nullptr && value_may_follow) {
+      line.arguments_.push_back(*++at);
+    }
+  }
+  const auto& typed = line.typed_;
+  if (typed.size() == typed.count("id") + typed.count("durability")) return std::nullopt;
+  line.arguments_.insert(line.arguments_.begin(), typed.contains("join") ? "join" : "start");
+  return line;
+}
+
+std::string GoStartLine::flag(const std::string& name) const {
+  return (typed_.contains(name) ? typed_ : go_flags()).at(name);
+}
+
+Status GoStartLine::translate(Given& given) {
+  const Status set = set_options(given);
+  if (set) return {};
+  return Error{set.error().message + ". With this server's own options, the line is `" +
+               (typed_.contains("join") ? "ticketd join HOST:PORT" : "ticketd start") +
+               " --id NUMBER --path DIR --host HOST --raft-port PEER_PORT --redis-port REDIS_PORT`"
+               ". See docs/other-ticket-servers.md"};
+}
+
+Status GoStartLine::set_options(Given& given) {
+  for (const auto& [name, value] : typed_) {
+    if (value.empty()) return Error{"--" + name + " needs a value"};
+  }
+  if (given.has("cluster")) return Error{given.named("cluster") + " does not fit this start line"};
+  const std::string id = given.has("id") ? given.all("id").front() : flag("id");
+  if (!parse_number(id, 0, UINT64_MAX)) return Error{"--id must be a number, not " + in_quotes(id)};
+
+  const auto host =
+      parse_host(given.has("host") ? given.all("host").front() : Option("host")->fallback);
+  if (!host) return Error{given.named("host") + ": " + host.error().message};
+  const Result<Address> redis = parse_go_address(flag("saddr"), *host);
+  if (!redis) return Error{"--saddr: " + redis.error().message};
+  const Result<Address> peer = parse_go_address(flag("raddr"), *host);
+  if (!peer) return Error{"--raddr: " + peer.error().message};
+  if (peer->host != redis->host) {
+    // Only --host may open the peer port more widely than --raddr says.
+    if (!is_any_address(*host) || redis->host != *host) {
+      return Error{"a node listens on one host, but --saddr means " + redis->host +
+                   " and --raddr means " + peer->host + ": write the same host in both"};
+    }
+    if (!given.has("advertise")) given.set("advertise", {peer->host}, {});
+  }
+  if (typed_.contains("join")) {
+    const auto member = parse_go_address(flag("join"), is_any_address(*host) ? "localhost" : *host);
+    if (!member) return Error{"--join: " + member.error().message};
+    given.argument = to_string(*member);
+  }
+
+  if (typed_.contains("dir") || !given.has("path")) parent_ = flag("dir");
+  const std::tuple<std::string, Option, std::string> meanings[] = {
+      {"id", Option("id"), flag("id")},
+      {"dir", Option("path"), flag("dir") + "/" + id},
+      {redis->host != *host ? "saddr" : "", Option("host"), redis->host},
+      {"saddr", Option("redis_port"), std::to_string(redis->port)},
+      {"raddr", Option("raft_port"), std::to_string(peer->port)},
+      {"durability", Option("durability"), flag("durability")},
+      {"", Option("http_port"), "0"}};
+  for (const auto& [name, option, value] : meanings) {
+    if (given.has(option) && !typed_.contains(name)) continue;  // a default overrides nothing
+    if (given.has(option) && given.origin(option).source == Origin::Source::kCommandLine) {
+      return Error{"--" + name + " already sets " + spelled(option)};
+    }
+    given.set(option, {value}, {});
+  }
+  return {};
+}
+
+void GoStartLine::complete(RunCommand& command, const Given& given) const {
+  command.begin.is_go_line = true;
+  command.begin.parent = parent_;
+  command.begin.advice = " To join through a member's peer address instead, run `" +
+                         SuggestedCommands(given).with_options("ticketd join HOST:PORT --id " +
+                                                               given.all("id").front()) +
+                         "`";
+  const bool has_empty_host = flag("saddr").starts_with(':') || flag("raddr").starts_with(':');
+  command.next_start =
+      has_empty_host ? "an empty host means --host: listening on " + command.node.host : "";
+}
+
+}  // namespace ticketd::cli

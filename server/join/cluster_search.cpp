@@ -1,0 +1,48 @@
+#include "server/join/cluster_search.h"
+
+#include <array>
+#include <asio/ip/tcp.hpp>
+#include <chrono>
+#include <thread>
+
+#include "base/log/logger.h"
+#include "base/text/escaped.h"
+#include "store/files/file.h"
+#include "store/files/layout.h"
+
+namespace ticketd::server {
+
+Result<std::string> ask_redis_for_leader(const Begin& begin) {
+  const Address member = parse_address(begin.contact).value();
+  for (std::string logged;; std::this_thread::sleep_for(std::chrono::milliseconds(300))) {
+    asio::ip::tcp::iostream stream;
+    stream.expires_after(std::chrono::seconds(5));
+    stream.connect(member.host, std::to_string(member.port));
+    stream << "RAFT.LEADER\r\n" << std::flush;
+    std::array<char, 512> line{};
+    stream.getline(line.data(), line.size(), '\r');
+    const std::string reply = line.data();
+    if (stream.good() && reply.starts_with('+') && parse_address(reply.substr(1))) {
+      return reply.substr(1);
+    }
+    const std::string failure = "the Redis address " + begin.contact + " names no leader (" +
+                                (reply.empty() ? stream.error().message() : escaped(reply)) + ")." +
+                                begin.advice;
+    if (reply.starts_with("-NOAUTH") || reply.starts_with("-NOPERM")) return Error{failure};
+    if (failure != logged) logger::warn("waiting to be admitted: {}", failure);
+    logged = failure;
+  }
+}
+
+std::string obstacle_to_founding(const NodeOptions& options, const Begin& begin) {
+  if (!options.found) return "`found = no` forbids a new cluster";
+  for (const std::string& name : store::list_directory(begin.parent)) {
+    const std::string directory = store::in_directory(begin.parent, name);
+    if (store::exists(store::in_directory(directory, store::kMemberFile))) {
+      return directory + " already belongs to a cluster";
+    }
+  }
+  return "";
+}
+
+}  // namespace ticketd::server

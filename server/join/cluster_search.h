@@ -1,0 +1,18 @@
+// Finds the cluster of an empty node whose start line names no peer address (Begin::is_go_line).
+#pragma once
+
+#include <string>
+
+#include "base/result.h"
+#include "server/run.h"
+
+namespace ticketd::server {
+
+/// Asks the Redis port at `begin.contact` for the leader's peer address. Blocks until there is one,
+/// and fails only if the port needs a token.
+Result<std::string> ask_redis_for_leader(const Begin& begin);
+
+/// Returns why the node must not found a cluster although no member calls it, or an empty string.
+std::string obstacle_to_founding(const NodeOptions& options, const Begin& begin);
+
+}  // namespace ticketd::server
