@@ -12,7 +12,6 @@
 #include <string>
 #include <utility>
 
-#include "net/serve/event_loop.h"
 #include "net/tcp_transport.h"
 #include "replica/local_member.h"
 #include "server/asio_loop.h"
@@ -83,7 +82,7 @@ class NodeProcess {
   Signals& signals_;
   std::function<void()> serving_;
 
-  serve::EventLoop context_;
+  asio::io_context context_{1};
   asio::executor_work_guard<asio::io_context::executor_type> work_{context_.get_executor()};
   AsioLoop loop_{context_};
   StallWatch stalls_{context_};

@@ -1,15 +1,11 @@
 // Waits until sockets are readable or writable.
 #pragma once
 
-#include <sys/epoll.h>
-
-#include <array>
 #include <asio/io_context.hpp>
 #include <asio/posix/stream_descriptor.hpp>
 #include <chrono>
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <vector>
 
 #include "base/result.h"
@@ -21,8 +17,10 @@ namespace ticketd::serve {
 /// registers each socket once, and reports only changes (edge-triggered). A read that does not fill
 /// the buffer has emptied the socket, so no second read is needed.
 ///
-/// An EventLoop has one set for all its sockets, and waits for it directly. On any other
-/// io_context, each set is nested in Asio's epoll instance, which triples the cost of a wake-up.
+/// Each server and the transport have their own set, whose epoll instance is nested in Asio's. So
+/// members never wait behind clients. Asio serves the sets before its timers: after a pause, a
+/// follower reads the leader's heartbeats before it checks its election timeout. Asio does not
+/// promise this order, so tests/net/serve/event_order_test.cpp checks it.
 ///
 /// Use only on the event loop's thread.
 class ReadySet : public std::enable_shared_from_this<ReadySet> {
@@ -39,12 +37,11 @@ class ReadySet : public std::enable_shared_from_this<ReadySet> {
     ~Member() = default;
   };
   /// Identifies a socket in this set, from add() until remove().
-  using Ticket = std::uint64_t;
+  using Handle = std::uint64_t;
 
-  /// Returns the loop's own set if `loop` is an EventLoop, and a new set otherwise.
   static Result<std::shared_ptr<ReadySet>> open(asio::io_context& loop);
-  /// Takes ownership of `epoll`. Called only by open() and by the EventLoop.
-  ReadySet(asio::io_context& loop, int epoll) : loop_(loop), epoll_(epoll) {}
+  /// Takes ownership of `epoll`. Called only by open().
+  ReadySet(asio::io_context& loop, int epoll) : loop_(loop), epoll_(epoll), nested_(loop, epoll) {}
   ~ReadySet();
   ReadySet(const ReadySet&) = delete;
   ReadySet& operator=(const ReadySet&) = delete;
@@ -53,30 +50,27 @@ class ReadySet : public std::enable_shared_from_this<ReadySet> {
 
   /// `member` must stay alive until remove(). Returns false if the kernel cannot register another
   /// socket.
-  [[nodiscard]] bool add(int socket, Member& member, Ticket& ticket);
+  [[nodiscard]] bool add(int socket, Member& member, Handle& handle);
   /// Turns notifications about a writable socket on or off. They are on after add().
-  void watch_writable(int socket, Ticket ticket, bool reports);
+  void watch_writable(int socket, Handle handle, bool reports);
   /// Keeps a socket from waiting behind thousands of others. Whenever more sockets are ready than
   /// fit into a batch, all urgent ones are reported as readable and writable, even if they are not.
-  void set_urgent(Ticket ticket, bool urgent);
+  void set_urgent(Handle handle, bool urgent);
   /// Calls Member::ready() with no flag set, after the handlers that are already waiting.
-  void notify_later(Ticket ticket);
+  void notify_later(Handle handle);
   /// May be called before or after closing the socket.
-  void remove(Ticket ticket);
+  void remove(Handle handle);
 
   /// Time at which the current batch of events was received, or at which read_clock() was last
   /// called. Avoids reading the clock for each socket.
   std::chrono::steady_clock::time_point time() const { return time_; }
   void read_clock() { time_ = std::chrono::steady_clock::now(); }
 
-  /// Notifies members until stop(). Neither function affects the set of an EventLoop, which others
-  /// use too, so remove your members before you call stop().
+  /// Notifies members until stop().
   void start();
   void stop();
 
  private:
-  friend class Reactor;
-
   /// Maximum number of events to handle before the loop runs other handlers.
   static constexpr std::size_t kEventsAtOnce = 128;
 
@@ -87,26 +81,20 @@ class ReadySet : public std::enable_shared_from_this<ReadySet> {
     bool is_later = false;
   };
 
-  void wait();
-  /// Waits for the next batch of events. A negative timeout waits forever.
-  void collect(int timeout_ms);
-  bool batch_is_full() const { return batch_size_ == kEventsAtOnce; }
   void notify_members();
-  Member* find(Ticket ticket) const;
+  Member* find(Handle handle) const;
 
   asio::io_context& loop_;
   const int epoll_;
-  /// Lets Asio wait for epoll_. Unset in an EventLoop, and after stop().
-  std::optional<asio::posix::stream_descriptor> nested_;
-  std::array<epoll_event, kEventsAtOnce> batch_{};
-  std::size_t batch_size_ = 0;
+  /// Lets Asio wait for epoll_, until stop().
+  asio::posix::stream_descriptor nested_;
   std::vector<Slot> slots_;
   std::vector<std::uint32_t> free_;
-  std::vector<Ticket> urgent_;
+  std::vector<Handle> urgent_;
   /// The members that wait for notify_later().
-  std::vector<Ticket> later_;
+  std::vector<Handle> later_;
   /// A copy of urgent_ or later_ while its members are notified, because they may change the list.
-  std::vector<Ticket> notifying_;
+  std::vector<Handle> notifying_;
   std::chrono::steady_clock::time_point time_ = std::chrono::steady_clock::now();
 };
 

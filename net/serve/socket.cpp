@@ -46,7 +46,7 @@ Socket::Socket(asio::ip::tcp::socket socket, User& user)
 Socket::~Socket() { close(); }
 
 bool Socket::join(ReadySet& set) {
-  if (!set.add(socket_, *this, ticket_)) {
+  if (!set.add(socket_, *this, handle_)) {
     return false;
   }
   ready_set_ = &set;
@@ -55,18 +55,18 @@ bool Socket::join(ReadySet& set) {
 }
 
 void Socket::set_urgent(bool urgent) {
-  if (ready_set_ != nullptr) ready_set_->set_urgent(ticket_, urgent);
+  if (ready_set_ != nullptr) ready_set_->set_urgent(handle_, urgent);
 }
 
 void Socket::notify_later() {
-  if (ready_set_ != nullptr) ready_set_->notify_later(ticket_);
+  if (ready_set_ != nullptr) ready_set_->notify_later(handle_);
 }
 
 /// Turns "writable" events on or off for a Unix socket, which would otherwise cause a wakeup each
 /// time the client reads. Does nothing for TCP, which reports such events only after its buffer was
 /// full.
 void Socket::watch_writable(bool reports) {
-  if (is_unix_) ready_set_->watch_writable(socket_, ticket_, reports);
+  if (is_unix_) ready_set_->watch_writable(socket_, handle_, reports);
 }
 
 void Socket::ready(bool readable, bool writable, bool read_on) {
@@ -133,7 +133,7 @@ void Socket::reset_on_close() {
 
 void Socket::close() {
   if (ready_set_ != nullptr) {
-    std::exchange(ready_set_, nullptr)->remove(ticket_);
+    std::exchange(ready_set_, nullptr)->remove(handle_);
   }
   if (socket_ >= 0) {
     ::close(std::exchange(socket_, -1));

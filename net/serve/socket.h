@@ -104,7 +104,7 @@ class Socket final : private ReadySet::Member {
   User& user_;
   /// Null before join().
   ReadySet* ready_set_ = nullptr;
-  ReadySet::Ticket ticket_ = 0;
+  ReadySet::Handle handle_ = 0;
   const bool is_unix_;
   bool readable_ = false;
   /// True if a short read does not prove that the socket is empty (see ReadySet::Member).

@@ -4,9 +4,6 @@
 #include <doctest/doctest.h>
 #include <netinet/tcp.h>
 
-#include <asio/executor_work_guard.hpp>
-
-#include "net/serve/event_loop.h"
 #include "net/sockets.h"
 #include "tests/net/network.h"
 
@@ -32,13 +29,17 @@ struct Bench {
   Bench() : listener(loop, 16 << 10) {
     asio::ip::tcp::socket socket(loop);
     socket.connect({asio::ip::address_v4::loopback(), listener.port()});
-    connection = std::make_shared<Connection>(std::move(socket), *serve::ReadySet::open(loop),
+    connection = std::make_shared<Connection>(std::move(socket), ready_set,
                                               Expected::kControl, kStall,
                                               std::make_shared<Warnings>());
+    ready_set->start();
     connection->start(handler);
     REQUIRE(run_until(loop, [&] { return (peer = listener.accept()).has_value(); }));
   }
-  ~Bench() { connection->close(); }
+  ~Bench() {
+    connection->close();
+    ready_set->stop();
+  }
 
   void queue(std::size_t bytes) {
     REQUIRE(connection->send(large(bytes), 100 << 20));
@@ -58,8 +59,8 @@ struct Bench {
     }
   }
 
-  serve::EventLoop loop;
-  asio::executor_work_guard<asio::io_context::executor_type> work{loop.get_executor()};
+  asio::io_context loop{1};
+  std::shared_ptr<serve::ReadySet> ready_set = *serve::ReadySet::open(loop);
   BareListener listener;
   std::shared_ptr<Handler> handler = std::make_shared<Handler>();
   std::shared_ptr<Connection> connection;

@@ -13,8 +13,6 @@
 #include <thread>
 #include <vector>
 
-#include "net/serve/event_loop.h"
-
 namespace ticketd::server {
 namespace {
 
@@ -24,7 +22,7 @@ constexpr microseconds kEver = std::chrono::hours(1);
 constexpr microseconds kNever{-1};
 
 struct Fixture {
-  serve::EventLoop loop;
+  asio::io_context loop{1};
   std::vector<std::string> done;
   std::vector<std::thread::id> threads;
 

@@ -31,7 +31,7 @@ struct Listener final : ReadySet::Member {
   }
   std::string events;
   std::function<void()> then;
-  ReadySet::Ticket ticket = 0;
+  ReadySet::Handle handle = 0;
 };
 
 struct Set {
@@ -56,7 +56,7 @@ TEST_CASE("each change in a socket's readiness is reported once") {
   Set set;
   Pair pair;
   Listener member;
-  REQUIRE(set.set->add(pair.ends[0], member, member.ticket));
+  REQUIRE(set.set->add(pair.ends[0], member, member.handle));
   set.run_loop();
   CHECK(member.events == "w ");
   REQUIRE(write(pair.ends[1], "a", 1) == 1);
@@ -70,23 +70,23 @@ TEST_CASE("each change in a socket's readiness is reported once") {
   REQUIRE(shutdown(pair.ends[1], SHUT_WR) == 0);
   set.run_loop();
   CHECK(member.events == "w rw rw rwe ");
-  set.set->remove(member.ticket);
+  set.set->remove(member.handle);
 }
 
 TEST_CASE("pending events of a removed socket are dropped, even if its slot is reused") {
   Set set;
   Pair one, two, three;
   Listener first, second, third;
-  REQUIRE(set.set->add(one.ends[0], first, first.ticket));
-  REQUIRE(set.set->add(two.ends[0], second, second.ticket));
+  REQUIRE(set.set->add(one.ends[0], first, first.handle));
+  REQUIRE(set.set->add(two.ends[0], second, second.handle));
   // Both sockets are ready. The first callback to run removes the other socket and adds a new one.
   bool replaced = false;
   const auto replace = [&](Listener& other) {
     return [&, removed = &other] {
       if (replaced) return;
       replaced = true;
-      set.set->remove(removed->ticket);
-      REQUIRE(set.set->add(three.ends[0], third, third.ticket));
+      set.set->remove(removed->handle);
+      REQUIRE(set.set->add(three.ends[0], third, third.handle));
     };
   };
   first.then = replace(second);
@@ -100,13 +100,13 @@ TEST_CASE("notify_later() calls a member once, unless it was removed meanwhile")
   Set set;
   Pair one, two;
   Listener kept, removed;
-  REQUIRE(set.set->add(one.ends[0], kept, kept.ticket));
-  REQUIRE(set.set->add(two.ends[0], removed, removed.ticket));
+  REQUIRE(set.set->add(one.ends[0], kept, kept.handle));
+  REQUIRE(set.set->add(two.ends[0], removed, removed.handle));
   set.run_loop();
-  set.set->notify_later(removed.ticket);
-  set.set->notify_later(kept.ticket);
-  set.set->notify_later(kept.ticket);
-  set.set->remove(removed.ticket);
+  set.set->notify_later(removed.handle);
+  set.set->notify_later(kept.handle);
+  set.set->notify_later(kept.handle);
+  set.set->remove(removed.handle);
   CHECK(kept.events == "w ");
   set.run_loop();
   CHECK(kept.events == "w  ");
@@ -116,16 +116,16 @@ TEST_CASE("notify_later() calls a member once, unless it was removed meanwhile")
 TEST_CASE("adding an invalid descriptor fails") {
   Set set;
   Listener member;
-  CHECK_FALSE(set.set->add(-1, member, member.ticket));
+  CHECK_FALSE(set.set->add(-1, member, member.handle));
   Pair pair;
-  CHECK(set.set->add(pair.ends[0], member, member.ticket));
+  CHECK(set.set->add(pair.ends[0], member, member.handle));
 }
 
 TEST_CASE("there are no events after stop()") {
   Set set;
   Pair pair;
   Listener member;
-  REQUIRE(set.set->add(pair.ends[0], member, member.ticket));
+  REQUIRE(set.set->add(pair.ends[0], member, member.handle));
   set.set->stop();
   set.run_loop();
   CHECK(member.events.empty());

@@ -1,11 +1,10 @@
-#include "net/serve/event_loop.h"
-
+// The order in which Asio serves a ReadySet, timers and handlers. Asio does not promise it.
 #include <doctest/doctest.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <asio/executor_work_guard.hpp>
+#include <asio/io_context.hpp>
 #include <asio/post.hpp>
 #include <asio/steady_timer.hpp>
 #include <chrono>
@@ -27,16 +26,16 @@ class Source final : public ReadySet::Member {
  public:
   Source(ReadySet& set, std::function<void()> on_readable)
       : set_(set), on_readable_(std::move(on_readable)) {
-    REQUIRE(set_.add(descriptor_, *this, ticket_));
-    set_.watch_writable(descriptor_, ticket_, false);
+    REQUIRE(set_.add(descriptor_, *this, handle_));
+    set_.watch_writable(descriptor_, handle_, false);
   }
   ~Source() {
-    set_.remove(ticket_);
+    set_.remove(handle_);
     close(descriptor_);
   }
 
   void signal() const { CHECK(eventfd_write(descriptor_, 1) == 0); }
-  void make_urgent() { set_.set_urgent(ticket_, true); }
+  void make_urgent() { set_.set_urgent(handle_, true); }
 
  private:
   void ready(bool readable, bool /*writable*/, bool /*read_on*/) override {
@@ -46,10 +45,13 @@ class Source final : public ReadySet::Member {
   ReadySet& set_;
   const std::function<void()> on_readable_;
   const int descriptor_ = eventfd(0, EFD_CLOEXEC);
-  ReadySet::Ticket ticket_ = 0;
+  ReadySet::Handle handle_ = 0;
 };
 
 struct RunningLoop {
+  RunningLoop() { set->start(); }
+  ~RunningLoop() { set->stop(); }
+
   std::function<void()> note(const std::string& name) {
     return [this, name] { events.push_back(name); };
   }
@@ -64,38 +66,11 @@ struct RunningLoop {
     return std::find(events.begin(), events.end(), name) - events.begin();
   }
 
-  EventLoop loop;
-  asio::executor_work_guard<asio::io_context::executor_type> work{loop.get_executor()};
+  asio::io_context loop{1};
   std::shared_ptr<ReadySet> set = *ReadySet::open(loop);
   asio::steady_timer timer{loop};
   std::vector<std::string> events;
 };
-
-TEST_CASE_FIXTURE(RunningLoop, "all users of an event loop share a set, and none can stop it") {
-  const std::shared_ptr<ReadySet> other = *ReadySet::open(loop);
-  CHECK(other == set);
-  other->start();
-  other->stop();
-  const Source source(*set, note("socket"));
-  source.signal();
-  run_until_there_are(1);
-  CHECK(events == std::vector<std::string>{"socket"});
-}
-
-TEST_CASE_FIXTURE(RunningLoop, "other threads wake a waiting event loop, and can stop it") {
-  // Each step starts a thread and returns, so the loop has nothing to do until that thread acts.
-  std::jthread thread;
-  int left = 200;
-  std::function<void()> step = [&] {
-    thread = std::jthread([&, last = --left == 0] {
-      last ? loop.stop() : static_cast<void>(asio::post(loop, step));
-    });
-  };
-  asio::post(loop, step);
-  loop.run();
-  thread.join();
-  CHECK(left == 0);
-}
 
 TEST_CASE_FIXTURE(RunningLoop, "handlers that never end do not keep out sockets and timers") {
   const std::function<void()> spin = [&] { asio::post(loop, spin); };
@@ -114,6 +89,18 @@ TEST_CASE_FIXTURE(RunningLoop, "a socket comes before a timer that expired earli
   start_timer();
   std::this_thread::sleep_until(timer.expiry());
   source.signal();
+  run_until_there_are(2);
+  CHECK(events == std::vector<std::string>{"socket", "timer"});
+}
+
+TEST_CASE_FIXTURE(RunningLoop, "a socket comes before a timer after a pause in a callback") {
+  const Source heartbeat(*set, note("socket"));
+  const Source pause(*set, [&] {
+    start_timer();
+    std::this_thread::sleep_until(timer.expiry());
+    heartbeat.signal();
+  });
+  pause.signal();
   run_until_there_are(2);
   CHECK(events == std::vector<std::string>{"socket", "timer"});
 }
