@@ -41,9 +41,6 @@ else()
   target_compile_options(ticketd_options INTERFACE -Wno-unknown-warning-option -Wno-c2y-extensions
                                                    -Wno-deprecated-declarations -Wno-shadow)
 endif()
-# Since GCC 13, <chrono> brings streams and <format> for its types, which cost each library a third
-# of a second. We do not use them, because GCC 12 lacks them.
-target_compile_definitions(ticketd_options INTERFACE _GLIBCXX_CHRONO_IO_H)
 target_include_directories(ticketd_options INTERFACE ${PROJECT_SOURCE_DIR})
 target_link_libraries(ticketd_options INTERFACE Threads::Threads)
 
