@@ -2,7 +2,6 @@
 
 #include <array>
 #include <charconv>
-#include <cstring>
 
 #include "base/check.h"
 #include "base/text/percent.h"
@@ -25,59 +24,12 @@ std::string http_date(std::time_t now) {
   return std::string(text.data(), static_cast<std::size_t>(length));
 }
 
-/// Formats a number without allocating memory.
-class Decimal {
- public:
-  explicit Decimal(std::uint64_t number) {
-    do {
-      digits_[--first_] = static_cast<char>('0' + number % 10);
-      number /= 10;
-    } while (number != 0);
-  }
-  std::string_view view() const { return {digits_.data() + first_, digits_.size() - first_}; }
-
- private:
-  std::array<char, 20> digits_;
-  std::size_t first_ = digits_.size();
-};
-
-/// Collects the short pieces of a response on the stack, so that the string grows only once. Call
-/// flush() at the end.
-class Pieces {
- public:
-  explicit Pieces(std::string& out) : out_(out) {}
-
-  Pieces& append(std::string_view piece) {
-    if (piece.size() > buffer_.size() - size_) [[unlikely]] {
-      append_long(piece);
-    } else if (!piece.empty()) {
-      std::memcpy(buffer_.data() + size_, piece.data(), piece.size());
-      size_ += piece.size();
-    }
-    return *this;
-  }
-  void flush() {
-    out_.append(buffer_.data(), size_);
-    size_ = 0;
-  }
-
- private:
-  [[gnu::noinline]] void append_long(std::string_view piece) {
-    flush();
-    out_.append(piece);
-  }
-
-  std::string& out_;
-  std::size_t size_ = 0;
-  std::array<char, 512> buffer_;
-};
-
-void write_header(Pieces& out, std::string_view name, std::string_view value) {
+void write_header(std::string& out, std::string_view name, std::string_view value) {
   out.append(name).append(": ").append(value).append("\r\n");
 }
 
 /// Writes the Connection header, and the CORS headers that let a web page read the answer.
-void write_framing(Pieces& out, Framing framing) {
+void write_framing(std::string& out, Framing framing) {
   if (!framing.persistent) {
     out.append("Connection: close\r\n");
   } else if (framing.http10) {
@@ -113,7 +65,7 @@ std::string_view media_type(ContentType type) {
 }
 
 /// Returns the value of Content-Disposition (RFC 6266), with the name in ASCII and in UTF-8.
-[[gnu::noinline]] std::string attachment(std::string name) {
+std::string attachment(std::string name) {
   constexpr std::string_view kUnsafe = "\"%*/:;<>?\\|\x7f";
   for (char& byte : name) {
     const bool is_control = static_cast<unsigned char>(byte) < ' ';
@@ -193,26 +145,22 @@ void ResponseWriter::set_time(std::time_t now) {
   common_ = "Server: " + server_ + "\r\nDate: " + http_date(now) + "\r\n";
 }
 
-[[gnu::flatten]] void ResponseWriter::write_ticket(std::string& bytes, std::uint64_t number,
+[[gnu::flatten]] void ResponseWriter::write_ticket(std::string& out, std::uint64_t number,
                                                    Framing framing) const {
-  Pieces out(bytes);
-  const Decimal body(number);
+  const std::string body = std::to_string(number);
   out.append("HTTP/1.1 200 OK\r\n").append(common_);
   write_framing(out, framing);
   out.append("Content-Type: text/plain\r\nContent-Length: ");
-  out.append(Decimal(body.view().size()).view()).append("\r\n\r\n");
+  out.append(std::to_string(body.size())).append("\r\n\r\n");
   if (!framing.without_body) {
-    out.append(body.view());
+    out.append(body);
   }
-  out.flush();
 }
 
-[[gnu::flatten]] void ResponseWriter::write(std::string& bytes, const Response& response,
-                                            Framing framing) const {
-  Pieces out(bytes);
+void ResponseWriter::write(std::string& out, const Response& response, Framing framing) const {
   const std::string_view reason =
       response.reason.empty() ? reason_phrase(response.status) : response.reason;
-  out.append("HTTP/1.1 ").append(Decimal(static_cast<std::uint64_t>(response.status)).view());
+  out.append("HTTP/1.1 ").append(std::to_string(static_cast<std::uint64_t>(response.status)));
   out.append(" ").append(reason).append("\r\n").append(common_);
   write_framing(out, framing);
   if (!response.location.empty()) {
@@ -256,7 +204,7 @@ void ResponseWriter::set_time(std::time_t now) {
     write_header(out, "Idempotency-Replayed", "true");
   }
   if (response.applied_index) {
-    write_header(out, "Ticketd-Applied-Index", Decimal(*response.applied_index).view());
+    write_header(out, "Ticketd-Applied-Index", std::to_string(*response.applied_index));
   }
   if (response.type == ContentType::kHtml) {
     write_header(out, "Content-Security-Policy", response.policy);
@@ -271,22 +219,21 @@ void ResponseWriter::set_time(std::time_t now) {
   }
   if (response.is_partial) {
     ENSURE(!framing.http10 || response.partial_bytes > 0);
-    framing.http10 ? write_header(out, "Content-Length", Decimal(response.partial_bytes).view())
+    framing.http10 ? write_header(out, "Content-Length", std::to_string(response.partial_bytes))
                    : write_header(out, "Transfer-Encoding", "chunked");
-    out.append("\r\n").flush();
-    if (!framing.without_body) write_part(bytes, response.body, false, framing);
+    out.append("\r\n");
+    if (!framing.without_body) write_part(out, response.body, false, framing);
     return;
   }
-  write_header(out, "Content-Length", Decimal(response.body.size()).view());
+  write_header(out, "Content-Length", std::to_string(response.body.size()));
   out.append("\r\n");
   if (!framing.without_body) {
     out.append(response.body);
   }
-  out.flush();
 }
 
-[[gnu::noinline]] void ResponseWriter::write_part(std::string& bytes, std::string_view part,
-                                                  bool is_last, Framing framing) {
+void ResponseWriter::write_part(std::string& bytes, std::string_view part, bool is_last,
+                                Framing framing) {
   if (framing.http10) {
     bytes.append(part);
     return;

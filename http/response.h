@@ -93,8 +93,8 @@ class ResponseWriter {
 
   /// Writes a 200 with the number as body. It has no Cache-Control, so use it only for methods such
   /// as POST, whose responses are not cached by default (RFC 9110, 9.3.3).
-  void write_ticket(std::string& bytes, std::uint64_t number, Framing framing) const;
-  void write(std::string& bytes, const Response& response, Framing framing) const;
+  void write_ticket(std::string& out, std::uint64_t number, Framing framing) const;
+  void write(std::string& out, const Response& response, Framing framing) const;
   /// Continues a partial response.
   static void write_part(std::string& bytes, std::string_view part, bool is_last, Framing framing);
 

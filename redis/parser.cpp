@@ -25,7 +25,6 @@ constexpr std::size_t kWordBytes = sizeof(Word) + sizeof(std::string_view);
 /// Redis refuses a higher count without reading on.
 constexpr std::size_t kCountMax = std::numeric_limits<std::int32_t>::max();
 
-bool is_digit(char c) { return c >= '0' && c <= '9'; }
 bool is_visible(char c) { return c > ' ' && c <= '~'; }
 /// Replaces invisible characters with a question mark, for messages.
 char shown(char c) { return is_visible(c) ? c : '?'; }
@@ -132,17 +131,8 @@ Parser::Step Parser::scan(std::string_view text) {
   return step;
 }
 
-inline Parser::Step Parser::take_number(std::string_view text, std::string_view fault,
-                                        std::optional<std::int64_t>& number) {
-  // Nearly all numbers have one or two digits.
-  if (const char* line = text.data() + at_; text.size() >= at_ + 5 && is_digit(line[1])) {
-    const std::size_t end = is_digit(line[2]) ? 3 : 2;
-    if (line[end] == '\r' && line[end + 1] == '\n') {
-      number = end == 2 ? line[1] - '0' : (line[1] - '0') * 10 + (line[2] - '0');
-      at_ += end + 2;
-      return Step::kWhole;
-    }
-  }
+Parser::Step Parser::take_number(std::string_view text, std::string_view fault,
+                                 std::optional<std::int64_t>& number) {
   const std::string_view window = text.substr(at_, kNumberLineBytes);
   const std::size_t end = window.find('\n');
   if (end == std::string_view::npos) {

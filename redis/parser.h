@@ -84,7 +84,7 @@ class Parser {
   Step take_number(std::string_view text, std::string_view fault,
                    std::optional<std::int64_t>& number);
   /// Decides on a request that exceeds room_ with its next argument.
-  [[gnu::noinline]] Step make_room(std::string_view text);
+  Step make_room(std::string_view text);
   bool is_batch(std::string_view text) const;
   Step wrong(std::string message);
   Parsed result(std::string_view text);

@@ -68,7 +68,7 @@ Status read_ticket(Arguments arguments, ParsedCommand& asked) {
 
 }  // namespace
 
-[[gnu::flatten]] Result<ParsedCommand> take_ticket(Arguments arguments) {
+Result<ParsedCommand> take_ticket(Arguments arguments) {
   // Build the result in place, because moving its strings would cost more than parsing them.
   Result<ParsedCommand> parsed = ParsedCommand();
   if (auto valid = read_ticket(arguments, *parsed); !valid) parsed = std::move(valid).error();

@@ -31,7 +31,7 @@ std::optional<int> weight(std::string_view text) {
 
 }  // namespace
 
-[[gnu::flatten]] void Accept::add(std::string_view value) {
+void Accept::add(std::string_view value) {
   // Java's HttpURLConnection sends this unless the program sets the header. It is not a browser,
   // and would take the status page for a number.
   if (value.starts_with("text/html, image/gif, image/jpeg, *")) return;

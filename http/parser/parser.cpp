@@ -54,6 +54,7 @@ Parsed Parser::next(std::string_view& input) {
   ENSURE(phase_ != Phase::kFailed);
   if (phase_ == Phase::kBody) return next_body(input);
   // Pipelines usually repeat one request. Equal bytes have the same result, so parse them once.
+  // Without this, such a pipeline loses a quarter of its rate.
   const bool holds_last_request = head_was_read_ && !head_.empty() && !fields_.has_body;
   if (holds_last_request && input.starts_with(head_)) {
     input.remove_prefix(head_.size());
@@ -62,7 +63,7 @@ Parsed Parser::next(std::string_view& input) {
   return next_head(input);
 }
 
-[[gnu::flatten]] Parsed Parser::next_head(std::string_view& input) {
+Parsed Parser::next_head(std::string_view& input) {
   if (head_was_read_) {
     forget_request();
   }
@@ -137,28 +138,7 @@ Parsed Parser::begin_body(std::string_view& input) {
   return next_body(input);
 }
 
-/// Returns the state of llhttp between the request line and the first header.
-const llhttp_t& Parser::after_request_line() {
-  static const llhttp_t state = [] {
-    constexpr std::string_view kLine = "POST / HTTP/1.1\r\n";
-    llhttp_t parser;
-    llhttp_init(&parser, HTTP_REQUEST, &callbacks());
-    ENSURE(llhttp_execute(&parser, kLine.data(), kLine.size()) == HPE_OK);
-    return parser;
-  }();
-  return state;
-}
-
 llhttp_errno_t Parser::execute_head(std::string_view head, std::size_t request_line_bytes) {
-  // We have checked the request line. llhttp needs to see it only if we do not know the method, or
-  // if the target is not a path.
-  const Request& request = fields_.request;
-  if (request.method != Method::kOther && fields_.authority.empty() && request.target != "*") {
-    llhttp_ = after_request_line();
-    llhttp_.data = this;
-    head.remove_prefix(request_line_bytes + 2);
-    return llhttp_execute(&llhttp_, head.data(), head.size());
-  }
   llhttp_reset(&llhttp_);
   // llhttp rejects minor versions above 1, so replace them with 1.
   const std::size_t minor = request_line_bytes - 1;

@@ -31,8 +31,6 @@ using Parsed = std::variant<NeedMore, ExpectsContinue, Request, RequestError>;
 /// Debian's llhttp 8 tolerates bad line ends, spaces in header names, and protocols other than
 /// HTTP. Later releases behave differently. So this class collects and checks the complete head
 /// before passing it to llhttp. This class also checks the framing of chunked bodies itself.
-///
-/// The request line is parsed here, so llhttp usually starts at the first header.
 class Parser {
  public:
   /// Called once the head has been parsed. The request has no body yet.
@@ -86,13 +84,13 @@ class Parser {
   Parsed next_head(std::string_view& input);
   Parsed read_head(std::string_view head, std::string_view& input);
   llhttp_errno_t execute_head(std::string_view head, std::size_t request_line_bytes);
-  [[gnu::noinline]] Parsed begin_body(std::string_view& input);
+  Parsed begin_body(std::string_view& input);
   Parsed next_body(std::string_view& input);
   void forget_request();
   void keep_views();
   Parsed complete();
-  [[gnu::cold, gnu::noinline]] Parsed fail(Status status, std::string_view message);
-  [[gnu::cold, gnu::noinline]] Parsed llhttp_failure();
+  Parsed fail(Status status, std::string_view message);
+  Parsed llhttp_failure();
 
   // These functions are defined in parser_head.cpp. They return false if the line is rejected.
   bool read_request_line(std::string_view line);
@@ -104,11 +102,10 @@ class Parser {
   void read_connection(std::string_view value);
   bool read_end_of_head();
   /// Sets the error, unless there is one already. Returns false.
-  [[gnu::cold, gnu::noinline]] bool refuse(Status status, std::string_view message);
+  bool refuse(Status status, std::string_view message);
 
   static Parser& self(llhttp_t* parser) { return *static_cast<Parser*>(parser->data); }
   static const llhttp_settings_t& callbacks();
-  static const llhttp_t& after_request_line();
   bool on_header_field(std::string_view name);
   bool on_header_value(std::string_view value);
   bool check_body_size(std::uint64_t bytes);

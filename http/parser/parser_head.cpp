@@ -56,9 +56,7 @@ Method method_named(std::string_view name) {
 
 bool Parser::read_request_line(std::string_view line) {
   const std::size_t first = line.find(' ');
-  constexpr std::string_view kUsualEnd = " HTTP/1.1";
-  const std::size_t last =
-      line.ends_with(kUsualEnd) ? line.size() - kUsualEnd.size() : line.rfind(' ');
+  const std::size_t last = line.rfind(' ');
   if (first == std::string_view::npos || first == last) {
     return refuse(Status::kBadRequest, "malformed request line: expected METHOD TARGET HTTP/1.1");
   }
@@ -125,7 +123,7 @@ bool Parser::read_target(std::string_view target) {
   return true;
 }
 
-[[gnu::flatten]] bool Parser::on_header_field(std::string_view name) {
+bool Parser::on_header_field(std::string_view name) {
   // Remember the names of headers only. Trailers are ignored, and their names may arrive in pieces.
   fields_.name = phase_ == Phase::kHead ? name : std::string_view();
   if (!consists_of(name, kToken)) {
@@ -134,7 +132,7 @@ bool Parser::read_target(std::string_view target) {
   return true;
 }
 
-[[gnu::flatten]] bool Parser::on_header_value(std::string_view value) {
+bool Parser::on_header_value(std::string_view value) {
   return phase_ != Phase::kHead || read_header(fields_.name, trimmed(value));
 }
 
@@ -199,7 +197,7 @@ void Parser::read_connection(std::string_view value) {
   }
 }
 
-[[gnu::flatten]] bool Parser::read_end_of_head() {
+bool Parser::read_end_of_head() {
   Request& request = fields_.request;
   if (!request.http10 && fields_.hosts == 0) {
     return refuse(Status::kBadRequest, "the Host header is missing");

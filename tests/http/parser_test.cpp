@@ -154,7 +154,7 @@ TEST_CASE("an absolute target is reduced to its path, and its host replaces the 
   }
 }
 
-TEST_CASE("a target may contain visible ASCII except #, whether or not llhttp sees the method") {
+TEST_CASE("a target may contain visible ASCII except #, with any method") {
   const auto accepts = [](const std::string& method, int byte) {
     const std::string target = {'/', static_cast<char>(byte), '?', static_cast<char>(byte)};
     return parse_whole(method + " " + target + " HTTP/1.1\r\n" + kHost + "\r\n")
