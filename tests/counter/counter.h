@@ -1,5 +1,5 @@
 // An example of a complete service: a counter that shares the log with tickets. Copy it to start a
-// new service (docs/internals/contributing.md, "A service").
+// new service (CONTRIBUTING.md, "A service").
 //
 //   this file and counter.cpp   the commands, the state machine, and the service on one member
 //   routes.cpp                  HTTP, with permissions and request metrics

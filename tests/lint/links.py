@@ -1,13 +1,11 @@
 #!/usr/bin/python3
 """Checks the tables and links of all pages, mentions of pages in code, and released addresses.
 
-    links.py ROOT             prints each fault; exits with 1 if there is one
-    links.py ROOT --release   adds the manual's current addresses to the released ones"""
+    links.py ROOT    prints each fault; exits with 1 if there is one"""
 
 import re
 import shutil
 import sys
-import textwrap
 from collections.abc import Iterator
 from pathlib import Path
 from urllib.parse import unquote, urlsplit
@@ -16,12 +14,13 @@ from rendered import RENDERER, Page
 
 SOURCES = {".cpp", ".h", ".py", ".yaml", ".yml", ".txt", ".in", ".conf", ".service", ".json", ".js",
            ".ts", ""}
-# Has the path of each page, followed by its anchors.
+# The addresses that a released program, library, chart or alert shows to users, as a link or as a
+# quoted heading. Has the path of each page, followed by its anchors.
 RELEASED = "tests/lint/released_addresses.txt"
 
 
 def manual(root: Path) -> list[Path]:
-    return [root / "README.md", *sorted(root.glob("docs/**/*.md"))]
+    return [*sorted(root.glob("*.md")), *sorted(root.glob("docs/**/*.md"))]
 
 
 def links_of(file: Path, page: Page) -> Iterator[tuple[int, Path, str]]:
@@ -56,18 +55,6 @@ def released(root: Path) -> Iterator[tuple[int, Path, str]]:
             yield line, page, ""
 
 
-def release(root: Path) -> None:
-    anchors = {file: set(Page(file.read_text("utf-8")).anchors) for file in manual(root)}
-    for _, file, anchor in released(root):
-        anchors.setdefault(file, set()).add(anchor)
-    lines = []
-    for file, names in sorted(anchors.items()):
-        wrapped = textwrap.wrap(" ".join(sorted(names)).strip(), 98, break_on_hyphens=False,
-                                break_long_words=False)
-        lines += [f"{file.relative_to(root)}\n", *(f"  {line}\n" for line in wrapped)]
-    (root / RELEASED).write_text("".join(lines), "utf-8")
-
-
 def reachable(start: Path, pages: dict[Path, Page]) -> set[Path]:
     reached, waiting = set(), [start]
     while waiting:
@@ -83,7 +70,7 @@ def violations(root: Path, is_installed: bool = False) -> list[str]:
     """Returns PATH:LINE: TEXT for each fault. An installed manual has no released addresses."""
     root = root.resolve()
     pages = {file: Page(file.read_text("utf-8"))
-             for file in {*manual(root), *root.glob("*.md"), *root.glob("tests/*/*.md")}}
+             for file in {*manual(root), *root.glob("tests/*/*.md")}}
     found = [(file, *fault) for file, page in pages.items() for fault in page.faults]
     links = [(file, *link) for file, page in pages.items() for link in links_of(file, page)]
     if not is_installed:
@@ -104,8 +91,6 @@ def main() -> None:
     match sys.argv[1:]:
         case [root]:
             sys.exit("\n".join(violations(Path(root))) or None)
-        case [root, "--release"]:
-            release(Path(root).resolve())
         case _:
             sys.exit(__doc__)
 

@@ -79,12 +79,8 @@ class Links(unittest.TestCase):
     def test_a_released_page_must_stay(self) -> None:
         self.assert_fault("1: missing file", "docs/gone.md\n", links.RELEASED)
 
-    def test_a_released_anchor_must_stay_even_after_the_next_release(self) -> None:
-        root = self.tree_with("docs/a.md", "# First")
-        links.release(root)
-        (root / "docs/a.md").write_text("# Second", "utf-8")
-        links.release(root)
-        self.assertEqual([f"{links.RELEASED}:3: missing anchor a.md#first"], links.violations(root))
+    def test_a_released_anchor_must_stay(self) -> None:
+        self.assert_fault("2: missing anchor", "docs/run.md\n  running gone\n", links.RELEASED)
 
     def test_valid_links_and_tables_are_accepted(self) -> None:
         text = ("# A\n[b](run.md#data---path-and-size) [c](#a) [d](https://a.example/b.md#c)\n"

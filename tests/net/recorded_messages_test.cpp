@@ -74,7 +74,7 @@ TEST_CASE("the encoding of a message never changes within a protocol version") {
           "close their connections. Raise kProtocolVersion in net/wire/protocol_version.h and "
           "show a new field only `if (wire.since(",
           version + 1,
-          "))`. docs/internals/contributing.md has the steps, and what to do when no release "
+          "))`. CONTRIBUTING.md has the steps, and what to do when no release "
           "speaks this version yet.");
     }
   }

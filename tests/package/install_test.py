@@ -27,6 +27,7 @@ COMMON = {"bin/ticketd", "share/man/man1/ticketd.1.gz", "share/man/man5/ticketd.
           "share/doc/ticketd/examples/grafana-dashboard.json", "share/ticketd/alerts.yml",
           "lib/systemd/system/ticketd-backup.service", "lib/systemd/system/ticketd-backup.timer",
           "share/doc/ticketd/README.md", "share/doc/ticketd/LICENSE",
+          "share/doc/ticketd/CHANGELOG.md", "share/doc/ticketd/CONTRIBUTING.md",
           *(f"share/doc/ticketd/{path.relative_to(ROOT)}"
             for folder in ("docs", "examples", "clients", "contrib")
             for path in (ROOT / folder).rglob("*")

@@ -1,5 +1,5 @@
 """Reads the transcripts of the manual, and types them into a shell. "Transcripts" in
-docs/internals/contributing.md says how to write one."""
+CONTRIBUTING.md says how to write one."""
 
 import os
 import pty
