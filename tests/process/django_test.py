@@ -34,7 +34,7 @@ PostgreSQL = importlib.import_module("postgresql").PostgreSQL
 [EXPORT] = [command for command, _ in INSTALLATION if command.startswith("export ")]
 JOB = "django-admin invoices job"
 CHECK = ("django-admin invoices export | "
-         "ticketd series check shop - --strict --ignore-last 0 -P store")
+         "ticketd series check shop - --strict --ignore-last 0 -P practice")
 
 
 class Django(ProcessTest):
@@ -56,7 +56,7 @@ class Django(ProcessTest):
         self.cluster = self.new_cluster()
         (self.cluster.directory / "examples").symlink_to(EXAMPLES)
         (self.cluster.directory / "clients").symlink_to(ROOT / "clients")
-        self.node = self.cluster.add(1, directory=self.cluster.directory / "store")
+        self.node = self.cluster.add(1, directory=self.cluster.directory / "practice")
         self.nodes = [self.node.http]
         self.address = f"127.0.0.1:{isolation.free_port()}"
         self.addCleanup(self.shell, "dropdb --force billing")

@@ -114,7 +114,7 @@ class Commands(ProcessTest):
 
     def test_the_session_on_the_examples_page_works(self):
         cluster = self.cluster
-        node = cluster.add(1, directory=cluster.directory / "store").start()
+        node = cluster.add(1, directory=cluster.directory / "practice").start()
         (cluster.directory / "examples").symlink_to(EXAMPLES)
         settings = {"NODES": f"http://{node.http}", "PYTHONDONTWRITEBYTECODE": "1",
                     "PATH": f"{TICKETD.parent}:{Path(sys.executable).parent}:{os.environ['PATH']}"}

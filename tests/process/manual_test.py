@@ -21,8 +21,9 @@ from support.transcripts import Shell, Step, listings, matches, on_screen, other
 NO_PRIVATE_NETWORK = isolation.enter_namespaces(network=True)
 
 PAGES = {str(page.relative_to(ROOT)): page.read_text("utf-8")
-         for page in [ROOT / "README.md", *sorted(ROOT.glob("docs/**/*.md"))]}
-EMPTY_NODE = Step("ticketd start --id 1 --redis-port 7000 --pid-file node.pid --daemonize")
+         for page in [*sorted(ROOT.glob("*.md")), *sorted(ROOT.glob("docs/**/*.md"))]}
+PAGES_IN_THE_CLONE = ("README.md", "docs/examples.md")
+EMPTY_NODE = Step("ticketd start --id 1 -P practice --redis-port 7000 --pid-file node.pid -d")
 PACKAGES = {"http": "httpie", "jq": "jq", "node": "nodejs", "php": "php-redis",
             "sqlite3": "sqlite3"}
 # For each test: its page, the part that it reads, and the types of the blocks that it runs there.
@@ -126,16 +127,20 @@ class Retries(unittest.TestCase):
 class Pages(ProcessTest):
     """Has one test for each page with a transcript."""
 
-    def follow(self, text):
+    def follow(self, text, is_in_clone=False):
         transcript = steps(text)
         for program in further_programs(transcript):
             require(program, PACKAGES[program])
         if not any("ticketd start" in step.command for step in transcript):
             transcript.insert(0, EMPTY_NODE)
-        directory = self.clone_with(listings(text))
+        directory = self.working_directory(listings(text), is_in_clone)
+        # A reader may type any page into a clone, where the default data directory has sources.
+        source = directory / "store/source.cpp"
+        source.parent.mkdir()
+        source.touch()
         shell = Shell(directory)
         self.addCleanup(shell.close)
-        shell.type(Step("PATH=$PWD/build/release:$PATH"))
+        shell.type(Step("export HOME=${PWD%/*}; PATH=~/ticketd/build/release:$PATH"))
         wrong = []
         for step, following in zip(transcript, [*transcript[1:], Step("")]):
             printed = type_step(shell, directory, step)
@@ -144,21 +149,27 @@ class Pages(ProcessTest):
                 wrong += [f"\n$ {step.command}", *printed, "--- fails, but the page has no error"]
             elif not matches(step, printed):
                 wrong += [f"\n$ {step.command}", *printed, "--- but the page has:", *step.output]
+        if list(directory.glob("store/*")) != [source]:
+            wrong.append("store/ holds sources, but the page has changed it")
         if wrong:
             for log in sorted(directory.glob("*/ticketd.log")):
                 print(f"----- {log}", log.read_text("utf-8", "replace"), sep="\n", flush=True)
             self.fail("\n".join(wrong))
 
-    def clone_with(self, files):
-        """Returns a directory that looks like a built clone, and also has these files."""
+    def working_directory(self, files, is_in_clone):
+        """Creates a home with what looks like a built clone. Puts the files into the clone or into
+        a new directory beside it, and returns that directory."""
         # pylint: disable-next=consider-using-with
-        directory = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="ticketd-test-")))
+        home = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="ticketd-test-")))
         isolation.adopt_daemons()
         self.addCleanup(isolation.kill_daemons)
-        (directory / "build/release").mkdir(parents=True)
-        (directory / "build/release/ticketd").symlink_to(TICKETD)
+        clone = home / "ticketd"
+        (clone / "build/release").mkdir(parents=True)
+        (clone / "build/release/ticketd").symlink_to(TICKETD)
         for folder in ("clients", "examples"):
-            (directory / folder).symlink_to(ROOT / folder)
+            (clone / folder).symlink_to(ROOT / folder)
+        directory = clone if is_in_clone else home / "new"
+        directory.mkdir(exist_ok=True)
         for name, content in files.items():
             (directory / name).write_text(content, "utf-8")
         return directory
@@ -168,6 +179,11 @@ class Pages(ProcessTest):
                            "$ false", "$ ls missing\n..."):
             with self.assertRaisesRegex(AssertionError, "but the page has"):
                 self.follow(f"```console\n$ : ticketd start\n{transcript}\n```")
+
+    def test_a_page_that_changes_sources_or_needs_to_be_in_the_clone_fails(self):
+        for command in ("touch store/lock", "mv store old", "test -d clients"):
+            with self.assertRaisesRegex(AssertionError, "but the page has"):
+                self.follow(f"```console\n$ : ticketd start\n$ {command}\n```")
 
 
 def type_step(shell, directory, step):
@@ -188,16 +204,16 @@ def further_programs(transcript):
             if any(re.search(rf"(^|[\s(]){program} ", step.command) for step in transcript)]
 
 
-def case_for(text):
+def case_for(text, is_in_clone):
     def case(self):
-        self.follow(text)
+        self.follow(text, is_in_clone)
     return tier("gate")(case) if further_programs(steps(text)) else case
 
 
 for path, page_text in PAGES.items():
     if steps(page_text):
         setattr(Pages, "test_" + re.sub(r"\W", "_", path.removesuffix(".md").lower()),
-                case_for(page_text))
+                case_for(page_text, path in PAGES_IN_THE_CLONE))
 
 if __name__ == "__main__":
     main()
