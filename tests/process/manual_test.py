@@ -63,6 +63,29 @@ class Coverage(unittest.TestCase):
         self.assertFalse(found, "put these into console blocks")
 
 
+def named_tests(text):
+    """Returns the file of each indented command that runs a test or a script, and its -k."""
+    return re.findall(r"(?m)^    ((?:tests|scripts)/\S+)(?: -k (\w+)$)?", text)
+
+
+def missing_tests(text):
+    return [(file, case) for file, case in named_tests(text) if not (ROOT / file).is_file()
+            or case and f"def test_{case}(" not in (ROOT / file).read_text("utf-8")]
+
+
+class NamedTests(unittest.TestCase):
+    def test_a_missing_file_or_case_is_found(self):
+        for command in ("scripts/gone", "tests/gone.py", "tests/process/manual_test.py -k gone"):
+            self.assertEqual(1, len(missing_tests(f"    {command}\n")), command)
+
+    def test_every_named_test_exists(self):
+        self.assertEqual([], missing_tests("\n".join(PAGES.values())))
+
+    def test_every_guarantee_names_a_test(self):
+        for section in PAGES["docs/guarantees.md"].split("\n## ")[1:]:
+            self.assertTrue(named_tests(section), section)
+
+
 class Transcripts(unittest.TestCase):
     def test_console_blocks_are_split_into_commands_and_output(self):
         text = ("```console\n$ one\na\n$ two \\\n  three\n```\n```sh\n$ no\n```\n"
