@@ -14,7 +14,7 @@ constexpr CommandRow kCommands[] = {
 directory already contains the node with this id, it resumes; if it contains a different one, the
 command refuses. --force destroys the data first.
 
-  ticketd start --id 1
+  ticketd start --id 1 -P store1
   ticketd start --id 1 --host 0.0.0.0 --advertise tickets-1.example --path /var/lib/ticketd
 )"},
     {CommandName::kJoin, "join", "HOST:PORT", "join a cluster through any of its members",
@@ -24,8 +24,8 @@ a member that lost its data for good, use its id and --replace. With --learner t
 copy of everything but never votes; joining again without --learner makes it a voter.
 
   ticketd join 127.0.0.1:9000 --id 2 -p 9001 -t 8001 -P store2
-  ticketd join tickets-1.example:9000 --id 2 --replace
-  ticketd join tickets-1.example:9000 --id 4 --learner
+  ticketd join tickets-1.example:9000 --id 2 --replace --path /var/lib/ticketd
+  ticketd join tickets-1.example:9000 --id 4 --learner --path /var/lib/ticketd
 )"},
     {CommandName::kFound, "found", "", "let the empty nodes of --cluster start a new cluster",
      R"(Nodes with --found no never start a new cluster by themselves, so lost disks cannot make
@@ -164,6 +164,8 @@ one page and not on another.
 )"},
     {CommandName::kStatus, "status", "", "show a node and its cluster",
      R"(Shows the state of one member, and from the leader how far each member has replicated.
+Without --peer or a node in --path, it asks the peer addresses in --cluster or TICKETD_CLUSTER.
+Only the libraries read TICKETD_NODES.
 
   ticketd status
   ticketd status --peer tickets-1.example:9000 -o json

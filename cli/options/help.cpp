@@ -90,8 +90,8 @@ Tools                                   Data
   copy-tree  copy from ZooKeeper          verify    check a stopped node's data
   version    print the version            drop      destroy a node's data
   help       explain a command
-Example:  ticketd start --id 1     runs a cluster of one node, in ./store
-          ticketd next rows        takes a number, in a second terminal
+Example:  ticketd start --id 1 -P one    runs a cluster of one node, in ./one
+          ticketd next rows              takes a number, in a second terminal
 `ticketd help COMMAND` explains a command. `ticketd --help-all` has all options.
 )";
 

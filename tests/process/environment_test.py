@@ -37,6 +37,19 @@ class Limits(ProcessTest):
         self.assert_refused([*AS_NOBODY, "prlimit", "--nproc=1"], "cannot start a thread.*ulimit")
 
 
+class Variables(ProcessTest):
+    def test_status_names_its_variable_to_a_user_who_has_set_the_one_of_the_libraries(self):
+        cluster = self.new_cluster(1)
+        absent_node = cluster.add(2)
+
+        def status(**variables):
+            return ticketd(*absent_node.command_line("status"), env=variables)
+        self.assertNotIn("TICKETD_", self.assert_exit(1, status()).err)
+        self.assert_exit(1, status(TICKETD_NODES=cluster[1].url), "from TICKETD_CLUSTER")
+        found = status(TICKETD_NODES=cluster[1].url, TICKETD_CLUSTER=cluster[1].listens_at)
+        self.assertEqual("", self.assert_exit(0, found).err)
+
+
 class Signals(ProcessTest):
     def test_stop_signals_work_even_if_the_parent_process_blocked_or_ignored_them(self):
         with_signals = ["env", "--block-signal=TERM", "--ignore-signal=INT"]
