@@ -149,19 +149,22 @@ std::string clock_drift(FaultContext& context) {
 
 const std::vector<Nemesis>& machine_nemeses() {
   static const std::vector<Nemesis> nemeses = {
-      {"power-cut", false, power_cut, true},
-      {"disk-full", false, disk_full, true},
-      {"io-error", false, io_error, true},
-      {"fsync-error", false, fsync_error, true},
-      {"remount", false, remount, true},
-      {"slow-disk", false, slow_disk, true},
-      {"hung-disk", false, hung_disk, true},
-      {"bit-rot", false, bit_rot, true},
-      {"damage", false, damage, true},
-      {"clock-jump", false, clock_jump, true},
-      {"clock-strobe", false, clock_strobe, true},
-      {"clock-drift", false, clock_drift, true},
-      {"bad-repair", false, disturb_repair, true},
+      {"power-cut", "Nodes lose power, and some of their unflushed writes.", false, power_cut,
+       true},
+      {"disk-full", "The disks of one or more nodes are full.", false, disk_full, true},
+      {"io-error", "All writes and flushes of a node fail.", false, io_error, true},
+      {"fsync-error", "A single flush of a node fails.", false, fsync_error, true},
+      {"remount", "The disk of a node with low durability fails, and loses unflushed writes.",
+       false, remount, true},
+      {"slow-disk", "Flushes take up to 200 ms longer.", false, slow_disk, true},
+      {"hung-disk", "Writes to a disk hang.", false, hung_disk, true},
+      {"bit-rot", "A file of a stopped node is corrupted.", false, bit_rot, true},
+      {"damage", "A file of a running node is corrupted.", false, damage, true},
+      {"clock-jump", "Clocks jump to a wrong time.", false, clock_jump, true},
+      {"clock-strobe", "Clocks jump back and forth.", false, clock_strobe, true},
+      {"clock-drift", "Clocks run too slow or too fast.", false, clock_drift, true},
+      {"bad-repair", "A node gets a bad disk or too little processor time during its repair.",
+       false, disturb_repair, true},
   };
   return nemeses;
 }

@@ -57,6 +57,8 @@ struct FaultContext {
 /// A kind of fault. heal() ends the faults of all kinds.
 struct Nemesis {
   std::string_view name;
+  /// One sentence that explains the name to readers of a report.
+  std::string_view meaning;
   bool needs_network;
   /// Injects the fault. Returns a description of what it affected.
   std::string (*inject)(FaultContext& context);

@@ -7,6 +7,7 @@
 
 #include "jepsen/history/fault_window.h"
 #include "jepsen/history/tally.h"
+#include "jepsen/nemesis/nemesis.h"
 #include "jepsen/report/headline.h"
 #include "jepsen/report/report_charts.h"
 #include "jepsen/report/report_data.h"
@@ -181,6 +182,16 @@ std::string parameters(const RunFacts& facts) {
   return result;
 }
 
+std::string fault_meanings(const std::vector<FaultWindow>& windows) {
+  std::string rows;
+  for (const Nemesis& nemesis : all_nemeses()) {
+    const std::string name(nemesis.name);
+    if (std::ranges::count(windows, name, &FaultWindow::fault) == 0) continue;
+    rows += "<tr>" + text_cell(name) + text_cell(std::string(nemesis.meaning)) + "</tr>\n";
+  }
+  return rows.empty() ? "" : table_of({"Fault", "What happens"}, {}, rows);
+}
+
 std::string timeline(const History& history, const std::vector<FaultWindow>& windows,
                      const std::optional<Outage>& outage) {
   if (windows.empty()) return "";
@@ -189,7 +200,7 @@ std::string timeline(const History& history, const std::vector<FaultWindow>& win
                  {"network", "network"},
                  {"machine", "disks and clocks"},
                  {"outage", "longest time in which no client got a number"}}) +
-         fault_chart(windows, outage, span_ns(history));
+         fault_chart(windows, outage, span_ns(history)) + fault_meanings(windows);
 }
 
 std::string charts(const History& history, const Verdict& verdict,

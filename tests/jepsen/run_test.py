@@ -83,6 +83,8 @@ class RunTest(unittest.TestCase):
         self.assertEqual(SUBJECTS, tuple(facts["verdicts"]))
         for fault in facts["faults"]:
             self.assertTrue(0 < fault["longest_outage_ms"] <= facts["longest_outage_ms"])
+        explained = re.findall(r"<tr><td>([a-z-]+)</td><td>[A-Z][^<]+\.</td></tr>", page)
+        self.assertCountEqual(faults, explained)
         outage = re.search(r"longest time without an answer: ([\d.]+ m?s), at ", out).group(1)
         self.assertIn(f"<strong>{outage}</strong>", page)
         self.assertIn("--seed", facts["command"])
