@@ -87,6 +87,13 @@ class Go(ProcessTest):
         self.assertEqual(("7", 0), (program.ask("next"), elsewhere.connections))
         self.assertRegex(program.ask("next"), "^refused 409 .*behind your id 7")
 
+    def test_every_id_raises_the_highest(self):
+        server = ScriptedServer(self, [response(200, text) for text in "7989"])
+        program = self.start(server.address)
+        program.ask("sequence", NAME, 5)
+        self.assertEqual(["7", "9"] + 2 * ["refused 409 the sequence is behind your id 9"],
+                         [program.ask("next") for _ in range(4)])
+
     def test_one_node_that_refuses_or_is_silent_is_passed_over_and_not_asked_again(self):
         servers = [ScriptedServer(self, script) for script in (
             [response(401)], [SILENCE], [SEVEN, response(200, "8"), response(401)])]
@@ -132,6 +139,24 @@ class Go(ProcessTest):
             return SEVEN
         server = ScriptedServer(self, [late, response(409), response(200, "8")])
         self.assertEqual("8", self.start(server.address).ask("lock", NAME, 3, 60))
+
+    def assert_counts_from_the_request(self, renewals):
+        arrivals, replies = [], iter([SEVEN] * renewals)
+
+        def slow(request):
+            reply = SEVEN if "poll=" in str(request) else next(replies, response(503))
+            if reply == SEVEN:
+                arrivals.append(time.monotonic_ns())
+                time.sleep(0.3)
+            return reply
+        program = self.start(ScriptedServer(self, [slow]).address)
+        self.assertEqual("7", program.ask("lock", NAME, 3, 60))
+        program.ask("spin")
+        self.assertLess(int(program.answer()), arrivals[-1] + 2 * 10**9)
+
+    def test_a_slow_reply_does_not_extend_the_turn(self):
+        self.assert_counts_from_the_request(renewals=0)
+        self.assert_counts_from_the_request(renewals=1)
 
     def test_a_refused_renewal_ends_the_turn(self):
         server = ScriptedServer(self, [SEVEN, response(409), SEVEN])
