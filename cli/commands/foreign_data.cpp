@@ -44,8 +44,8 @@ bool may_found(const RunCommand& command, const std::string& database) {
 Error foreign_data_error(const std::string& path, const std::string& author) {
   return {path + " has the data of " + author +
           "'s ticketd, which this server cannot read. A new cluster would begin again at 1, so "
-          "nothing was changed. Move the old data away, and carry the last ticket over with "
-          "`ticketd import` before clients connect: see docs/other-ticket-servers.md"};
+          "nothing was changed. Before you move or delete that data, carry the last ticket over "
+          "with `ticketd import`: see docs/other-ticket-servers.md"};
 }
 
 }  // namespace

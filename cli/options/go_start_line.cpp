@@ -1,6 +1,5 @@
 #include "cli/options/go_start_line.h"
 
-#include <algorithm>
 #include <tuple>
 
 #include "cli/options/values.h"
@@ -9,11 +8,9 @@ namespace ticketd::cli {
 namespace {
 
 /// The Go server's flags, with their defaults.
-const std::map<std::string, std::string>& go_flags() {
-  static const std::map<std::string, std::string> kFlags = {
-      {"id", "1"},  {"saddr", ":11001"}, {"raddr", ":12001"},
-      {"join", ""}, {"dir", "data"},     {"durability", "high"}};
-  return kFlags;
+std::map<std::string, std::string> go_flags() {
+  return {{"id", "1"},  {"saddr", ":11001"}, {"raddr", ":12001"},
+          {"join", ""}, {"dir", "data"},     {"durability", "high"}};
 }
 
 Result<Address> parse_go_address(const std::string& text, const std::string& empty_host) {

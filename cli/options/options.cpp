@@ -295,7 +295,8 @@ Result<Invocation> parse_arguments(const std::vector<std::string>& arguments,
   }
   Result<Given> given = read_arguments(arguments);
   // Our own reading goes first: `-dir`, for example, is short for `-d -i r`.
-  std::optional<GoStartLine> go_line = given ? std::nullopt : GoStartLine::find(arguments);
+  std::optional<GoStartLine> go_line = GoStartLine::find(arguments);
+  if (go_line && given && !Values(*given).fault()) go_line.reset();
   if (go_line) given = read_arguments(go_line->arguments());
   if (!given) return given.error();
   // Handle help and version first. They must work even if everything else is invalid, including the

@@ -34,15 +34,15 @@ Result<std::string> ask_redis_for_leader(const Begin& begin) {
   }
 }
 
-std::string obstacle_to_founding(const NodeOptions& options, const Begin& begin) {
-  if (!options.found) return "`found = no` forbids a new cluster";
+Status check_may_found(const NodeOptions& options, const Begin& begin) {
+  if (!options.found) return Error{"`found = no` forbids a new cluster"};
   for (const std::string& name : store::list_directory(begin.parent)) {
     const std::string directory = store::in_directory(begin.parent, name);
     if (store::exists(store::in_directory(directory, store::kMemberFile))) {
-      return directory + " already belongs to a cluster";
+      return Error{directory + " already belongs to a cluster"};
     }
   }
-  return "";
+  return {};
 }
 
 }  // namespace ticketd::server

@@ -12,7 +12,7 @@ namespace ticketd::server {
 /// and fails only if the port needs a token.
 Result<std::string> ask_redis_for_leader(const Begin& begin);
 
-/// Returns why the node must not found a cluster although no member calls it, or an empty string.
-std::string obstacle_to_founding(const NodeOptions& options, const Begin& begin);
+/// Fails if the node must not found a cluster although no member calls it.
+Status check_may_found(const NodeOptions& options, const Begin& begin);
 
 }  // namespace ticketd::server

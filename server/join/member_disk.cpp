@@ -124,15 +124,17 @@ Status MemberDisk::found_unless_called() {
   constexpr raft::Micros kListenMin = 2'000'000;
   const raft::Micros listen_time = std::max(kListenMin, 2 * options_.election_timeout);
   logger::info("{} has no node: listening for members of an existing cluster", options_.path);
-  std::string obstacle;
   std::optional<net::Hello> call;
-  for (raft::Micros listened = 0; !call; listened += kRound) {
-    if (listened >= listen_time && obstacle.empty()) {
-      obstacle = obstacle_to_founding(options_, begin_);
-      if (obstacle.empty()) return found_cluster(*disk_, begin_.node, addresses_, {});
-      logger::warn("waiting for a member to call, because {}. Start the other nodes, or add --join",
-                   obstacle);
-      callbacks_.waits("a member to call, because " + obstacle);
+  for (unsigned round = 0; !call; ++round) {
+    if (round == listen_time / kRound) {
+      const Status allowed = check_may_found(options_, begin_);
+      if (allowed) {
+        logger::warn("starting a new cluster: tickets begin at 1. Add --found no from now on");
+        return found_cluster(*disk_, begin_.node, addresses_, {});
+      }
+      const std::string awaited = "a member to call, because " + allowed.error().message;
+      logger::warn("waiting for {}. Start the other nodes, or add --join", awaited);
+      callbacks_.waits(awaited);
       callbacks_.needs_others();
     }
     run_blocking_([&] { std::this_thread::sleep_for(std::chrono::microseconds(kRound)); });

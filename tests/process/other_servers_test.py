@@ -45,6 +45,7 @@ class StartLines(ProcessTest):
         for node in self.others:
             node.run_until("names no leader", *options)
         self.first.run_until("an empty host means --host: listening on 127.0.0.1")
+        self.first.wait_line("warning .*begin at 1.*--found no")
         self.cluster.wait_voters(1, 2, 3)
         self.assertEqual(1, self.first.ticket())
 
@@ -70,11 +71,12 @@ class StartLines(ProcessTest):
         self.assertLess(1, self.first.ticket())
 
     def test_found_no_keeps_an_empty_node_waiting(self):
-        (self.cluster.directory / "config").write_text("found = no\n")
-        self.first.run_until("forbids a new cluster", "--config", "config")
-        self.assert_exit(1, self.first.ticketd("next", "--request-timeout", 300))
-        self.first.kill()
-        self.assertFalse(self.first.logged(LEADING))
+        for config in ("found = no\n", "found = no\npath = volume\n"):
+            (self.cluster.directory / "config").write_text(config)
+            self.first.run_until("forbids a new cluster", "--config", "config")
+            self.assert_exit(1, self.first.ticketd("next", "--request-timeout", 300))
+            self.assertEqual(0, self.first.stop())
+            self.assertFalse(self.first.logged(LEADING))
 
     def test_a_join_that_cannot_ask_the_redis_port_names_a_command_that_works(self):
         access = self.cluster.directory / "access"
@@ -103,6 +105,7 @@ class Translation(ProcessTest):
                 "--dir d": "path=d/1 host=127.0.0.1 redis_port=11001 raft_port=12001 http_port=0",
                 "-id 2 -saddr=:5 -raddr :6 -dir d -durability low":
                     "path=d/2 redis_port=5 raft_port=6 durability=low",
+                "-id=2 -saddr=:5": "path=data/2 redis_port=5",
                 "--join :5 -I 4 -t 80 --pid-file start": "path=data/4 http_port=80 pid_file=start",
                 "--saddr a:5 --raddr a:6": "host=a",
                 "--saddr :5 --host ::1": "host=::1",
@@ -110,6 +113,13 @@ class Translation(ProcessTest):
                 "-dir": "path=store pid_file=r",
                 "--path --dir": "path=--dir raft_port=9000"}.items():
             self.assert_means(settings, line)
+
+    def test_all_other_options_keep_their_defaults(self):
+        def settings(line):
+            return [row.partition("#")[0].split() for row in self.check(line).out.splitlines()]
+        own = settings("start --id 1 --path d/1 --redis-port 11001 --raft-port 12001 --http-port 0")
+        self.assertIn(["durability", "=", "high"], own)
+        self.assertEqual(own, settings("--dir d"))
 
     def test_only_a_typed_flag_overrides_the_environment(self):
         self.assert_means("path=volume redis_port=5 durability=low", "--saddr :5",
@@ -122,6 +132,9 @@ class Translation(ProcessTest):
                 "--join=": "needs a value",
                 "--saddr :5 --raddr a:6": "one host",
                 "--saddr a:5 --raddr :6 --host 0.0.0.0": "one host",
+                "--saddr 0.0.0.0:5 --raddr 127.0.0.1:6": "one host",
+                "--saddr [::]:5 --raddr :6": "one host",
+                "--saddr :5 --raddr 0.0.0.0:6": "one host",
                 "--dir d --path e": "--dir already sets --path",
                 "--dir d --cluster a:1": "--cluster does not fit",
                 "--id 1 --durability low": "--id is only valid with",
@@ -157,7 +170,7 @@ class ForeignData(ProcessTest):
             return {path: path.stat().st_mtime_ns for path in node.directory.parent.rglob("*")}
         before = files()
         answer = ticketd(*node.command_line(*command), cwd=node.directory.parent)
-        self.assert_exit(1, answer, f"data of {author}'s ticketd.*ticketd import")
+        self.assert_exit(1, answer, f"data of {author}'s ticketd.*Before you move.*ticketd import")
         self.assertEqual(before, files())
 
     def test_no_cluster_is_founded_on_foreign_data(self):
@@ -205,6 +218,19 @@ class CorrectedJoin(ProcessTest):
             node.kill()
         member.rejoin()
         node.rejoin().wait_line(VOTER)
+
+    def test_a_repeated_join_is_recognized_if_the_admission_was_not_stored(self):
+        cluster = self.new_cluster(1)
+        member, node = cluster[1], cluster.add(2)
+        member.stop()
+        node.join(member, "--learner", wait=False).wait_line("asking .* to join")
+        node.kill()
+        applying = shutil.copytree(node.directory, cluster.directory / "applying")
+        member.rejoin()
+        node.rejoin().kill()
+        node.directory = applying
+        node.join(member, "--learner", wait=False).wait_line(SERVING)
+        node.kill()
 
 
 if __name__ == "__main__":
