@@ -5,7 +5,7 @@
 
 #include "base/text/text_file.h"
 #include "cli/console.h"
-#include "cli/lists/document_reader.h"
+#include "cli/lists/documents/document_reader.h"
 #include "cli/progress.h"
 #include "services/series/text/words.h"
 

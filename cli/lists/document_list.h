@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "cli/lists/packed_list.h"
+#include "cli/lists/documents/packed_list.h"
 #include "services/series/numbering/numbering.h"
 #include "services/series/request.h"
 

@@ -10,8 +10,8 @@
 #include "base/text/escaped.h"
 #include "base/text/text_file.h"
 #include "cli/console.h"
-#include "cli/lists/cells.h"
-#include "cli/lists/treatment.h"
+#include "cli/lists/lines/treatment.h"
+#include "cli/lists/table/cells.h"
 #include "cli/options/values.h"
 #include "services/ticket/change.h"
 

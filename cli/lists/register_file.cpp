@@ -6,8 +6,8 @@
 #include <unordered_set>
 
 #include "base/text/times.h"
-#include "cli/lists/cells.h"
-#include "cli/lists/table_line.h"
+#include "cli/lists/table/cells.h"
+#include "cli/lists/table/table_line.h"
 #include "cli/options/values.h"
 #include "services/series/text/register_csv.h"
 #include "services/series/text/words.h"

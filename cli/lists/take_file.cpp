@@ -8,10 +8,10 @@
 #include <utility>
 
 #include "base/text/ascii.h"
-#include "cli/lists/cells.h"
-#include "cli/lists/layout.h"
-#include "cli/lists/text.h"
-#include "cli/lists/treatment.h"
+#include "cli/lists/lines/treatment.h"
+#include "cli/lists/table/cells.h"
+#include "cli/lists/table/layout.h"
+#include "cli/lists/table/text.h"
 #include "cli/options/values.h"
 #include "services/series/checks.h"
 

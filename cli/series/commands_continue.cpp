@@ -3,7 +3,7 @@
 
 #include "base/text/escaped.h"
 #include "cli/console.h"
-#include "cli/lists/table_line.h"
+#include "cli/lists/table/table_line.h"
 #include "cli/options/values.h"
 #include "cli/series/commands_series.h"
 #include "cli/series/comparison.h"

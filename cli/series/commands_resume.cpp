@@ -10,8 +10,8 @@
 
 #include "base/text/escaped.h"
 #include "cli/console.h"
-#include "cli/lists/advice.h"
-#include "cli/lists/format_proposal.h"
+#include "cli/lists/guesses/advice.h"
+#include "cli/lists/guesses/format_proposal.h"
 #include "cli/progress.h"
 #include "cli/series/commands_series.h"
 #include "cli/series/json_report.h"

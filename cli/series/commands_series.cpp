@@ -8,7 +8,7 @@
 #include "base/text/escaped.h"
 #include "base/text/json.h"
 #include "cli/console.h"
-#include "cli/lists/table_line.h"
+#include "cli/lists/table/table_line.h"
 #include "cli/rpc/local_node.h"
 #include "cli/series/json_report.h"
 #include "server/run.h"

@@ -1,5 +1,5 @@
 // The spellings of dates.
-#include "cli/lists/dates.h"
+#include "cli/lists/table/dates.h"
 
 #include <doctest/doctest.h>
 

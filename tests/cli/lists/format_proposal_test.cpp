@@ -1,5 +1,5 @@
 // The format that is proposed for a missing series.
-#include "cli/lists/format_proposal.h"
+#include "cli/lists/guesses/format_proposal.h"
 
 #include <doctest/doctest.h>
 

@@ -1,5 +1,5 @@
 // The documents of a list in memory.
-#include "cli/lists/packed_list.h"
+#include "cli/lists/documents/packed_list.h"
 
 #include <doctest/doctest.h>
 

@@ -1,5 +1,5 @@
 // What each command does with a line that is not a plain entry.
-#include "cli/lists/treatment.h"
+#include "cli/lists/lines/treatment.h"
 
 #include <doctest/doctest.h>
 

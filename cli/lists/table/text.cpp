@@ -1,0 +1,87 @@
+#include "cli/lists/table/text.h"
+
+#include <algorithm>
+
+#include "base/text/text_file.h"
+#include "base/utf8.h"
+#include "cli/lists/table/layout.h"
+
+namespace ticketd::cli {
+namespace {
+
+constexpr std::size_t kPartBytes = 64 << 10;
+
+}  // namespace
+
+ListText::Source ListText::source_of(std::string_view saved) {
+  return [saved](std::size_t bytes) mutable -> Result<std::string> {
+    const std::string_view part = saved.substr(0, bytes);
+    saved.remove_prefix(part.size());
+    return std::string(part);
+  };
+}
+
+Result<std::string_view> ListText::beginning() {
+  while (!is_complete_ && std::ranges::count(text_, '\n') < kLayoutLines) {
+    if (Status more = read_more(); !more) return more.error();
+  }
+  is_latin1_ = !is_utf8(rest().substr(0, rest().rfind('\n')));
+  return rest();
+}
+
+Status ListText::read_records(const ListColumns& columns, std::size_t title_lines, ListNotes& notes,
+                              const std::function<Status(std::string_view record)>& read) {
+  while (!is_at_end()) {
+    std::string_view below = rest();
+    // Files that were joined with `cat` have a byte order mark in the middle.
+    if (below.starts_with("\ufeff")) below.remove_prefix(3);
+    const std::string_view record =
+        notes.line_number < title_lines ? take_line(below) : columns.take_record(below);
+    if (below.empty() && !is_complete_) {  // the record may go on
+      if (Status more = read_more(); !more) return more;
+      continue;
+    }
+    consumed_ = text_.size() - below.size();
+    is_latin1_ = is_latin1_ || !is_utf8(record);
+    ++notes.line_number;
+    if (Status used = read(record); !used) notes.errors.add(notes.at_line(used.error().message));
+    notes.line_number += static_cast<std::size_t>(std::ranges::count(record, '\n'));
+  }
+  return {};
+}
+
+Status ListText::read_more() {
+  text_.erase(0, std::exchange(consumed_, 0));
+  const Result<std::string> part = std::exchange(has_begun_, true)
+                                       ? read_next(std::max(kPartBytes, text_.size()))
+                                       : read_first();
+  if (!part) return part.error();
+  text_ += *part;
+  if (!part->empty()) ends_with_newline_ = part->ends_with('\n');
+  return {};
+}
+
+Result<std::string> ListText::read_first() {
+  Result<std::string> saved = source_(kPartBytes);
+  if (!saved) return saved;
+  is_complete_ = saved->size() < kPartBytes;
+  if (!is_complete_ && (is_utf16(*saved) || !encoding_.empty())) {
+    Result<std::string> rest = source_(std::string::npos);
+    if (!rest) return rest;
+    saved = std::move(rest->insert(0, *saved));
+    is_complete_ = true;
+  }
+  ends_with_carriage_return_ = saved->ends_with('\r');
+  return table_text(*saved, encoding_);
+}
+
+Result<std::string> ListText::read_next(std::size_t bytes) {
+  Result<std::string> saved = source_(bytes);
+  if (!saved) return saved;
+  is_complete_ = saved->size() < bytes;
+  const bool continues_line_end = ends_with_carriage_return_ && saved->starts_with('\n');
+  ends_with_carriage_return_ = saved->ends_with('\r');
+  return with_line_feeds(std::string_view(*saved).substr(continues_line_end ? 1 : 0));
+}
+
+}  // namespace ticketd::cli
