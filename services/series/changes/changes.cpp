@@ -8,10 +8,12 @@
 #include <variant>
 
 #include "base/check.h"
+#include "services/series/changes/edits.h"
 #include "services/series/changes/insertion.h"
 #include "services/series/changes/migration.h"
 #include "services/series/changes/refusals.h"
 #include "services/series/changes/replacement.h"
+#include "services/series/changes/taking.h"
 #include "services/series/text/words.h"
 
 namespace ticketd::series {

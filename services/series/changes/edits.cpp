@@ -34,7 +34,7 @@ void ensure_same_document(const Line& known, const Line& changed) {
 Edits::Edits(services::StateStore& state, const LogEntry& entry)
     : state_(state), entry_(entry), totals_(totals_of(state)), bytes_before_(totals_.bytes) {}
 
-Edits::SeriesByName Edits::finish() {
+SeriesByName Edits::finish() {
   if (totals_.bytes != bytes_before_) take_sample();
   for (const auto& [name, series] : series_) {
     write(series_key(name), series ? std::optional(encode(series->stored)) : std::nullopt);

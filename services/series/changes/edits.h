@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "services/new_records.h"
+#include "services/series/changes/changes.h"
 #include "services/series/open_series.h"
 #include "services/state_store.h"
 
@@ -24,9 +25,6 @@ namespace ticketd::series {
 /// Asserts the register's invariants, so callers must refuse any request that would break one.
 class Edits {
  public:
-  /// The keys point into the entry. A value is unset if the series does not exist.
-  using SeriesByName = std::map<std::string_view, std::optional<OpenSeries>>;
-
   Edits(services::StateStore& state, const LogEntry& entry);
   /// Writes the shared records, and returns the series that the entry has named.
   SeriesByName finish();

@@ -1,6 +1,7 @@
 // A bug in a caller of Edits must stop the node before it damages the register.
 #include <doctest/doctest.h>
 
+#include "services/series/changes/edits.h"
 #include "tests/death.h"
 #include "tests/services/series/books.h"
 
