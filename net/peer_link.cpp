@@ -230,7 +230,7 @@ void PeerLink::refused(const Refused& refused) {
   Refused trusted = refused;
   Hello as_member;
   as_member.addresses.peer = peer_.address;
-  if (!core_->security().objection(connection_->channel(), as_member).empty()) {
+  if (!core_->security().check_first_frame(connection_->channel(), as_member)) {
     trusted.served_for_us.reset();
   }
   const bool another = refused.reason == Refused::Reason::kWrongCluster ||

@@ -13,6 +13,7 @@ namespace ticketd::net {
 
 namespace {
 
+constexpr const char* kPlainText = "plain text";
 constexpr const char* kByCertificate = "certificate";
 constexpr const char* kByToken = "secret";
 /// Maximum length of a peer's unauthenticated text that an error message quotes.
@@ -25,9 +26,10 @@ bool fits(std::string_view pattern, std::string_view host) {
          equals_ignoring_case(pattern.substr(1), host.substr(dot));
 }
 
-bool fits_any(const std::vector<std::string>& patterns, const std::string& host) {
-  return patterns.empty() || std::any_of(patterns.begin(), patterns.end(),
-                                         [&](const auto& each) { return fits(each, host); });
+/// Returns true if --peer-names allows one of the hosts. Without that option, it allows everybody.
+bool allows_any(const std::vector<std::string>& patterns, const std::vector<std::string>& hosts) {
+  if (patterns.empty()) return true;
+  return std::ranges::find_first_of(patterns, hosts, fits) != patterns.end();
 }
 
 std::string host_of(const std::string& address) {
@@ -43,12 +45,12 @@ std::unique_ptr<tls::Channel> Security::dial(const std::string& address) const {
 }
 
 std::string Security::outgoing_protection() const {
-  if (!dials_tls()) return {};
+  if (!dials_tls()) return kPlainText;
   return context->keys() ? context->keys()->keys.front().identity : kByCertificate;
 }
 
 bool Security::takes(const std::string& protection) const {
-  if (protection.empty()) return mode != tls::Mode::kRequire;
+  if (protection == kPlainText) return mode != tls::Mode::kRequire;
   if (protection == kByToken) return callers != nullptr;
   if (!accepts_tls()) return false;
   if (!context->keys()) return protection == kByCertificate;
@@ -57,28 +59,30 @@ bool Security::takes(const std::string& protection) const {
                      [&](const tls::ClusterKey& key) { return key.identity == protection; });
 }
 
-std::string Security::objection(const tls::Channel* channel, const Frame& first_frame) const {
+Status Security::check_first_frame(const tls::Channel* channel, const Frame& frame) const {
   if (channel == nullptr) {
-    return mode == tls::Mode::kRequire ? describe_accepted() : "";
+    if (!takes(kPlainText)) return Error{describe_accepted()};
+    return {};
   }
   if (channel->is_caller()) {
-    return std::holds_alternative<ClientHello>(first_frame) ? ""
-                                                            : "only members may send this request";
+    if (std::holds_alternative<ClientHello>(frame)) return {};
+    return Error{"only members may send this request"};
   }
-  const auto* hello = std::get_if<Hello>(&first_frame);
   const std::optional<tls::CertificateFacts> certificate = channel->peer_certificate();
   if (!certificate) return {};  // a cluster key needs no further checks
   const std::string is_for = "the certificate is for " + tls::format_names(*certificate);
-  if (hello == nullptr) {
-    const bool known = std::any_of(certificate->names.begin(), certificate->names.end(),
-                                   [&](const std::string& name) { return fits_any(names, name); });
-    return known || names.empty() ? "" : is_for + ", which --peer-names does not allow";
+  if (const auto* member = std::get_if<Hello>(&frame)) {
+    const std::string host = host_of(member->addresses.peer);
+    if (!channel->peer_has_name(host)) {
+      return Error{is_for + ", but the member's address is " + host};
+    }
+    if (!allows_any(names, {host})) {
+      return Error{"the host " + host + " is not allowed by --peer-names"};
+    }
+  } else if (!allows_any(names, certificate->names)) {
+    return Error{is_for + ", which --peer-names does not allow"};
   }
-  const std::string host = host_of(hello->addresses.peer);
-  if (!channel->peer_has_name(host)) {
-    return is_for + ", but the member's address is " + host;
-  }
-  return fits_any(names, host) ? "" : "the host " + host + " is not allowed by --peer-names";
+  return {};
 }
 
 std::string Security::describe_accepted() const {
@@ -104,7 +108,7 @@ TlsReport Security::report() const {
 }
 
 std::string protection_of(const tls::Channel* channel) {
-  if (channel == nullptr) return {};
+  if (channel == nullptr) return kPlainText;
   if (channel->is_caller()) return kByToken;
   return channel->key().empty() ? kByCertificate : channel->key();
 }

@@ -39,9 +39,9 @@ struct Security {
   std::string outgoing_protection() const;
   /// Returns true if accepted connections may use the given protection (see protection_of()).
   bool takes(const std::string& protection) const;
-  /// Returns the reason to reject `first_frame`, or an empty string to accept it. `channel` is null
-  /// on a plain-text connection.
-  std::string objection(const tls::Channel* channel, const Frame& first_frame) const;
+  /// Fails if a connection may not begin with this frame. `channel` is null on a plain-text
+  /// connection.
+  Status check_first_frame(const tls::Channel* channel, const Frame& frame) const;
   /// Describes which kinds of connections this node accepts, to explain a refusal to a client. The
   /// text contains nothing confidential.
   std::string describe_accepted() const;
@@ -50,7 +50,7 @@ struct Security {
 };
 
 /// Returns how a connection is protected: the id of its cluster key, "certificate", "secret" (TLS
-/// with neither a key nor a certificate), or an empty string (plain text).
+/// with neither a key nor a certificate), or "plain text".
 std::string protection_of(const tls::Channel* channel);
 
 /// Extracts a node's explanation for a failed TLS handshake. The node sends it as a plain-text

@@ -36,11 +36,8 @@ void Session::on_frame(Frame frame) {
   if (core_->is_open()) {
     if (stage_ == Stage::kSilent) {
       connection_->speak_as_heard();
-      const std::string objection =
-          core_->security().objection(connection_->channel(), frame);
-      if (!objection.empty()) {
-        return refuse_unauthenticated(objection, objection);
-      }
+      const Status allowed = core_->security().check_first_frame(connection_->channel(), frame);
+      if (!allowed) return refuse_unauthenticated(allowed.error().message, allowed.error().message);
     }
     std::visit([this](auto&& each) { take(std::forward<decltype(each)>(each)); }, std::move(frame));
   }

@@ -31,10 +31,10 @@ TEST_CASE("the TLS mode decides how the node dials and which connections it acce
     const std::string mode = to_string(each.mode);
     CAPTURE(mode);
     const Security security = secured(each.mode, key);
-    CHECK(security.takes("") == each.accepts_plain);
+    CHECK(security.takes(protection_of(nullptr)) == each.accepts_plain);
     CHECK(security.takes(id) == each.accepts_tls);
-    CHECK(security.outgoing_protection() == (each.dials_tls ? id : ""));
-    CHECK(security.objection(nullptr, ClientHello{}).empty() == each.accepts_plain);
+    CHECK(security.outgoing_protection() == (each.dials_tls ? id : protection_of(nullptr)));
+    CHECK(security.check_first_frame(nullptr, ClientHello{}).ok() == each.accepts_plain);
   }
 }
 
