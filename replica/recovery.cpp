@@ -28,10 +28,10 @@ constexpr std::size_t kRecordsPerPage = 1'000;
 constexpr std::size_t kOldAddressesMax = 64;
 
 /// Returns the highest number that a sequence without a record may have issued before an earlier
-/// recovery, or nullopt if there was none.
+/// recovery, or nullopt if there was none. Nullopt compares as less than any number.
 std::optional<std::uint64_t> last_of_unknown(const RecoveryPlan& plan) {
-  if (plan.beginning == plan.forward) return std::nullopt;
-  return plan.beginning - plan.forward - 1;
+  if (!plan.was_recovered()) return std::nullopt;
+  return plan.old_beginning - 1;
 }
 
 std::vector<services::Record> records_with(std::string_view prefix,
@@ -117,7 +117,7 @@ raft::Entries entries_of(const RecoveryPlan& plan, const raft::Configuration& al
   }
   // Raise the start value of new sequences last. Otherwise the sequences that are created above
   // would start at the raised value instead of at their own, lower floor.
-  batch.operations.push_back({ticket::Kind::kRaiseBeginning, "", {plan.beginning}, {}});
+  batch.operations.push_back({ticket::Kind::kRaiseBeginning, "", {plan.beginning()}, {}});
   append(raft::EntryType::kCommand, ticket::encode(batch));
   const services::Resumed now{plan.stamp_us, now_ms(), alone.log_format()};
   for (const services::StateMachine* machine : machines().all()) {
@@ -158,19 +158,20 @@ std::uint64_t RecoveryPlan::moved(const ticket::Found& found) const {
 void RecoveryPlan::note_use(const services::Record& record) {
   // The last fencing number and the totals of the tree outlast all locks and sessions. But a
   // recovery writes them too.
-  const bool was_recovered = beginning != forward;
   if (record.key.starts_with(lock::kLockPrefix) ||
-      (record.key == lock::kNumberKey && !was_recovered)) {
+      (record.key == lock::kNumberKey && !was_recovered())) {
     uses_locks = true;
   } else if (record.key == tree::kTotalsKey) {
     const std::optional<tree::Totals> totals = tree::decode_totals(record.value);
     uses_tree =
-        totals && (!was_recovered || totals->sessions > 0 || totals->nodes > kBuiltInTreeNodes);
+        totals && (!was_recovered() || totals->sessions > 0 || totals->nodes > kBuiltInTreeNodes);
   }
 }
 
 bool RecoveryPlan::uses_sequences() const {
-  return sequences.size() != 1 || sequences.front().last != beginning - forward;
+  const bool has_only_unnamed = sequences.size() == 1;
+  // Each recovery moves the unnamed sequence as far as the beginning.
+  return !has_only_unnamed || sequences.front().last != old_beginning;
 }
 
 bool RecoveryPlan::uses_series() const {
@@ -181,7 +182,8 @@ bool RecoveryPlan::uses_series() const {
 
 raft::LogFormat RecoveryPlan::log_format() const {
   const raft::LogFormat old = members.log_format();
-  return beginning == 0 ? std::max(old, raft::kSeriesSince) : old;
+  const bool beginning_shows_recovery = beginning() > 0;
+  return beginning_shows_recovery ? old : std::max(old, raft::kSeriesSince);
 }
 
 void RecoveryPlan::set_floors(std::map<std::string, std::uint64_t> last_numbers) {
@@ -209,8 +211,8 @@ bool RecoveryPlan::include(const RecoveryPlan& other) {
   uses_tree = uses_tree || other.uses_tree;
   const std::optional<std::uint64_t> unknown_here = last_of_unknown(*this);
   const std::optional<std::uint64_t> unknown_there = last_of_unknown(other);
-  bool is_ahead = unknown_there > unknown_here;
-  if (is_ahead) beginning = moved(*unknown_there + 1);
+  bool is_ahead = other.old_beginning > old_beginning;
+  if (is_ahead) old_beginning = other.old_beginning;
   // A sequence that exists only here may have been created there after that copy was made. But an
   // earlier cluster says nothing about the sequences that this one has let begin low.
   const bool may_lack_names = is_ahead || may_be_later(other.before.cluster_id, before.cluster_id);
@@ -224,7 +226,7 @@ bool RecoveryPlan::include(const RecoveryPlan& other) {
     last = std::max(last, last_there);
   }
   for (const auto& [name, last] : there) {
-    if (last <= unknown_here) continue;  // `beginning` covers it
+    if (last <= unknown_here) continue;  // beginning() covers it
     sequences.push_back({name, last});
     is_ahead = true;
   }
@@ -302,7 +304,7 @@ Result<RecoveryPlan> plan_recovery(const store::Opened& opened, services::Record
                  std::to_string(beginning) +
                  ", and adding --forward to that number would exceed the maximum of 2^64 - 1"};
   }
-  plan.beginning = beginning + forward;
+  plan.old_beginning = beginning;
   for (const std::string_view prefix : {lock::kLockPrefix, lock::kNumberKey, tree::kTotalsKey}) {
     for (const services::Record& record : state_store.list({std::string(prefix), "", 1})) {
       plan.note_use(record);

@@ -46,9 +46,8 @@ struct RecoveryPlan {
   /// Unknown sequences whose floor has no effect, because it is below the number at which new
   /// sequences started before this recovery.
   std::vector<std::string> unused_floors;
-  /// The first number of named sequences that are created after this recovery. It is raised by
-  /// `forward`, because a name that looks new may have been in use on the lost nodes.
-  std::uint64_t beginning = 0;
+  /// The first number of new named sequences before this recovery. Only recoveries raise it.
+  std::uint64_t old_beginning = 0;
   /// Records that the services need in order to build their recovery commands
   /// (services::StateMachine::recovery()).
   std::vector<services::Record> records;
@@ -62,7 +61,12 @@ struct RecoveryPlan {
   bool uses_locks = false;
   bool uses_tree = false;
 
-  /// Sets `uses_locks` or `uses_tree` if the record shows such a use. Set `beginning` first.
+  /// Returns the first number of named sequences that are created after this recovery. It moves
+  /// forward too, because a name that looks new may have been in use on the lost nodes.
+  std::uint64_t beginning() const { return moved(old_beginning); }
+  /// Returns true if the data shows an earlier recovery. One with --forward 0 does not show.
+  bool was_recovered() const { return old_beginning > 0; }
+  /// Sets `uses_locks` or `uses_tree` if the record shows such a use. Set `old_beginning` first.
   void note_use(const services::Record& record);
   /// Returns false if the only sequence is the unnamed one, and only recoveries have moved it.
   bool uses_sequences() const;
@@ -70,7 +74,7 @@ struct RecoveryPlan {
   /// Returns the id of the cluster that the new one succeeds.
   std::uint64_t predecessor() const { return later_cluster_id.value_or(before.cluster_id); }
   /// Returns the log format of the new cluster. It stays as it was, so that members with an earlier
-  /// release can join. In an old format, series learn of the recovery from the raised `beginning`.
+  /// release can join. In an old format, series learn of the recovery from the raised beginning().
   /// If that is 0, only a log entry can tell them, which needs their format.
   raft::LogFormat log_format() const;
   /// Call this once, before include().

@@ -48,7 +48,7 @@ Result<RecoveryPlan> plan_restoration(store::SnapshotReader& snapshot, std::uint
   plan.last_index = state.position.index;
   plan.commit_index = state.position.index;
   plan.forward = forward;
-  plan.beginning = ticket::counters_of(state.position).beginning + forward;
+  plan.old_beginning = ticket::counters_of(state.position).beginning;
   plan.stamp_us = state.position.time_us;
   while (true) {
     const Result<store::Records> records = snapshot.next();

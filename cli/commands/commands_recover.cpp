@@ -119,7 +119,7 @@ std::string recovered_sequences(const replica::RecoveryPlan& plan, const Distanc
          newer.report(plan) +
          "Other members may have issued numbers from named sequences that this node never saw.\n"
          "To skip those numbers, all new named sequences will start at " +
-         std::to_string(plan.beginning) +
+         std::to_string(plan.beginning()) +
          ".\nThe node's whole log is treated as committed.\n"
          "Every known sequence moves forward (" +
          std::to_string(plan.sequences.size()) + " in total):\n" + recovery_preview(plan);

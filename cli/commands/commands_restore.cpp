@@ -121,7 +121,7 @@ std::string sequences_preview(const replica::RecoveryPlan& plan, const Distance&
          newer.report(plan) +
          "Make a new backup right after the restore.\n\n"
          "Named sequences that are not in the backup will start at " +
-         std::to_string(plan.beginning) + ". The others move forward (" +
+         std::to_string(plan.beginning()) + ". The others move forward (" +
          std::to_string(plan.sequences.size()) + " in total):\n" + recovery_preview(plan);
 }
 
@@ -165,7 +165,6 @@ Status move_forward(replica::RecoveryPlan& plan, std::uint64_t forward, const st
   const Result<Numbers> floors = read_floor_file(floor);
   if (!floors) return floors.error();
   plan.forward = forward;
-  plan.beginning += forward;
   return set_floors(plan, *floors);
 }
 

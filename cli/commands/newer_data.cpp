@@ -76,7 +76,7 @@ Result<replica::RecoveryPlan> numbers_of_member(const std::string& address,
   plan.before.cluster_id = status.cluster_id;
   plan.last_term = status.term;
   plan.last_index = status.applied_index;
-  plan.beginning = status.beginning;
+  plan.old_beginning = status.beginning;
   for (const net::MemberView& view : status.members) {
     plan.old_addresses.insert(view.member.addresses.peer);
   }
@@ -203,8 +203,8 @@ Status NewerData::add_to(replica::RecoveryPlan& plan) {
   for (const auto& [source, numbers] : std::exchange(found_, {})) {
     if (!plan.include(numbers)) continue;
     ahead_ += "    " + source + "\n";
-    if (plan.beginning < replica::kLastNumber) continue;
-    return Error{"new named sequences already start at " + std::to_string(numbers.beginning) +
+    if (plan.beginning() < replica::kLastNumber) continue;
+    return Error{"new named sequences already start at " + std::to_string(numbers.beginning()) +
                  " in " + source +
                  ", and --forward would leave them no numbers. Give a smaller --forward or, if "
                  "that jump was a mistake, move that data elsewhere"};

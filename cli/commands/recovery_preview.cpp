@@ -82,7 +82,7 @@ std::string services_preview(const replica::RecoveryPlan& plan) {
   }
   if (!concerns_sequences(plan)) {
     text += "Series skip no numbers. Plain sequences, of which this data has none, will start at " +
-            std::to_string(plan.beginning) +
+            std::to_string(plan.beginning()) +
             ".\nIf you have used sequences or locks since, first read "
             "docs/recovery.md#restore-a-backup.\n";
   } else if (!plan.uses_locks) {
@@ -132,7 +132,7 @@ std::string crossed_limits(const replica::RecoveryPlan& plan) {
       }
     }
     if (concerns_sequences(plan)) known += crossing.text();
-    if (plan.beginning - plan.forward <= largest && plan.beginning > largest) future = limit;
+    if (plan.old_beginning <= largest && plan.beginning() > largest) future = limit;
   }
   if (!known.empty()) {
     known +=

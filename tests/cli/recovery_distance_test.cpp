@@ -93,11 +93,11 @@ TEST_CASE("a sequence crosses a limit if its next number fits only before the re
     const std::string power = "2^" + std::to_string(bits);
     replica::RecoveryPlan plan;
     plan.forward = 10;
-    plan.beginning = limit - 1;
+    plan.old_beginning = limit - 11;
     plan.sequences = {{"under", limit - 12}, {"beyond", limit - 1}, {"floored", limit - 11}};
     plan.set_floors({{"floored", limit - 2}, {"unknown", limit}});
     CHECK_FALSE(mentions(crossed_limits(plan), power));
-    plan.beginning = limit;
+    plan.old_beginning = limit - 10;
     CHECK(mentions(crossed_limits(plan), "New sequences will be past " + power));
     for (const std::uint64_t last : {limit - 11, limit - 2}) {
       plan.sequences = {{"near", last}};
@@ -108,7 +108,7 @@ TEST_CASE("a sequence crosses a limit if its next number fits only before the re
 
 TEST_CASE("only the first sequences that cross each limit are named") {
   replica::RecoveryPlan plan;
-  plan.forward = plan.beginning = replica::kLastNumber;
+  plan.forward = replica::kLastNumber;
   plan.sequences.assign(10'000, {"many", 5});
   const std::string text = crossed_limits(plan);
   CHECK(mentions(text, "and 9980 more"));

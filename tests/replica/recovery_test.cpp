@@ -94,7 +94,7 @@ TEST_CASE("after a recovery, a sequence that only the lost nodes knew does not r
   // Suppose that another node issued the numbers 0 to 41 from a sequence named "lost". This node
   // has never seen that sequence.
   const RecoveryPlan plan = node.recover(1'000);
-  CHECK(plan.beginning == 1'000);
+  CHECK(plan.beginning() == 1'000);
   CHECK(plan.sequences == std::vector<ticket::Found>{{"", 7}, {"known", 4}});
   CHECK(node.next("lost") == 1'000);
   CHECK(node.next("known") == 1'005);
@@ -132,7 +132,7 @@ TEST_CASE("a second recovery raises the start value of new sequences again") {
   node.recover(1'000);
   // New sequences now start at 1,000, so the second recovery must skip ahead from there.
   CHECK(node.next("between") == 1'000);
-  CHECK(node.recover(500).beginning == 1'500);
+  CHECK(node.recover(500).beginning() == 1'500);
   CHECK(node.next("lost") == 1'500);
   CHECK(node.next("between") == 1'501);
   CHECK(node.next("known") == 1'505);
@@ -141,7 +141,7 @@ TEST_CASE("a second recovery raises the start value of new sequences again") {
 TEST_CASE("two recoveries advance sequences twice, even if the node did not run in between") {
   Survivor node({{Kind::kTake, "known", {5}, ""}});
   node.recover(1'000);
-  CHECK(node.recover(1'000).beginning == 2'000);
+  CHECK(node.recover(1'000).beginning() == 2'000);
   CHECK(node.next("lost") == 2'000);
   CHECK(node.next("known") == 2'005);
 }
@@ -157,9 +157,9 @@ TEST_CASE("after a recovery, a deleted and recreated sequence starts at the rais
 
 TEST_CASE("a recovery with --forward 0 advances no sequence") {
   Survivor node({{Kind::kTake, "known", {5}, ""}});
-  CHECK(node.recover(0).beginning == 0);
+  CHECK(node.recover(0).beginning() == 0);
   const RecoveryPlan after = node.plan(0).value();
-  CHECK(after.beginning == 0);
+  CHECK(after.beginning() == 0);
   CHECK(after.sequences == std::vector<ticket::Found>{{"", 0}, {"known", 4}});
 }
 

@@ -121,7 +121,7 @@ TEST_CASE("a restore with --forward N makes both existing and new sequences skip
   const auto snapshot =
       snapshot_after({{Kind::kTake, "known", {5}, ""}, {Kind::kTake, "", {7}, ""}});
   Restored node(snapshot, 1'000);
-  CHECK(node.plan.beginning == 1'000);
+  CHECK(node.plan.beginning() == 1'000);
   CHECK(node.identity().node == raft::NodeId(7));
   CHECK(node.next("known") == 1'005);
   CHECK(node.next("") == 1'008);

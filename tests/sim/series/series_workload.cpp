@@ -68,7 +68,8 @@ class SeriesWorkload final : public Workload {
                       const replica::RecoveryPlan& plan) const override {
     if (clients_ == 0) return;
     replica::RecoveryPlan chosen = plan;
-    chosen.beginning = chosen.forward = ++recoveries_ % 2 == 0 ? 0 : 1'000;
+    chosen.old_beginning = 0;
+    chosen.forward = ++recoveries_ % 2 == 0 ? 0 : 1'000;
     const store::Founding founding =
         replica::new_cluster(chosen, plan.members.members().front(), plan.last_term + 1);
     check_series_recovery(state, founding.entries, audit_);
