@@ -12,9 +12,9 @@ namespace ticketd::cli {
 
 namespace {
 
-/// Says how the line differs from the register's document. Returns an empty string if it does not.
-std::string change_of(const Listed& listed, const series::Document& document,
-                      const series::Numbering& numbering) {
+/// Says how the line differs from the register's document. Returns nullopt if it does not.
+std::optional<std::string> change_of(const Listed& listed, const series::Document& document,
+                                     const series::Numbering& numbering) {
   if (listed.date && document.date.is_set() && listed.date != document.date) {
     return (listed.date->is_set() ? " has the date " + listed.date->text() : " has no date") +
            ", but the register has " + document.date.text();
@@ -27,6 +27,17 @@ std::string change_of(const Listed& listed, const series::Document& document,
   const bool has_other_texts = numbering.current_format() > 0 || numbering.format().has_date();
   if (listed.is_bare || !has_other_texts || listed.text(numbering) == document.text) return {};
   return " was issued as " + document.text;
+}
+
+/// If either side has no reference of its own, the number identifies the document.
+bool has_other_reference(const Listed& listed, const series::Document& document) {
+  const bool is_named_by_number = document.is_imported && document.reference == document.text;
+  return !listed.reference.empty() && !is_named_by_number && listed.reference != document.reference;
+}
+
+bool has_number_of(const Listed& listed, const series::Document* document) {
+  return document != nullptr && listed.place.period == document->period &&
+         listed.place.number == document->number;
 }
 
 }  // namespace
@@ -54,7 +65,9 @@ std::string Difference::text(const series::Numbering& numbering) const {
   if (kind == Kind::kVoidButUsed) {
     return "void but used: " + used + " is void: " + escaped(document->reason);
   }
-  if (kind == Kind::kChanged) return "changed: " + used + change_of(*listed, *document, numbering);
+  if (kind == Kind::kChanged) {
+    return "changed: " + used + change_of(*listed, *document, numbering).value_or("");
+  }
   return "used but unknown: " + used +
          (document == nullptr                       ? " is not in the register"
           : document->state == series::State::kLost ? " is recorded as lost"
@@ -132,66 +145,76 @@ Status check_new_period(const series::Outcome& shown, const std::string& label) 
 
 void RegisterComparison::advance() {
   previous_ = std::exchange(current_, std::exchange(next_, std::nullopt));
+  if (current_) position_ = unpacked_ - 1;
   if (unpacked_ < list_.size()) next_ = list_[unpacked_++];
 }
 
 bool RegisterComparison::has_named_twin() const {
-  if (!next_ || next_->place != current_->place) return false;
-  for (std::size_t i = unpacked_ - 1; i < list_.size() && list_[i].place == current_->place; ++i) {
+  if (!current_->reference.empty() || !next_ || next_->place != current_->place) return false;
+  for (std::size_t i = position_ + 1; i < list_.size() && list_[i].place == current_->place; ++i) {
     if (!list_[i].reference.empty()) return true;
   }
   return false;
 }
 
+bool RegisterComparison::is_from_before(const series::Document* document) const {
+  if (document != nullptr && document->state == series::State::kBefore &&
+      document->period == current_->place.period) {
+    return true;
+  }
+  return !is_import() && current_->place.number < numbering_.definition().start &&
+         !has_number_of(*current_, document);
+}
+
+bool RegisterComparison::repeats_previous() const {
+  return previous_ && previous_->place == current_->place &&
+         previous_->reference == current_->reference;
+}
+
+bool RegisterComparison::is_listed_twice() const {
+  if (!previous_ || previous_->place != current_->place) return false;
+  if (!previous_->is_document() || !current_->is_document()) return false;
+  // A line without a reference sorts first. It may be the same document, or a second one.
+  return repeats_previous() || previous_->reference.empty();
+}
+
+void RegisterComparison::report(Difference::Kind kind, const series::Document* document) const {
+  const Listed* twin = kind == Difference::Kind::kListedTwice ? &*previous_ : nullptr;
+  report_({kind, &*current_, document, twin, position_});
+}
+
 bool RegisterComparison::compare_next(const series::Document* document) {
-  using enum Difference::Kind;
-  using series::State;
-  const std::size_t position = unpacked_ - 1;
   advance();
-  const Listed& listed = *current_;
-  const auto report = [&](Difference::Kind kind, const series::Document* registered) {
-    report_({kind, &listed, registered, kind == kListedTwice ? &*previous_ : nullptr, position});
-  };
-  const Listed* previous = previous_ ? &*previous_ : nullptr;
-  const bool is_in_period = document != nullptr && listed.place.period == document->period;
-  const bool is_registered = is_in_period && listed.place.number == document->number;
-  if ((listed.place.number < numbering_.definition().start && !is_registered && !on_match_) ||
-      (is_in_period && document->state == State::kBefore)) {
+  if (is_from_before(document)) {
     ++from_before_;
     return false;
   }
-  const bool has_same_number = previous != nullptr && previous->place == listed.place;
-  const bool is_repeated = has_same_number && previous->reference == listed.reference;
-  // A line without a reference sorts first. It may be the same document, or a second one.
-  if (has_same_number && (is_repeated || previous->reference.empty()) && previous->is_document() &&
-      listed.is_document()) {
-    report(kListedTwice, nullptr);
-  }
-  if (!is_registered) {
-    if (!is_repeated) report(kUnknown, nullptr);
+  if (is_listed_twice()) report(Difference::Kind::kListedTwice, nullptr);
+  if (!has_number_of(*current_, document)) {
+    if (!repeats_previous()) report(Difference::Kind::kUnknown, nullptr);
     return false;
   }
-  if (!listed.is_document()) return false;
-  if (is_repeated || (listed.reference.empty() && has_named_twin())) return true;
-  // If either side has no reference of its own, the number identifies the document.
-  const bool has_references = !listed.reference.empty() &&
-                              !(document->is_imported && document->reference == document->text);
-  if (document->reference.empty()) {
-    if (!listed.reference.empty() || document->state == State::kGap) report(kUnknown, document);
-  } else if (has_references && listed.reference != document->reference) {
-    report(kOtherReference, document);
-  } else {
-    if (on_match_) on_match_({kChanged, &listed, document, nullptr, position});
-    // Canceling a changed document settles that difference.
-    const bool is_canceled = listed.state == State::kVoid && document->state == State::kVoid;
-    if (!is_canceled && !change_of(listed, *document, numbering_).empty()) {
-      report(kChanged, document);
-    }
-    if (listed.state != document->state) {
-      report(listed.state == State::kVoid ? kVoidOnlyInList : kVoidButUsed, document);
-    }
-  }
+  if (!current_->is_document()) return false;
+  if (!repeats_previous() && !has_named_twin()) compare_with(*document);
   return true;
+}
+
+void RegisterComparison::compare_with(const series::Document& document) const {
+  using enum Difference::Kind;
+  using series::State;
+  const Listed& listed = *current_;
+  if (document.reference.empty()) {  // the register knows only the number
+    if (!listed.reference.empty() || document.state == State::kGap) report(kUnknown, &document);
+    return;
+  }
+  if (has_other_reference(listed, document)) return report(kOtherReference, &document);
+  if (is_import()) on_match_({kChanged, &listed, &document, nullptr, position_});
+  // Canceling a changed document settles that difference.
+  if (listed.state == State::kVoid && document.state == State::kVoid) return;
+  if (change_of(listed, document, numbering_)) report(kChanged, &document);
+  if (listed.state != document.state) {
+    report(listed.state == State::kVoid ? kVoidOnlyInList : kVoidButUsed, &document);
+  }
 }
 
 bool RegisterComparison::add(const series::Document& document) {

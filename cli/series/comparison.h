@@ -87,9 +87,18 @@ class RegisterComparison {
   /// Compares the next line of the list with the next line of the register, which may be null.
   /// Returns true if the list's line is a document with that number.
   bool compare_next(const series::Document* document);
-  /// Returns true if a later line has the current number, and a reference.
-  bool has_named_twin() const;
   void advance();
+  bool is_import() const { return on_match_ != nullptr; }
+
+  // These functions examine the current line of the list.
+  bool is_from_before(const series::Document* document) const;
+  bool repeats_previous() const;
+  bool is_listed_twice() const;
+  /// Returns true if the line has no reference, but a later line with its number has one.
+  bool has_named_twin() const;
+  /// Reports how the line differs from the register's line with the same number.
+  void compare_with(const series::Document& document) const;
+  void report(Difference::Kind kind, const series::Document* document) const;
 
   const PackedList& list_;
   const series::Numbering& numbering_;
@@ -99,6 +108,8 @@ class RegisterComparison {
   std::optional<Listed> previous_;
   std::optional<Listed> current_;
   std::optional<Listed> next_;
+  /// The position of `current_` in the list.
+  std::size_t position_ = 0;
   std::size_t unpacked_ = 0;
   std::uint64_t from_before_ = 0;
   std::uint64_t unlisted_voids_ = 0;
