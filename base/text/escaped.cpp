@@ -1,71 +1,41 @@
 #include "base/text/escaped.h"
 
 #include <algorithm>
-#include <cstddef>
-#include <cstdint>
+#include <optional>
 
 #include "base/digest.h"
 #include "base/text/ascii.h"
+#include "base/utf8.h"
 
 namespace ticketd {
 namespace {
 
-std::uint32_t byte_at(std::string_view bytes, std::size_t at) {
-  return static_cast<unsigned char>(bytes[at]);
-}
-
-/// Returns the length of the first character, or 0 if it is invalid.
-std::size_t utf8_length(std::string_view bytes) {
-  const std::uint32_t lead = byte_at(bytes, 0);
-  const std::size_t length = lead < 0x80   ? 1
-                             : lead < 0xc0 ? 0
-                             : lead < 0xe0 ? 2
-                             : lead < 0xf0 ? 3
-                                           : 4;
-  if (length == 0 || length > bytes.size() || lead > 0xf4) {
-    return 0;
-  }
-  std::uint32_t character = length == 1 ? lead : lead & (0xffu >> (length + 1));
-  for (std::size_t i = 1; i < length; ++i) {
-    if ((byte_at(bytes, i) & 0xc0) != 0x80) {
-      return 0;
-    }
-    character = character << 6 | (byte_at(bytes, i) & 0x3f);
-  }
-  constexpr std::uint32_t kLeast[] = {0, 0, 0x80, 0x800, 0x10000};
-  const bool surrogate = character >= 0xd800 && character < 0xe000;
-  return character >= kLeast[length] && character <= 0x10ffff && !surrogate ? length : 0;
-}
-
 /// Returns true for ASCII control characters, and for U+0080 to U+009F, which can also control a
 /// terminal.
-bool is_control(std::string_view character) {
-  const std::uint32_t lead = byte_at(character, 0);
-  return lead < 0x20 || lead == 0x7f || (lead == 0xc2 && byte_at(character, 1) < 0xa0);
-}
+bool is_control(char32_t code) { return code < 0x20 || (code >= 0x7f && code < 0xa0); }
 
 }  // namespace
 
 std::string escaped(std::string_view bytes) {
   std::string out;
   while (!bytes.empty()) {
-    const std::size_t length = utf8_length(bytes);
-    if (length == 0 || bytes.front() == '\\' || is_control(bytes.substr(0, length))) {
+    const std::optional<Utf8Character> character = first_character(bytes);
+    if (!character || bytes.front() == '\\' || is_control(character->code)) {
       out += "\\x" + hexadecimal(bytes.substr(0, 1));
       bytes.remove_prefix(1);
       continue;
     }
-    out += bytes.substr(0, length);
-    bytes.remove_prefix(length);
+    out += bytes.substr(0, character->bytes);
+    bytes.remove_prefix(character->bytes);
   }
   return out;
 }
 
 bool has_raw_bytes(std::string_view text) {
   while (!text.empty()) {
-    const std::size_t length = utf8_length(text);
-    if (length == 0 || is_control(text.substr(0, length))) return true;
-    text.remove_prefix(length);
+    const std::optional<Utf8Character> character = first_character(text);
+    if (!character || is_control(character->code)) return true;
+    text.remove_prefix(character->bytes);
   }
   return false;
 }

@@ -14,19 +14,6 @@ namespace {
 
 constexpr std::size_t kDigits = 10;
 
-/// Removes the first character from `text`, which must be valid UTF-8, and returns the character.
-std::uint32_t take_character(std::string_view& text) {
-  const auto byte = [&text](std::size_t at) {
-    return static_cast<std::uint32_t>(static_cast<unsigned char>(text[at]));
-  };
-  const std::uint32_t first = byte(0);
-  const std::size_t bytes = first < 0x80 ? 1 : first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
-  std::uint32_t character = bytes == 1 ? first : first & (0x7fU >> bytes);
-  for (std::size_t at = 1; at < bytes; ++at) character = character << 6 | (byte(at) & 0x3f);
-  text.remove_prefix(bytes);
-  return character;
-}
-
 /// Returns true for characters that ZooKeeper refuses. These include characters above U+FFFF,
 /// because Java stores them as surrogate pairs.
 bool is_refused(std::uint32_t character) {
@@ -37,11 +24,11 @@ bool is_refused(std::uint32_t character) {
 bool has_valid_characters(std::string_view path) {
   const auto is_printable_ascii = [](char each) { return each >= ' ' && each <= '~'; };
   if (std::all_of(path.begin(), path.end(), is_printable_ascii)) return true;
-  if (!is_utf8(path)) return false;
-  while (!path.empty()) {
-    if (is_refused(take_character(path))) return false;
+  while (const std::optional<Utf8Character> character = first_character(path)) {
+    if (is_refused(character->code)) return false;
+    path.remove_prefix(character->bytes);
   }
-  return true;
+  return path.empty();
 }
 
 }  // namespace

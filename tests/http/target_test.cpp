@@ -92,6 +92,8 @@ TEST_CASE("is_utf8() agrees with a simple decoder") {
         for (const char d : edges) {
           const std::string text{a, b, c, d};
           REQUIRE(is_utf8(text) == is_utf8_slowly(text));
+          // The byte after the end must not complete a character.
+          REQUIRE(is_utf8({text.data(), 3}) == is_utf8_slowly({a, b, c}));
         }
       }
     }
