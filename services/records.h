@@ -44,9 +44,6 @@ class Records {
   /// Returns true if find(key) will not block on the disk. Any record can be evicted at any time,
   /// but a record is always cached right after put().
   virtual bool is_cached(std::string_view key) = 0;
-  /// A hint that this record will be read soon. If a batch first announces all of its keys, the
-  /// processor loads their memory in parallel.
-  virtual void expect(std::string_view /*key*/) {}
   /// Returns the positions of the keys that may have a record, in order. The others have none. Much
   /// faster than a find() for each key, and never blocks. All keys have the same first byte.
   virtual std::vector<std::size_t> select_possible(std::span<const std::string_view> keys) {

@@ -27,7 +27,6 @@ class StateStore {
   std::optional<std::string> find(std::string_view key) const { return records_.find(key); }
   std::vector<Record> list(const Range& range) const { return records_.list(range); }
   bool is_cached(std::string_view key) const { return records_.is_cached(key); }
-  void expect(std::string_view key) const { records_.expect(key); }
   std::vector<std::size_t> select_possible(std::span<const std::string_view> keys) const {
     return records_.select_possible(keys);
   }

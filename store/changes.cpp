@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <bit>
-#include <span>
 #include <utility>
 
 #include "base/bytes.h"
@@ -86,18 +85,11 @@ void Changes::Kind::hash_the_rest() const {
     hashed_ = 0;
   }
   const std::size_t mask = slots_.size() - 1;
-  std::array<std::uint32_t, kLoadedAhead> hashes;
   while (hashed_ < entries.size()) {
-    const std::span next(hashes.data(), std::min(hashes.size(), entries.size() - hashed_));
-    for (std::size_t i = hashed_; std::uint32_t & hash : next) {
-      hash = static_cast<std::uint32_t>(HashedKey(entries[i++].key).hash());
-      load_early(&slots_[hash & mask]);
-    }
-    for (const std::uint32_t hash : next) {
-      std::size_t at = hash & mask;
-      while (slots_[at].entry != 0) at = (at + 1) & mask;
-      slots_[at] = {hash, static_cast<std::uint32_t>(++hashed_)};
-    }
+    const auto hash = static_cast<std::uint32_t>(HashedKey(entries[hashed_].key).hash());
+    std::size_t at = hash & mask;
+    while (slots_[at].entry != 0) at = (at + 1) & mask;
+    slots_[at] = {hash, static_cast<std::uint32_t>(++hashed_)};
   }
 }
 
@@ -131,12 +123,6 @@ const Changes::Entry* Changes::find(const HashedKey& key) const {
   const Kind* kind = kind_of(key.text);
   const std::size_t position = kind == nullptr ? 0 : kind->position_of(key);
   return position == 0 ? nullptr : &kind->entries[position - 1];
-}
-
-void Changes::expect(const HashedKey& key) const {
-  const Kind* kind = kind_of(key.text);
-  if (kind == nullptr || kind->slots_.empty()) return;
-  load_early(&kind->slots_[key.hash() & (kind->slots_.size() - 1)]);
 }
 
 void Changes::set(const HashedKey& key, Value value) {

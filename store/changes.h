@@ -75,8 +75,6 @@ class Changes {
   void set_all(const services::NewRecords& records);
   /// See Records::may_have_between().
   bool may_have_between(std::string_view first, std::string_view last) const;
-  /// Lets the processor load the memory that set() will need for this key.
-  void expect(const HashedKey& key) const;
   std::size_t size() const { return size_; }
   /// Memory for the keys and values, including replaced values.
   std::size_t bytes() const { return bytes_; }

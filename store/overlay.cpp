@@ -42,7 +42,6 @@ Overlay::Overlay(std::unique_ptr<StateView> view, std::uint64_t generation, std:
 
 std::optional<std::string> Overlay::find(std::string_view key) {
   const HashedKey hashed(key);
-  current_->expect(hashed);  // a record that is read is often changed next
   if (known_keys_.is_absent(hashed)) {
     return std::nullopt;
   }
@@ -123,12 +122,6 @@ bool Overlay::is_cached(std::string_view key) {
   const HashedKey hashed(key);
   return known_keys_.is_absent(hashed) || is_in_gap(key) || find_change(hashed) != nullptr ||
          cache_.holds(hashed);
-}
-
-void Overlay::expect(std::string_view key) {
-  const HashedKey hashed(key);
-  known_keys_.expect(hashed);
-  current_->expect(hashed);
 }
 
 [[gnu::flatten]] std::vector<std::size_t> Overlay::select_possible(

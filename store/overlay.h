@@ -39,7 +39,6 @@ class Overlay : public services::Records {
   void remove(std::string_view key) override;
   std::vector<services::Record> list(const services::Range& range) override;
   bool is_cached(std::string_view key) override;
-  void expect(std::string_view key) override;
   std::vector<std::size_t> select_possible(std::span<const std::string_view> keys) override;
   bool may_have_between(std::string_view first, std::string_view last) override;
   void found_damage(const std::string& what) override;

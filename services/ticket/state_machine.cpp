@@ -354,7 +354,6 @@ void BatchCommand::missing(const services::StateStore& state,
   for (const Operation& operation : batch_.operations) {
     if (!operation.key.empty()) record_keys.push_back(idempotency_key(operation.key));
   }
-  for (const std::string& key : record_keys) state.expect(key);
   const std::string* previous = nullptr;
   for (const Operation& operation : batch_.operations) {
     if (operation.kind == Kind::kRaiseBeginning) {

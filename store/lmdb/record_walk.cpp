@@ -1,9 +1,7 @@
 #include "store/lmdb/record_walk.h"
 
 #include <algorithm>
-#include <cstdint>
 #include <memory>
-#include <utility>
 
 #include "services/limits.h"
 #include "store/records/deferred_changes.h"
@@ -27,21 +25,12 @@ StoredWalk::StoredWalk(const Transaction& transaction, Table table, const servic
   if (!more_ || !cursor_.key().starts_with(prefix_)) return record;
   record.emplace().key = cursor_.key();
   record->value = cursor_.value();
-  load_page_of(record->key.data());
   try {
     more_ = cursor_.next();
   } catch (const DatabaseError& error) {
     error.end_process();
   }
   return record;
-}
-
-/// The records of a page are in the order of their arrival, so the processor cannot predict a walk.
-void StoredWalk::load_page_of(const char* byte) {
-  constexpr std::size_t kUsualPageBytes = 4096, kCacheLineBytes = 64;
-  const char* const page = byte - reinterpret_cast<std::uintptr_t>(byte) % kUsualPageBytes;
-  if (std::exchange(page_, page) == page) return;
-  for (std::size_t at = 0; at < kUsualPageBytes; at += kCacheLineBytes) load_early(page + at);
 }
 
 Result<MergedWalk> walk_state(const Transaction& transaction, Table table) {

@@ -21,9 +21,6 @@ class StoredWalk final : public RecordWalk {
   std::optional<Change> next() override;
 
  private:
-  void load_page_of(const char* byte);
-
-  const char* page_ = nullptr;
   const std::string prefix_;
   Cursor cursor_;
   bool more_ = false;

@@ -92,10 +92,7 @@ std::optional<std::string> read_checked(const Change& first, RecordWalk& rows, s
 }
 
 [[gnu::flatten]] void write_entries(std::span<const Changes::Entry> entries, ByteWriter& out) {
-  for (std::size_t i = 0; i < entries.size(); ++i) {
-    if (i + kLoadedAhead < entries.size()) load_early(entries[i + kLoadedAhead].key.data());
-    write_change(out, {entries[i].key, entries[i].value()});
-  }
+  for (const Changes::Entry& entry : entries) write_change(out, {entry.key, entry.value()});
 }
 
 /// Returns true if the sorted changes share few pages, like the new lines of a register.

@@ -1,7 +1,6 @@
 // A key with its hash, so that one lookup in several tables and filters hashes it only once.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <string_view>
 
@@ -24,14 +23,5 @@ class HashedKey {
  private:
   mutable std::uint64_t hash_ = 0;
 };
-
-/// A loop calls load_early() for the element that comes this much later.
-inline constexpr std::size_t kLoadedAhead = 16;
-
-/// Lets the processor load the memory to which a hash has led, without waiting for it.
-inline void load_early(const void* address) {
-  __builtin_prefetch(address);
-  asm volatile("");  // otherwise GCC finds that the caller has no effect, and drops its calls
-}
 
 }  // namespace ticketd::store

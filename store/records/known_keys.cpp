@@ -72,11 +72,14 @@ std::vector<std::size_t> KnownKeys::select_possible(std::span<const std::string_
     return possible;
   }
   // While the next keys are hashed, the processor loads their parts of the filter.
-  std::array<std::uint64_t, kLoadedAhead> hashes{};
-  for (std::size_t i = 0; i < keys.size() + kLoadedAhead; ++i) {
-    std::uint64_t& hash = hashes[i % kLoadedAhead];
-    if (i >= kLoadedAhead && filter_.may_contain(hash)) possible.push_back(i - kLoadedAhead);
-    if (i < keys.size()) filter_.expect(hash = HashedKey(keys[i]).hash());
+  constexpr std::size_t kLookahead = KeyFilter::kLookahead;
+  std::array<std::uint64_t, kLookahead> hashes{};
+  for (std::size_t i = 0; i < keys.size() + kLookahead; ++i) {
+    std::uint64_t& hash = hashes[i % kLookahead];
+    if (i >= kLookahead && filter_.may_contain(hash)) possible.push_back(i - kLookahead);
+    if (i >= keys.size()) continue;
+    hash = HashedKey(keys[i]).hash();
+    __builtin_prefetch(filter_.address_of(hash));
   }
   return possible;
 }

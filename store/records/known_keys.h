@@ -69,9 +69,6 @@ class KnownKeys {
   }
   /// Returns the positions of the keys that are not is_absent(). All must be of one kind.
   std::vector<std::size_t> select_possible(std::span<const std::string_view> keys) const;
-  void expect(const HashedKey& key) const {
-    if (covered_[kind_of(key.text)]) filter_.expect(key.hash());
-  }
   /// Call this for each record that is written, and remove() for each one that is removed.
   void add(const HashedKey& key);
   void add_all(const services::NewRecords& records);

@@ -18,9 +18,6 @@ class RunWalk final : public RecordWalk {
       : owner_(std::move(owner)), at_(bytes) {}
 
   std::optional<Change> next() override {
-    // The processor cannot follow as many streams as a merge has runs.
-    constexpr std::size_t kAheadBytes = 256;
-    if (at_.rest().size() > kAheadBytes) load_early(at_.position() + kAheadBytes);
     std::optional<Change> change;
     if (!at_) return change;
     change.emplace().key = at_.key();

@@ -85,11 +85,6 @@ class MissingRecords {
     }
   }
 
-  /// Call this after the last add().
-  void follow_references() {
-    for (const auto& [id, reference] : references_) follow_link(id, link_key(id, reference));
-  }
-
   std::vector<services::Range> ranges() const {
     std::vector<services::Range> all;
     all.reserve(listed_.size() + examined_.size());
@@ -137,15 +132,15 @@ class MissingRecords {
     for (const TakeList::Stretch& each : takes.stretches())
       add_take(each.period, each.date, highest);
     for (const std::size_t i : select_possibly_known(state_, *id_, takes)) {
-      follow_link(*id_, link_key(*id_, takes[i]));
+      follow_link(link_key(*id_, takes[i]));
     }
   }
 
-  void follow_link(std::uint64_t id, std::string_view key) {
+  void follow_link(std::string_view key) {
     const auto link = cached<Link>(key);
     if (!link || !link->number) return;
-    is_cached(line_key(id, link->period, *link->number));
-    if (id != id_ || link->period != period_) is_cached(period_key(id, link->period));
+    is_cached(line_key(*id_, link->period, *link->number));
+    if (link->period != period_) is_cached(period_key(*id_, link->period));
   }
 
   void add_period(const std::string& label) {
@@ -159,10 +154,7 @@ class MissingRecords {
     if (!reference.empty()) add_reference(reference);
   }
 
-  void add_reference(std::string_view reference) {
-    state_.expect(link_key(*id_, reference));
-    references_.emplace_back(*id_, reference);
-  }
+  void add_reference(std::string_view reference) { follow_link(link_key(*id_, reference)); }
 
   const services::StateStore& state_;
   std::vector<std::string>& keys_;
@@ -171,8 +163,6 @@ class MissingRecords {
   std::set<std::uint64_t> listed_;
   /// The ids of the series whose examined_links() are needed.
   std::set<std::uint64_t> examined_;
-  /// Each with the id of its series.
-  std::vector<std::pair<std::uint64_t, std::string_view>> references_;
   /// The series and the period of the previous request.
   std::string_view name_;
   std::optional<StoredSeries> stored_;
@@ -315,7 +305,6 @@ std::vector<services::Range> add_missing(const services::StateStore& state,
   for (const Request& request : requests) {
     std::visit([&missing](const auto& typed) { missing.add(typed); }, request);
   }
-  missing.follow_references();
   return missing.ranges();
 }
 
