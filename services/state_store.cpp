@@ -13,13 +13,6 @@
 namespace ticketd::services {
 
 std::uint64_t record_hash(std::string_view key, std::string_view value) {
-  // Most records are short, and the length of their key takes one byte.
-  std::array<char, 128> small;
-  if (key.size() + value.size() < small.size()) {
-    small[0] = static_cast<char>(key.size());
-    copy_bytes(value, copy_bytes(key, &small[1]));
-    return hash64({small.data(), 1 + key.size() + value.size()});
-  }
   // Reuse the buffer to avoid allocations, because this function runs twice for each changed
   // record.
   thread_local std::string room;

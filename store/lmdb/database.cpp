@@ -7,7 +7,6 @@
 #include <new>
 
 #include "base/check.h"
-#include "base/key_order.h"
 #include "store/files/durable.h"
 #include "store/files/file.h"
 #include "store/files/layout.h"
@@ -130,12 +129,6 @@ WriteTransaction::~WriteTransaction() {
 Table WriteTransaction::open_table(const char* name) {
   Table table = 0;
   check(mdb_dbi_open(transaction_, name, MDB_CREATE, &table), "opening a table of the database");
-  // The order is LMDB's default, so other readers need not know about it.
-  const auto compare = [](const MDB_val* left, const MDB_val* right) {
-    return compare_keys({static_cast<const char*>(left->mv_data), left->mv_size},
-                        {static_cast<const char*>(right->mv_data), right->mv_size});
-  };
-  check(mdb_set_compare(transaction_, table, compare), "opening a table of the database");
   return table;
 }
 
