@@ -1,4 +1,5 @@
-// Compares keys in the loops that sort and merge them.
+// Compares keys in the loops that sort and merge them. With the standard comparison, batches of
+// random references cost about 4 % more processor time.
 #pragma once
 
 #include <endian.h>
