@@ -300,7 +300,8 @@ SpaceReport Checkpointer::space() {
     // Free pages in the database file can be reused without additional disk space.
     std::uint64_t disk_free = *available_bytes_ + use.pages * use.page_bytes - report.used_bytes;
     // Writes that add no data are never refused, and may make a checkpoint copy the whole state.
-    disk_free -= std::min({disk_free, state_bytes, kKeptForCopiesMax});
+    // `used_bytes` limits a damaged count here too.
+    disk_free -= std::min({disk_free, state_bytes, report.used_bytes, kKeptForCopiesMax});
     report.free_bytes = std::min(map_free, disk_free);
     report.disk_short = disk_free < map_free;
   }

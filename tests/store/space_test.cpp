@@ -13,7 +13,7 @@
 
 namespace {
 
-enum class FreeSpace { kReal, kNone, kError };
+enum class FreeSpace { kReal, kNone, kLittle, kError };
 std::atomic<FreeSpace> free_space{FreeSpace::kReal};
 
 }  // namespace
@@ -29,6 +29,9 @@ extern "C" int statvfs(const char* path, struct statvfs* status) noexcept {
   const int result = real(path, status);
   if (free_space == FreeSpace::kNone) {
     status->f_bavail = 0;
+  }
+  if (free_space == FreeSpace::kLittle) {
+    status->f_bavail = (256 << 20) / status->f_frsize;
   }
   return result;
 }
@@ -300,6 +303,26 @@ TEST_CASE("a file system that fails to report its free space is not considered f
   free_space = FreeSpace::kError;
   replica.checkpoint();
   CHECK(replica.disk().space().low);  // if statvfs() fails, the last known state is kept
+}
+
+TEST_CASE("a damaged count of the state's pages does not make space low") {
+  TemporaryDirectory directory;
+  const FreeSpaceOverride space(FreeSpace::kLittle);
+  TestReplica replica(small_options(directory.path()));
+  replica.append_and_apply({take_entry(1, 1, {""})});
+  replica.checkpoint();
+  REQUIRE_FALSE(replica.disk().space().low);
+  const std::string path = in_directory(directory.path(), kDatabaseFile);
+  const std::string bytes = read_text(path), table = "state.0";
+  REQUIRE(contains(bytes, table));
+  // The table's name is followed by a word of flags, and its count of branch pages.
+  constexpr std::size_t kHighByteOfCount = 8 + 5;
+  File file = File::open(path, File::Mode::kReadWrite).value();
+  for (std::size_t at = 0; (at = bytes.find(table, at + 1)) != std::string::npos;) {
+    REQUIRE(file.write(at + table.size() + kHighByteOfCount, "\1").ok());
+  }
+  replica.checkpoint();
+  CHECK_FALSE(replica.disk().space().low);
 }
 
 TEST_CASE("while space is low, the log is compacted even if nothing is saved") {
