@@ -7,10 +7,8 @@ namespace ticketd {
 
 template <class Unsigned>
 void ByteWriter::little_endian(Unsigned value) {
-  char* const encoded = extend(sizeof(Unsigned));
-  for (std::size_t i = 0; i < sizeof(Unsigned); ++i) {
-    encoded[i] = static_cast<char>((value >> (8 * i)) & 0xff);
-  }
+  const std::uint64_t encoded = htole64(value);
+  std::memcpy(extend(sizeof value), &encoded, sizeof value);
 }
 
 void ByteWriter::u16(std::uint16_t value) { little_endian(value); }

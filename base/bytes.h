@@ -1,5 +1,7 @@
 #pragma once
 
+#include <endian.h>
+
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
@@ -155,12 +157,10 @@ Unsigned ByteReader::little_endian() {
     fail();
     return 0;
   }
-  std::uint64_t value = 0;
-  for (std::size_t i = 0; i < sizeof(Unsigned); ++i) {
-    value |= std::uint64_t{static_cast<unsigned char>(rest_[i])} << (8 * i);
-  }
+  std::uint64_t encoded = 0;
+  std::memcpy(&encoded, rest_.data(), sizeof(Unsigned));
   rest_.remove_prefix(sizeof(Unsigned));
-  return static_cast<Unsigned>(value);
+  return static_cast<Unsigned>(le64toh(encoded));
 }
 
 inline std::uint8_t ByteReader::u8() { return little_endian<std::uint8_t>(); }
