@@ -266,11 +266,11 @@ void Replica::follow_changes() {
     machine_.leader_changed();
     leader_calls_.leader_changed();
     log_role();
+    if (role_ != raft::Role::kLeader) {
+      for (services::Service* service : services_.all) service->not_leading();
+    }
   }
-  if (role_ != raft::Role::kLeader) {
-    for (services::Service* service : services_.all) service->not_leading();
-    reads_.not_leading();
-  }
+  if (role_ != raft::Role::kLeader) reads_.not_leading();
   leader_calls_.answer_searches();
 }
 

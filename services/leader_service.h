@@ -88,8 +88,7 @@ class LeaderService : public Proposer<Request, Outcome> {
     Proposer<Request, Outcome>::applied(place, command);
   }
   void not_leading() override {
-    if (bulk_.waiting() > 0)
-      bulk_.refuse_all({Reason::kNoLeader, "leadership was lost; nothing was done"});
+    bulk_.refuse_all({Reason::kNoLeader, "leadership was lost; nothing was done"});
     Proposer<Request, Outcome>::not_leading();
   }
   std::optional<raft::Time> next_deadline() const override {

@@ -145,7 +145,7 @@ class Service {
   virtual void replaced(raft::Index index) = 0;
   /// Called once after each series of calls to applied() or replaced().
   virtual void settled() {}
-  /// Called when this member is not the leader, and so will not propose the queued requests.
+  /// Called when this member may have lost leadership, and so will not propose the queued requests.
   virtual void not_leading() {}
   /// Called when there is a new leader, or when the same leader has begun a new term. Requests to
   /// the previous leader may be lost.
