@@ -208,9 +208,9 @@ void PeerLink::welcomed(const Welcome& welcome) {
   told_.clear();
   late_.reset();
   if (lane_ == Lane::kControl) {
-    const std::string key = protection();
+    const bool has_tls = connection_->channel() != nullptr;
     const LogEvent event("member_connected", {{"peer", peer_.id.node.value}});
-    logger::info("connected to {}{}{}", name(), key.empty() ? "" : " by TLS with ", key);
+    logger::info("connected to {}{}", name(), has_tls ? " by TLS with " + protection() : "");
   }
   connection_->expect(lane_ == Lane::kControl ? Expected::kControlResponses : Expected::kResponses,
                       kLinkReadBytes);
