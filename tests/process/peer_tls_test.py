@@ -95,6 +95,8 @@ class ClusterKey(PeerTls):
         cluster = self.new_nodes(3, lambda node_id: ("--config", files[node_id]),
                                  "--redirect", "proxy", *STEADY_LEADER)
         term = cluster.leader().status()["term"]
+        self.assertTrue(cluster[2].log.find("connected to member"))
+        self.assertFalse(cluster[2].log.find("by TLS"))
         with Load(cluster.nodes.values()) as load:
             load.wait_done(scaled(200, at_least=20))
             for mode in ("accept", "prefer", "require", "prefer", "accept", "off"):
