@@ -1,10 +1,12 @@
 # Functions to define the targets of a folder. Headers are included from the root: "raft/node.h".
 #
-#   ticketd_library(<folder> [COLD|TEST] SOURCES <file>... [LINKS <target>...])
+#   ticketd_library(<folder> [COLD|TEST] [SLOW_HEADER <file>] SOURCES <file>... [LINKS <target>...])
 #   ticketd_executable(<name> SOURCES <file>... [LINKS <target>...])
 #
 # A COLD library is not on the path of a node's requests. It is optimized less, to compile faster.
 # A TEST library is no part of ticketd, and is optimized as little as the tests.
+# A SLOW_HEADER takes longer to compile than the sources that include it. In the preset `dev`, it is
+# precompiled, and the sources are compiled one by one.
 #
 # The sources of a target are compiled together, as one file, because most of the compiler's time
 # goes into headers and their templates. So local names must be unique within a target.
@@ -46,6 +48,15 @@ target_link_libraries(ticketd_options INTERFACE Threads::Threads)
 
 set(TICKETD_SOURCES_PER_FILE 0 CACHE STRING "How many sources are compiled as one file; 0 for all")
 string(COMPARE NOTEQUAL ${TICKETD_SOURCES_PER_FILE} 1 ticketd_is_unity_build)
+
+# A build in small parts is for quick rebuilds, of which the default linker would take 3 s.
+if(TICKETD_SOURCES_PER_FILE GREATER 1)
+  include(CheckLinkerFlag)
+  check_linker_flag(CXX -fuse-ld=lld TICKETD_HAS_LLD)
+  if(TICKETD_HAS_LLD)
+    add_link_options(-fuse-ld=lld)
+  endif()
+endif()
 
 # The compiler needs up to 1.4 GB for a library. Without this limit, a machine with many cores and
 # little memory, such as Docker's on a laptop, would kill it.
@@ -111,9 +122,11 @@ if(NOT Asio::Asio IN_LIST precompiled_libraries)  # it cannot depend on itself
 endif()
 
 function(ticketd_library name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "COLD;TEST" "" "SOURCES;LINKS")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "COLD;TEST" "SLOW_HEADER" "SOURCES;LINKS")
   add_library(${name} STATIC ${arg_SOURCES})
-  if(arg_COLD)
+  if(arg_SLOW_HEADER AND TICKETD_SOURCES_PER_FILE GREATER 1)
+    target_precompile_headers(${name} PRIVATE ${arg_SLOW_HEADER})
+  elseif(arg_COLD)
     ticketd_compile_as(cold ${name})
   elseif(arg_TEST)
     ticketd_compile_as(test ${name})

@@ -3,7 +3,7 @@ ticketd_library(hosts COLD
   SOURCES join/advertised.cpp join/host_advice.cpp
   LINKS raft base Asio::Asio)
 
-ticketd_library(server COLD
+ticketd_library(server COLD SLOW_HEADER front_ends.h
   SOURCES asio_loop.cpp front_ends.cpp join/admission.cpp join/cluster_search.cpp
           join/join_progress.cpp join/list_entry.cpp
           join/list_watch.cpp join/member_disk.cpp join/old_member_search.cpp join/prober.cpp
@@ -16,8 +16,3 @@ ticketd_library(server COLD
           status/stall_watch.cpp
   LINKS replica hosts access status register http redis zookeeper net store ticket tree raft serve tls
         metrics base Asio::Asio)
-
-# Most of these sources read Asio and all front ends, so even two together are slow to rebuild.
-if(TICKETD_SOURCES_PER_FILE GREATER 0)
-  set_target_properties(server PROPERTIES UNITY_BUILD OFF)
-endif()
