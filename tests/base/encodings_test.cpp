@@ -1,8 +1,9 @@
-// Base64, hexadecimal and percent encoding.
+// Base64, hexadecimal and percent encoding, and escapes.
 #include <doctest/doctest.h>
 
 #include "base/digest.h"
 #include "base/random.h"
+#include "base/text/escaped.h"
 #include "base/text/percent.h"
 
 namespace ticketd {
@@ -12,6 +13,25 @@ std::string any_bytes(Random& random) {
   std::string bytes(random.below(9), '\0');
   for (char& byte : bytes) byte = static_cast<char>(random.below(256));
   return bytes;
+}
+
+TEST_CASE("the first and last control characters are escaped, but not their neighbors") {
+  for (const std::string control : {"\x1f", "\x7f", "\xc2\x80", "\xc2\x9f"}) {
+    CHECK(escaped(control).starts_with("\\x"));
+    CHECK(has_raw_bytes(control));
+  }
+  for (const std::string neighbor : {" ", "~", "\xc2\xa0"}) {
+    CHECK(escaped(neighbor) == neighbor);
+    CHECK_FALSE(has_raw_bytes(neighbor));
+  }
+}
+
+TEST_CASE("a truncated character is not completed by the bytes behind the text") {
+  for (const std::string_view whole : {"\xc3\xa9", "\xe2\x82\xac", "\xf0\x9f\x8e\xab"}) {
+    for (std::size_t size = 1; size <= whole.size(); ++size) {
+      CHECK(has_raw_bytes(whole.substr(0, size)) == (size < whole.size()));
+    }
+  }
 }
 
 TEST_CASE("bytes survive encoding and decoding") {

@@ -4,6 +4,7 @@
 #include "net/tls/cluster_key.h"
 #include "tests/net/network.h"
 #include "tests/net/tls/authority.h"
+#include "tests/net/tls/pair.h"
 
 namespace ticketd::net {
 namespace {
@@ -178,6 +179,27 @@ TEST_CASE("a member's certificate must match its host and be allowed by --peer-n
   TwoNodes elsewhere(good, certified("IP:127.0.0.1", {"*.tickets.example"}));
   REQUIRE(run_until(elsewhere.loop, [&] { return !elsewhere.a.refusals.empty(); }));
   CHECK(elsewhere.a.refusals[0].message == "the host 127.0.0.1 is not allowed by --peer-names");
+}
+
+TEST_CASE("with --peer-names, a command's certificate needs at least one allowed name") {
+  tls::Authority authority("Members");
+  const auto certified = [&](const std::string& names) {
+    return *tls::Context::for_members({authority.issue({names}), "", authority.file()});
+  };
+  const auto allows = [&](std::vector<std::string> patterns, const std::string& names) {
+    const Security node{Mode::kRequire, certified("IP:127.0.0.1"), std::move(patterns)};
+    tls::Pair ends(node.context, certified(names), "127.0.0.1");
+    ends.carry();
+    REQUIRE(ends.is_open());
+    return node.check_first_frame(ends.dialed.channel.get(), ClientHello{}).ok();
+  };
+  const std::vector<std::string> patterns{"admin.example", "*.tickets.example"};
+  CHECK(allows({}, ""));
+  CHECK(allows({}, "DNS:other.example"));
+  CHECK(allows(patterns, "DNS:admin.example"));
+  CHECK(allows(patterns, "DNS:other.example,DNS:a.tickets.example"));
+  CHECK_FALSE(allows(patterns, "DNS:other.example"));
+  CHECK_FALSE(allows(patterns, ""));
 }
 
 TEST_CASE("a connection with an unfinished TLS handshake is closed") {

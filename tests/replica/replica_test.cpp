@@ -159,6 +159,26 @@ TEST_CASE("when the quorum is lost, only requests already in the log have an unk
   CHECK(std::holds_alternative<services::Unknown>(*first));
 }
 
+TEST_CASE("a leader that steps down refuses its queued requests, even without a successor") {
+  Three cluster;
+  const std::uint64_t leader = cluster.await_leader();
+  for (const std::uint64_t id : {1u, 2u, 3u}) {
+    if (id != leader) cluster.crash(id);
+  }
+  Cluster::Node& node = cluster.at(leader);
+  node.disk->hang();
+  // The first request goes into the log, and the second waits for that save.
+  for (int i = 0; i < 2; ++i) {
+    node.tickets->ask(ticket::Request{}, ticket::IfFollower::kRefuse, [](ticket::Answer) {});
+    cluster.world.run_for(10'000);
+  }
+  const auto waiting = [&] { return node.services->tickets.request_counts().waiting; };
+  REQUIRE(waiting() == 2);
+  REQUIRE(cluster.world.run_until([&] { return !node.replica->leads(); }));
+  cluster.world.run_for(10'000);
+  CHECK(waiting() == 1);
+}
+
 TEST_CASE("a request gets its ticket if its entry is committed after the leader stepped down") {
   Three cluster;
   const std::uint64_t leader = cluster.await_leader();

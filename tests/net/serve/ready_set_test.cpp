@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <array>
+#include <chrono>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -70,6 +71,21 @@ TEST_CASE("each change in a socket's readiness is reported once") {
   REQUIRE(shutdown(pair.ends[1], SHUT_WR) == 0);
   set.run_loop();
   CHECK(member.events == "w rw rw rwe ");
+  set.set->remove(member.handle);
+}
+
+TEST_CASE("a member sees the time of its own batch, not that of an earlier one") {
+  Set set;
+  Pair pair;
+  Listener member;
+  std::chrono::steady_clock::time_point seen;
+  member.then = [&] { seen = set.set->time(); };
+  REQUIRE(set.set->add(pair.ends[0], member, member.handle));
+  set.run_loop();
+  const auto sent = std::chrono::steady_clock::now();
+  REQUIRE(write(pair.ends[1], "a", 1) == 1);
+  set.run_loop();
+  CHECK((seen >= sent));
   set.set->remove(member.handle);
 }
 
