@@ -7,7 +7,7 @@ const errors = require("./errors.js");
 const { Lock, acquire, holderOf, holdersOf } = require("./lock.js");
 const { Sequence } = require("./sequence.js");
 const { clusterOf } = require("./settings.js");
-const { Table } = require("./table.js");
+const { HOLDS_NO_CONNECTION, Table } = require("./table.js");
 const { continues, predates } = require("./texts.js");
 
 const PAGE_SIZE = 1000;
@@ -147,7 +147,7 @@ class Series {
     const { signal, ...given } = only(options, ...names, "signal");
     const cluster = await this.#currentCluster();
     const ask = (request, limits) => cluster.ask({ ...request, signal }, limits);
-    return { cluster, ask, given: strings(given) };
+    return { cluster, ask, given: strings(given), holdsNoConnection: options[HOLDS_NO_CONNECTION] };
   }
 
   /** Another process may have stored a newer number. Texts do not always show which of two is
@@ -162,9 +162,11 @@ class Series {
     return { document: follows ? known.document : { text: stored }, stored };
   }
 
-  /** Never calls the function for `highest`, whose connection the caller may hold. */
+  /** Avoids the function for `highest` if the caller may hold its connection. */
   async #knownHighest(call) {
-    if (typeof this.#stored !== "function") return (await this.#highest(call)).document.text;
+    if (call.holdsNoConnection || typeof this.#stored !== "function") {
+      return (await this.#highest(call)).document.text;
+    }
     return call.given.highest || this.#newest.get(call.cluster)?.document.text;
   }
 

@@ -14,6 +14,8 @@ const OF_ONE_DOCUMENT = [
   "invalid-request", "number-as-reference", "other-document", "period-before-migration",
   "period-closed", "void"];
 const REPORTED = "ticketd_reported_refusals";
+// An internal option of a void: it may call the function for `highest`, which may need the pool.
+const HOLDS_NO_CONNECTION = Symbol("holds no connection");
 
 class Table {
   #pool;
@@ -105,7 +107,8 @@ class Table {
     }
     const { state, text } = await (row.state === "pending"
       ? this.#series.take(row.reference, { date: row.date, signal })
-      : this.#series.void(row.reference, "canceled", { number: row.number, signal }));
+      : this.#series.void(row.reference, "canceled",
+        { number: row.number, signal, [HOLDS_NO_CONNECTION]: true }));
     // The job may have stored the same meanwhile. A cancellation must not be undone.
     const { rowCount } = await this.#pool.query(
       `UPDATE ${this.#name} SET state = $1, number = coalesce($2, number)
@@ -115,4 +118,4 @@ class Table {
   }
 }
 
-module.exports = { Table };
+module.exports = { HOLDS_NO_CONNECTION, Table };

@@ -135,6 +135,7 @@ class Series:
         self._client = client
         self._definition = definition
         self._stored = highest
+        self._voids_may_call = False  # Django sets this, because its function needs no pool
         # By cluster, because each throwaway node begins empty.
         self._newest: weakref.WeakKeyDictionary[Cluster, _Newest] = weakref.WeakKeyDictionary()
 
@@ -185,11 +186,10 @@ class Series:
         cluster = self._client.cluster
         target = self._path(["refs", reference, "void"], reason=reason, fingerprint=fingerprint)
         request = Request("PUT", target, _has(reference=reference, state="void"))
-        highest = str(highest or self._remembered(cluster))
         if not number:
             document = _document_of(self._change(cluster, request).json)
             if not document.text:  # an empty cluster says that of every reference
-                self._confirm(highest, highest)
+                self._confirm(self._known_highest(cluster, highest), highest)
             return document
         self._confirm(number, highest, reference)
         document = _document_of(cluster.ask(request).json)
@@ -230,11 +230,11 @@ class Series:
             return _Newest(known.document, stored)
         return _Newest(Document(stored), stored)
 
-    def _remembered(self, cluster: Cluster) -> str:
-        """Never calls the function for `highest`, whose connection the caller may hold."""
-        if known := self._newest.get(cluster):
-            return known.document.text
-        return "" if callable(self._stored) else self._stored or ""
+    def _known_highest(self, cluster: Cluster, given: str | None) -> str:
+        """Avoids the function for `highest` if the caller may hold its connection."""
+        if given or self._voids_may_call or not callable(self._stored):
+            return self._highest(cluster, given).document.text
+        return self._newest[cluster].document.text if cluster in self._newest else ""
 
     def _remember(self, cluster: Cluster, before: _Newest, document: Document,
                   is_replayed: bool) -> None:
@@ -246,7 +246,7 @@ class Series:
             if is_next or _is_later(document, known):
                 self._newest[cluster] = _Newest(document, "" if is_replayed else before.stored)
 
-    def _confirm(self, number: str, highest: str, reference: str = "") -> None:
+    def _confirm(self, number: str, highest: str | None, reference: str = "") -> None:
         """Raises if the register has lost a stored number."""
         if not number:
             return
@@ -259,11 +259,11 @@ class Series:
         except (errors.Forbidden, errors.NoToken):
             self._check_without_reading(highest)
 
-    def _check_without_reading(self, highest: str) -> None:
+    def _check_without_reading(self, highest: str | None) -> None:
         """A batch with two fingerprints for one reference takes nothing, but checks `highest`.
         It is not repeated, because a void must not wait for the end of a pause."""
         cluster = self._client.cluster
-        if not highest:
+        if not (highest := self._known_highest(cluster, highest)):
             return
         take = {"reference": uuid.uuid4(), "date": datetime.date.today()}
         for period in (None, "any"):  # the format decides whether a take needs one

@@ -222,6 +222,14 @@ class States(TransactionTestCase):
                 Note.objects.create(date=DATE, state=state, number=f"{number}/{branch}")
             self.assertEqual(f"{counter}/north", document_in("draft", Note).newest_number())
 
+    def test_a_void_reads_the_newest_number_only_if_it_finds_none(self):
+        for state, end, calls in (("issued", "void", 0), ("draft", "canceled", 1)):
+            document = document_in(state, Refund)
+            with mock.patch.object(Refund, "newest_number", return_value="INV-2024-99999") as read:
+                document.cancel()
+            document.refresh_from_db()
+            self.assertEqual((end, calls), (document.state, read.call_count))
+
     def test_each_setting_reaches_the_client_of_the_job_and_that_of_workers(self):
         with mock.patch.object(conf, "Client", dict):
             for token in ("first", "second"):

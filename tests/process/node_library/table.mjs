@@ -83,6 +83,21 @@ test("a cancellation waits while the register lacks the row's number", async (t)
   assert.match(await stored(), /^canceled 7,/);
 });
 
+test("a cancellation without a number checks the function for highest", async (t) => {
+  const { pool, series, set, stored } = await prepare(t);
+  const highest = t.mock.fn(async () => (await pool.query("SELECT '1' AS max")).rows[0].max);
+  const table = new Table(pool, "Bills", new Client().series(series.name, { highest }));
+  await series.create();
+  await set(1, "state = 'canceled'");
+  await table.finish(1);
+  assert.match(await stored(), /^canceled null,/);
+  await new Table(pool, "Bills", series).finish(2);
+  await set(2, "state = 'canceled'");
+  for (const id of [1, 2]) await table.finish(id);
+  assert.match(await stored(), /^void null, void 1,/);
+  assert.equal(highest.mock.calls.length, 2);
+});
+
 test("the job warns once of a table without a guard", async (t) => {
   const { table, pool, series } = await prepare(t);
   const { mock } = t.mock.method(process, "emitWarning", () => {});

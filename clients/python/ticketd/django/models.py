@@ -146,8 +146,9 @@ class Numbered(models.Model):
             answer = series.take(row.reference, date=row.date, period=row.number_period(),
                                  fingerprint=row.fingerprint())
         else:
+            series._voids_may_call = True
             answer = series.void(row.reference, REASON, fingerprint=row.fingerprint(),
-                                 number=row.number, highest=row._highest())
+                                 number=row.number)
         if row.number and answer.text != row.number:
             raise IntegrityError(f"the row has {row.number}, but its reference has {answer.text}")
         fields = {"state": answer.state, "number": answer.text or row.number}
