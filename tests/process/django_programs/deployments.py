@@ -139,6 +139,21 @@ class Both:  # pylint: disable=too-few-public-methods
                                    [NO_INDEX, create(define("Toll"))])
             self.assert_guarded(table="shop_toll")
 
+        def test_an_unfit_table_with_a_quoted_name_gets_only_a_warning(self):
+            creation = create(define("Toll", table='"tolls"'))
+            del creation.options["unique_together"]
+            self.deploy([creation])
+            self.assertRegex(self.warnings, "(?s)must be unique.*Toll lacks its guard")
+
+        def test_a_table_whose_creation_is_taken_back_gets_no_warning(self):
+            del apps.all_models["shop"]["fee"]
+            define("Toll", per="office")
+            self.deploy([migrations.AddField("fee", "office", models.IntegerField(default=1)),
+                         migrations.AlterUniqueTogether("fee", {("office", "number")})],
+                        [migrations.RenameModel("Fee", "Toll")])
+            self.deploy(target=("shop", "zero"))
+            self.assertEqual("", self.warnings)
+
         def test_any_name_of_a_table_gets_and_loses_its_guard(self):
             for index, name in enumerate(self.unusual_names):
                 table = connections[self.using].ops.quote_name(name)
@@ -194,6 +209,20 @@ class OnPostgres(Both.Tests):
         self.assertRaisesRegex(IntegrityError, "its claim", self.assert_guarded, '"it\'s"', "fees")
         self.sql("SET ticketd.entering = on")
         self.assert_guarded('"it\'s"', "fees")
+
+    def test_migrate_needs_no_rights_to_a_table_in_another_schema(self):
+        self.deploy([create(define("Toll", table='"books"."tolls"', guard=None))])
+        define(guard=None)
+        define("Toll", table='"books"."tolls"')
+        self.sql("""CREATE ROLE deployer; GRANT ALL ON SCHEMA public, ticketd TO deployer;
+                    GRANT ALL ON ALL TABLES IN SCHEMA public TO deployer;
+                    GRANT ALL ON ALL SEQUENCES IN SCHEMA public TO deployer; SET ROLE deployer""")
+        self.addCleanup(self.sql, "DROP OWNED BY deployer; DROP ROLE deployer")
+        self.deploy([WRITE])
+        self.assertIn("permission denied", self.warnings)
+        self.sql("GRANT USAGE ON SCHEMA books TO deployer; SET ROLE deployer")
+        self.deploy([WRITE])
+        self.assertIn("Toll lacks its guard", self.warnings)
 
     def test_a_migration_can_choose_its_isolation_level(self):
         self.deploy([migrations.RunSQL("SET TRANSACTION ISOLATION LEVEL SERIALIZABLE"), WRITE])

@@ -58,13 +58,27 @@ def watch(plan: Any, models: list[Any], using: str) -> None:
             raise
         before, count, missing = count, _count_guards(using), guard.missing(models, using)
         if count < before:  # a table may not have its model's name yet
-            guard.warn([model for model in models
-                        if model.guard and not guard.is_installed(model, using)], using)
+            guard.warn([model for model in models if model.guard and not _is_dropped(model, plan)
+                        and not guard.is_installed(model, using)], using)
         return state
 
     for migration, _ in plan:
         migration.apply = functools.partial(run, migration.apply, migration.atomic)
         migration.unapply = functools.partial(run, migration.unapply, migration.atomic)
+
+
+def _is_dropped(model: Any, plan: Any) -> bool:
+    """Returns true if the plan takes back the creation of the model."""
+    app, name = model._meta.label_lower.split(".")  # pylint: disable=protected-access
+    for migration, is_backwards in plan:
+        if not is_backwards or migration.app_label != app:
+            continue
+        for step in reversed(migration.operations):
+            if isinstance(step, migrations.RenameModel) and step.new_name_lower == name:
+                name = step.old_name_lower
+            elif isinstance(step, migrations.CreateModel) and step.name_lower == name:
+                return True
+    return False
 
 
 def _count_guards(using: str) -> int:

@@ -1,13 +1,14 @@
 """Hooks into `check`, `migrate`, `flush` and deletions. Nothing here talks to ticketd."""
 
 import contextlib
+import sys
 from collections.abc import Iterator
 from typing import Any
 
 from django.apps import AppConfig, apps
 from django.core import checks
 from django.core.management import CommandError
-from django.db import connections, router, transaction
+from django.db import DatabaseError, connections, router, transaction
 from django.db.backends.signals import connection_created
 from django.db.models.signals import post_migrate, pre_delete, pre_migrate
 
@@ -43,6 +44,7 @@ class TicketdConfig(AppConfig):
 
     def before_migrations(self, using: str, plan: Any = (), **_: Any) -> None:
         models = [model for model in self._migrated(using) if isinstance(model.guard, bool)]
+        models = guard.accessible(models, using)
         if models and plan and connections[using].vendor in guard.VENDORS:
             _migrating.watch(plan, models, using)
 
@@ -64,10 +66,16 @@ class TicketdConfig(AppConfig):
                 try:
                     with _step(using):
                         guard.update(model, using, claims=model in claiming)
-                except Error as error:
-                    errors.append(f"migrated, but the guard is missing: {error}")
+                except (Error, DatabaseError, connections[using].Database.Error) as error:
+                    if not guard.is_required(model, using):
+                        print(f"warning: cannot update the guard of {model.__name__}: {error}",
+                              file=sys.stderr)
+                    elif isinstance(error, Error):
+                        errors.append(f"migrated, but the guard is missing: {error}")
+                    else:
+                        raise
         finally:
-            guard.warn(guard.missing(models, using), using)
+            guard.warn(guard.missing(guard.accessible(models, using), using), using)
         if errors:
             raise CommandError("\n".join(errors))
 

@@ -7,7 +7,7 @@ import sys
 from collections.abc import Iterable, Iterator
 from typing import Any
 
-from django.db import DEFAULT_DB_ALIAS, connections, transaction
+from django.db import DEFAULT_DB_ALIAS, ProgrammingError, connections, transaction
 
 from ticketd import guard
 from ticketd.errors import Error
@@ -52,6 +52,23 @@ def update(model: Any, using: str, *, claims: bool = False) -> None:
                           claims=claims)
         elif columns and not model.guard:
             guard.remove(cursor, table)  # even a disabled one
+
+
+def is_required(model: Any, using: str) -> bool:
+    """Returns true if a failed update() must fail `migrate`. Version 1.2.0 skipped the tables that
+    Django does not list, such as quoted ones, and those deployments must keep passing."""
+    return (connections[using].vendor not in VENDORS
+            or model._meta.db_table in connections[using].introspection.table_names())
+
+
+def accessible(models: Iterable[Any], using: str) -> list[Any]:
+    """Leaves out the models in schemas that the role may not use."""
+    found = []
+    for model in models:
+        with contextlib.suppress(ProgrammingError), transaction.atomic(using):
+            _columns(model, using)
+            found.append(model)
+    return found
 
 
 def table_of(model: Any, using: str) -> str:
