@@ -171,6 +171,10 @@ class Insertion {
     const std::optional<Objection> closing = doubt_about_lost_closing(survey, plan);
     if (closing && command_.list.is_strict) doubts.push_back(*closing);
     for (const Objection& each : doubts) {
+      if (each.kind.empty()) {
+        print_note("Warning: " + each.text);
+        continue;
+      }
       doubts_.push_back(prefix(survey.summary().name) + each.text);
       json_.add_doubt(survey.summary().name, each);
     }

@@ -87,7 +87,9 @@ bool will_be_shut(const Survey& survey, const std::string& label, const std::str
          std::ranges::none_of(survey.shown.periods, keeps_it_open);
 }
 
-/// The other system may have used one counter for several types of documents.
+/// The other system may have used one counter for several types of documents. That is evident if
+/// the lines that are left out have the next number, and none of the selected ones. Otherwise the
+/// objection gets no kind, which makes it a warning.
 void doubt_unselected(const Survey& survey, const Plan& plan, Doubts& all) {
   if (survey.list.unselected.empty()) return;
   NumberByPeriod last = survey.last;
@@ -99,22 +101,31 @@ void doubt_unselected(const Survey& survey, const Plan& plan, Doubts& all) {
     newest = std::max(newest, period);
     has_counters = has_counters || listed.is_bare;
   }
+  std::map<std::string, std::map<std::uint64_t, const Listed*>> left_out;
   for (const auto& [key, listed] : survey.list.unselected) {
-    const auto& [period, number] = listed.place;
     // Among printed numbers, bare digits are something else, such as the number of a check.
-    if (listed.is_bare && !has_counters) continue;
+    if (!listed.is_bare || has_counters)
+      left_out[listed.place.period][listed.place.number] = &listed;
+  }
+  const bool overlaps = std::ranges::any_of(survey.list.documents.all(), [&](const Listed& each) {
+    const auto found = left_out.find(each.place.period);
+    return found != left_out.end() && found->second.contains(each.place.number);
+  });
+  for (const auto& [period, lines] : left_out) {
+    const auto& [number, listed] = *lines.rbegin();
     if (number < first_free(survey, plan, period) || is_final(survey.shown, period, {})) continue;
     if (last.contains(period) ? number <= last.at(period) : will_be_shut(survey, period, newest))
       continue;
+    const bool asks = !overlaps && last.contains(period) && lines.contains(last.at(period) + 1);
     all.push_back(
-        {"skipped-lines",
-         "--where leaves out " + survey.on_line(listed) +
+        {asks ? "skipped-lines" : "",
+         "--where leaves out " + survey.on_line(*listed) +
              ", so the series would issue that number again. If such lines share the counter of "
-             "the series, select them too. Or confirm, and before the first take run " +
+             "the series, select them too. Or, between the import and the first take, run " +
              series::command_for("continue", survey.summary().name, " " + std::to_string(number),
                                  series::period_option(period)) +
              ".",
-         listed.line, listed.file});
+         listed->line, listed->file});
   }
 }
 

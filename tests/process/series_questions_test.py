@@ -55,16 +55,29 @@ class Warnings(Lists):
 class Selections(Lists):
     OPTIONS = "--column=number=No", "--where=Type=Sale"
 
-    def asked_about(self, sales, others):
-        """Returns the numbers that an import of the sales asks about."""
+    def import_sales(self, sales, others, *options):
         lines = [f"Credit,{each}\n" for each in others.split()]
         lines += [f"Sale,{each}\n" for each in sales.split()]
-        report = self.report("import", "Type,No\n" + "".join(lines), *self.OPTIONS)
-        self.assertEqual("dry-run", report["outcome"], report)
-        return " ".join(re.search(r"leaves out (\S+)", each["message"])[1]
-                        for each in report["doubts"] if each["kind"] == "skipped-lines")
+        return self.give("import", "Type,No\n" + "".join(lines), *self.OPTIONS, *options)
 
-    def test_an_import_asks_only_about_numbers_that_the_series_would_issue(self):
+    def named(self, sales, others):
+        """Returns the numbers that an import of the sales asks or warns about."""
+        said = self.assert_exit(0, self.import_sales(sales, others, "--dry-run")).err
+        return " ".join(sorted(re.findall(r"leaves out (\S+)", said)))
+
+    def test_an_import_stops_only_if_the_other_lines_continue_its_counter(self):
+        for form, sales, others, status in (
+                ("{number}", "1 2", "7", 0), ("{number}", "1 2", "1 2 3", 0),
+                ("R{number}", "R1 R2", "R3 R2", 0), ("{year}-{number}", "2021-1", "2022-1", 0),
+                ("{number}", "1 2", "3", 1), ("R{number}", "R6 R8", "R10 R7 R9 8", 1)):
+            self.create(form)
+            said = self.assert_exit(status, self.import_sales(sales, others), "leaves out").err
+            self.assertEqual(status == 0, "Warning: --where" in said, said)
+            self.assertEqual([] if status else sales.split(), self.register("text"))
+        report = self.report("import", "Type,No\nSale,R1\nCredit,R2\n", *self.OPTIONS)
+        self.assertEqual(["skipped-lines"], [each["kind"] for each in report["doubts"]])
+
+    def test_an_import_names_only_numbers_that_the_series_would_issue(self):
         for form, sales, others, expected in (
                 ("R{number}", "R2 R4", "R5 R7 R1 900", "R7"),
                 ("R{number}", "R2 R4", "R1 R3 R4 C9 900 none", ""),
@@ -73,22 +86,22 @@ class Selections(Lists):
                 ("{year}-{number}", "2021-2 2023-1", "2021-3 2024-1", "2021-3 2024-1"),
                 ("{year}-{number}", "2021-2 2023-1", "2020-9 2022-9", "")):
             self.create(form)
-            self.assertEqual(expected, self.asked_about(sales, others), (sales, others))
+            self.assertEqual(expected, self.named(sales, others), (sales, others))
 
-    def test_the_question_depends_on_the_register(self):
+    def test_the_warning_depends_on_the_register(self):
         self.create("R{number}", start=5, max=9)
-        self.assertEqual("", self.asked_about("R1", "R4 R10"))
-        self.assertEqual("R5", self.asked_about("R1", "R5 R10"))
+        self.assertEqual("", self.named("R1", "R4 R10"))
+        self.assertEqual("R5", self.named("R1", "R5 R10"))
         self.assert_exit(0, self.give("import", "number\nR5\n"))
-        self.assertEqual("", self.asked_about("R7", "R6"))
+        self.assertEqual("", self.named("R7", "R6"))
         self.create("{year}-{number}")
         self.assert_exit(0, self.series(self.node, "continue", "2023-1"))
-        self.assertEqual("", self.asked_about("2021-1", "2022-1 2023-1"))
+        self.assertEqual("", self.named("2021-1", "2022-1 2023-1"))
         self.create("{year}-{number}")
         self.take(self.node, "a", date="2020-05-01")
-        self.assertEqual("2020-2 2021-1", self.asked_about("2022-1", "2019-1 2020-2 2021-1"))
+        self.assertEqual("2020-2 2021-1", self.named("2022-1", "2019-1 2020-2 2021-1"))
         self.assert_exit(0, self.series(self.node, "close", "--until=2020-12-31", "--yes"))
-        self.assertEqual("2021-1", self.asked_about("2022-1", "2020-2 2021-1"))
+        self.assertEqual("2021-1", self.named("2022-1", "2020-2 2021-1"))
 
     def test_sums_and_lines_of_other_series_are_no_reason_to_ask(self):
         self.create("{number}")

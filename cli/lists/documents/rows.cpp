@@ -181,8 +181,7 @@ void RowReader::leave_out(const ListRow& row) {
                               .read(text_in(row.number, columns_.is_register()), period_of(row));
   if (!listed) return;
   listed->line = notes_.line_number;
-  Listed& highest = one.list.unselected[{listed->place.period, listed->is_bare}];
-  if (listed->place.number >= highest.place.number) highest = *std::move(listed);
+  one.list.unselected.try_emplace({listed->text(one.numbering), listed->is_bare}, *listed);
 }
 
 void RowReader::doubt_expected(const PackedList& documents) {
