@@ -34,7 +34,7 @@ struct SeriesList {
   std::set<std::string> unnumbered_voids;
   /// The reason of each void, by Listed::name().
   std::map<std::string, std::string> reasons;
-  /// Only for `import`: the highest number that --where leaves out, by period and Listed::is_bare.
+  /// Only for `import`: the numbers that --where leaves out, by text and Listed::is_bare.
   std::map<std::pair<std::string, bool>, Listed> unselected{};
   /// Why dates or fingerprints cannot be read. A list from before these columns may
   /// have others with the same names, so this is an error only if the series uses them.

@@ -171,7 +171,7 @@ class Insertion {
     const std::optional<Objection> closing = doubt_about_lost_closing(survey, plan);
     if (closing && command_.list.is_strict) doubts.push_back(*closing);
     for (const Objection& each : doubts) {
-      if (each.kind.empty()) {
+      if (each.is_warning) {
         print_note("Warning: " + each.text);
         continue;
       }

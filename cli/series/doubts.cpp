@@ -89,7 +89,7 @@ bool will_be_shut(const Survey& survey, const std::string& label, const std::str
 
 /// The other system may have used one counter for several types of documents. That is evident if
 /// the lines that are left out have the next number, and none of the selected ones. Otherwise the
-/// objection gets no kind, which makes it a warning.
+/// objection is only a warning.
 void doubt_unselected(const Survey& survey, const Plan& plan, Doubts& all) {
   if (survey.list.unselected.empty()) return;
   NumberByPeriod last = survey.last;
@@ -118,7 +118,7 @@ void doubt_unselected(const Survey& survey, const Plan& plan, Doubts& all) {
       continue;
     const bool asks = !overlaps && last.contains(period) && lines.contains(last.at(period) + 1);
     all.push_back(
-        {asks ? "skipped-lines" : "",
+        {"skipped-lines",
          "--where leaves out " + survey.on_line(*listed) +
              ", so the series would issue that number again. If such lines share the counter of "
              "the series, select them too. Or, between the import and the first take, run " +
@@ -126,6 +126,7 @@ void doubt_unselected(const Survey& survey, const Plan& plan, Doubts& all) {
                                  series::period_option(period)) +
              ".",
          listed->line, listed->file});
+    all.back().is_warning = !asks;
   }
 }
 

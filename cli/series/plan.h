@@ -29,6 +29,8 @@ struct Objection {
   std::optional<std::size_t> line{};
   /// See Listed::file.
   std::string file{};
+  /// True if the command goes on without asking.
+  bool is_warning = false;
 };
 
 struct Plan {
