@@ -134,7 +134,6 @@ class ByteReader {
   }
 
   bool ok() const { return ok_; }
-  std::string_view rest() const { return rest_; }
   std::size_t remaining() const { return rest_.size(); }
 
   /// Returns true if the whole input was read without an error.

@@ -90,7 +90,7 @@ class RegisterComparison {
   void advance();
   bool is_import() const { return on_match_ != nullptr; }
 
-  // These functions examine the current line of the list.
+  // The functions below examine the current line of the list.
   bool is_from_before(const series::Document* document) const;
   bool repeats_previous() const;
   bool is_listed_twice() const;

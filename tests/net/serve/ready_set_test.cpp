@@ -74,7 +74,7 @@ TEST_CASE("each change in a socket's readiness is reported once") {
   set.set->remove(member.handle);
 }
 
-TEST_CASE("a member sees the time of its own batch, not that of an earlier one") {
+TEST_CASE("each batch of events reads the clock again") {
   Set set;
   Pair pair;
   Listener member;
