@@ -394,7 +394,13 @@ void Replica::shut_down(std::function<void()> done) {
                       std::all_of(services_.all.begin(), services_.all.end(),
                                   [](const services::Service* each) { return each->is_idle(); });
     // The voters of a candidate that vanishes would wait for an election timeout.
-    const bool is_needed = leads() || node_.role() == raft::Role::kCandidate;
+    const auto may_vote_for_us = [this](const raft::Member& member) {
+      return member.voter && member.id != context_.self() &&
+             context_.transport.speaks(member.id, net::kOldestProtocolVersion);
+    };
+    const bool is_needed =
+        leads() || (node_.role() == raft::Role::kCandidate &&
+                    std::ranges::any_of(context_.members().members(), may_vote_for_us));
     if ((is_needed && !alone) || !idle || now() < asked_until.value_or(now())) return false;
     context_.loop.defer(
         done);  // `done` may close this replica, which must not happen inside a turn

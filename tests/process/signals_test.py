@@ -53,6 +53,18 @@ class Stop(ProcessTest):
         self.assertEqual(1, ticket(node))
         self.assertEqual(0, node.wait_exit())
 
+    def test_a_candidate_that_reaches_no_voter_stops_without_waiting_for_its_election(self):
+        cluster = self.new_cluster(2, "--election_timeout", 20_000 * SLOWDOWN)
+        ticket(cluster[1])  # the follower now has all entries, so it is told to campaign at once
+        cluster[2].pause()
+        cluster[1].terminate()
+        cluster[1].wait_line("transferring leadership")
+        cluster[1].status()  # the leader answers only after it has sent that message
+        cluster[1].kill()
+        cluster[2].resume()
+        cluster[2].wait_line("info candidate in term")
+        self.assertEqual(0, cluster[2].stop())
+
     def test_a_second_signal_ends_a_node_even_if_it_runs_as_pid_1(self):
         if subprocess.run([*AS_PROCESS_1, "true"], check=False, capture_output=True).returncode:
             self.skipTest("cannot create process namespaces")
