@@ -169,7 +169,7 @@ TEST_CASE("a leader that steps down refuses its queued requests, even without a 
   node.disk->hang();
   // The first request goes into the log, and the second waits for that save.
   for (int i = 0; i < 2; ++i) {
-    node.tickets->ask(ticket::Request{}, ticket::IfFollower::kRefuse, [](ticket::Answer) {});
+    node.tickets->ask(ticket::Request{}, ticket::IfFollower::kRefuse, [](const ticket::Answer&) {});
     cluster.world.run_for(10'000);
   }
   const auto waiting = [&] { return node.services->tickets.request_counts().waiting; };
