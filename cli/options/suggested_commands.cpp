@@ -87,7 +87,9 @@ std::string SuggestedCommands::beginning() const {
   // A directory that the user chose may be a volume that is not mounted. A new cluster there would
   // issue the old numbers again, so do not suggest one. `--found no` also rules one out.
   if (!directory_.empty() || !may_found_) return advice;
-  return advice + " To begin with a new cluster, run `" + with_options("ticketd start --id 1") +
+  // In a clone, the default directory is a folder of sources.
+  return advice + " To begin with a new cluster, run `" +
+         with_options("ticketd start --id 1 --path one") +
          "`. `ticketd --help` lists the commands.";
 }
 
