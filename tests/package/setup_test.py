@@ -12,8 +12,8 @@ from collections import Counter
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-TOOLS = ("bash", "cat", "dirname", "env", "grep", "head", "mkdir", "mktemp", "nproc", "sed", "sort",
-         "tail", "true")
+TOOLS = ("bash", "cat", "dirname", "env", "grep", "head", "mkdir", "mktemp", "nproc", "sed", "sleep",
+         "sort", "tail", "timeout", "true")
 # This CMake has the right version, and ends the script that calls it.
 CMAKE = '[ "$1" != --version ] || { echo cmake version 3.25.0; exit; }; echo configuring; exit 1'
 WITHOUT_TEST_PACKAGES = ("-DTICKETD_PYTHON3=", *(
@@ -148,6 +148,22 @@ class Scripts(InDirectory):
         self.assertRegex(self.run_script("setup"),
                          "(?s)ran micromamba.*helm.*ran micromamba.*django.*ran npm.*knex")
         self.assertNotIn("ran ", self.run_script("setup"))
+
+    def test_an_installation_that_hangs_is_tried_three_times(self) -> None:
+        self.add_apt(has_llhttp=True)
+        script = self.directory / "scripts/setup"
+        script.write_text(re.sub(r"(?m)^(attempt_minutes)=.*", r"\1=0.02",
+                                 script.read_text("utf-8")), "utf-8")
+        for folder in ("conda", "newest", "newest-postgresql"):
+            (self.directory / "build" / folder).mkdir(parents=True)
+        hanging = "trap '' TERM; exec sleep 100"
+        self.add_programs({"micromamba": hanging})
+        self.assertRegex(self.run_script("setup"),
+                         r"(?s)build/conda \(attempt 3 of 3\).*took over .* run this again")
+        self.add_programs({"micromamba": "",
+                           "npm": f"[ -f called ] || {{ : >called; {hanging}; }}"})
+        self.run_script("setup")
+        self.assertIn("knex", (self.directory / "build/npm/wanted").read_text("ascii"))
 
 
 class Configuration(InDirectory):
