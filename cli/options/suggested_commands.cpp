@@ -88,9 +88,9 @@ std::string SuggestedCommands::beginning() const {
   // issue the old numbers again, so do not suggest one. `--found no` also rules one out.
   if (!directory_.empty() || !may_found_) return advice;
   // In a clone, the default directory is a folder of sources.
-  return advice + " To begin with a new cluster, run `" +
-         with_options("ticketd start --id 1 --path one") +
-         "`. `ticketd --help` lists the commands.";
+  const bool is_in_clone = ::access("store/CMakeLists.txt", F_OK) == 0;
+  return advice + " To begin with a new cluster, run `" + with_options("ticketd start --id 1") +
+         (is_in_clone ? " --path one" : "") + "`. `ticketd --help` lists the commands.";
 }
 
 std::string SuggestedCommands::new_cluster(const std::string& address,

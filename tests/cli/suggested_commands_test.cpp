@@ -83,9 +83,8 @@ TEST_CASE("the join command suggests how to restart the node later, without join
       "stop this process and run `systemctl start ticketd`"));
 }
 
-TEST_CASE("a node without data suggests a new cluster only if the user chose no directory") {
-  CHECK(contains(commands_of({"-p1"}).beginning(),
-                 "`ticketd start --id 1 --path one --raft-port 1`"));
+TEST_CASE("a node without data suggests a new cluster only for the default directory") {
+  CHECK(contains(commands_of({"-p1"}).beginning(), "`ticketd start --id 1 --raft-port 1`"));
   CHECK_FALSE(contains(commands_of({"-P", "volume"}).beginning(), "ticketd start"));
   CHECK_FALSE(contains(commands_of({"--found", "no"}).beginning(), "ticketd start"));
 }

@@ -11,7 +11,7 @@ import subprocess
 from support import isolation
 from support.harness import Cluster, ProcessTest, close_cleanly, main
 from support.http_client import curl, ticket
-from support.node import LEADING, TICKETD, ticketd
+from support.node import LEADING, ROOT, TICKETD, ticketd
 
 
 class ClientCommands(ProcessTest):
@@ -123,6 +123,9 @@ class Usage(ProcessTest):
         suggested = re.search("To begin.*?`ticketd (.*?)`", answer.err)[1].split()
         node.rejoin(*suggested).wait_line(LEADING)
         self.assertEqual(1, ticket(node))
+
+    def test_ticketd_alone_in_a_clone_suggests_a_directory_beside_the_sources(self):
+        self.assert_exit(1, ticketd(cwd=ROOT), "`ticketd start --id 1 --path one`")
 
     def test_a_command_with_wrong_arguments_exits_with_2_and_prints_an_error(self):
         for arguments in (["begin"], ["start"], ["join", "--id", 1], ["join", "nowhere", "--id", 1],
