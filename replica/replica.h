@@ -83,7 +83,7 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   services::Life life() const override { return life_; }
   bool leads() const override { return node_.role() == raft::Role::kLeader; }
   const services::StateStore& state() const override { return applier_.state_store(); }
-  raft::LogFormat log_format() const override { return context_.committed_members().log_format(); }
+  raft::LogFormat log_format() const override;
   std::string why_closed() const override;
   std::string lack_of_space() override;
   bool has_disk_backlog() const override { return context_.disk.has_backlog(); }

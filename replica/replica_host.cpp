@@ -85,6 +85,12 @@ std::uint64_t Replica::time_us() {
   return lead_time_us_ + (now - lead_began_);
 }
 
+/// The entry that founds a cluster is never replaced, so its format holds before it is committed.
+raft::LogFormat Replica::log_format() const {
+  const bool is_founding_entry = node_.configuration().index == raft::Index(1);
+  return (is_founding_entry ? context_.members() : context_.committed_members()).log_format();
+}
+
 /// Uses the newest configuration even if it is uncommitted, because this node may not know a
 /// committed one yet. That is safe: a command cannot be committed before the configuration entry
 /// that opens the cluster for requests.

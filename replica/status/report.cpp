@@ -98,7 +98,7 @@ net::StatusReply Report::status() const {
   reply.snapshots_installed = counters.snapshots_installed;
   reply.version = context_.options.version;
   reply.last_minute = traffic().last_minute();
-  reply.log_format = context_.committed_members().log_format();
+  reply.log_format = context_.host.log_format();
   reply.closed = context_.host.why_closed();
   const auto followers = context_.node.followers(context_.now());
   for (const raft::Member& member : context_.members().members()) {

@@ -72,7 +72,7 @@ raft::LogFormat Cluster::reads_up_to(std::uint64_t id) const {
   return found == reads.end() ? raft::kNewestLogFormat : found->second;
 }
 
-void Cluster::bootstrap(std::uint64_t id) {
+void Cluster::bootstrap(std::uint64_t id, raft::LogFormat format) {
   Node& node = nodes[id];
   node.address = "node" + std::to_string(id) + ":1";
   node.durable = std::make_shared<DurableState>();
@@ -84,7 +84,7 @@ void Cluster::bootstrap(std::uint64_t id) {
   self.voter = true;
   self.addresses = {node.address, {{"http", "http-" + node.address}}};
   node.durable->hard_state.current_term = raft::Term(1);
-  raft::Configuration configuration({self});
+  raft::Configuration configuration({self}, format);
   if (!founders.empty()) {
     configuration = configuration.in_format(raft::kNewestLogFormat).closed_for(founders);
   }

@@ -38,7 +38,7 @@ class Cluster {
 
   Cluster();
   /// Starts the first member of a new cluster.
-  void bootstrap(std::uint64_t id);
+  void bootstrap(std::uint64_t id, raft::LogFormat format = raft::kOldestLogFormat);
   /// Asks the leader to add the node, starts the node, and waits until it is a voter or, as a
   /// permanent learner, has caught up. Returns false if the leader refuses.
   bool join(std::uint64_t id, bool replace = false, bool learner = false);

@@ -54,6 +54,19 @@ bool contains(const std::string& text, const std::string& part) {
   return text.find(part) != std::string::npos;
 }
 
+TEST_CASE("a new cluster has its log format before its first entry is committed") {
+  for (const ticket::Kind kind : {ticket::Kind::kCreate, ticket::Kind::kIncrement}) {
+    Cluster cluster;
+    cluster.bootstrap(1, raft::kNewestLogFormat);
+    const services::Host& host = *cluster.at(1).replica;
+    CHECK(host.log_format() == raft::kNewestLogFormat);
+    REQUIRE(cluster.world.run_until([&host] { return host.leads(); }));
+    REQUIRE(host.state().position().index == raft::Index(0));
+    const ticket::Answer answer = cluster.change(1, {.kind = kind, .sequence = "a", .value = 1});
+    CHECK_FALSE(std::holds_alternative<services::Refusal>(answer));
+  }
+}
+
 TEST_CASE("an upgrade activates the newer log format only if every member can read it") {
   MixedReleases cluster;
   // Node 3 must not lead, because an earlier release does not support upgrades.
