@@ -102,7 +102,10 @@ class Node {
         request.signal?.addEventListener("abort", abort);
         sent.on("response", (response) => {
           // A waiter goes on to the next node, and must not leave a connection at each.
-          if (request.waitMs && response.statusCode >= 409) sent.shouldKeepAlive = false;
+          if (request.waitMs && response.statusCode >= 409) {
+            sent.shouldKeepAlive = false;
+            response.on("end", () => sent.socket?.destroy()); // before the next one opens
+          }
           read(response, resolve, reject);
         });
         sent.on("error", reject).end(request.body);

@@ -20,6 +20,7 @@ const MAX_LATE_REPLIES = 3;
 const FAILOVER_MS = 3000;
 // A poll keeps a waiter's place for PLACE_MS, and is answered after half of that time. Two polls
 // overlap, at different nodes. After two silent nodes, a third must still be in time.
+// Unless the cluster says `keeps_place`, only an open poll keeps the place. Then none is cut short.
 const POLL_MS = 3000;
 const PLACE_MS = 4 * POLL_MS;
 const POLL_TIMEOUT_MS = 1250;
@@ -112,6 +113,7 @@ class Owner {
   #id = `${hostname()}:${process.pid}:${randomUUID()}`;
   #polls = new Set();
   #pollsSent = 0;
+  #keepsPlace = false;
 
   constructor(cluster, name, ttlMs, text) {
     this.ttlMs = ttlMs;
@@ -131,9 +133,8 @@ class Owner {
         lateReplies++;
       } catch (error) {
         if (signal.aborted || !error.retry || performance.now() >= deadline) throw error;
-        if (!(error instanceof errors.LockHeld)) {
-          console.warn(`ticketd: still waiting for the lock '${this.#name}': ${error.message}`);
-        }
+        if (error instanceof errors.LockHeld) this.#keepsPlace = "keeps_place" in error.details;
+        else console.warn(`ticketd: still waiting for the lock '${this.#name}': ${error.message}`);
         await this.#waitInQueue(deadline, signal);
       }
     }
@@ -177,7 +178,8 @@ class Owner {
     const refusing = new Set(); // the nodes that have refused their last poll
     const nodes = this.#cluster.rotation();
     for (let now, due = 0; !signal.aborted && (now = performance.now()) < deadline;) {
-      if (now >= due && this.#polls.size < MAX_POLLS) {
+      const isFull = this.#keepsPlace && this.#polls.size >= MAX_POLLS;
+      if (now >= due && !isFull) {
         const node = nodes.next().value;
         refusing.delete(node);
         this.#poll(node, signal);
@@ -190,18 +192,21 @@ class Owner {
       this.#polls.delete(poll);
       if (!error) return;
       if (!error.retry && refusing.add(node).size === this.#cluster.size) throw error;
-      if (!(error instanceof errors.LockHeld)) due = Math.min(due, performance.now() + PAUSE_MS);
+      if (error instanceof errors.LockHeld) this.#keepsPlace = "keeps_place" in error.details;
+      else due = Math.min(due, performance.now() + PAUSE_MS);
     }
   }
 
   #poll(node, signal) {
     const request = this.#takeRequest(signal, { wait_ms: PLACE_MS, poll: ++this.#pollsSent });
-    const poll = this.#cluster.askNode(node, { ...request, waitMs: PLACE_MS / 2 }, POLL_TIMEOUT_MS)
+    const [waitMs, timeoutMs] = this.#keepsPlace ? [PLACE_MS / 2, POLL_TIMEOUT_MS] : [PLACE_MS];
+    const poll = this.#cluster.askNode(node, { ...request, waitMs }, timeoutMs)
       .then(() => ({ poll }), (error) => ({ poll, node, error }));
     this.#polls.add(poll);
   }
 
-  #takeRequest(signal, waiting) {
+  /** Even a take that does not wait has `poll`, so that its refusal can say `keeps_place`. */
+  #takeRequest(signal, waiting = { poll: 1 }) {
     const ttlMs = Math.min(this.ttlMs, MAX_GRANT_MS);
     return this.#request("POST", { ttl_ms: ttlMs, text: this.#text, ...waiting }, signal);
   }

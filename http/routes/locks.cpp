@@ -124,6 +124,15 @@ Response taken(const Outcome& outcome, bool as_json) {
   return held(outcome, as_json, Verdict::kLockHeld, "Not taken: ");
 }
 
+/// Like taken(), but a refusal also tells the client that it can rely on `poll`.
+Response taken_with_poll(const Outcome& outcome, bool as_json) {
+  Response response = taken(outcome, as_json);
+  if (outcome.verdict == lock::Verdict::kRefused) {
+    response.problem->details.emplace_back("keeps_place", true);
+  }
+  return response;
+}
+
 /// Returns the response to a Take that wanted to wait, but was not allowed to.
 Response taken_at_once(const Outcome& outcome, bool as_json) {
   return outcome.verdict == lock::Verdict::kDone ? taken(outcome, as_json) : no_room_to_wait();
@@ -215,7 +224,8 @@ void take_lock(LockExchange& given, lock::Locks& locks) {
     take.wait_ms = 0;  // the lock may be free, or this may be its holder's renewal
     return locks.ask(std::move(take), Responder(given, counted, taken_at_once));
   }
-  const Responder responder(given, counted, taken);
+  const bool obeys_poll = take.poll != 0 && locks.polls_keep_places();
+  const Responder responder(given, counted, obeys_poll ? taken_with_poll : taken);
   locks.take(std::move(take), responder.has_left(), responder);
 }
 

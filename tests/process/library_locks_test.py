@@ -29,6 +29,8 @@ DRIVERS = Path(__file__).parent / "drivers"
 COMMANDS = {"python": [sys.executable, "-uB", DRIVERS / "lock_driver.py"],
             "node": ["node", DRIVERS / "lock_driver.mjs"]}
 PLACE_SECONDS = 12
+# Before log format 10, one begins every 3 s, and a silent node keeps it for 15 s.
+OPEN_POLLS = 6
 
 
 class User:
@@ -93,23 +95,35 @@ def wait_for_queue(node, name, length):
 
 class OnNodes(ProcessTest):
     def test_waiters_keep_their_places_and_the_holder_its_lock_while_their_node_is_frozen(self):
-        self.take_turns_with_a_frozen_leader(self.new_cluster(3))
+        cluster = self.new_cluster(3)
+        self.take_turns_beside(cluster, [cluster.leader()], connections=2)
 
     @tier("long")
     def test_waiters_keep_their_places_with_older_releases_and_during_an_upgrade(self):
         for name, upgraded in (("8f864e9", ()), ("5f65cde", ()), ("5f65cde", (2,))):
-            cluster = self.new_cluster()
-            for node in map(cluster.add, (1, 2, 3)):
-                if node.id not in upgraded:
-                    node.program = releases.program_of(name)
-                (node.start if node.id == 1 else partial(node.join, cluster[1]))()
-            cluster.wait_voters(1, 2, 3)
+            cluster = self.cluster_of_release(name, 3, upgraded)
             with self.noting(f"{name}, with {upgraded} upgraded"):
-                self.take_turns_with_a_frozen_leader(cluster)
+                self.take_turns_beside(cluster, [cluster.leader()], connections=OPEN_POLLS)
 
-    def take_turns_with_a_frozen_leader(self, cluster):
-        frozen, healthy, third = cluster.leader(), *cluster.followers()
-        urls = [frozen.url, healthy.url, third.url]
+    @tier("long")
+    def test_waiters_keep_their_places_if_their_next_two_nodes_freeze(self):
+        for cluster, connections in ((self.new_cluster(5), 2),
+                                     (self.cluster_of_release("5f65cde", 5), OPEN_POLLS)):
+            self.take_turns_beside(cluster, cluster.followers()[:2], connections)
+
+    def cluster_of_release(self, name, size, upgraded=()):
+        cluster, ids = self.new_cluster(), range(1, size + 1)
+        for node in map(cluster.add, ids):
+            if node.id not in upgraded:
+                node.program = releases.program_of(name)
+            (node.start if node.id == 1 else partial(node.join, cluster[1]))()
+        cluster.wait_voters(*ids)
+        return cluster
+
+    def take_turns_beside(self, cluster, frozen, connections):
+        """Freezes these nodes just after the waiters have joined the queue at the leader."""
+        nodes = [cluster.leader(), *cluster.followers()]
+        healthy, urls = nodes[-1], [node.url for node in nodes]
         pool = self.enterContext(ThreadPoolExecutor())
 
         def line_up(language):
@@ -125,7 +139,8 @@ class OnNodes(ProcessTest):
 
         def take_turns(language):
             holder, waiter, last, watcher = users[language]
-            assert_holds(lambda: waiter.connections() <= 2, "two connections", PLACE_SECONDS + 4)
+            assert_holds(lambda: waiter.connections() <= connections,
+                         f"{connections} connections in {language}", PLACE_SECONDS + 4)
             self.assertEqual((None, []), (holder.log.find("lost"), waiter.log.lines))
             holder.release()
             watcher.says(f"^{waiter.number()} {language}$")
@@ -136,8 +151,9 @@ class OnNodes(ProcessTest):
             self.assertEqual(sorted(set(changes)), changes)
 
         users = in_both_languages(line_up)
-        frozen.pause()
-        self.addCleanup(frozen.resume)
+        for node in frozen:
+            node.pause()
+            self.addCleanup(node.resume)
         in_both_languages(take_turns)
 
     def test_a_waiter_that_was_killed_after_several_requests_is_passed_over(self):
@@ -215,8 +231,8 @@ def granted(request, after_seconds=0):
                                      "owner": parameters_of(request)["owner"]}))
 
 
-def refused(status, name, retry=False):
-    return response(status, json.dumps({"name": name, "detail": name, "retry": retry}))
+def refused(status, name, retry=False, **values):
+    return response(status, json.dumps({"name": name, "detail": name, "retry": retry, **values}))
 
 
 class WithScriptedServers(ProcessTest):
@@ -301,14 +317,22 @@ class WithScriptedServers(ProcessTest):
     def test_a_waiter_counts_its_polls_and_leaves_busy_and_silent_nodes_whatever_its_timeout(self):
         def wait(language):
             busy = refused(503, "busy", True).replace("Connection: close", KEEP_OPEN)
-            server = ScriptedServer(self, [refused(409, "lock-held", True), busy, busy,
-                                           SILENCE, SILENCE, granted])
+            server = ScriptedServer(self, [refused(409, "lock-held", True, keeps_place=True),
+                                           busy, busy, SILENCE, SILENCE, granted])
             waiter = User(self, language, 5 * [f"http://{server.address}"], "hold", 600, 600, 600)
             wait_until(lambda: len(server.requests) >= 5, "two silent polls")
             self.assertLessEqual(waiter.connections(), 2)
             waiter.number()
             self.assertEqual(list("12345"),
                              [parameters_of(each)["poll"] for each in server.requests[1:6]])
+        in_both_languages(wait)
+
+    def test_a_waiter_cuts_no_poll_short_unless_the_cluster_keeps_its_place(self):
+        def wait(language):
+            server = ScriptedServer(self, [refused(409, "lock-held", True), SILENCE])
+            waiter = User(self, language, [f"http://{server.address}"], "hold", 600, 600, 600)
+            wait_until(lambda: len(server.requests) >= 5, "four silent polls")
+            self.assertEqual(4, waiter.connections())
         in_both_languages(wait)
 
     def test_late_replies_and_final_refusals_end_the_wait(self):

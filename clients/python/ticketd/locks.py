@@ -31,6 +31,7 @@ MAX_LATE_REPLIES = 3
 FAILOVER_SECONDS = 3
 # A poll keeps a waiter's place for PLACE_SECONDS, and is answered after half of that time. Two
 # polls overlap, at different nodes. After two silent nodes, a third must still be in time.
+# Unless the cluster says `keeps_place`, only an open poll keeps the place. Then none is cut short.
 POLL_SECONDS = 3
 PLACE_SECONDS = 4 * POLL_SECONDS
 POLL_TIMEOUT_SECONDS = 1.25
@@ -180,6 +181,7 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
             lambda: f"{socket.gethostname()}:{os.getpid()}:{uuid.uuid4().hex}")
         self._polled: queue.SimpleQueue[errors.Error | None] = queue.SimpleQueue()
         self._polls_sent = self._polls_ended = 0
+        self._keeps_place = False
 
     @property
     def _id(self) -> str:
@@ -199,7 +201,9 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
             except errors.Error as error:
                 if not error.retry or time.monotonic() >= deadline:
                     raise
-                if not isinstance(error, errors.LockHeld):
+                if isinstance(error, errors.LockHeld):
+                    self._keeps_place = "keeps_place" in error.details
+                else:
                     _log.warning("still waiting for the lock %r: %s", self._name, error)
                 self._wait_in_queue(deadline)
         raise errors.Unavailable(f"replies are too slow for the lock {self._name!r}. Raise its ttl")
@@ -272,7 +276,8 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
         refusing: set[int] = set()  # the nodes that have refused their last poll
         nodes, due = self._cluster.rotation(), -math.inf
         while not self.is_done and (now := time.monotonic()) < deadline:
-            if now >= due and self._polls_sent - self._polls_ended < MAX_POLLS:
+            is_full = self._keeps_place and self._polls_sent - self._polls_ended >= MAX_POLLS
+            if now >= due and not is_full:
                 refusing.discard(node := next(nodes))
                 self._polls_sent += 1
                 start(self._poll, node, self._polls_sent, refusing)
@@ -285,13 +290,17 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
                     return
                 if not error.retry and len(refusing) == self._cluster.size:
                     raise error
-                if not isinstance(error, errors.LockHeld):
+                if isinstance(error, errors.LockHeld):
+                    self._keeps_place = "keeps_place" in error.details
+                else:
                     due = min(due, time.monotonic() + PAUSE_SECONDS)
 
     def _poll(self, node: int, count: int, refusing: set[int]) -> None:
-        request = self._take_request(PLACE_SECONDS, count)._replace(wait=PLACE_SECONDS / 2)
+        request, timeout = self._take_request(PLACE_SECONDS, count), math.inf
+        if self._keeps_place:
+            request, timeout = request._replace(wait=PLACE_SECONDS / 2), POLL_TIMEOUT_SECONDS
         try:
-            reply = self._cluster.ask_node(node, request, POLL_TIMEOUT_SECONDS)
+            reply = self._cluster.ask_node(node, request, timeout)
         except errors.Error as error:
             if not error.retry:
                 refusing.add(node)
@@ -303,7 +312,8 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
         if self.is_done:  # the request was overtaken by the release
             self.give_back(int(reply.json["number"]))
 
-    def _take_request(self, wait: float = 0, poll: int | None = None) -> Request:
+    def _take_request(self, wait: float = 0, poll: int = 1) -> Request:
+        """Even a take that does not wait has `poll`, so that its refusal can say `keeps_place`."""
         return self._request("POST", wait, text=self._text, poll=poll,
                              ttl_ms=_milliseconds(min(self._ttl, MAX_GRANT_SECONDS)))
 
