@@ -33,12 +33,15 @@ ALL_DISKS_FACTOR = 5
 LONG_TROUBLES = [*ALL_DISKS, "stalled-checkpoint"]
 
 
+def shim_of(given: argparse.Namespace) -> Path:
+    return Path(given.build, "libticketd-shim.so").resolve()
+
+
 def run_trial(given: argparse.Namespace, directory: Path, cell: tuple[str, ...]) -> dict[str, Any]:
     say(f"trouble: {' '.join(cell)}")
     seconds = given.seconds * (ALL_DISKS_FACTOR if cell[0] in LONG_TROUBLES else 1)
     environment = {**os.environ, "PYTHONPATH": str(PROCESS_TESTS), "TICKETD": str(Ticketd.binary),
-                   "TICKETD_TEST_SHIM": str(given.build.resolve() / "libticketd-shim.so"),
-                   "TICKETD_TEST_TIMING": "1"}
+                   "TICKETD_TEST_SHIM": str(shim_of(given)), "TICKETD_TEST_TIMING": "1"}
     done = subprocess.run(
         [sys.executable, "-B", "-m", "support.trouble_trial", *cell, str(seconds), str(directory)],
         env=environment, capture_output=True, text=True, check=False)
@@ -63,6 +66,8 @@ def cost_of_trouble(given: argparse.Namespace, directory: Path) -> None:
     if given.protocol != "http":
         say("trouble: skipped, because its clients use HTTP")
         return
+    if not shim_of(given).exists():
+        raise Failed(f"needs the shim: cmake --build {given.build} --target ticketd-shim")
     cells = [(name, *case) for name in given.troubles
              for case in (CASES if name in ONE_MACHINE else ALL_DISKS_CASES)]
     with ThreadPoolExecutor(CLUSTERS_AT_ONCE) as pool:
