@@ -2,7 +2,8 @@
 #
 #   ticketd_add_test(<name> COMMAND <argument>... <options>)
 #   ticketd_python_test(<name> <file> [ARGUMENTS <argument>...] <options>)
-#   ticketd_test(<name> [SLOW_CASES] [GROUP <group>] SOURCES <file>... [LINKS <target>...] <options>)
+#   ticketd_test(<name> [SLOW_CASES] [COSTLY] [GROUP <group>] SOURCES <file>... [LINKS <target>...]
+#                <options>)
 #
 #   <options>: [DEPENDS <target>...] [LABELS <label>...] [TIMEOUT <s>] [ENVIRONMENT <name=value>...]
 #              [PROPERTIES <name> <value>...]
@@ -21,7 +22,8 @@
 # These labels add further runs:
 #
 #   threads   --all repeats it with the thread sanitizer
-#   unit      .ci/run runs it with the address sanitizer. Each usual ticketd_test() has it
+#   unit      .ci/run runs it with the address sanitizer. Each usual ticketd_test() has it, but
+#             that build leaves slow cases, and tests that are COSTLY to compile or run, to --all
 #   seeded    scripts/search gives it new seeds. Each test whose source asks for a seed has it
 
 # scripts/test and scripts/search read this. Each line is "NAME LABEL...:TARGET...".
@@ -119,7 +121,7 @@ function(ticketd_part_of_program script program sources)
 endfunction()
 
 function(ticketd_test name)
-  cmake_parse_arguments(arg "SLOW_CASES" "GROUP" "SOURCES;LINKS;${ticketd_test_keywords}" ${ARGN})
+  cmake_parse_arguments(arg "SLOW_CASES;COSTLY" "GROUP" "SOURCES;LINKS;${ticketd_test_keywords}" ${ARGN})
   if(arg_GROUP AND TICKETD_SOURCES_PER_FILE EQUAL 0)
     ticketd_extend_program(${arg_GROUP}_tests "${arg_SOURCES}" "${arg_LINKS}")
     ticketd_part_of_program(test_${name} ${arg_GROUP}_tests "${arg_SOURCES}")
@@ -129,13 +131,17 @@ function(ticketd_test name)
   set(program ${CMAKE_CURRENT_BINARY_DIR}/test_${name})
   ticketd_find_tier(${arg_LABELS})
   ticketd_find_seeded(${arg_SOURCES})
-  if(tier STREQUAL "usual")
+  if(tier STREQUAL "usual" AND NOT (arg_COSTLY AND TICKETD_SANITIZE))
     list(APPEND arg_LABELS unit)
   endif()
   set(options DEPENDS test_${name} ${arg_DEPENDS} LABELS ${arg_LABELS} ${seeded}
               TIMEOUT ${arg_TIMEOUT} ENVIRONMENT ${arg_ENVIRONMENT} PROPERTIES ${arg_PROPERTIES})
   if(arg_SLOW_CASES)
-    ticketd_add_test(${name}_slow COMMAND ${program} --test-suite=slow ${options})
+    set(slow_options ${options})
+    if(TICKETD_SANITIZE)
+      list(REMOVE_ITEM slow_options unit)
+    endif()
+    ticketd_add_test(${name}_slow COMMAND ${program} --test-suite=slow ${slow_options})
     set(other_cases --test-suite-exclude=slow)
   endif()
   ticketd_add_test(${name} COMMAND ${program} ${other_cases} ${options})

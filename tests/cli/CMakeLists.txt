@@ -1,4 +1,4 @@
-ticketd_test(cli GROUP cli SLOW_CASES
+ticketd_test(cli GROUP cli SLOW_CASES COSTLY
   SOURCES backup_test.cpp bench_options_test.cpp client_commands_test.cpp command_options_test.cpp config_file_test.cpp
           copy_options_test.cpp daemon_test.cpp documentation_test.cpp package_files_test.cpp help_test.cpp
           leave_test.cpp log_format_test.cpp nearest_test.cpp suggested_commands_test.cpp options_test.cpp pid_file_test.cpp credentials_test.cpp

@@ -37,8 +37,8 @@ enable_testing()
 add_custom_target(program COMMAND ${PROJECT_SOURCE_DIR}/compiler)
 ticketd_python_test(cases tests/process/cases_test.py)
 ticketd_add_test(compiled COMMAND true DEPENDS program LABELS unit threads)
-ticketd_add_test(sim_more_seeds COMMAND true LABELS gate)
-ticketd_add_test(sim_more_mixes COMMAND true LABELS gate)
+ticketd_add_test(sim_more_seeds COMMAND true LABELS long)
+ticketd_add_test(sim_more_mixes COMMAND true LABELS long)
 """
 GROUP = """
 cmake_minimum_required(VERSION 3.25)
@@ -193,6 +193,20 @@ class Tests(TinyProject):
             said = self.assert_exit(1, f"scripts/test --preset release {selection}")
             self.assertCountEqual(cases, re.findall(r"ERROR: ran (\w)", said))
         self.assertRegex(said, "repeat with: .* second_slow")  # which has no case
+
+    def test_only_the_sanitizers_leave_slow_cases_and_costly_tests_out_of_the_unit_tests(self):
+        self.write("CMakeLists.txt", GROUP)
+        self.write("main.cpp", "")
+        self.write("tests/CMakeLists.txt", """
+            ticketd_test(plain SLOW_CASES SOURCES ../main.cpp)
+            ticketd_test(costly COSTLY SOURCES ../main.cpp)""")
+        everything = ["plain", "plain_slow", "costly"]
+        for preset, name, tests in (("release", "unit", everything), ("asan", "unit", ["plain"]),
+                                    ("asan", "usual", everything)):
+            self.assert_exit(0, f"cmake --preset {preset}")
+            said = self.assert_exit(
+                0, f"bash -c 'source scripts/testing.sh; select_tests {preset} {name}'")
+            self.assertCountEqual(tests, re.findall(r"(?m)^\w+", said))
 
     def test_an_interrupted_step_ends_the_whole_run(self):
         for command in ("scripts/test --all", "scripts/search 60"):

@@ -14,7 +14,7 @@ ticketd_test(replica GROUP replica SLOW_CASES
           machine_test.cpp reply_conversion_test.cpp slots_test.cpp standing_test.cpp verifier_test.cpp
   LINKS replica_fixture)
 
-ticketd_test(replica_models GROUP replica
+ticketd_test(replica_models GROUP replica COSTLY
   SOURCES conditions_model_test.cpp limits_model_test.cpp peak_rate_model_test.cpp
           waiting_model_test.cpp
   LINKS replica_fixture)

@@ -16,7 +16,7 @@ ticketd_test(store_formats GROUP store
           snapshot_format_test.cpp keys_test.cpp storage_doc_test.cpp
   LINKS store_fixture store rapidcheck::rapidcheck)
 
-ticketd_test(store_crash GROUP store
+ticketd_test(store_crash GROUP store COSTLY
   SOURCES crash_test.cpp damage_test.cpp durability_test.cpp files_test.cpp full_disk_test.cpp
           io_error_test.cpp large_records_test.cpp rot_test.cpp seal_test.cpp steps_test.cpp
           verdicts_test.cpp
