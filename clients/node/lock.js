@@ -18,13 +18,13 @@ const MAX_RENEWAL_MS = 10_000;
 const MAX_LATE_REPLIES = 3;
 // Even a caller that does not want to wait repeats its requests for this long.
 const FAILOVER_MS = 3000;
-// A poll keeps a waiter's place for PLACE_MS, and is answered after half of that time. Two polls
-// overlap, at different nodes. After two silent nodes, a third must still be in time.
-// Unless the cluster says `keeps_place`, only an open poll keeps the place. Then none is cut short.
+// Polls overlap, at different nodes. Each keeps a waiter's place for PLACE_MS. Once the cluster has
+// said `keeps_place`, they are brief: they are answered after half of that time, and two are
+// enough. After two silent nodes, a third must still be in time. Any other poll must stay open.
 const POLL_MS = 3000;
 const PLACE_MS = 4 * POLL_MS;
 const POLL_TIMEOUT_MS = 1250;
-const MAX_POLLS = 2;
+const MAX_BRIEF_POLLS = 2;
 // A caller that gives up waits for this share of the client's timeout to leave the queue.
 const LEAVING_SHARE = 1 / 3;
 // A take may arrive after its owner has died or released the lock. So it asks for at most this
@@ -113,6 +113,7 @@ class Owner {
   #id = `${hostname()}:${process.pid}:${randomUUID()}`;
   #polls = new Set();
   #pollsSent = 0;
+  #briefPolls = 0;
   #keepsPlace = false;
 
   constructor(cluster, name, ttlMs, text) {
@@ -178,8 +179,7 @@ class Owner {
     const refusing = new Set(); // the nodes that have refused their last poll
     const nodes = this.#cluster.rotation();
     for (let now, due = 0; !signal.aborted && (now = performance.now()) < deadline;) {
-      const isFull = this.#keepsPlace && this.#polls.size >= MAX_POLLS;
-      if (now >= due && !isFull) {
+      if (now >= due && this.#briefPolls < MAX_BRIEF_POLLS) {
         const node = nodes.next().value;
         refusing.delete(node);
         this.#poll(node, signal);
@@ -198,11 +198,17 @@ class Owner {
   }
 
   #poll(node, signal) {
-    const request = this.#takeRequest(signal, { wait_ms: PLACE_MS, poll: ++this.#pollsSent });
-    const [waitMs, timeoutMs] = this.#keepsPlace ? [PLACE_MS / 2, POLL_TIMEOUT_MS] : [PLACE_MS];
-    const poll = this.#cluster.askNode(node, { ...request, waitMs }, timeoutMs)
+    const poll = this.#sendPoll(node, signal)
       .then(() => ({ poll }), (error) => ({ poll, node, error }));
     this.#polls.add(poll);
+  }
+
+  #sendPoll(node, signal) {
+    const request = this.#takeRequest(signal, { wait_ms: PLACE_MS, poll: ++this.#pollsSent });
+    if (!this.#keepsPlace) return this.#cluster.askNode(node, { ...request, waitMs: PLACE_MS });
+    this.#briefPolls++;
+    return this.#cluster.askNode(node, { ...request, waitMs: PLACE_MS / 2 }, POLL_TIMEOUT_MS)
+      .finally(() => this.#briefPolls--);
   }
 
   /** Even a take that does not wait has `poll`, so that its refusal can say `keeps_place`. */

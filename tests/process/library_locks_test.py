@@ -327,12 +327,14 @@ class WithScriptedServers(ProcessTest):
                              [parameters_of(each)["poll"] for each in server.requests[1:6]])
         in_both_languages(wait)
 
-    def test_a_waiter_cuts_no_poll_short_unless_the_cluster_keeps_its_place(self):
+    def test_a_waiter_neither_ends_nor_counts_polls_until_the_cluster_keeps_its_place(self):
         def wait(language):
-            server = ScriptedServer(self, [refused(409, "lock-held", True), SILENCE])
+            held = partial(refused, 409, "lock-held", True)
+            server = ScriptedServer(self, [held(), SILENCE, SILENCE, SILENCE,
+                                           held(keeps_place=True), granted])
             waiter = User(self, language, [f"http://{server.address}"], "hold", 600, 600, 600)
-            wait_until(lambda: len(server.requests) >= 5, "four silent polls")
-            self.assertEqual(4, waiter.connections())
+            wait_until(lambda: waiter.connections() >= 3, "three open polls")
+            waiter.number()
         in_both_languages(wait)
 
     def test_late_replies_and_final_refusals_end_the_wait(self):

@@ -29,13 +29,13 @@ MAX_RENEWAL_SECONDS = 10
 MAX_LATE_REPLIES = 3
 # Even a caller that does not want to wait repeats its requests for this long.
 FAILOVER_SECONDS = 3
-# A poll keeps a waiter's place for PLACE_SECONDS, and is answered after half of that time. Two
-# polls overlap, at different nodes. After two silent nodes, a third must still be in time.
-# Unless the cluster says `keeps_place`, only an open poll keeps the place. Then none is cut short.
+# Polls overlap, at different nodes. Each keeps a waiter's place for PLACE_SECONDS. Once the cluster
+# has said `keeps_place`, they are brief: they are answered after half of that time, and two are
+# enough. After two silent nodes, a third must still be in time. Any other poll must stay open.
 POLL_SECONDS = 3
 PLACE_SECONDS = 4 * POLL_SECONDS
 POLL_TIMEOUT_SECONDS = 1.25
-MAX_POLLS = 2
+MAX_BRIEF_POLLS = 2
 # A caller that gives up waits for this share of the client's timeout to leave the queue.
 LEAVING_SHARE = 1 / 3
 # A take may arrive after its owner has died or released the lock. So it asks for at most this
@@ -180,7 +180,8 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
         self._ids: dict[Process, str] = collections.defaultdict(
             lambda: f"{socket.gethostname()}:{os.getpid()}:{uuid.uuid4().hex}")
         self._polled: queue.SimpleQueue[errors.Error | None] = queue.SimpleQueue()
-        self._polls_sent = self._polls_ended = 0
+        self._polls_sent = 0
+        self._brief_polls: set[int] = set()
         self._keeps_place = False
 
     @property
@@ -276,16 +277,16 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
         refusing: set[int] = set()  # the nodes that have refused their last poll
         nodes, due = self._cluster.rotation(), -math.inf
         while not self.is_done and (now := time.monotonic()) < deadline:
-            is_full = self._keeps_place and self._polls_sent - self._polls_ended >= MAX_POLLS
-            if now >= due and not is_full:
+            if now >= due and len(self._brief_polls) < MAX_BRIEF_POLLS:
                 refusing.discard(node := next(nodes))
                 self._polls_sent += 1
+                if self._keeps_place:
+                    self._brief_polls.add(self._polls_sent)
                 start(self._poll, node, self._polls_sent, refusing)
                 due = now + POLL_SECONDS
             with contextlib.suppress(queue.Empty):
                 pause = due - now if now < due else POLL_SECONDS
                 error = self._polled.get(timeout=min(pause, deadline - now))
-                self._polls_ended += 1
                 if not error:
                     return
                 if not error.retry and len(refusing) == self._cluster.size:
@@ -296,11 +297,8 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
                     due = min(due, time.monotonic() + PAUSE_SECONDS)
 
     def _poll(self, node: int, count: int, refusing: set[int]) -> None:
-        request, timeout = self._take_request(PLACE_SECONDS, count), math.inf
-        if self._keeps_place:
-            request, timeout = request._replace(wait=PLACE_SECONDS / 2), POLL_TIMEOUT_SECONDS
         try:
-            reply = self._cluster.ask_node(node, request, timeout)
+            reply = self._send_poll(node, count)
         except errors.Error as error:
             if not error.retry:
                 refusing.add(node)
@@ -311,6 +309,16 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
         self._polled.put(None)
         if self.is_done:  # the request was overtaken by the release
             self.give_back(int(reply.json["number"]))
+
+    def _send_poll(self, node: int, count: int) -> Reply:
+        request = self._take_request(PLACE_SECONDS, count)
+        if count not in self._brief_polls:
+            return self._cluster.ask_node(node, request)
+        try:
+            return self._cluster.ask_node(node, request._replace(wait=PLACE_SECONDS / 2),
+                                          POLL_TIMEOUT_SECONDS)
+        finally:
+            self._brief_polls.remove(count)
 
     def _take_request(self, wait: float = 0, poll: int = 1) -> Request:
         """Even a take that does not wait has `poll`, so that its refusal can say `keeps_place`."""
