@@ -54,6 +54,7 @@ add_library(doctest::doctest ALIAS ticketd_options)
 add_library(test_main OBJECT main.cpp)
 add_subdirectory(tests)
 """
+COMMIT = "git -c user.name=a -c user.email=a@example.com commit --allow-empty -aqm Change"
 DOCTEST = "#include <doctest/doctest.h>\n"
 # Split, so that CMake does not take this file for one with marked or seeded cases.
 MARK, SEEDED = "@ti" + "er", "seeded" + "_random"
@@ -143,15 +144,6 @@ class Tests(TinyProject):
         self.assertCountEqual(["gate", "long"], self.cases())
         self.assertIn("setup", self.calls)
 
-    def test_all_runs_each_tier_and_step_and_names_what_failed_at_the_end(self):
-        self.assert_exit(0, "scripts/test --all")
-        self.assertCountEqual(["one", "gate", "long"] * 2, self.cases())
-        self.assertLessEqual({*GATE_STEPS, *FURTHER_STEPS}, {c.split()[0] for c in self.calls})
-        everything = self.calls
-        said = self.assert_exit(1, "scripts/test --all", FAILING="old-releases")
-        self.assertTrue(said.endswith("steps failed\nscripts/old-releases\n"), said)
-        self.assertCountEqual(everything, self.calls)
-
     def test_the_summary_counts_each_skipped_case_with_its_reason(self):
         for count, place in ((1, "CASE"), (2, "FIXTURE")):
             said = self.assert_exit(0, "scripts/test", **{
@@ -208,11 +200,6 @@ class Tests(TinyProject):
                 0, f"bash -c 'source scripts/testing.sh; select_tests {preset} {name}'")
             self.assertCountEqual(tests, re.findall(r"(?m)^\w+", said))
 
-    def test_an_interrupted_step_ends_the_whole_run(self):
-        for command in ("scripts/test --all", "scripts/search 60"):
-            self.assertNotIn("repeat", self.assert_exit(130, command, INTERRUPTED="fault-run"))
-            self.assertIn("fault-run", self.calls[-1])
-
     def test_wrong_arguments_run_no_test(self):
         for command in (".ci/run --all", "scripts/test --al", "scripts/test cases --all",
                         "scripts/test --all cases", "scripts/test --preset", "scripts/test case",
@@ -221,6 +208,48 @@ class Tests(TinyProject):
                         "scripts/search 1 typo", "scripts/search 1 compiled"):
             self.assert_exit(2, command)
             self.assertEqual([], self.cases())
+
+
+class FullRun(TinyProject):
+    def setUp(self):
+        super().setUp()
+        self.write(".gitignore", "build\ncalls\n")
+        self.assert_exit(0, f"git init -q && {COMMIT}")
+
+    def test_all_runs_each_tier_and_step_and_names_what_failed_at_the_end(self):
+        self.assert_exit(0, "scripts/test --all")
+        self.assertCountEqual(["one", "gate", "long"] * 2, self.cases())
+        self.assertLessEqual({*GATE_STEPS, *FURTHER_STEPS}, {c.split()[0] for c in self.calls})
+        everything = self.calls
+        said = self.assert_exit(1, "scripts/test --all", FAILING="old-releases")
+        self.assertTrue(said.endswith("steps failed\nscripts/old-releases\n"), said)
+        self.assertCountEqual(everything, self.calls)
+
+    def test_an_interrupted_step_ends_the_whole_run(self):
+        for command in ("scripts/test --all", "scripts/search 60"):
+            self.assertNotIn("repeat", self.assert_exit(130, command, INTERRUPTED="fault-run"))
+            self.assertIn("fault-run", self.calls[-1])
+
+    def test_all_continues_after_an_interruption_and_remembers_a_failure(self):
+        self.assert_exit(130, "scripts/test --all", FAILING="tryton", INTERRUPTED="fault-run")
+        said = self.assert_exit(1, "scripts/test --all")
+        self.assertRegex(self.calls[0], "^fault-run")
+        self.assertTrue(said.endswith("steps failed\nscripts/tryton\n"), said)
+        self.assert_exit(0, "scripts/test --all")
+        self.assertIn("tryton", self.calls)
+
+    def test_all_begins_again_if_the_sources_have_changed_since_the_interruption(self):
+        self.write("source", "first")
+        self.assert_exit(0, f"git add source && {COMMIT}")
+        for change in ("true", "echo second >source", "echo third >source", COMMIT, "touch new"):
+            self.assert_exit(0, change)
+            self.assert_exit(130, "scripts/test --all", INTERRUPTED="demo")
+            self.assertEqual("setup", self.calls[0], change)
+
+    def test_all_needs_a_clone(self):
+        shutil.rmtree(self.tree / ".git")
+        self.assertIn("use a clone", self.assert_exit(1, "scripts/test --all"))
+        self.assertEqual([], self.calls)
 
 
 class Search(TinyProject):
@@ -252,8 +281,7 @@ class Search(TinyProject):
 class OldReleases(TinyProject):
     def commit(self, version):
         self.write("program", f"#!/bin/sh\necho {version}")
-        return self.assert_exit(0, "git add -A && git -c user.name=a -c user.email=a@example.com "
-                                   "commit -qm Release && git rev-parse --short HEAD").strip()
+        return self.assert_exit(0, f"git add -A && {COMMIT} && git rev-parse --short HEAD").strip()
 
     def test_each_release_is_built_once_and_from_its_own_commit(self):
         shutil.copy(ROOT / "scripts/old-releases", self.tree / "scripts")
