@@ -22,8 +22,8 @@
 # These labels add further runs:
 #
 #   threads   --all repeats it with the thread sanitizer
-#   unit      .ci/run runs it with the address sanitizer. Each usual ticketd_test() has it, but
-#             that build leaves slow cases, and tests that are COSTLY to compile or run, to --all
+#   unit      .ci/run runs it with the address sanitizer. Each usual ticketd_test() has it.
+#             With a sanitizer, slow cases lack it, and so do tests that are COSTLY to build or run
 #   seeded    scripts/search gives it new seeds. Each test whose source asks for a seed has it
 
 # scripts/test and scripts/search read this. Each line is "NAME LABEL...:TARGET...".
