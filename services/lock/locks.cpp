@@ -77,7 +77,7 @@ void Locks::ask(Request request, Done done) {
 }
 
 bool Locks::adapt_to_log_format(Request& request) const {
-  if (polls_keep_places()) return true;
+  if (host().log_format() >= raft::kNewestWaitSince) return true;
   if (auto* take = std::get_if<Take>(&request)) take->poll = 0;
   if (host().log_format() >= raft::kStoredTtlSince) return true;
   if (auto* take = std::get_if<Take>(&request)) take->is_ttl_exact = false;
@@ -129,13 +129,15 @@ void Locks::attempt(std::function<bool(Draft&)> run, const Outcome& refused, raf
 
 // --- Long polls ----------------------------------------------------------------------------------
 
-bool Locks::polls_keep_places() const { return host().log_format() >= raft::kNewestWaitSince; }
+bool Locks::keeps_place(const Take& take) const {
+  return take.poll != 0 && host().log_format() >= raft::kNewestWaitSince;
+}
 
 void Locks::take(Take take, HasLeft has_left, Done done) {
   if (take.wait_ms == 0) return ask(std::move(take), std::move(done));
-  const bool keeps_place = take.poll != 0 && polls_keep_places();
-  const raft::Time until = host().now() + take.wait_ms * 1'000 / (keeps_place ? 2 : 1);
-  Wait wait{take.name, take.owner, 0, 0, until, std::move(has_left), std::move(done), keeps_place};
+  const bool is_brief = keeps_place(take);
+  const raft::Time until = host().now() + take.wait_ms * 1'000 / (is_brief ? 2 : 1);
+  Wait wait{take.name, take.owner, 0, 0, until, std::move(has_left), std::move(done), is_brief};
   begin_wait(std::move(take), std::move(wait), [](const Wait& /*wait*/, const Outcome& outcome) {
     return outcome.verdict == Verdict::kQueued;
   });

@@ -57,8 +57,8 @@ class Locks final : public services::LeaderService<Request, Outcome> {
   /// Takes the lock, and waits in its queue for up to Take::wait_ms. The verdict is kRefused if the
   /// lock was not taken in that time.
   void take(Take take, HasLeft has_left, Done done);
-  /// True once the log format allows Take::poll.
-  bool polls_keep_places() const;
+  /// True if the take has a Take::poll, and the log format allows that.
+  bool keeps_place(const Take& take) const;
   /// Waits until the lock's fencing number differs from `number`, but for at most `wait_ms`. Then
   /// answers like Show.
   void watch(std::string name, std::uint64_t number, std::uint64_t wait_ms, HasLeft has_left,

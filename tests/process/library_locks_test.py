@@ -330,10 +330,10 @@ class WithScriptedServers(ProcessTest):
     def test_a_waiter_neither_ends_nor_counts_polls_until_the_cluster_keeps_its_place(self):
         def wait(language):
             held = partial(refused, 409, "lock-held", True)
-            server = ScriptedServer(self, [held(), SILENCE, SILENCE, SILENCE,
-                                           held(keeps_place=True), granted])
+            server = ScriptedServer(self, [held(), *4 * [SILENCE], held(keeps_place=True),
+                                           granted])
             waiter = User(self, language, [f"http://{server.address}"], "hold", 600, 600, 600)
-            wait_until(lambda: waiter.connections() >= 3, "three open polls")
+            wait_until(lambda: waiter.connections() >= 4, "four open polls")
             waiter.number()
         in_both_languages(wait)
 
