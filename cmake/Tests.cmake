@@ -8,10 +8,10 @@
 #   <options>: [DEPENDS <target>...] [LABELS <label>...] [TIMEOUT <s>] [ENVIRONMENT <name=value>...]
 #              [PROPERTIES <name> <value>...]
 #
-# ticketd_test() builds the program test_<name>. With SLOW_CASES, the cases in doctest's suite "slow"
-# are a second test, <name>_slow. Tests that use the same headers form a GROUP. A build that compiles
-# whole targets as one file gives a group one program, and test_<name> is then a script that runs a
-# part of it. So local names must be unique within a group.
+# ticketd_test() builds the program test_<name>. With SLOW_CASES and a sanitizer, the cases in
+# doctest's suite "slow" are a second test, <name>_slow. Tests that use the same headers form a GROUP.
+# A build that compiles whole targets as one file gives a group one program, and test_<name> is then
+# a script that runs a part of it. So local names must be unique within a group.
 #
 # Each test has one of three labels, its tier. docs/internals/testing.md says how to choose.
 #
@@ -136,11 +136,9 @@ function(ticketd_test name)
   endif()
   set(options DEPENDS test_${name} ${arg_DEPENDS} LABELS ${arg_LABELS} ${seeded}
               TIMEOUT ${arg_TIMEOUT} ENVIRONMENT ${arg_ENVIRONMENT} PROPERTIES ${arg_PROPERTIES})
-  if(arg_SLOW_CASES)
+  if(arg_SLOW_CASES AND TICKETD_SANITIZE)
     set(slow_options ${options})
-    if(TICKETD_SANITIZE)
-      list(REMOVE_ITEM slow_options unit)
-    endif()
+    list(REMOVE_ITEM slow_options unit)
     ticketd_add_test(${name}_slow COMMAND ${program} --test-suite=slow ${slow_options})
     set(other_cases --test-suite-exclude=slow)
   endif()

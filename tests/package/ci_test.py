@@ -177,14 +177,16 @@ class Tests(TinyProject):
         self.write("CMakeLists.txt", GROUP)
         self.write("tests/CMakeLists.txt", """
             ticketd_test(first GROUP both SOURCES ../a.cpp ../b.cpp LABELS threads)
-            ticketd_test(second GROUP both SLOW_CASES SOURCES ../c.cpp)""")
+            ticketd_test(second GROUP both SLOW_CASES SOURCES ../c.cpp)
+            ticketd_test(without_cases GROUP both SOURCES ../empty.cpp)""")
+        self.write("empty.cpp", "")
         self.write("main.cpp", "#define DOCTEST_CONFIG_IMPLEMENT_WITH_MAIN\n" + DOCTEST)
         for name in "abc":
             self.write(f"{name}.cpp", DOCTEST + f'TEST_CASE("") {{ FAIL("ran {name}"); }}')
         for selection, cases in (("first", "ab"), ("second", "c"), ("unit", "abc")):
             said = self.assert_exit(1, f"scripts/test --preset release {selection}")
             self.assertCountEqual(cases, re.findall(r"ERROR: ran (\w)", said))
-        self.assertRegex(said, "repeat with: .* second_slow")  # which has no case
+        self.assertRegex(said, "repeat with: .* without_cases")
 
     def test_only_the_sanitizers_leave_slow_cases_and_costly_tests_out_of_the_unit_tests(self):
         self.write("CMakeLists.txt", GROUP)
@@ -192,9 +194,9 @@ class Tests(TinyProject):
         self.write("tests/CMakeLists.txt", """
             ticketd_test(plain SLOW_CASES SOURCES ../main.cpp)
             ticketd_test(costly COSTLY SOURCES ../main.cpp)""")
-        everything = ["plain", "plain_slow", "costly"]
-        for preset, name, tests in (("release", "unit", everything), ("asan", "unit", ["plain"]),
-                                    ("asan", "usual", everything)):
+        for preset, name, tests in (("release", "unit", ["plain", "costly"]),
+                                    ("asan", "unit", ["plain"]),
+                                    ("asan", "usual", ["plain", "plain_slow", "costly"])):
             self.assert_exit(0, f"cmake --preset {preset}")
             said = self.assert_exit(
                 0, f"bash -c 'source scripts/testing.sh; select_tests {preset} {name}'")

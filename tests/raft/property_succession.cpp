@@ -106,8 +106,8 @@ int repeated_elections(const Configuration& all, Delays delays) {
   return repeated;
 }
 
-TEST_CASE(
-    "a dead leader is usually replaced within one term, even if detection or disks are slow") {
+TEST_CASE("a dead leader is usually replaced within one term, even if detection or disks are slow" *
+          doctest::test_suite("slow")) {
   CHECK(repeated_elections(voters({1, 2, 3}), {10'000, 1'000}) == 0);
   CHECK(repeated_elections(voters({1, 2, 3}), {10'000, 50'000}) == 0);
   CHECK(repeated_elections(voters({1, 2, 3}), {10'000, 250'000}) < 5);

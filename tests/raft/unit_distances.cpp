@@ -162,7 +162,8 @@ TEST_CASE(
   CHECK_FALSE(stage.node().ready_to_serve());
 }
 
-TEST_CASE("under load a far learner is promoted if it lacks only what is on its way") {
+TEST_CASE("under load a far learner is promoted if it lacks only what is on its way" *
+          doctest::test_suite("slow")) {
   constexpr Micros kEntryInterval = 1'000;
   for (const Micros round_trips : {1U, 2U, 5U}) {
     Stage stage;

@@ -10,7 +10,7 @@ ticketd_add_test(store_million
   DEPENDS test_store LABELS long)
 
 # These start no threads, so they do not run with the thread sanitizer.
-ticketd_test(store_formats GROUP store
+ticketd_test(store_formats GROUP store SLOW_CASES
   SOURCES permissions_test.cpp backup_format_test.cpp journal_test.cpp overlay_test.cpp
           deferred_changes_test.cpp merges_test.cpp page_ends_test.cpp segments_test.cpp
           snapshot_format_test.cpp keys_test.cpp storage_doc_test.cpp
@@ -25,7 +25,7 @@ ticketd_test_needs_a_core(store_crash)
 
 # With sanitizers, only these tests run long enough to repay the time for optimizing.
 if(TICKETD_SANITIZE AND TARGET store_tests)
-  foreach(target store store_fixture store_tests)
+  foreach(target store store_fixture)
     target_compile_options(${target} PRIVATE -O1)
     set_target_properties(${target} PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
   endforeach()

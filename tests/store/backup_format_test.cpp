@@ -75,7 +75,8 @@ TEST_CASE("a backup and its preface can be read back") {
   CHECK(first_error(backup.file) == "");
 }
 
-TEST_CASE("a backup is refused if it was truncated or extended, or if any bit has changed") {
+TEST_CASE("a backup is refused if it was truncated or extended, or if any bit has changed" *
+          doctest::test_suite("slow")) {
   Backup intact;
   write(intact);
   REQUIRE(intact.parts.size() > 3);

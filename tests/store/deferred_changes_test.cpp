@@ -158,7 +158,8 @@ class RandomDeferring : public DeferringTable {
 
 }  // namespace
 
-TEST_CASE("deferring, merging, filtering, restarts and snapshots never change what is read") {
+TEST_CASE("deferring, merging, filtering, restarts and snapshots never change what is read" *
+          doctest::test_suite("slow")) {
   int deferring_checkpoints = 0;
   int filtered_lookups = 0;
   std::size_t gaps = 0;

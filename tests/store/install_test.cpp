@@ -80,7 +80,8 @@ std::vector<raft::SnapshotChunk> snapshot_of(const raft::Entries& log,
 
 }  // namespace
 
-TEST_CASE("a snapshot of 100,000 sequences is made, received and installed") {
+TEST_CASE("a snapshot of 100,000 sequences is made, received and installed" *
+          doctest::test_suite("slow")) {
   const raft::Entries log = log_of(1000, 100'000);
   TemporaryDirectory directory;
   DiskOptions options = small_options(directory.path());

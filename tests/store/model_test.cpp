@@ -231,7 +231,7 @@ class DiskAndModel {
 
 }  // namespace
 
-TEST_CASE("the disk matches a simple model under random operations") {
+TEST_CASE("the disk matches a simple model under random operations" * doctest::test_suite("slow")) {
   const bool passed = rc::check("random requests", [](std::uint64_t seed) {
     std::string error_text;
     try {

@@ -197,7 +197,8 @@ TEST_CASE_FIXTURE(CheckedMap, "a segment is cut if its records are many, or if t
   CHECK(rows() == before + 4);
 }
 
-TEST_CASE_FIXTURE(CheckedMap, "a changed, missing, added or outdated record or row is noticed") {
+TEST_CASE_FIXTURE(CheckedMap, "a changed, missing, added or outdated record or row is noticed" *
+                                  doctest::test_suite("slow")) {
   restart();
   change(500, 0);
   for (int round = 0; round < 300; ++round) {

@@ -1,4 +1,4 @@
-ticketd_test(series GROUP service
+ticketd_test(series GROUP service SLOW_CASES
   SOURCES changes_test.cpp digests_test.cpp encoding_test.cpp format_test.cpp group_test.cpp
           invariants_test.cpp migration_test.cpp random_test.cpp scan_test.cpp series_test.cpp
           replacement_test.cpp shut_periods_test.cpp

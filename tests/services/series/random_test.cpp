@@ -118,7 +118,8 @@ void check_registers(Applied<>& series, sim::SeriesModel& model) {
   REQUIRE(series.state.position().digest == series.records.digest());
 }
 
-TEST_CASE("requests have the outcomes of a model, in one entry as in several, and leave no hole") {
+TEST_CASE("requests have the outcomes of a model, in one entry as in several, and leave no hole" *
+          doctest::test_suite("slow")) {
   std::set<Verdict> seen;
   std::set<std::size_t> done_kinds;
   std::set<Source> done_sources;

@@ -196,7 +196,8 @@ Request any_change_on(Date day, Random& random, const sim::OneSeriesModel& one) 
   return Insert{"s", period, random.chance(3, 4) ? Source::kImport : Source::kList, {line}};
 }
 
-TEST_CASE("as time passes, the shut periods match a model, and the warning comes first") {
+TEST_CASE("as time passes, the shut periods match a model, and the warning comes first" *
+          doctest::test_suite("slow")) {
   const std::pair<Restart, std::uint64_t> days_per_step[] = {
       {Restart::kYearly, 120}, {Restart::kMonthly, 28}, {Restart::kDaily, 1}};
   for (std::uint64_t seed = test_seed(); seed < test_seed() + 240; ++seed) {
