@@ -13,7 +13,7 @@ from support.node import ROOT
 
 CONTRACTS = runpy.run_path(str(ROOT / "scripts/compatibility"))["CONTRACTS"]
 PARTS = ("build/release/ticketd", "clients/library", "contrib/helm/chart",
-         "contrib/kubernetes.yaml")
+         "contrib/kubernetes.yaml", "package.json")
 RELEASED_TEST = f"""
 import os, pathlib, signal, unittest
 ROOT = pathlib.Path(__file__).resolve().parents[2]
