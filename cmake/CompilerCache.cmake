@@ -11,10 +11,9 @@ else()
 endif()
 
 if(TICKETD_CCACHE AND CCACHE)
-  # The settings of GCC's garbage collector do not change an object. With CCACHE_DEPEND, a source
-  # that is not in the cache is preprocessed only once.
+  # The settings of GCC's garbage collector do not change an object.
   set(launcher ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1
-               CCACHE_DEPEND=1 CCACHE_IGNOREOPTIONS=--param=ggc-* ${CCACHE})
+               CCACHE_IGNOREOPTIONS=--param=ggc-* ${CCACHE})
   set(CMAKE_C_COMPILER_LAUNCHER ${launcher})
   set(CMAKE_CXX_COMPILER_LAUNCHER ${launcher})
 endif()
