@@ -136,6 +136,19 @@ raft::Save save_of(raft::Entries entries) {
   return save;
 }
 
+raft::Entries log_of_sequences(std::uint64_t entries, std::uint64_t sequences) {
+  raft::Entries log;
+  log.push_back(configuration_entry(1, 2, 3));
+  for (std::uint64_t i = 2; i <= entries; ++i) {
+    std::vector<std::string> names = {""};
+    for (std::uint64_t j = 0; j < sequences / entries + 1; ++j) {
+      names.push_back("sequence/" + std::to_string((i * 7919 + j) % sequences));
+    }
+    log.push_back(take_entry(i, 2, names, i));
+  }
+  return log;
+}
+
 raft::HardState hard_state_of(std::uint64_t term) {
   raft::HardState state;
   state.current_term = raft::Term(term);
@@ -528,6 +541,16 @@ void rot(const std::string& directory, const std::function<void(std::string& byt
 std::string read_text(const std::string& path) {
   std::ifstream in(path, std::ios::binary);
   return std::string(std::istreambuf_iterator<char>(in), {});
+}
+
+std::vector<std::string> snapshot_files(const std::string& path) {
+  std::vector<std::string> names;
+  for (const auto& entry : std::filesystem::directory_iterator(path)) {
+    if (entry.path().extension() == ".snap" || entry.path().extension() == ".new") {
+      names.push_back(entry.path().filename());
+    }
+  }
+  return names;
 }
 
 void flip_byte(const std::string& path, std::uint64_t offset) {

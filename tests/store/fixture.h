@@ -61,6 +61,8 @@ raft::Entry configuration_entry(std::uint64_t index, std::uint64_t term, std::ui
                                 raft::LogFormat format = raft::kNewestLogFormat);
 raft::Configuration configuration_of(std::uint64_t members);
 raft::Save save_of(raft::Entries entries);
+/// A log of term 2 that takes numbers from up to `sequences` sequences.
+raft::Entries log_of_sequences(std::uint64_t entries, std::uint64_t sequences);
 raft::HardState hard_state_of(std::uint64_t term);
 
 /// The state after applying the log up to an index.
@@ -162,6 +164,8 @@ inline bool contains(std::string_view text, std::string_view part) {
 }
 
 std::string read_text(const std::string& path);
+/// Returns the names of a directory's snapshot files, including unfinished ones.
+std::vector<std::string> snapshot_files(const std::string& path);
 void flip_byte(const std::string& path, std::uint64_t offset);
 
 }  // namespace ticketd::store::testing

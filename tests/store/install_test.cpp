@@ -1,33 +1,18 @@
-// Making, fetching, receiving and installing snapshots.
+// Receiving and installing snapshots.
 #include <doctest/doctest.h>
 
 #include <algorithm>
 #include <atomic>
 #include <cerrno>
-#include <filesystem>
 #include <string_view>
 
 #include "base/random.h"
 #include "store/files/durable.h"
-#include "store/files/file.h"
 #include "store/lmdb/database.h"
 #include "tests/store/fixture.h"
 
 namespace ticketd::store::testing {
 namespace {
-
-raft::Entries log_of(std::uint64_t entries, std::uint64_t sequences) {
-  raft::Entries log;
-  log.push_back(configuration_entry(1, 2, 3));
-  for (std::uint64_t i = 2; i <= entries; ++i) {
-    std::vector<std::string> names = {""};
-    for (std::uint64_t j = 0; j < sequences / entries + 1; ++j) {
-      names.push_back("sequence/" + std::to_string((i * 7919 + j) % sequences));
-    }
-    log.push_back(take_entry(i, 2, names, i));
-  }
-  return log;
-}
 
 struct Hook {
   explicit Hook(DurableStepHook hook) { set_durable_step_hook(hook); }
@@ -56,16 +41,6 @@ void stage_all(TestReplica& receiver, const std::vector<raft::SnapshotChunk>& ch
   REQUIRE(held == chunks.back().total_bytes);
 }
 
-std::vector<std::string> snapshot_files(const std::string& path) {
-  std::vector<std::string> names;
-  for (const auto& entry : std::filesystem::directory_iterator(path)) {
-    if (entry.path().extension() == ".snap" || entry.path().extension() == ".new") {
-      names.push_back(entry.path().filename());
-    }
-  }
-  return names;
-}
-
 /// Returns the snapshot of a replica that has applied `log`.
 std::vector<raft::SnapshotChunk> snapshot_of(const raft::Entries& log,
                                              std::size_t chunk_bytes = 32 << 10) {
@@ -82,7 +57,7 @@ std::vector<raft::SnapshotChunk> snapshot_of(const raft::Entries& log,
 
 TEST_CASE("a snapshot of 100,000 sequences is made, received and installed" *
           doctest::test_suite("slow")) {
-  const raft::Entries log = log_of(1000, 100'000);
+  const raft::Entries log = log_of_sequences(1000, 100'000);
   TemporaryDirectory directory;
   DiskOptions options = small_options(directory.path());
   options.map_bytes = 64 << 20;
@@ -124,139 +99,8 @@ TEST_CASE("an empty state can be sent as a snapshot") {
   CHECK(receiver.install(chunks.front().snapshot_id).ok());
 }
 
-TEST_CASE("a snapshot file is reused until the log is compacted past it") {
-  TemporaryDirectory directory;
-  DiskOptions options = small_options(directory.path());
-  options.log_tail_bytes = 100'000;
-  TestReplica sender(options);
-  sender.append_and_apply(log_of(50, 100));
-  sender.checkpoint();
-  raft::FetchChunk request;
-  request.max_bytes = 100;
-  const std::optional<raft::SnapshotChunk> first = sender.fetch_chunk(request);
-  REQUIRE(first.has_value());
-  const std::optional<raft::SnapshotChunk> second = sender.fetch_chunk(request);
-  REQUIRE(second.has_value());
-  CHECK(*first == *second);
-  CHECK(sender.disk().counters().snapshots_made == 1);
-
-  std::uint64_t index = 50;
-  while (sender.compacted() <= first->snapshot_id.index) {
-    ++index;
-    sender.append_and_apply({large_entry(index, 2, 50'000)});
-  }
-  sender.checkpoint();
-  const std::optional<raft::SnapshotChunk> third = sender.fetch_chunk(request);
-  REQUIRE(third.has_value());
-  CHECK(third->snapshot_id.index > first->snapshot_id.index);
-  CHECK(third->file_id != first->file_id);
-  CHECK(sender.disk().counters().snapshots_made == 2);
-  // The oldest snapshot file can still be read. For an unknown file, fetch() returns no chunk.
-  request.snapshot_id = first->snapshot_id;
-  request.file_id = first->file_id;
-  request.offset = 100;
-  CHECK(sender.fetch_chunk(request).has_value());
-  request.file_id ^= 1;
-  CHECK_FALSE(sender.fetch_chunk(request).has_value());
-  CHECK(snapshot_files(directory.path()).size() == 2);
-}
-
-TEST_CASE("a snapshot stays readable while newer ones are made") {
-  TemporaryDirectory directory;
-  TestReplica sender(small_options(directory.path()));
-  sender.append_and_apply(log_of(50, 100));
-  raft::FetchChunk request;
-  request.max_bytes = 50;
-  std::optional<raft::SnapshotChunk> chunk = sender.fetch_chunk(request);
-  REQUIRE(chunk.has_value());
-  REQUIRE_FALSE(chunk->last());
-  request.snapshot_id = chunk->snapshot_id;
-  request.file_id = chunk->file_id;
-  for (std::uint64_t index = 51; !chunk->last(); index += 3) {
-    for (std::uint64_t newer = index; newer < index + 3; ++newer) {
-      sender.append_and_apply({take_entry(newer, 2, {"new"})});
-      REQUIRE(sender.make_snapshot().value());
-    }
-    request.offset = chunk->offset + chunk->data.size();
-    chunk = sender.fetch_chunk(request);
-    REQUIRE(chunk.has_value());
-  }
-  CHECK(snapshot_files(directory.path()).size() == 2);
-}
-
-TEST_CASE("snapshot files outlast a restart, unless they are unfinished or damaged") {
-  TemporaryDirectory directory;
-  const DiskOptions options = small_options(directory.path());
-  std::vector<raft::SnapshotChunk> before;
-  {
-    TestReplica sender(options);
-    sender.append_and_apply(log_of(50, 100));
-    sender.checkpoint();
-    before = sender.fetch_snapshot();
-  }
-  const std::string unfinished = directory.path() + "/snapshot-1-1-00.snap.new";
-  { File::open(unfinished, File::Mode::kCreate).value(); }
-  TestReplica sender(options);
-  CHECK_FALSE(exists(unfinished));
-  CHECK(sender.fetch_snapshot() == before);
-  CHECK(sender.disk().counters().snapshots_made == 0);
-  // A file that has rotted since is replaced.
-  const std::string rotten = directory.path() + "/" + snapshot_files(directory.path()).at(0);
-  flip_byte(rotten, before.front().total_bytes / 2);
-  CHECK(sender.fetch_snapshot().at(0).file_id != before.front().file_id);
-  CHECK_FALSE(exists(rotten));
-}
-
-TEST_CASE("a requested snapshot contains everything that was applied before the request") {
-  TemporaryDirectory directory;
-  const DiskOptions options = small_options(directory.path());
-  const raft::Entries log = log_of(50, 100);
-  {
-    TestReplica replica(options);
-    CHECK(replica.disk().newest_snapshot() == raft::SnapshotId{});
-    CHECK(replica.make_snapshot().value() == false);
-    for (const raft::Entry& entry : log) {
-      replica.append_and_apply({entry});
-      const bool due = entry.index.value % 25 == 0;
-      if (due) {
-        // The snapshot must include the applied state, although that state is usually not in LMDB
-        // yet.
-        CHECK(replica.make_snapshot().value() == true);
-        CHECK(replica.disk().newest_snapshot() == raft::SnapshotId{entry.index, entry.term});
-        CHECK(replica.make_snapshot().value() == false);
-      }
-    }
-    CHECK(replica.disk().counters().snapshots_made == 2);
-    CHECK(replica.fetch_snapshot().front().snapshot_id == replica.disk().newest_snapshot());
-  }
-  TestReplica replica(options);
-  CHECK(replica.disk().newest_snapshot().index == raft::Index(50));
-  CHECK(replica.make_snapshot().value() == false);
-  replica.append_and_apply({take_entry(51, 2, {"new"})});
-  CHECK(replica.make_snapshot().value() == true);
-  CHECK(snapshot_files(directory.path()).size() == 2);
-}
-
-TEST_CASE("a snapshot request reuses the snapshot being written, unless that one is too old") {
-  TemporaryDirectory directory;
-  TestReplica replica(small_options(directory.path()));
-  const raft::Entries log = log_of(50, 20'000);
-  replica.append_and_apply(log);
-  std::vector<bool> made;
-  const auto order = [&] {
-    replica.disk().make_snapshot([&](const Result<bool>& result) { made.push_back(*result); });
-  };
-  order();
-  order();
-  replica.append_and_apply({take_entry(51, 2, {"new"})});
-  order();
-  replica.loop().run_until([&] { return made.size() == 3; });
-  CHECK(made == std::vector<bool>{true, true, true});
-  CHECK(replica.disk().newest_snapshot().index == raft::Index(51));
-}
-
 TEST_CASE("stage() returns how many bytes of the snapshot have been received") {
-  const std::vector<raft::SnapshotChunk> chunks = snapshot_of(log_of(200, 2000), 5000);
+  const std::vector<raft::SnapshotChunk> chunks = snapshot_of(log_of_sequences(200, 2000), 5000);
   REQUIRE(chunks.size() > 3);
   TemporaryDirectory directory;
   const DiskOptions options = small_options(directory.path());
@@ -286,7 +130,7 @@ TEST_CASE("stage() returns how many bytes of the snapshot have been received") {
 }
 
 TEST_CASE("a corrupt snapshot is refused and changes nothing") {
-  const raft::Entries log = log_of(100, 300);
+  const raft::Entries log = log_of_sequences(100, 300);
   const std::vector<raft::SnapshotChunk> chunks = snapshot_of(log, 1 << 20);
   REQUIRE(chunks.size() == 1);
   const std::string good(chunks[0].data.view());
@@ -318,7 +162,7 @@ TEST_CASE("a corrupt snapshot is refused and changes nothing") {
 }
 
 TEST_CASE("installing a snapshot does not lose a vote that is saved meanwhile") {
-  const raft::Entries log = log_of(400, 60'000);
+  const raft::Entries log = log_of_sequences(400, 60'000);
   const std::vector<raft::SnapshotChunk> chunks = snapshot_of(log, 1 << 20);
   TemporaryDirectory directory;
   DiskOptions options = small_options(directory.path());
@@ -377,7 +221,7 @@ TEST_CASE("after a snapshot is installed, the old data does not count as used") 
   DiskOptions options = small_options(directory.path());
   options.map_bytes = 64 << 20;
   TestReplica receiver(options);
-  receiver.append_and_apply(log_of(400, 60'000));
+  receiver.append_and_apply(log_of_sequences(400, 60'000));
   receiver.checkpoint();
   stage_all(receiver, chunks);
   REQUIRE(receiver.install(chunks[0].snapshot_id).ok());
@@ -385,7 +229,7 @@ TEST_CASE("after a snapshot is installed, the old data does not count as used") 
 }
 
 TEST_CASE("installing a second snapshot fails while the old tables cannot be cleared") {
-  const raft::Entries log = log_of(100, 300);
+  const raft::Entries log = log_of_sequences(100, 300);
   const std::vector<raft::SnapshotChunk> chunks = snapshot_of(log, 1 << 20);
   TemporaryDirectory directory;
   at_hook = true;
@@ -414,7 +258,8 @@ TEST_CASE("installing a second snapshot fails while the old tables cannot be cle
 }
 
 TEST_CASE("a snapshot that does not fit into the LMDB map is refused and changes nothing") {
-  const std::vector<raft::SnapshotChunk> chunks = snapshot_of(log_of(400, 100'000), 1 << 20);
+  const std::vector<raft::SnapshotChunk> chunks =
+      snapshot_of(log_of_sequences(400, 100'000), 1 << 20);
   TemporaryDirectory directory;
   DiskOptions options = small_options(directory.path());
   options.map_bytes = 1 << 20;
