@@ -9,8 +9,9 @@ namespace {
 
 constexpr raft::Micros kPeriodMin = 1'000'000;
 constexpr unsigned kSamplesPerPeriodMin = 4;
-/// A link that streams this much in a period may have had a queue all the time.
-constexpr std::uint64_t kLoadedLinkBytes = 4 << 10;
+/// If this much is streamed in a period, a queue may have lasted all the time. The links of a
+/// machine share its queues, so that also delays a link which is idle or stalled.
+constexpr std::uint64_t kLoadedLinksBytes = 4 << 10;
 /// Shorter round trips fit into the usual timeouts. Longer ones are not due to distance.
 constexpr raft::Micros kRoundTripMin = 3'000, kRoundTripMax = 500'000;
 
@@ -23,6 +24,8 @@ void Links::reported(raft::MemberId member, const net::MemberStatus& status) {
   link.ours.member = member;
   link.ours.echo_us = status.sent_us;
   link.reported_at = context_.now();
+  link.streamed_to_member = 0;
+  for (const net::LinkReport& each : status.links) link.streamed_to_member += each.streamed_bytes;
   const net::LinkReport* theirs = status.link_with(context_.self());
   if (theirs == nullptr) return;
   const raft::Time sent(theirs->echo_us);
@@ -35,7 +38,7 @@ void Links::reported(raft::MemberId member, const net::MemberStatus& status) {
 void Links::add_sample(Link& link, raft::Micros round_trip) const {
   Period& period = link.period;
   const raft::Time now = link.reported_at;
-  if (period.samples == 0) period = {now, context_.options.processor_us(), link.streamed_bytes()};
+  if (period.samples == 0) period = {now, context_.options.processor_us(), streamed_on_all_links()};
   period.shortest = std::min(period.shortest, round_trip);
   link.latest = round_trip;
   link.recent = std::min(link.recent.value_or(round_trip), round_trip);
@@ -43,7 +46,7 @@ void Links::add_sample(Link& link, raft::Micros round_trip) const {
   if (++period.samples < kSamplesPerPeriodMin || now - period.began < kPeriodMin) return;
   // Any leader would have the same queues, so they must not count as distance.
   const bool was_loaded =
-      link.streamed_bytes() - period.streamed_bytes >= kLoadedLinkBytes ||
+      streamed_on_all_links() - period.streamed_bytes >= kLoadedLinksBytes ||
       is_busy(context_.options.processor_us() - period.processor_us, now - period.began);
   if (!was_loaded) link.ours.round_trip_us = period.shortest;
   link.recent = period.shortest;
@@ -93,7 +96,16 @@ bool Links::has_echoed(raft::MemberId member, raft::Time time) const {
 }
 
 std::uint64_t Links::streamed_bytes(raft::MemberId member) const {
-  return link_with(member).streamed_bytes();
+  const Link& link = link_with(member);
+  return link.ours.streamed_bytes + link.theirs.streamed_bytes;
+}
+
+std::uint64_t Links::streamed_on_all_links() const {
+  std::uint64_t total = 0;
+  for (const auto& [member, link] : links_) {
+    total += link.ours.streamed_bytes + link.streamed_to_member;
+  }
+  return total;
 }
 
 }  // namespace ticketd::replica

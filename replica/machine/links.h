@@ -55,11 +55,12 @@ class Links {
     /// The last sample, and the shortest one of this period and the one before.
     raft::Micros latest = 0;
     std::optional<raft::Micros> recent;
-
-    std::uint64_t streamed_bytes() const { return ours.streamed_bytes + theirs.streamed_bytes; }
+    /// What that member has received from all others together.
+    std::uint64_t streamed_to_member = 0;
   };
 
   const Link& link_with(raft::MemberId member) const;
+  std::uint64_t streamed_on_all_links() const;
   void add_sample(Link& link, raft::Micros round_trip) const;
 
   const Context& context_;

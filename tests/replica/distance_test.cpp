@@ -199,6 +199,29 @@ TEST_CASE("delays do not count as distance while the leader's links or its proce
   }
 }
 
+TEST_CASE("delays on an idle link do not count as distance while another link is loaded") {
+  for (const std::uint64_t sender : {1U, 2U, 3U}) {
+    for (const std::uint64_t receiver : {1U, 2U, 3U}) {
+      if (sender == receiver) continue;
+      CAPTURE(sender);
+      CAPTURE(receiver);
+      Sites sites;
+      const auto all_reported_ms = [&sites] {
+        return std::vector{sites.reported_ms(1, 2), sites.reported_ms(1, 3),
+                           sites.reported_ms(2, 1), sites.reported_ms(3, 1)};
+      };
+      sites.place({0, 100, 100});
+      for (int step = 0; step < 12; ++step) {
+        sites.at(receiver).replica->on_receiving(sites.node(sender).self(), 10'000);
+        sites.world.run_for(kSecond / 4);
+      }
+      CHECK(all_reported_ms() == std::vector<std::uint64_t>(4, 0));
+      sites.world.run_for(3 * kSecond);
+      CHECK(all_reported_ms() == std::vector<std::uint64_t>(4, 100));
+    }
+  }
+}
+
 TEST_CASE("a pause doubles up to a limit, and starts over after a long time") {
   Backoff backoff(kSecond);
   raft::Time now;
