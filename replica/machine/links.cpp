@@ -18,9 +18,11 @@ constexpr raft::Micros kRoundTripMin = 3'000, kRoundTripMax = 500'000;
 }  // namespace
 
 void Links::reported(raft::MemberId member, const net::MemberStatus& status) {
+  // Any report that has waited for a connection is in the oldest protocol, and measures nothing.
+  if (!status.uptime_us) return;
   Link& link = links_[member];
-  if (status.uptime_us < link.uptime_us) link = {};  // it has restarted, perhaps at another site
-  link.uptime_us = status.uptime_us;
+  if (*status.uptime_us < link.uptime_us) link = {};  // it has restarted, perhaps at another site
+  link.uptime_us = *status.uptime_us;
   link.ours.member = member;
   link.ours.echo_us = status.sent_us;
   link.reported_at = context_.now();
@@ -48,7 +50,10 @@ void Links::add_sample(Link& link, raft::Micros round_trip) const {
   const bool was_loaded =
       streamed_on_all_links() - period.streamed_bytes >= kLoadedLinksBytes ||
       is_busy(context_.options.processor_us() - period.processor_us, now - period.began);
-  if (!was_loaded) link.ours.round_trip_us = period.shortest;
+  if (!was_loaded) {
+    link.ours.round_trip_us = period.shortest;
+    link.was_ever_idle = true;
+  }
   link.recent = period.shortest;
   period.samples = 0;
 }
@@ -81,6 +86,11 @@ const Links::Link& Links::link_with(raft::MemberId member) const {
 raft::Micros Links::round_trip(raft::MemberId member) const {
   const raft::Micros recent = link_with(member).recent.value_or(0);
   return recent < kRoundTripMin ? 0 : std::min(recent, kRoundTripMax);
+}
+
+raft::Micros Links::distance(raft::MemberId member) const {
+  const Link& link = link_with(member);
+  return link.was_ever_idle ? link.ours.round_trip_us.value_or(0) : 0;
 }
 
 raft::Micros Links::lateness(raft::MemberId member, raft::Micros report_interval) const {

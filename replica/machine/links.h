@@ -26,10 +26,8 @@ class Links {
   /// Returns the round trip that timeouts must allow for: 0 on a local network, or if it is
   /// unknown.
   raft::Micros round_trip(raft::MemberId member) const;
-  /// See net::LinkReport::round_trip_us. Returns 0 if it is unknown.
-  raft::Micros distance(raft::MemberId member) const {
-    return link_with(member).ours.round_trip_us.value_or(0);
-  }
+  /// See net::LinkReport::round_trip_us. Returns 0 until it was measured without load.
+  raft::Micros distance(raft::MemberId member) const;
   /// Returns how much later than usual reports arrive, in either direction.
   raft::Micros lateness(raft::MemberId member, raft::Micros report_interval) const;
   /// Returns true if a report that was sent at `time` or later has been echoed.
@@ -49,7 +47,8 @@ class Links {
   };
   struct Link {
     net::LinkReport ours, theirs;
-    std::optional<std::uint64_t> uptime_us;
+    std::uint64_t uptime_us = 0;
+    bool was_ever_idle = false;
     raft::Time reported_at;
     Period period;
     /// The last sample, and the shortest one of this period and the one before.

@@ -27,11 +27,20 @@ struct Sites : Three {
     world.run_for(seconds * kSecond);
     return await_leader();
   }
+  /// Lets the time pass while long messages flow from one node to another.
+  void stream(std::uint64_t from, std::uint64_t to, raft::Micros seconds,
+              std::size_t bytes_each = 10'000) {
+    for (raft::Micros step = 0; step < 4 * seconds; ++step) {
+      at(to).replica->on_receiving(node(from).self(), bytes_each);
+      world.run_for(kSecond / 4);
+    }
+  }
   const raft::Node& node(std::uint64_t id) { return at(id).replica->node(); }
+  net::MemberStatus own_report(std::uint64_t id) {
+    return at(id).replica->report().status().members[id - 1].status.value();
+  }
   std::uint64_t reported_ms(std::uint64_t from, std::uint64_t to) {
-    const net::StatusReply status = at(from).replica->report().status();
-    return status.members[from - 1].status->link_with(node(to).self())->round_trip_us.value() /
-           1'000;
+    return own_report(from).link_with(node(to).self())->round_trip_us.value() / 1'000;
   }
 };
 
@@ -211,15 +220,34 @@ TEST_CASE("delays on an idle link do not count as distance while another link is
                            sites.reported_ms(2, 1), sites.reported_ms(3, 1)};
       };
       sites.place({0, 100, 100});
-      for (int step = 0; step < 12; ++step) {
-        sites.at(receiver).replica->on_receiving(sites.node(sender).self(), 10'000);
-        sites.world.run_for(kSecond / 4);
-      }
+      sites.stream(sender, receiver, 3);
       CHECK(all_reported_ms() == std::vector<std::uint64_t>(4, 0));
       sites.world.run_for(3 * kSecond);
       CHECK(all_reported_ms() == std::vector<std::uint64_t>(4, 100));
     }
   }
+}
+
+TEST_CASE_FIXTURE(Sites, "a few split messages do not keep a distance from rising") {
+  place({0, 0, 100});
+  stream(1, 2, 3, 500);
+  CHECK(reported_ms(2, 3) == 100);
+}
+
+TEST_CASE_FIXTURE(Sites, "under load, a restart renews a distance, but a new connection does not") {
+  place({0, 0, 100});
+  stream(1, 2, 1);
+  net::MemberStatus in_oldest_protocol = own_report(3);
+  in_oldest_protocol.uptime_us.reset();
+  in_oldest_protocol.sent_us = 0;
+  in_oldest_protocol.links.clear();
+  at(2).replica->on_status(node(3).self(), in_oldest_protocol);
+  stream(1, 2, 2);
+  CHECK(reported_ms(2, 3) == 0);
+  crash(3);
+  restart(3);
+  stream(1, 2, 1);
+  CHECK(reported_ms(2, 3) == 100);
 }
 
 TEST_CASE("a pause doubles up to a limit, and starts over after a long time") {

@@ -98,6 +98,13 @@ TEST_CASE_FIXTURE(Trials, "a far leader may take longer than near followers") {
   CHECK(network.paddings > 0);
 }
 
+TEST_CASE_FIXTURE(Trials, "a follower that knows only the leader's queues does not excuse them") {
+  crash(2);
+  slow_down_node(1);
+  restart(2);
+  CHECK(elects([this] { at(3).replica->on_receiving(at(1).replica->node().self(), 1'000); }));
+}
+
 TEST_CASE("padding may wait behind other data in either direction, if that moves fast") {
   for (const bool is_to_leader : {false, true}) {
     for (const bool is_fast : {false, true}) {
