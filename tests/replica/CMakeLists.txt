@@ -19,8 +19,10 @@ ticketd_test(replica_models GROUP replica COSTLY
           waiting_model_test.cpp
   LINKS replica_fixture)
 
-ticketd_test(replica_two_clusters LABELS long TIMEOUT 1800
-  SOURCES two_clusters_test.cpp
-  LINKS replica_fixture)
+ticketd_extend_program(test_replica_two_clusters two_clusters_test.cpp replica_fixture)
 ticketd_add_test(replica_two_clusters_short LABELS gate DEPENDS test_replica_two_clusters
   COMMAND test_replica_two_clusters "--test-suite-exclude=many orders")
+if(NOT TICKETD_SANITIZE)  # with a sanitizer, these orders of the same steps would take hours
+  ticketd_add_test(replica_two_clusters LABELS long TIMEOUT 1800 DEPENDS test_replica_two_clusters
+    COMMAND test_replica_two_clusters)
+endif()

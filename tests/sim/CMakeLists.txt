@@ -53,6 +53,7 @@ ticketd_test(sim TIMEOUT 1500
           unit/series_audit_test.cpp unit/tree_model_test.cpp
   LINKS sim replica net store ticket lock series raft base
   LABELS long)
+ticketd_test_needs_a_core(sim)
 
 function(seeds_test name)  # arguments of seeds_test.py, options
   ticketd_python_test(sim_${name} seeds_test.py DEPENDS ticketd-sim
