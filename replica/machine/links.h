@@ -54,7 +54,7 @@ class Links {
     /// The last sample, and the shortest one of this period and the one before.
     raft::Micros latest = 0;
     std::optional<raft::Micros> recent;
-    /// What that member has received from all others together.
+    /// The bytes that all other members together have streamed to that member.
     std::uint64_t streamed_to_member = 0;
   };
 
