@@ -28,7 +28,8 @@ LinkTrial::LinkTrial(const Context& context, const Peers& peers, const Links& li
 
 void LinkTrial::follow() {
   const raft::Time now = context_.now();
-  if (deposed_ && now < ignores_until_ && !context_.node.leader()) return;
+  // Others may withdraw their doubts before ours reaches them. Then the leader stays.
+  if (deposed_ && now < ignores_until_ && !context_.node.leader() && does_majority_doubt()) return;
   deposed_.reset();
   if (run_ && is_over(now)) {
     run_.reset();
@@ -112,7 +113,8 @@ bool LinkTrial::does_majority_doubt() const {
     const net::MemberStatus* status = peers_.book().status(member.id);
     if (!member.voter || status == nullptr || !peers_.is_present(member.id)) return false;
     // A voter of an earlier release has its say in the pre-vote.
-    return status->doubted_term == doubted_ || status->sent_us == 0;
+    return status->doubted_term == doubted_ ||
+           !status->release_supports(net::kOldestVersionOfLinkReports);
   };
   return std::cmp_greater_equal(std::ranges::count_if(context_.members().members(), doubts),
                                 context_.members().quorum_size());

@@ -214,6 +214,15 @@ void Three::settle() {
   }));
 }
 
+net::MemberStatus Three::own_report(std::uint64_t id) {
+  return at(id).replica->report().status().members[id - 1].status.value();
+}
+
+net::MemberStatus in_oldest_protocol(const net::MemberStatus& report) {
+  return {report.applied_index, report.digest,        report.sequences,  report.free_bytes,
+          report.space_low,     report.newest_format, report.durability, report.addresses};
+}
+
 bool is_unavailable(const ticket::Answer& answer) {
   const auto* not_done = std::get_if<services::Refusal>(&answer);
   return not_done != nullptr && not_done->why == services::Reason::kNoLeader;

@@ -96,7 +96,11 @@ struct Three : Cluster {
   std::uint64_t follower() { return await_leader() == 1 ? 2 : 1; }
   /// Waits until all running nodes have the same applied index and digest.
   void settle();
+  net::MemberStatus own_report(std::uint64_t id);
 };
+
+/// Returns what arrives of a report that has waited for a connection.
+net::MemberStatus in_oldest_protocol(const net::MemberStatus& report);
 
 /// Returns true if the request was refused because there was no leader.
 bool is_unavailable(const ticket::Answer& answer);

@@ -36,9 +36,6 @@ struct Sites : Three {
     }
   }
   const raft::Node& node(std::uint64_t id) { return at(id).replica->node(); }
-  net::MemberStatus own_report(std::uint64_t id) {
-    return at(id).replica->report().status().members[id - 1].status.value();
-  }
   std::uint64_t reported_ms(std::uint64_t from, std::uint64_t to) {
     return own_report(from).link_with(node(to).self())->round_trip_us.value() / 1'000;
   }
@@ -237,11 +234,7 @@ TEST_CASE_FIXTURE(Sites, "a few split messages do not keep a distance from risin
 TEST_CASE_FIXTURE(Sites, "under load, a restart renews a distance, but a new connection does not") {
   place({0, 0, 100});
   stream(1, 2, 1);
-  net::MemberStatus in_oldest_protocol = own_report(3);
-  in_oldest_protocol.uptime_us.reset();
-  in_oldest_protocol.sent_us = 0;
-  in_oldest_protocol.links.clear();
-  at(2).replica->on_status(node(3).self(), in_oldest_protocol);
+  at(2).replica->on_status(node(3).self(), in_oldest_protocol(own_report(3)));
   stream(1, 2, 2);
   CHECK(reported_ms(2, 3) == 0);
   crash(3);

@@ -26,6 +26,11 @@ struct Trials : Three {
   void slow_down_node(std::uint64_t id) {
     slow_down([id](std::uint64_t from, std::uint64_t /*to*/) { return from == id; });
   }
+  /// Waits until node 3, and no other, doubts the leader.
+  void make_one_follower_doubt() {
+    slow_down([](std::uint64_t from, std::uint64_t to) { return from == 1 && to == 3; });
+    REQUIRE(world.run_until([this] { return own_report(3).doubted_term.value != 0; }));
+  }
   /// Returns true if there is an election within two seconds.
   bool elects(const std::function<void()>& ten_times_a_second = [] {}) {
     const raft::Term before = at(3).replica->node().current_term();
@@ -80,6 +85,33 @@ TEST_CASE_FIXTURE(Trials, "a leader stays if no majority has much faster links")
   }
   CHECK_FALSE(elects([this] { CHECK(at(3).replica->node().leader()); }));
   CHECK(network.paddings > 0);
+}
+
+TEST_CASE_FIXTURE(Trials, "a report that has waited for a connection is no doubt") {
+  make_one_follower_doubt();
+  for (const std::uint64_t id : {1U, 2U}) {
+    at(3).replica->on_status(at(id).replica->node().self(), in_oldest_protocol(own_report(id)));
+    CHECK(at(3).replica->node().leader());
+  }
+}
+
+TEST_CASE_FIXTURE(Trials, "a voter whose release knows no trials counts as a doubt") {
+  make_one_follower_doubt();
+  net::MemberStatus report = in_oldest_protocol(own_report(2));
+  report.newest_format = raft::kOldestLogFormat;
+  at(3).replica->on_status(at(2).replica->node().self(), report);
+  CHECK_FALSE(at(3).replica->node().leader());
+}
+
+TEST_CASE_FIXTURE(Trials, "a follower returns to the leader if the others withdraw their doubts") {
+  make_one_follower_doubt();
+  net::MemberStatus doubt = own_report(2);
+  doubt.doubted_term = own_report(3).doubted_term;
+  at(3).replica->on_status(at(2).replica->node().self(), doubt);
+  REQUIRE_FALSE(at(3).replica->node().leader());
+  slow_down_node(0);
+  world.run_for(kSecond / 2);
+  CHECK(at(3).replica->node().leader());
 }
 
 TEST_CASE_FIXTURE(Trials, "a far leader may take longer than near followers") {
