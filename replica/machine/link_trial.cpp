@@ -13,7 +13,7 @@ namespace {
 /// The leader's link may be this many times slower, because all followers share it, and because
 /// TCP's speed on lossy links varies a lot.
 constexpr raft::Micros kSlowerLinkFactor = 8;
-constexpr raft::Micros kTimeoutsPerTrialMax = 10;
+constexpr raft::Micros kTimeoutsPerTrialMax = 10, kTimeoutsPerElection = 2;
 
 }  // namespace
 
@@ -28,8 +28,7 @@ LinkTrial::LinkTrial(const Context& context, const Peers& peers, const Links& li
 
 void LinkTrial::follow() {
   const raft::Time now = context_.now();
-  // Others may withdraw their doubts before ours reaches them. Then the leader stays.
-  if (deposed_ && now < ignores_until_ && !context_.node.leader() && does_majority_doubt()) return;
+  if (deposed_ && awaits_successor(now)) return;
   deposed_.reset();
   if (run_ && is_over(now)) {
     run_.reset();
@@ -120,9 +119,16 @@ bool LinkTrial::does_majority_doubt() const {
                                 context_.members().quorum_size());
 }
 
+/// Others may withdraw their doubts before ours reaches them, and then the leader stays. But doubts
+/// also waver, so the election always gets its time.
+bool LinkTrial::awaits_successor(raft::Time now) const {
+  const raft::Micros timeouts = does_majority_doubt() ? kTimeoutsPerTrialMax : kTimeoutsPerElection;
+  return !context_.node.leader() && now - deposed_at_ < timeouts * context_.node.election_timeout();
+}
+
 void LinkTrial::depose_leader(raft::Time now) {
   deposed_ = std::exchange(run_, std::nullopt)->leader;
-  ignores_until_ = now + kTimeoutsPerTrialMax * context_.node.election_timeout();
+  deposed_at_ = now;
   after_deposing_.begin(now);
   const LogEvent event("leader_slow", {{"peer", deposed_->node.value}});
   logger::warn(

@@ -57,6 +57,7 @@ class LinkTrial {
   bool is_over(raft::Time now) const;
   bool has_leader_failed(raft::Time now) const;
   bool does_majority_doubt() const;
+  bool awaits_successor(raft::Time now) const;
   void depose_leader(raft::Time now);
 
   const Context& context_;
@@ -67,7 +68,7 @@ class LinkTrial {
   Backoff after_run_, after_deposing_;
   raft::Term doubted_;
   std::optional<raft::MemberId> deposed_;
-  raft::Time ignores_until_;
+  raft::Time deposed_at_;
 };
 
 }  // namespace ticketd::replica

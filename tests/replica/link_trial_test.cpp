@@ -103,6 +103,19 @@ TEST_CASE_FIXTURE(Trials, "a voter whose release knows no trials counts as a dou
   CHECK_FALSE(at(3).replica->node().leader());
 }
 
+TEST_CASE_FIXTURE(Trials, "a lasting majority of doubts waits longer, but not forever") {
+  make_one_follower_doubt();
+  network.hides_reports = true;
+  net::MemberStatus doubt = own_report(2);
+  doubt.doubted_term = own_report(3).doubted_term;
+  doubt.links.clear();  // a repeated echo would look like distance
+  const auto repeat_doubt = [&] { at(3).replica->on_status(at(2).replica->node().self(), doubt); };
+  CHECK_FALSE(elects(repeat_doubt));
+  CHECK_FALSE(at(3).replica->node().leader());
+  CHECK_FALSE((elects(repeat_doubt) || elects(repeat_doubt) || elects(repeat_doubt)));
+  CHECK(at(3).replica->node().leader());
+}
+
 TEST_CASE_FIXTURE(Trials, "a follower returns to the leader if the others withdraw their doubts") {
   make_one_follower_doubt();
   net::MemberStatus doubt = own_report(2);
@@ -110,7 +123,10 @@ TEST_CASE_FIXTURE(Trials, "a follower returns to the leader if the others withdr
   at(3).replica->on_status(at(2).replica->node().self(), doubt);
   REQUIRE_FALSE(at(3).replica->node().leader());
   slow_down_node(0);
+  // The election gets its time, because the others may doubt again.
   world.run_for(kSecond / 2);
+  CHECK_FALSE(at(3).replica->node().leader());
+  world.run_for(kSecond);
   CHECK(at(3).replica->node().leader());
 }
 
