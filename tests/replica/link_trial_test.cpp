@@ -87,7 +87,7 @@ TEST_CASE_FIXTURE(Trials, "a leader stays if no majority has much faster links")
   CHECK(network.paddings > 0);
 }
 
-TEST_CASE_FIXTURE(Trials, "a report that has waited for a connection is no doubt") {
+TEST_CASE_FIXTURE(Trials, "a delayed report in the oldest protocol does not depose the leader") {
   make_one_follower_doubt();
   for (const std::uint64_t id : {1U, 2U}) {
     at(3).replica->on_status(at(id).replica->node().self(), in_oldest_protocol(own_report(id)));
