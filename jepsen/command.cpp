@@ -48,10 +48,10 @@ int run_check(const std::string& file, const Plugins& plugins) {
   RunResult result;
   if (const Status checked = checker->check_file(file, result); !checked.ok()) {
     std::fprintf(stderr, "%s\n", checked.error().message.c_str());
-    return kUsage;
+    return kExitUsage;
   }
   std::printf("%s", result.summary.c_str());
-  return result.good() ? kPassed : kFailed;
+  return result.good() ? kExitPassed : kExitFailed;
 }
 
 std::vector<std::string> split(const std::string& names) {
@@ -221,26 +221,26 @@ void print_result(const RunResult& result, const std::string& left_out) {
 int execute_run(RunArguments& arguments, const Plugins& plugins) {
   if (const Status done = complete(arguments, plugins); !done.ok()) {
     std::fprintf(stderr, "%s\n", done.error().message.c_str());
-    return kUsage;
+    return kExitUsage;
   }
   std::printf("seed %llu, results in %s\n", static_cast<unsigned long long>(arguments.options.seed),
               arguments.options.directory.c_str());
   const auto result = run(arguments.options, plugins);
   if (!result.ok()) {
     std::fprintf(stderr, "%s\n", result.error().message.c_str());
-    return kFailed;
+    return kExitFailed;
   }
   print_result(*result, arguments.left_out);
   const RunFacts facts = facts_of(arguments, plugins, *result);
   for (const auto& plugin : plugins) {
     if (Status written = plugin->write_results(arguments.options.directory, facts); !written.ok()) {
       std::fprintf(stderr, "%s\n", written.error().message.c_str());
-      return kFailed;
+      return kExitFailed;
     }
   }
   std::printf("%s: %s\n", result->good() ? "VALID" : "FAILED",
               (arguments.options.directory / "report.html").c_str());
-  return result->good() ? kPassed : kFailed;
+  return result->good() ? kExitPassed : kExitFailed;
 }
 
 void describe_run(CLI::App& command, RunArguments& arguments, const Plugins& plugins) {
@@ -297,7 +297,7 @@ int run_command(int argc, char** argv) {
   const Plugins plugins = make_plugins();
   RunArguments arguments;
   std::string file;
-  int exit_code = kPassed;
+  int exit_code = kExitPassed;
   auto* run =
       app.add_subcommand("run", "Inject faults into a cluster, and check what its clients saw");
   describe_run(*run, arguments, plugins);
@@ -309,7 +309,7 @@ int run_command(int argc, char** argv) {
   try {
     app.parse(argc, argv);  // also runs a command of a plug-in
   } catch (const CLI::ParseError& error) {
-    return app.exit(error) == 0 ? kPassed : kUsage;
+    return app.exit(error) == 0 ? kExitPassed : kExitUsage;
   }
   if (run->parsed()) {
     arguments.command = "ticketd-jepsen";

@@ -4,7 +4,7 @@
 namespace ticketd::jepsen {
 
 /// Exit codes: success; a check failed or could not be decided; wrong options or files.
-inline constexpr int kPassed = 0, kFailed = 1, kUsage = 2;
+inline constexpr int kExitPassed = 0, kExitFailed = 1, kExitUsage = 2;
 
 /// Returns the exit code.
 int run_command(int argc, char** argv);

@@ -58,7 +58,7 @@ int run_report(const std::filesystem::path& file, std::filesystem::path out) {
   const auto history = read_history(file);
   if (!history.ok()) {
     std::fprintf(stderr, "%s\n", history.error().message.c_str());
-    return kUsage;
+    return kExitUsage;
   }
   const auto directory = file.parent_path();
   auto facts = read_run_facts(directory / "run.json");
@@ -74,10 +74,10 @@ int run_report(const std::filesystem::path& file, std::filesystem::path out) {
   const Verdict verdict = check(*history);
   if (Status done = write_report(out, *history, verdict, *facts); !done.ok()) {
     std::fprintf(stderr, "%s\n", done.error().message.c_str());
-    return kUsage;
+    return kExitUsage;
   }
   std::printf("%s\n", out.c_str());
-  return worst_rating(judgments_of(verdict, *facts)) <= Rating::kValid ? kPassed : kFailed;
+  return worst_rating(judgments_of(verdict, *facts)) <= Rating::kValid ? kExitPassed : kExitFailed;
 }
 
 int run_cross_check(std::uint64_t seed, std::uint64_t histories) {
@@ -91,9 +91,9 @@ int run_cross_check(std::uint64_t seed, std::uint64_t histories) {
       static_cast<unsigned long long>(result.violated),
       static_cast<unsigned long long>(result.left_open),
       static_cast<double>(result.sequences) / seconds_since(began));
-  if (result.difference.empty()) return kPassed;
+  if (result.difference.empty()) return kExitPassed;
   std::printf("%s", result.difference.c_str());
-  return kFailed;
+  return kExitFailed;
 }
 
 }  // namespace ticketd::jepsen

@@ -103,16 +103,16 @@ TEST_CASE("a report that is written again passes only if run.json says that the 
            R"(", "promise": "", "basis": "", "problems": ""}}})";
   };
   const std::pair<std::string, int> cases[] = {
-      {with_verdict("valid"), kPassed},
-      {with_verdict("not checked"), kPassed},
-      {with_verdict("UNDECIDED"), kFailed},
-      {with_verdict("FAILED"), kFailed},
-      {with_verdict("VIOLATED"), kFailed},
-      {with_verdict("unheard of"), kFailed},
-      {R"("failures": []})", kPassed},  // as 1.1.0 wrote it
-      {R"("failures": ["a crash"]})", kFailed},
-      {R"("failures": ["a crash"], "verdicts": {"locks": {}}})", kFailed},
-      {R"("failures": ["cut o)", kFailed}};
+      {with_verdict("valid"), kExitPassed},
+      {with_verdict("not checked"), kExitPassed},
+      {with_verdict("UNDECIDED"), kExitFailed},
+      {with_verdict("FAILED"), kExitFailed},
+      {with_verdict("VIOLATED"), kExitFailed},
+      {with_verdict("unheard of"), kExitFailed},
+      {R"("failures": []})", kExitPassed},  // as 1.1.0 wrote it
+      {R"("failures": ["a crash"]})", kExitFailed},
+      {R"("failures": ["a crash"], "verdicts": {"locks": {}}})", kExitFailed},
+      {R"("failures": ["cut o)", kExitFailed}};
   const Scratch scratch;
   std::ofstream(scratch.path / "history.edn").close();
   for (const auto& [rest, exit_code] : cases) {
