@@ -6,6 +6,7 @@
 #include <utility>
 #include <variant>
 
+#include "base/address.h"
 #include "base/log/log_event.h"
 #include "base/log/logger.h"
 #include "cli/console.h"
@@ -17,26 +18,16 @@ namespace {
 std::string value_of(const Setting& setting) {
   // Hide the digest, because readers of the log could use it to guess the password.
   if (*setting.option == Option("zookeeper_super")) return "(not shown)";
-  std::string text;
-  for (const std::string& value : setting.values) {
-    text += (text.empty() ? "" : ",") + value;
-  }
+  const std::string text = with_commas(setting.values);
   return text.empty() ? "(none)" : text;
 }
 
-}  // namespace
-
-std::vector<Change> changes(const std::vector<Setting>& before, const std::vector<Setting>& now) {
-  ENSURE_EQ(before.size(), now.size());
-  std::vector<Change> changes;
-  for (std::size_t i = 0; i < now.size(); ++i) {
-    if (before[i].values != now[i].values) {
-      const bool at_once = now[i].option->scope == Scope::kReloaded;
-      changes.push_back({before[i], now[i], at_once});
-    }
-  }
-  return changes;
+std::string setting_text(const Setting& setting) {
+  return std::string(setting.option->name) + " = " + value_of(setting) + " (" + setting.origin +
+         ")";
 }
+
+}  // namespace
 
 Configuration::Configuration(const RunCommand& command, ReadAgain read_again)
     : settings_(command.settings),
@@ -48,8 +39,7 @@ void Configuration::log() const {
   std::string given;
   for (const Setting& setting : settings_) {
     if (!setting.given) continue;
-    given += (given.empty() ? "" : ", ") + std::string(setting.option->name) + " = " +
-             value_of(setting) + " (" + setting.origin + ")";
+    given += (given.empty() ? "" : ", ") + setting_text(setting);
   }
   if (!given.empty()) {
     const LogEvent event("options");
@@ -77,23 +67,24 @@ std::optional<server::NodeOptions> Configuration::reload() {
     return std::nullopt;
   }
   const auto& command = std::get<RunCommand>(read->command);
-  const std::vector<Change> found = changes(settings_, command.settings);
+  ENSURE_EQ(settings_.size(), command.settings.size());
+  bool any_changed = false;
   bool any_at_once = false;
-  for (const Change& change : found) {
-    const std::string name = change.now.option->name;
-    const std::string what = name + " = " + value_of(change.now) + " (" + change.now.origin + ")";
-    if (!change.at_once) {
-      logger::warn("{}, previously {}: restart the node to apply the change", what,
-                   value_of(change.before));
+  for (std::size_t i = 0; i < settings_.size(); ++i) {
+    Setting& running = settings_[i];
+    const Setting& now = command.settings[i];
+    if (now.values == running.values) continue;
+    any_changed = true;
+    if (now.option->scope != Scope::kReloaded) {
+      logger::warn("{}, previously {}: restart the node to apply the change", setting_text(now),
+                   value_of(running));
       continue;
     }
-    logger::info("{}, previously {}: applied", what, value_of(change.before));
+    logger::info("{}, previously {}: applied", setting_text(now), value_of(running));
     any_at_once = true;
-    for (Setting& setting : settings_) {
-      if (setting.option == change.now.option) setting = change.now;
-    }
+    running = now;
   }
-  if (found.empty()) logger::info("reloaded {}: no option has changed", file_);
+  if (!any_changed) logger::info("reloaded {}: no option has changed", file_);
   if (!any_at_once) return std::nullopt;
   set_log_level(read->log.level);
   return command.node;

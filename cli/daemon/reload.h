@@ -10,18 +10,6 @@
 
 namespace ticketd::cli {
 
-/// A setting that has changed.
-struct Change {
-  Setting before;
-  Setting now;
-  /// True if the change takes effect immediately, false if it needs a restart.
-  bool at_once;
-};
-
-/// Returns the settings whose values differ. Both lists must contain all settings in the same
-/// order.
-std::vector<Change> changes(const std::vector<Setting>& before, const std::vector<Setting>& now);
-
 /// Parses the command line again, with the current contents of the configuration file.
 using ReadAgain = std::function<Result<Invocation>()>;
 
