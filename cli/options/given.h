@@ -22,8 +22,8 @@ struct Origin {
     kService,
   };
   Source source = Source::kCommandLine;
-  /// FILE:LINE, if the source is a file.
-  std::string place;
+  /// For messages. The other sources have the name of the variable, or FILE:LINE.
+  std::string place = "command line";
 };
 
 struct Given {

@@ -59,7 +59,7 @@ std::vector<std::string> add_environment(Given& given,
     if (!reason.empty()) {
       ignored.push_back(std::move(reason));
     } else if (!given.has(*row)) {
-      given.set(*row, {value}, {Origin::Source::kEnvironment, {}});
+      given.set(*row, {value}, {Origin::Source::kEnvironment, name});
     }
   }
   return ignored;
@@ -162,22 +162,6 @@ std::string canonical(const OptionRow& row, const std::string& text) {
   return text;
 }
 
-std::string origin_text(const Given& given, const OptionRow& row) {
-  if (!given.has(row)) return "default";
-  const Origin& origin = given.origin(row);
-  switch (origin.source) {
-    case Origin::Source::kCommandLine:
-      return "command line";
-    case Origin::Source::kEnvironment:
-      return variable_of(row);
-    case Origin::Source::kFile:
-      return origin.place;
-    case Origin::Source::kService:
-      break;
-  }
-  UNREACHABLE("unknown source");
-}
-
 }  // namespace
 
 Result<std::vector<std::string>> add_sources(Given& given, const Surroundings& surroundings) {
@@ -192,9 +176,10 @@ std::vector<Setting> settings_of(const Given& given) {
   std::vector<Setting> settings;
   for (const OptionRow& row : kOptions) {
     if (!is_setting(row)) continue;
-    Setting setting{&row, given.all(row), origin_text(given, row), given.has(row)};
+    Setting setting{&row, given.all(row), given.origin(row).place, given.has(row)};
     for (std::string& value : setting.values) value = canonical(row, value);
     if (!setting.given) {
+      setting.origin = "default";
       if (row.value == nullptr) setting.values = {"no"};
       if (row.fallback != nullptr) setting.values = {row.fallback};
     }

@@ -24,10 +24,7 @@ Directory directory(const Values& values) {
   const Given& given = values.given;
   const server::NodeOptions& node = values.fields.node;
   Directory directory{node.path, node.map_bytes, {}, SuggestedCommands(given)};
-  if (given.has("path") && !was_typed(given, "path")) {
-    const std::string& place = given.origin("path").place;
-    directory.origin = place.empty() ? variable_of("path") : place;
-  }
+  if (given.has("path") && !was_typed(given, "path")) directory.origin = given.origin("path").place;
   return directory;
 }
 

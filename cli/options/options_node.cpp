@@ -31,7 +31,7 @@ void complete_mode(Option option, bool possible, const char* needs, server::Tls&
 
 /// A default in a file does not count, because `ticketd config` prints all defaults.
 bool is_chosen(const Given& given, Option option) {
-  return given.has(option) && (given.origin(option).place.empty() ||
+  return given.has(option) && (given.origin(option).source != Origin::Source::kFile ||
                                given.all(option).back() != kOptions[option.index()].fallback);
 }
 
