@@ -325,4 +325,14 @@ const CommandRow& row_of(CommandName name) {
   return row;
 }
 
+std::string words_of(CommandSet commands, const char* separator) {
+  std::string words;
+  for (const CommandRow& command : command_rows()) {
+    if ((commands & only(command.name)) != 0 && *command.word != 0) {
+      words += (words.empty() ? "" : separator) + std::string(command.word);
+    }
+  }
+  return words;
+}
+
 }  // namespace ticketd::cli

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <span>
+#include <string>
 #include <string_view>
 
 namespace ticketd::cli {
@@ -79,5 +80,7 @@ std::span<const CommandRow> command_rows();
 const CommandRow& row_of(CommandName name);
 /// Returns the command that the user calls `word`, or null.
 const CommandRow* find_command(std::string_view word);
+/// Names of the commands in the set. Leaves out the default command, which has no name.
+std::string words_of(CommandSet commands, const char* separator);
 
 }  // namespace ticketd::cli

@@ -20,17 +20,6 @@ bool takes(const OptionRow& row, std::string_view value) {
   return row.value != nullptr && value == (is_socket(row) ? "FILE" : row.value);
 }
 
-/// Names of the commands in the set. Leaves out the default command, which has no name.
-std::string words_of(CommandSet commands, const char* separator) {
-  std::string words;
-  for (const CommandRow& command : command_rows()) {
-    if ((commands & only(command.name)) != 0 && *command.word != 0) {
-      words += (words.empty() ? "" : separator) + std::string(command.word);
-    }
-  }
-  return words;
-}
-
 template <class Wanted>
 std::string names_of(const Wanted& wanted, const char* separator, bool letters) {
   std::string names;

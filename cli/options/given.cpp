@@ -147,16 +147,6 @@ class Reader {
   Given given_;
 };
 
-std::string command_list(CommandSet commands) {
-  std::string list;
-  for (const CommandRow& row : command_rows()) {
-    if ((commands & only(row.name)) != 0 && *row.word != 0) {
-      list += (list.empty() ? "" : ", ") + in_quotes(row.word);
-    }
-  }
-  return list;
-}
-
 /// Returns true if the command takes the option, with the values that it has in `given`.
 bool fits(const Given& given, Option option) {
   return (option->commands & only(given.command)) != 0 &&
@@ -177,7 +167,7 @@ Status check_uses(const Given& given) {
   }
   for (const OptionRow& row : kOptions) {
     if (given.has(row) && (row.commands & only(given.command)) == 0) {
-      return Error{spelled(row) + " is only valid with " + command_list(row.commands)};
+      return Error{spelled(row) + " is only valid with '" + words_of(row.commands, "', '") + "'"};
     }
     if (!row.accepts.repeats && given.all(row).size() > 1) {
       return Error{spelled(row) + " is given more than once"};
