@@ -15,15 +15,6 @@
 #include "server/run.h"
 
 namespace ticketd::cli {
-namespace {
-
-void to_stderr(const std::string& line) {
-  // Write each line with a single call, so that lines of several processes in one file are not
-  // mixed.
-  std::fwrite(line.data(), 1, line.size(), stderr);
-}
-
-}  // namespace
 
 void open_missing_streams() {
   for (const int stream : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
@@ -55,7 +46,7 @@ Status print_result(std::string_view text) {
   return {};
 }
 
-void print_error(std::string_view message) { to_stderr("ticketd: " + std::string(message) + "\n"); }
+void print_error(std::string_view message) { print_note("ticketd: " + std::string(message)); }
 
 int print(std::string_view result) {
   const Status printed = print_result(result);
@@ -90,8 +81,12 @@ Status ask_to_go_ahead(bool yes) {
   return agrees("\nContinue?") ? Status() : Error{"nothing was changed"};
 }
 
-void print_note(std::string_view message) { to_stderr(std::string(message) + "\n"); }
+void print_note(std::string_view message) { print_part(std::string(message) + "\n"); }
 
-void print_part(std::string_view message) { to_stderr(std::string(message)); }
+void print_part(std::string_view message) {
+  // Write each line with a single call, so that lines of several processes in one file are not
+  // mixed.
+  std::fwrite(message.data(), 1, message.size(), stderr);
+}
 
 }  // namespace ticketd::cli
