@@ -8,7 +8,6 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
-#include <optional>
 #include <string_view>
 #include <utility>
 
@@ -45,23 +44,18 @@ Status check_existing(const std::string& path) {
   return {};
 }
 
-/// Creates and locks the unpublished file. On failure, sets `error` and returns -1.
-int lock_unpublished(const std::string& path, const std::string& unpublished,
-                     std::optional<Error>& error) {
+/// Creates and locks the unpublished file. Returns its descriptor.
+Result<int> lock_unpublished(const std::string& path, const std::string& unpublished) {
   while (true) {
     const int descriptor =
         ::open(unpublished.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0644);
-    if (descriptor < 0) {
-      error = failed(path, "create '" + unpublished + "'", errno);
-      return -1;
-    }
+    if (descriptor < 0) return failed(path, "create '" + unpublished + "'", errno);
     if (::flock(descriptor, LOCK_EX | LOCK_NB) != 0) {
-      error = errno == EWOULDBLOCK
-                  ? Error{"pid file '" + path +
-                          "' belongs to another node that is starting; choose another file"}
-                  : failed(path, "lock '" + unpublished + "'", errno);
+      const int code = errno;
       ::close(descriptor);
-      return -1;
+      if (code != EWOULDBLOCK) return failed(path, "lock '" + unpublished + "'", code);
+      return Error{"pid file '" + path +
+                   "' belongs to another node that is starting; choose another file"};
     }
     if (store::still_named(descriptor, unpublished)) return descriptor;
     ::close(descriptor);  // the file was renamed or removed before we locked it
@@ -73,10 +67,9 @@ int lock_unpublished(const std::string& path, const std::string& unpublished,
 Result<PidFile> PidFile::reserve(std::string path) {
   // Take the lock before checking for an existing pid file. Once we have the lock, any competing
   // process has either published its pid file or given up.
-  std::optional<Error> error;
-  const int descriptor = lock_unpublished(path, path + ".starting", error);
-  if (descriptor < 0) return *error;
-  PidFile file(std::move(path), descriptor);
+  const Result<int> descriptor = lock_unpublished(path, path + ".starting");
+  if (!descriptor) return descriptor.error();
+  PidFile file(std::move(path), *descriptor);
   if (Status existing = check_existing(file.path_); !existing) return existing.error();
   return file;
 }
