@@ -76,10 +76,6 @@ class Descriptor {
   int number_;
 };
 
-Status put_in_place(int descriptor, int standard) {
-  return ::dup2(descriptor, standard) < 0 ? Status(system_error("redirect", errno)) : Status();
-}
-
 Status detach(int log) {
   if (::setsid() < 0) return system_error("begin a session", errno);
   const Descriptor null(::open("/dev/null", O_RDWR | O_CLOEXEC));
@@ -87,7 +83,7 @@ Status detach(int log) {
   for (const auto& [from, to] :
        {std::pair(null.number(), STDIN_FILENO), std::pair(null.number(), STDOUT_FILENO),
         std::pair(log, STDERR_FILENO)}) {
-    if (Status placed = put_in_place(from, to); !placed) return placed;
+    if (::dup2(from, to) < 0) return system_error("redirect", errno);
   }
   return {};
 }
