@@ -4,9 +4,9 @@
 #include <openssl/sha.h>
 
 #include <algorithm>
-#include <charconv>
 
 #include "base/check.h"
+#include "base/text/ascii.h"
 
 namespace ticketd {
 
@@ -85,11 +85,9 @@ std::string hexadecimal(std::string_view bytes) {
 
 std::optional<std::string> from_hexadecimal(std::string_view digits) {
   std::string bytes;
-  for (; digits.size() >= 2; digits.remove_prefix(2)) {
-    unsigned byte = 0;
-    const char* end = digits.data() + 2;
-    if (std::from_chars(digits.data(), end, byte, 16).ptr != end) return std::nullopt;
-    bytes.push_back(static_cast<char>(byte));
+  while (const std::optional<char> byte = hexadecimal_byte(digits)) {
+    bytes.push_back(*byte);
+    digits.remove_prefix(2);
   }
   return digits.empty() ? std::optional(std::move(bytes)) : std::nullopt;
 }
