@@ -47,35 +47,28 @@ struct Runner {
   const TokenOptions& given_token;
   const std::string& keyed_file;
 
-  template <class Then>
-  static int with(Result<net::Security> read, Then then) {
-    if (!read) return fail(read.error());
-    return then(*std::move(read));
-  }
-  /// Calls `then` with the user's credentials for contacting members: a key, certificate or token.
-  template <class Then>
-  int secured(Then then) const {
-    return with(read_security(security, given_token), then);
-  }
-  /// Like secured(), but never uses a token. Use this for member-to-member requests, which require
+  /// Like ask(), but never uses a token. Use this for member-to-member requests, which require
   /// a cluster key or certificate.
-  template <class Then>
-  int as_member(Then then) const {
-    return with(server::read_peer_security(security), then);
+  template <class Command>
+  int as_member(const Command& command,
+                int (*carry_out)(const Command&, const net::Security&)) const {
+    const Result<net::Security> read = server::read_peer_security(security);
+    return read ? carry_out(command, *read) : fail(read.error());
   }
   void suggest_key() const {
     if (keyed_file.empty()) return;
     print_note("To authenticate with the local node's cluster key, add --config " + keyed_file);
   }
+  /// Contacts members with the user's credentials: a key, certificate or token.
   template <class Command>
   int ask(const Command& command, std::chrono::milliseconds time,
           int (*carry_out)(const Command&, RpcClient&)) const {
-    return secured([&](net::Security read) {
-      PeerRpcClient rpc(time, std::move(read));
-      const int code = carry_out(command, rpc);
-      if (rpc.was_barred()) suggest_key();
-      return code;
-    });
+    Result<net::Security> read = read_security(security, given_token);
+    if (!read) return fail(read.error());
+    PeerRpcClient rpc(time, *std::move(read));
+    const int code = carry_out(command, rpc);
+    if (rpc.was_barred()) suggest_key();
+    return code;
   }
 
   template <class Command>
@@ -85,14 +78,10 @@ struct Runner {
 
   int operator()(const RunCommand& command) const { return run(command, read_again); }
   int operator()(const DropCommand& command) const { return drop(command); }
-  int operator()(const RecoverCommand& command) const {
-    return as_member([&](const net::Security& read) { return recover(command, read); });
-  }
+  int operator()(const RecoverCommand& command) const { return as_member(command, recover); }
   int operator()(const VerifyCommand& command) const { return verify(command); }
   int operator()(const VerifyBackupCommand& command) const { return verify_backup(command); }
-  int operator()(const RestoreCommand& command) const {
-    return as_member([&](const net::Security& read) { return restore(command, read); });
-  }
+  int operator()(const RestoreCommand& command) const { return as_member(command, restore); }
   int operator()(const BenchCommand& command) const {
     const Result<BenchCommand> proven = with_credentials(command, given_token);
     if (proven) return bench(*proven);
@@ -137,9 +126,7 @@ struct Runner {
   int operator()(const RemoveUnlistedCommand& command) const {
     return ask(command, change_time(command.target.timeout), remove_unlisted);
   }
-  int operator()(const FoundCommand& command) const {
-    return as_member([&](const net::Security& read) { return found(command, read); });
-  }
+  int operator()(const FoundCommand& command) const { return as_member(command, found); }
   int operator()(const TransferCommand& command) const {
     return ask(command, change_time(command.target.timeout), transfer);
   }
@@ -148,9 +135,8 @@ struct Runner {
     return run_with_lock(command, read_security(security, given_token), [this] { suggest_key(); });
   }
   int operator()(const UnlockCommand& command) const {
-    return secured([&](const net::Security& read) {
-      return unlock(command, read, [this] { suggest_key(); });
-    });
+    const Result<net::Security> read = read_security(security, given_token);
+    return read ? unlock(command, *read, [this] { suggest_key(); }) : fail(read.error());
   }
 };
 
