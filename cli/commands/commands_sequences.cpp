@@ -1,6 +1,5 @@
 // next, get, list: commands for sequences.
 #include <algorithm>
-#include <functional>
 
 #include "base/text/escaped.h"
 #include "base/text/json.h"
@@ -23,24 +22,6 @@ bool is_unknown(const Result<net::Reply>& reply) {
   return error != nullptr && error->code == services::Reason::kUnknown;
 }
 
-/// Reads all pages, and passes each to `take`. Stops at the first error.
-Status for_each_page(const ListCommand& command, const Addresses& contacts, RpcClient& rpc,
-                     const std::function<Status(const net::QueryReply&, bool last)>& take) {
-  ticket::Listing listing{command.prefix, command.after, 0};
-  std::uint64_t left = command.limit.value_or(~std::uint64_t{0});
-  while (true) {
-    listing.limit = static_cast<std::size_t>(std::min<std::uint64_t>(left, ticket::kMaxListed));
-    rpc.renew();
-    const Result<net::QueryReply> page = expect<net::QueryReply>(
-        rpc.call_leader(contacts, net::QueryCall{listing, false, timeout_us(command.target)}));
-    if (!page) return page.error();
-    left -= std::min<std::uint64_t>(left, page->found.size());
-    const bool last = !page->more || page->found.empty() || left == 0;
-    if (Status taken = take(*page, last); !taken || last) return taken;
-    listing.after = page->found.back().sequence;
-  }
-}
-
 std::string text_page(const net::QueryReply& page) {
   std::string text;
   for (const ticket::Found& found : page.found) {
@@ -49,15 +30,17 @@ std::string text_page(const net::QueryReply& page) {
   return text;
 }
 
-std::string json_page(const net::QueryReply& page, bool& first) {
-  std::string text;
+/// Only the last page may be empty.
+std::string json_page(const net::QueryReply& page, bool first, bool last) {
+  std::string text = first ? "{\"sequences\": [" : "";
   for (const ticket::Found& found : page.found) {
     const Json json{{"key", found.sequence}, {"last", found.last.value_or(0)}};
     text += first ? "\n  " : ",\n  ";
     text += json.text();
     first = false;
   }
-  return text;
+  if (!last) return text;
+  return text + (first ? "" : "\n") + "], \"more\": " + (page.more ? "true" : "false") + "}\n";
 }
 
 }  // namespace
@@ -107,21 +90,20 @@ int get(const GetCommand& command, RpcClient& rpc) {
 int list(const ListCommand& command, RpcClient& rpc) {
   const Result<Addresses> contacts = contacts_of(command.target);
   if (!contacts) return fail(contacts.error());
-  bool began = false;
-  bool first = true;
-  const Status listed =
-      for_each_page(command, *contacts, rpc, [&](const net::QueryReply& page, bool last) -> Status {
-        if (!command.json) return print_result(text_page(page));
-        std::string text = began ? "" : "{\"sequences\": [";
-        began = true;
-        text += json_page(page, first);
-        if (last) {
-          text += std::string(first ? "" : "\n") +
-                  "], \"more\": " + (page.more ? "true" : "false") + "}\n";
-        }
-        return print_result(text);
-      });
-  return listed ? server::kExitOk : fail(listed.error());
+  ticket::Listing listing{command.prefix, command.after, 0};
+  std::uint64_t left = command.limit.value_or(~std::uint64_t{0});
+  for (bool first = true;; first = false) {
+    listing.limit = static_cast<std::size_t>(std::min<std::uint64_t>(left, ticket::kMaxListed));
+    rpc.renew();
+    const Result<net::QueryReply> page = expect<net::QueryReply>(
+        rpc.call_leader(*contacts, net::QueryCall{listing, false, timeout_us(command.target)}));
+    if (!page) return fail(page.error());
+    left -= std::min<std::uint64_t>(left, page->found.size());
+    const bool last = !page->more || page->found.empty() || left == 0;
+    const int code = print(command.json ? json_page(*page, first, last) : text_page(*page));
+    if (code != server::kExitOk || last) return code;
+    listing.after = page->found.back().sequence;
+  }
 }
 
 }  // namespace ticketd::cli
