@@ -27,40 +27,28 @@ namespace {
 constexpr std::size_t kHigherShown = 20;
 
 /// Prints one line per sequence. The unnamed sequence always comes first, even if it is unused.
-class Lines {
- public:
-  void add(const services::Record& record) {
-    const auto name = ticket::sequence_name(record.key);
-    if (!name) return;
-    if (!began_ && !name->empty()) text_ += number_line("", 0);
-    began_ = true;
-    text_ += number_line(*name, ticket::decode_last(record.value).value());
-  }
-  std::string take() { return std::exchange(text_, {}); }
-  std::string end() { return began_ ? "" : number_line("", 0); }
-
- private:
-  std::string text_;
-  bool began_ = false;
-};
-
 Status print_sequences(const MemberSnapshot& member) {
   Result<store::SnapshotReader> snapshot = store::SnapshotReader::open(member, replica::machines());
   if (!snapshot) return snapshot.error();
-  Lines lines;
+  bool began = false;
   bool has_series = false;
   while (true) {
     const Result<store::Records> block = snapshot->next();
     if (!block) return block.error();
     if (block->empty()) break;
+    std::string text;
     for (const services::Record& record : *block) {
-      lines.add(record);
       has_series = has_series || record.key.front() == series::kSeriesTag;
+      const auto name = ticket::sequence_name(record.key);
+      if (!name) continue;
+      if (!began && !name->empty()) text += number_line("", 0);
+      began = true;
+      text += number_line(*name, ticket::decode_last(record.value).value());
     }
-    if (Status printed = print_result(lines.take()); !printed) return printed;
+    if (Status printed = print_result(text); !printed) return printed;
   }
   if (has_series) print_note("an export has no series: to save them, use `ticketd backup FILE`");
-  return print_result(lines.end());
+  return print_result(began ? "" : number_line("", 0));
 }
 
 /// Imports one batch of sequences. Retries until the deadline, because imports are idempotent.
