@@ -186,10 +186,10 @@ Status Copier::copy_nodes(std::span<Node> all) {
   const Result<Answers> answers = ask_both(from, to);
   if (!answers) return answers.error();
   std::vector<Request> requests;
-  std::vector<Write> writes;
-  const auto add = [&](Write::What what, Node& node, Request request) {
+  std::vector<Node*> writes;  // the node of each request
+  const auto add = [&](Node& node, Request request) {
     requests.push_back(std::move(request));
-    writes.push_back({what, &node});
+    writes.push_back(&node);
   };
   auto theirs = answers->to.begin();
   for (std::size_t i = 0; i < nodes.size(); ++i) {
@@ -208,7 +208,7 @@ Status Copier::copy_nodes(std::span<Node> all) {
     }
     const Kind kind = kind_of(node.path, options_.kinds);
     if (other == nullptr) {
-      add(Write::What::kCreate, node, create(node.path, data->data, node.from.acl, kind));
+      add(node, create(node.path, data->data, node.from.acl, kind));
       continue;
     }
     const std::optional<NodeData> old = other->code == kOk ? read_data(other->body) : std::nullopt;
@@ -218,9 +218,8 @@ Status Copier::copy_nodes(std::span<Node> all) {
     // If the node has a time to live, write it even if its data is unchanged. The write restarts
     // the timer, so the copy does not expire while a client keeps the original alive.
     const bool renews = same_data && kind.ttl_ms > 0 && !options_.dry_run;
-    if (!same_data || renews)
-      add(Write::What::kData, node, client::set_data(node.path, data->data));
-    if (!same_acl) add(Write::What::kAcl, node, set_acl(node.path, node.from.acl));
+    if (!same_data || renews) add(node, client::set_data(node.path, data->data));
+    if (!same_acl) add(node, set_acl(node.path, node.from.acl));
     node.differs = !same_data || !same_acl;
   }
   if (Status written = write(requests, writes); !written) return written;
@@ -229,17 +228,16 @@ Status Copier::copy_nodes(std::span<Node> all) {
   return {};
 }
 
-Status Copier::write(const std::vector<Request>& requests, const std::vector<Write>& writes) {
+Status Copier::write(const std::vector<Request>& requests, const std::vector<Node*>& nodes) {
   if (options_.dry_run) return {};
   const Result<std::vector<Answer>> answers = to_.ask(requests);
   if (!answers) return Error{"the target is unavailable: " + answers.error().message};
-  for (std::size_t i = 0; i < writes.size(); ++i) record_outcome(writes[i], (*answers)[i]);
+  for (std::size_t i = 0; i < nodes.size(); ++i) record_outcome(*nodes[i], (*answers)[i]);
   return {};
 }
 
-void Copier::record_outcome(const Write& write, const Answer& answer) {
-  Node& node = *write.node;
-  const bool creates = write.what == Write::What::kCreate;
+void Copier::record_outcome(Node& node, const Answer& answer) {
+  const bool creates = !node.to;
   if (answer.code == kOk) {
     if (creates) ++report_.created;
     return;

@@ -52,11 +52,6 @@ class Copier {
     /// copy overwrites them.
     bool differs = false;
   };
-  struct Write {
-    enum class What : std::uint8_t { kCreate, kData, kAcl };
-    What what = What::kCreate;
-    Node* node = nullptr;
-  };
   struct Answers {
     std::vector<Answer> from;
     std::vector<Answer> to;
@@ -91,8 +86,8 @@ class Copier {
   Result<std::string> refusal_reason(const Node& node);
   Result<bool> takes(std::size_t request_bytes);
   Status copy_nodes(std::span<Node> all);
-  Status write(const std::vector<Request>& requests, const std::vector<Write>& writes);
-  void record_outcome(const Write& write, const Answer& answer);
+  Status write(const std::vector<Request>& requests, const std::vector<Node*>& nodes);
+  void record_outcome(Node& node, const Answer& answer);
   Status scan_below(std::span<const Node> nodes, Reach reach);
 
   Result<Answers> ask_both(const std::vector<Request>& from, const std::vector<Request>& to);
