@@ -31,14 +31,6 @@ std::string at_target(std::int32_t code) {
   return "the target returned " + describe_code(code) + (code == kNoAuth ? " (--to-auth)" : "");
 }
 
-template <class Make>
-std::vector<Request> requests_for(const std::vector<std::string>& paths, Make make) {
-  std::vector<Request> requests;
-  requests.reserve(paths.size());
-  std::transform(paths.begin(), paths.end(), std::back_inserter(requests), make);
-  return requests;
-}
-
 }  // namespace
 
 Copier::Copier(Options options, std::function<void(const Report&)> on_progress)
@@ -65,7 +57,8 @@ void Copier::fail(const std::string& path, std::string why) {
 // --- Nodes ---------------------------------------------------------------------------------------
 
 Status Copier::scan(const std::vector<std::string>& paths, Reach reach) {
-  const std::vector<Request> requests = requests_for(paths, get_acl);
+  std::vector<Request> requests(paths.size());
+  std::ranges::transform(paths, requests.begin(), get_acl);
   const Result<Answers> answers = ask_both(requests, requests);
   if (!answers) return answers.error();
   std::vector<Node> nodes;
