@@ -37,13 +37,6 @@ void Histogram::record(std::uint64_t value) {
   sum_ += static_cast<double>(value);
 }
 
-void Histogram::clear() {
-  std::fill(counts_.begin(), counts_.end(), 0);
-  count_ = 0;
-  max_ = 0;
-  sum_ = 0;
-}
-
 double Histogram::mean() const { return count_ == 0 ? 0 : sum_ / static_cast<double>(count_); }
 
 std::uint64_t Histogram::at(double part) const {

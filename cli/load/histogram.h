@@ -25,7 +25,6 @@ class Histogram {
   Histogram();
 
   void record(std::uint64_t value);
-  void clear();
 
   std::uint64_t count() const { return count_; }
   /// Returns the exact maximum, or 0 if there are no values.

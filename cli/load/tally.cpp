@@ -48,7 +48,7 @@ Progress Tally::take_progress() {
   progress.p50 = recent_.at(0.5);
   progress.p99 = recent_.at(0.99);
   progress.failed = recently_failed_;
-  recent_.clear();
+  recent_ = Histogram();
   recently_failed_ = 0;
   return progress;
 }

@@ -87,7 +87,7 @@ TEST_CASE("the buckets of a histogram are sorted, and count every value once") {
     sum += bucket.count;
   }
   CHECK(sum == histogram.count());
-  histogram.clear();
+  histogram = Histogram();
   CHECK(histogram.count() == 0);
   CHECK(histogram.buckets().empty());
 }
