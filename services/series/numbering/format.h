@@ -73,4 +73,20 @@ constexpr std::size_t digits_of(Format::Part part) {
   return part == Format::Part::kYear ? 4 : part > Format::Part::kYear ? 2 : 0;
 }
 
+/// The position of the counter in the texts of a format.
+struct CounterPosition {
+  explicit CounterPosition(const Format& format) {
+    bool is_after = false;
+    for (const auto& [part, fixed] : format.pieces()) {
+      is_after = is_after || part == Format::Part::kNumber;
+      if (part == Format::Part::kPeriod) precedes_period = is_after;
+      (is_after ? bytes_after : bytes_before) += fixed.size() + digits_of(part);
+    }
+  }
+
+  /// Neither includes the period.
+  std::size_t bytes_before = 0, bytes_after = 0;
+  bool precedes_period = false;
+};
+
 }  // namespace ticketd::series

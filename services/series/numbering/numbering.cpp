@@ -26,15 +26,6 @@ Date date_of(std::string_view period) {
                   known > 7 ? first_day->day() : 0);
 }
 
-std::size_t bytes_after_number(const Format& format, std::string_view period) {
-  std::size_t bytes = 0;
-  for (auto piece = format.pieces().rbegin(); piece->part != Format::Part::kNumber; ++piece) {
-    const bool is_period = piece->part == Format::Part::kPeriod;
-    bytes += is_period ? period.size() : piece->text.size() + digits_of(piece->part);
-  }
-  return bytes;
-}
-
 }  // namespace
 
 Numbering::Numbering(Definition definition, std::span<const Definition> earlier)
@@ -98,7 +89,9 @@ std::vector<std::string> texts_of(const Outcome& outcome) {
   std::vector<std::string> texts;
   if (!outcome.runs.empty()) texts.reserve(outcome.runs.front().count);
   for (const NumberRun& run : outcome.runs) {
-    const std::size_t after = bytes_after_number(numbering.formats().at(run.format), run.period);
+    const CounterPosition counter(numbering.formats().at(run.format));
+    const std::size_t after =
+        counter.bytes_after + (counter.precedes_period ? run.period.size() : 0);
     for (std::uint64_t number = run.first; number < run.first + run.count; ++number) {
       if (number == run.first || number % 10 == 0) {
         texts.push_back(numbering.text(run.period, number, {run.date, run.format}));

@@ -20,31 +20,15 @@ std::string in_upper_case(std::string_view text) {
   return changed;
 }
 
-/// The position of the counter in the texts of a format.
-struct CounterPosition {
-  explicit CounterPosition(const Format& format) {
-    bool is_after = false;
-    for (const auto& [part, fixed] : format.pieces()) {
-      is_after = is_after || part == Format::Part::kNumber;
-      if (part == Format::Part::kPeriod) follows_period = !is_after;
-      (is_after ? bytes_after : bytes_before) += fixed.size() + digits_of(part);
-    }
-  }
-
-  /// Neither includes the period.
-  std::size_t bytes_before = 0, bytes_after = 0;
-  bool follows_period = false;
-};
-
 /// A period has no fixed length, so this tries each length of the counter.
 void add_padded_readings(const Numbering& numbering, const Format& format, std::string_view text,
                          std::vector<Reading>& readings) {
-  const auto [before, after, follows_period] = CounterPosition(format);
+  const auto [before, after, precedes_period] = CounterPosition(format);
   if (text.size() <= before + after) return;
   const std::size_t room = text.size() - before - after;
   for (std::size_t digits = format.has_period() ? 1 : room;
        digits <= std::min(room, Format::kWidthMax); ++digits) {
-    const std::size_t at = follows_period ? text.size() - after - digits : before;
+    const std::size_t at = precedes_period ? before : text.size() - after - digits;
     const std::optional<std::uint64_t> counter = whole_number(text.substr(at, digits));
     if (!counter) return;
     const std::string bare = std::to_string(*counter);
