@@ -1,7 +1,6 @@
 #include "cli/lists/number_list.h"
 
 #include <algorithm>
-#include <initializer_list>
 #include <limits>
 #include <set>
 #include <utility>
@@ -10,6 +9,7 @@
 #include "base/text/escaped.h"
 #include "base/text/text_file.h"
 #include "cli/console.h"
+#include "cli/lists/guesses/titles.h"
 #include "cli/lists/lines/treatment.h"
 #include "cli/lists/table/cells.h"
 #include "cli/options/values.h"
@@ -24,12 +24,6 @@ constexpr std::size_t kListBytesMax = std::size_t{1} << 30;
 constexpr std::size_t kTitlesMax = 20;
 constexpr std::string_view kMayBeTruncated =
     "the last line does not end with a newline, so the list may be truncated";
-
-bool mentions(std::string_view text, std::initializer_list<std::string_view> words) {
-  const std::string small = in_lower_case(text);
-  return std::any_of(words.begin(), words.end(),
-                     [&](std::string_view word) { return small.find(word) != std::string::npos; });
-}
 
 /// Returns true if the text is in `words`, which has a space around each word. Ignores case.
 bool is_one_of(std::string_view text, std::string_view words) {
@@ -254,10 +248,9 @@ class ListReader {
   /// Reads a line with two columns, the second of which has no digit.
   Status read_header(std::string_view key, std::string_view value) {
     if (!header_.empty() && line_ == header_) return {};
-    const auto means_number = [](std::string_view title) {
-      return mentions(title, {"last", "max", "value", "auto_increment"});
-    };
-    if (is_digits(key) || (means_number(key) && mentions(value, {"name", "key", "_id"}))) {
+    const bool has_swapped_titles = has_stem(in_lower_case(key), "last|max|value|auto_increment") &&
+                                    has_stem(in_lower_case(value), "name|key|_id");
+    if (is_digits(key) || has_swapped_titles) {
       return Error{"the number comes first in " + in_quotes(line_) + ": swap the columns"};
     }
     std::string_view below = rest_;
@@ -267,7 +260,7 @@ class ListReader {
     header_ = line_;
     doubtful_title_.clear();
     warn("skipped the header " + in_quotes(key) + ", " + in_quotes(value));
-    if (mentions(value, {"next", "auto_increment"})) {
+    if (has_stem(in_lower_case(value), "next|auto_increment")) {
       warn("if " + in_quotes(value) + " is the next number, subtract 1 to avoid a gap");
     }
     return {};

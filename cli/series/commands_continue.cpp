@@ -71,11 +71,8 @@ Result<series::Outcome> send_continuation(Continuation request, const std::strin
 void note_open_periods(const series::Outcome& shown) {
   const series::Summary& summary = shown.series.front();
   const series::Numbering numbering(summary.definition);
-  std::string first, continued;
-  for (const auto& [name, value] : shown.details) {
-    if (name == series::kFirstOpenDetail) first = value;
-    if (name == series::kNewestContinuedDetail) continued = value;
-  }
+  const std::string first = shown.detail(series::kFirstOpenDetail).value_or("");
+  const std::string continued = shown.detail(series::kNewestContinuedDetail).value_or("");
   if (!numbering.is_period(first) || !numbering.is_period(continued)) return;
   std::vector<std::string> open;
   for (std::string label = first; label < continued;

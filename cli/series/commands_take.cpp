@@ -95,9 +95,7 @@ class FileTaker {
 
   /// Names the line of the file in place of the position in the batch.
   Error refusal_of(const series::Outcome& outcome, std::size_t takes) const {
-    const auto detail = std::ranges::find(outcome.details, "index", &series::Detail::name);
-    if (detail == outcome.details.end()) return {outcome.message};
-    const auto index = parse_number(detail->value, 0, takes - 1);
+    const auto index = parse_number(outcome.detail("index").value_or(""), 0, takes - 1);
     const std::size_t rest = outcome.message.find(" (");
     if (!index || rest == std::string::npos) return {outcome.message};
     const std::string nothing =

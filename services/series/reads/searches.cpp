@@ -57,9 +57,7 @@ std::vector<Reading> readings_of(const Numbering& numbering, const std::string& 
 }
 
 std::vector<std::string> spellings_of(std::string_view typed) {
-  std::string_view text = typed;
-  text.remove_prefix(std::min(text.find_first_not_of(" \t"), text.size()));
-  text = text.substr(0, text.find_last_not_of(" \t") + 1);
+  const std::string_view text = trimmed(typed);
   std::vector<std::string> spellings;
   for (const std::string& each :
        {std::string(typed), std::string(text), in_lower_case(text), in_upper_case(text)}) {
