@@ -149,14 +149,6 @@ void RegisterComparison::advance() {
   if (unpacked_ < list_.size()) next_ = list_[unpacked_++];
 }
 
-bool RegisterComparison::has_named_twin() const {
-  if (!current_->reference.empty() || !next_ || next_->place != current_->place) return false;
-  for (std::size_t i = position_ + 1; i < list_.size() && list_[i].place == current_->place; ++i) {
-    if (!list_[i].reference.empty()) return true;
-  }
-  return false;
-}
-
 bool RegisterComparison::is_from_before(const series::Document* document) const {
   if (document != nullptr && document->state == series::State::kBefore &&
       document->period == current_->place.period) {
@@ -195,7 +187,7 @@ bool RegisterComparison::compare_next(const series::Document* document) {
     return false;
   }
   if (!current_->is_document()) return false;
-  if (!repeats_previous() && !has_named_twin()) compare_with(*document);
+  if (!repeats_previous() && !list_.has_named_twin(position_)) compare_with(*document);
   return true;
 }
 

@@ -94,8 +94,6 @@ class RegisterComparison {
   bool is_from_before(const series::Document* document) const;
   bool repeats_previous() const;
   bool is_listed_twice() const;
-  /// Returns true if the line has no reference, but a later line with its number has one.
-  bool has_named_twin() const;
   /// Reports how the line differs from the register's line with the same number.
   void compare_with(const series::Document& document) const;
   void report(Difference::Kind kind, const series::Document* document) const;

@@ -84,11 +84,7 @@ struct Planner {
   /// Returns false if the line is left out.
   bool add(const Listed& listed, std::size_t position) {
     // A line without a reference sorts first, and gives way to one that has a reference.
-    for (std::size_t next = position + 1;
-         listed.reference.empty() && next < lines.size() && lines.place(next) == listed.place;
-         ++next) {
-      if (!lines[next].reference.empty()) return false;
-    }
+    if (lines.has_named_twin(position)) return false;
     if (!plan.additions.empty() && lines.place(plan.additions.back()) == listed.place) {
       contradict("two-references", listed,
                  " has another reference on " + lines[plan.additions.back()].where());

@@ -90,6 +90,13 @@ void PackedList::remove_repetitions(const std::function<void(const Listed&)>& on
   entries_.resize(size() - removed.size());
 }
 
+bool PackedList::has_named_twin(std::size_t index) const {
+  for (std::size_t next = index + 1; next < size() && place(next) == place(index); ++next) {
+    if (!(*this)[next].reference.empty()) return (*this)[index].reference.empty();
+  }
+  return false;
+}
+
 void PackedList::sort() {
   std::ranges::sort(entries_, [this](const Entry& left, const Entry& right) {
     if (left.period != right.period) return periods_[left.period] < periods_[right.period];

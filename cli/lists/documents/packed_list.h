@@ -72,6 +72,8 @@ class PackedList {
   auto at(const std::vector<std::size_t>& indexes) const {
     return indexes | std::views::transform([this](std::size_t index) { return (*this)[index]; });
   }
+  /// Returns true if the line has no reference, but a later line with its number has one.
+  bool has_named_twin(std::size_t index) const;
   series::Place place(std::size_t index) const {
     return {periods_[entries_[index].period], entries_[index].number};
   }
