@@ -56,11 +56,17 @@ struct ListFile {
   std::optional<std::uint64_t> written_s{};
 };
 
-/// A sign that the list is misread. `import` and `resume` ask before they go on.
-struct ListQuestion {
+/// A contradiction, which rules a plan out, or a doubt, which the user can overrule.
+struct Objection {
   /// A stable name for programs. docs/register.md lists them.
-  const char* kind = "";
-  std::string text{};
+  std::string_view kind;
+  std::string text;
+  /// The line of the list, if it is about one.
+  std::optional<std::size_t> line{};
+  /// See Listed::file.
+  std::string file{};
+  /// True if the command goes on without asking.
+  bool is_warning = false;
 };
 
 /// A line that may be a document, but was skipped or merged with an earlier line.
@@ -88,8 +94,8 @@ struct DocumentList {
   std::vector<ListFile> files;
   /// Messages about lines that the user should check, such as a skipped header.
   std::vector<std::string> warnings;
-  /// Only for `import` and `resume`.
-  std::vector<ListQuestion> questions;
+  /// Signs that the list is misread. `import` and `resume` ask before they go on.
+  std::vector<Objection> questions;
   /// True if a line that may be a further document was left out.
   bool may_lack_documents = false;
   /// Only for a `check` without --strict.

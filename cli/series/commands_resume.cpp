@@ -91,7 +91,7 @@ class Insertion {
     list_ = *std::move(list);
     const Status planned = plan_all();
     if (is_import_ || !planned || !lists_only_imports()) {
-      for (const ListQuestion& each : list_.questions) doubt({each.kind, each.text});
+      for (const Objection& each : list_.questions) doubt(each);
     }
     if (planned && replacement_) return doubt_replacement();
     return planned && !paused_.empty() ? doubt_list() : planned;

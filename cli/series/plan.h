@@ -20,19 +20,6 @@ class SeriesClient;
 /// Maximum number of contradictions, doubts, periods or series in a message.
 inline constexpr std::size_t kNamedMax = 20;
 
-/// A contradiction, which rules a plan out, or a doubt, which the user can overrule.
-struct Objection {
-  /// A stable name for programs. docs/register.md lists them.
-  std::string_view kind;
-  std::string text;
-  /// The line of the list, if it is about one.
-  std::optional<std::size_t> line{};
-  /// See Listed::file.
-  std::string file{};
-  /// True if the command goes on without asking.
-  bool is_warning = false;
-};
-
 struct Plan {
   series::Source source = series::Source::kList;
   /// The number to continue after, for each period that needs a Continue.

@@ -283,13 +283,12 @@ class DocumentReader {
   }
 
   /// Ignores an empty text. A check changes nothing, so it only warns. Each kind is one question.
-  void ask(const char* kind, std::string text) {
+  void ask(std::string_view kind, std::string text) {
     if (text.empty()) return;
     if (rules_.use == ListUse::kCheck) return list_.warnings.push_back("Warning: " + text);
     if (is_one_of_several_)
       text.insert(0, series::in_single_quotes(list_.files.back().path) + ": ");
-    const auto same =
-        std::ranges::find(list_.questions, std::string_view(kind), &ListQuestion::kind);
+    const auto same = std::ranges::find(list_.questions, kind, &Objection::kind);
     if (same == list_.questions.end()) return list_.questions.push_back({kind, std::move(text)});
     same->text += "\n" + text;
   }
