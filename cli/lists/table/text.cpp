@@ -52,35 +52,27 @@ Status ListText::read_records(const ListColumns& columns, std::size_t title_line
 
 Status ListText::read_more() {
   text_.erase(0, std::exchange(consumed_, 0));
-  const Result<std::string> part = std::exchange(has_begun_, true)
-                                       ? read_next(std::max(kPartBytes, text_.size()))
-                                       : read_first();
+  const Result<std::string> part = read_part(std::max(kPartBytes, text_.size()));
   if (!part) return part.error();
   text_ += *part;
   if (!part->empty()) ends_with_newline_ = part->ends_with('\n');
   return {};
 }
 
-Result<std::string> ListText::read_first() {
-  Result<std::string> saved = source_(kPartBytes);
+Result<std::string> ListText::read_part(std::size_t bytes) {
+  const bool is_first = !std::exchange(has_begun_, true);
+  Result<std::string> saved = source_(bytes);
   if (!saved) return saved;
-  is_complete_ = saved->size() < kPartBytes;
-  if (!is_complete_ && (is_utf16(*saved) || !encoding_.empty())) {
+  is_complete_ = saved->size() < bytes;
+  if (is_first && !is_complete_ && (is_utf16(*saved) || !encoding_.empty())) {
     Result<std::string> rest = source_(std::string::npos);
     if (!rest) return rest;
     saved = std::move(rest->insert(0, *saved));
     is_complete_ = true;
   }
-  ends_with_carriage_return_ = saved->ends_with('\r');
-  return table_text(*saved, encoding_);
-}
-
-Result<std::string> ListText::read_next(std::size_t bytes) {
-  Result<std::string> saved = source_(bytes);
-  if (!saved) return saved;
-  is_complete_ = saved->size() < bytes;
   const bool continues_line_end = ends_with_carriage_return_ && saved->starts_with('\n');
   ends_with_carriage_return_ = saved->ends_with('\r');
+  if (is_first) return table_text(*saved, encoding_);
   return with_line_feeds(std::string_view(*saved).substr(continues_line_end ? 1 : 0));
 }
 

@@ -42,8 +42,7 @@ class ListText {
   std::string_view rest() const { return std::string_view(text_).substr(consumed_); }
   /// Reads as much again as rest() has, or more. So a long line is searched only a few times.
   Status read_more();
-  Result<std::string> read_first();
-  Result<std::string> read_next(std::size_t bytes);
+  Result<std::string> read_part(std::size_t bytes);
 
   const Source source_;
   const std::string encoding_;
