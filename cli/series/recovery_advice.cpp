@@ -1,6 +1,6 @@
 #include "cli/series/recovery_advice.h"
 
-#include "cli/series/plan.h"
+#include "cli/lists/lines/notes.h"
 #include "services/series/encoding.h"
 #include "services/series/text/words.h"
 
@@ -21,21 +21,17 @@ std::string series_totals(const replica::RecoveryPlan& plan) {
 }
 
 std::string how_to_resume(const replica::RecoveryPlan& plan, const SuggestedCommands& commands) {
-  std::string lines;
-  std::size_t known = 0;
+  SomeMessages lines;
   for (const services::Record& record : plan.records) {
-    if (record.key.front() != series::kSeriesTag || ++known > kNamedMax) continue;
+    if (record.key.front() != series::kSeriesTag) continue;
     const std::string name = record.key.substr(1);
     const std::string words = series::shell_word(name) + " FILE";
-    lines +=
-        "  " +
-        (name.starts_with('-') ? commands.with_options("ticketd series resume") + " -- " + words
-                               : commands.with_options("ticketd series resume " + words)) +
-        "\n";
+    lines.add(name.starts_with('-')
+                  ? commands.with_options("ticketd series resume") + " -- " + words
+                  : commands.with_options("ticketd series resume " + words));
   }
-  if (known > kNamedMax) lines += "  ... and " + std::to_string(known - kNamedMax) + " more\n";
   const std::string all = commands.with_options("ticketd series resume --all");
-  if (known == 0) {
+  if (lines.empty()) {
     const bool is_old = plan.log_format() < raft::kSeriesSince;
     return "Series are paused, although this data has none." +
            (is_old ? " They need `" + commands.with_options("ticketd upgrade") + "` first." : "") +
@@ -47,8 +43,8 @@ std::string how_to_resume(const replica::RecoveryPlan& plan, const SuggestedComm
   return "All series are paused. First repeat any lost creations, new formats, imports and "
          "closings.\n"
          "Then export the documents of each series from your applications to a new FILE, and "
-         "run:\n" +
-         lines + "When every series has had its FILE, end the pause:\n  " + all +
+         "run:\n  " +
+         lines.text() + "\nWhen every series has had its FILE, end the pause:\n  " + all +
          "\nThen make a new backup. docs/guides/restore.md explains each step.";
 }
 
