@@ -116,7 +116,7 @@ void NodeProcess::answer_probes() {
 /// starts the nodes one at a time would wait forever for the first node.
 void NodeProcess::wait_for_others() {
   if (serving_) serving_();
-  manager_reports_.send();
+  report_to_manager();
 }
 
 void NodeProcess::make_member() {

@@ -20,7 +20,6 @@
 #include "server/join/list_watch.h"
 #include "server/join/member_disk.h"
 #include "server/join/prober.h"
-#include "server/manager_reports.h"
 #include "server/run.h"
 #include "server/security/certificate_expiry.h"
 #include "server/security/client_security.h"
@@ -71,7 +70,7 @@ class NodeProcess {
   void make_member();
   void note_members();
   void log_serving() const;
-  NodeState state();
+  void report_to_manager();
   void end(replica::End why, const std::string& message);
   void leave();
   void stop(int code);
@@ -89,7 +88,7 @@ class NodeProcess {
   Permissions permissions_{context_, begin_.how == Begin::How::kByList};
   Monitor monitor_{options_, stalls_, *permissions_.guard()};
   ServiceManager manager_;
-  ManagerReports manager_reports_{context_, manager_, [this] { return state(); }};
+  asio::steady_timer manager_timer_{context_};
   asio::steady_timer shutdown_timer_{context_};
 
   std::shared_ptr<net::TcpTransport> transport_;

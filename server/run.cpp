@@ -1,5 +1,6 @@
 #include "server/run.h"
 
+#include <algorithm>
 #include <asio/post.hpp>
 #include <thread>
 #include <utility>
@@ -20,6 +21,16 @@ namespace {
 
 int exit_code(replica::End why) {
   return why == replica::End::kRemoved ? kExitRemoved : kExitError;
+}
+
+/// Returns the node's role for status messages, such as "leader in term 2".
+std::string role_in_words(replica::Replica& replica) {
+  const raft::Node& node = replica.node();
+  const std::string term = " in term " + std::to_string(node.current_term().value);
+  if (replica.leads()) return "leader" + term;
+  const auto leader = node.leader();
+  return leader ? "follower of node " + std::to_string(leader->node.value) + term
+                : "no leader" + term;
 }
 
 }  // namespace
@@ -56,7 +67,7 @@ int NodeProcess::run() {
   replica.start();
   front_ends_.start(*member_, *services_);
   log_serving();
-  manager_reports_.send();
+  report_to_manager();
   if (begin_.how == Begin::How::kByList) {
     list_watch_.emplace(
         context_, options_, peer_security_, replica,
@@ -81,11 +92,25 @@ int NodeProcess::run() {
   return exit_code_;
 }
 
-NodeState NodeProcess::state() {
-  return {.replica = member_ ? &member_->replica() : nullptr,
-          .waits_for = waits_for_,
-          .needs_time = leaves_ || stopping_,
-          .exits = stopping_ && !begins_again()};
+/// Reports now, and then periodically. Runs on the event loop, so that a watchdog notices if the
+/// loop hangs.
+void NodeProcess::report_to_manager() {
+  if (!manager_.listens()) return;
+  if (leaves_ || stopping_) manager_.ask_for_time();
+  if (stopping_ && !begins_again()) {
+    manager_.tell("STOPPING=1\nSTATUS=stopping");
+  } else {
+    // Report READY even without a leader, because the first of three nodes may wait a long time for
+    // the second.
+    manager_.tell("READY=1\nSTATUS=" +
+                  (member_ ? role_in_words(member_->replica()) : "waiting for " + waits_for_));
+  }
+  if (manager_.watchdog()) manager_.alive();
+  manager_timer_.expires_after(
+      std::min(kManagerInterval, manager_.watchdog().value_or(kManagerInterval) / 2));
+  manager_timer_.async_wait([this](asio::error_code error) {
+    if (!error) report_to_manager();
+  });
 }
 
 void NodeProcess::log_serving() const {
@@ -126,7 +151,7 @@ void NodeProcess::leave() {
   if (stopping_ || options_.shutdown_delay.count() == 0) return stop(kExitOk);
   logger::info("shutting down in {} s; no longer reporting ready", options_.shutdown_delay.count());
   monitor_.leave();
-  manager_reports_.send();
+  report_to_manager();
   shutdown_timer_.expires_after(options_.shutdown_delay);
   shutdown_timer_.async_wait([this](asio::error_code error) {
     if (!error) stop(kExitOk);
@@ -140,7 +165,7 @@ void NodeProcess::stop(int code) {
   old_members_.stop();
   exit_code_ = code;
   if (join_progress_) join_progress_->stop();
-  manager_reports_.send();
+  report_to_manager();
   // The replica shuts down first but keeps running until the front ends are closed, so that it can
   // still redirect the last requests to the new leader.
   member_->replica().shut_down([this] { front_ends_.close([this] { finish(); }); });
