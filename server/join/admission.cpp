@@ -8,7 +8,6 @@
 #include <variant>
 #include <vector>
 
-#include "base/address.h"
 #include "base/log/logger.h"
 #include "net/client.h"
 #include "replica/members/joining.h"
@@ -58,36 +57,25 @@ bool stays_learner(const store::Opened& opened) {
   return self ? self->stays_learner() : opened.identity->learner;
 }
 
-/// What the cluster knows about a node that may have lost acknowledged data.
-struct ClusterView {
-  /// True if the node was removed or replaced while it was down.
-  bool removed = false;
-  bool learner = false;
-};
+}  // namespace
 
-/// Asks the cluster whether the node is still a member. Assumes yes if there is no answer, as when
-/// the cluster has no leader or was replaced by `ticketd recover`.
-ClusterView ask_about(const store::Identity& before, const store::Identity& asking,
-                      const PeerSecurity& security, std::chrono::milliseconds time) {
-  ClusterView view{false, asking.learner};
+bool confirm_membership(const store::Identity& before, store::Identity& asking,
+                        const PeerSecurity& security, std::chrono::milliseconds time) {
   net::Client client{time, security.now()};
   client.expect_cluster(before.cluster_id);
   const auto reply = client.call_leader(asking.contacts, net::MembersCall{});
   const auto* members = reply ? std::get_if<net::MembersReply>(&*reply) : nullptr;
-  if (members == nullptr) return view;
+  if (members == nullptr) return true;
   const raft::Configuration& configuration = members->configuration.configuration;
   const raft::Member* bearer = configuration.find_node(before.node);
-  if (bearer != nullptr) view.learner = bearer->stays_learner();
-  view.removed = configuration.find({before.node, before.incarnation}) == nullptr &&
-                     (bearer == nullptr || bearer->join_token != asking.join_token);
-  return view;
+  if (bearer != nullptr) asking.learner = bearer->stays_learner();
+  return configuration.find({before.node, before.incarnation}) != nullptr ||
+         (bearer != nullptr && bearer->join_token == asking.join_token);
 }
 
-/// Asks repeatedly until a member admits this node or refuses it permanently.
-std::variant<net::JoinReply, Admission> wait_for_decision(const std::vector<std::string>& contacts,
-                                                          const net::JoinCall& call,
-                                                          const PeerSecurity& security,
-                                                          std::chrono::milliseconds time) {
+Result<net::JoinReply> wait_for_decision(const std::vector<std::string>& contacts,
+                                         const net::JoinCall& call, const PeerSecurity& security,
+                                         std::chrono::milliseconds time) {
   // The old incarnation of a restarted node seems alive for a moment.
   const auto final_from = std::chrono::steady_clock::now() + (call.replace ? time : 0 * time);
   while (true) {
@@ -100,30 +88,13 @@ std::variant<net::JoinReply, Admission> wait_for_decision(const std::vector<std:
     } else if (const auto* error = std::get_if<net::ErrorReply>(&*reply)) {
       if (error->code == services::Reason::kRefused &&
           std::chrono::steady_clock::now() >= final_from) {
-        return Admission{error->message, false, {}};
+        return Error{error->message};
       }
       logger::warn("waiting to be admitted: {}", error->message);
     }
     std::this_thread::sleep_for(std::chrono::seconds(1));
   }
 }
-
-/// Asks to join with the identity `asking`. If admitted, calls `store` with the new identity.
-Result<Admission> ask(const store::Identity& asking, const raft::Addresses& addresses,
-                      const RunBlocking& run_blocking, const PeerSecurity& security,
-                      std::chrono::milliseconds time,
-                      const std::function<Status(const store::Identity&)>& store) {
-  const net::JoinCall call = replica::join_call(asking, addresses);
-  logger::info("asking {} to join", with_commas(asking.contacts));
-  std::variant<net::JoinReply, Admission> decision;
-  run_blocking([&] { decision = wait_for_decision(asking.contacts, call, security, time); });
-  if (const auto* refused = std::get_if<Admission>(&decision)) return *refused;
-  const auto& joined = std::get<net::JoinReply>(decision);
-  if (auto stored = store(replica::admitted_as(asking, joined)); !stored) return stored.error();
-  return Admission{"", false, others_in(joined)};
-}
-
-}  // namespace
 
 std::vector<net::Peer> others_in(const net::JoinReply& reply) {
   std::vector<net::Peer> others;
@@ -168,17 +139,6 @@ Status check_identity(const store::Opened& opened, const std::string& path, cons
   return {};
 }
 
-Status apply_to_join(store::LmdbDisk& disk, const Begin& begin) {
-  // Keep the token of an earlier attempt, because only its reply may have been lost.
-  store::Identity identity = disk.opened().identity.value_or(store::Identity{});
-  identity.node = begin.node;
-  if (identity.join_token == 0) identity.join_token = replica::random_id();
-  identity.replace = identity.replace || begin.replace;
-  identity.learner = begin.learner;
-  identity.contacts = {begin.contact};
-  return disk.set_identity(identity);
-}
-
 Status found_cluster(store::LmdbDisk& disk, raft::NodeId node, const raft::Addresses& addresses,
                      const std::vector<std::string>& founders) {
   store::Identity identity;
@@ -198,19 +158,7 @@ std::chrono::milliseconds time_to_join(const NodeOptions& options) {
   return std::chrono::milliseconds(std::max<raft::Micros>(options.request_timeout / 1'000, 5'000));
 }
 
-Result<Admission> ask_for_admission(store::LmdbDisk& disk, const raft::Addresses& addresses,
-                                    const Begin& begin, const RunBlocking& run_blocking,
-                                    const PeerSecurity& security, std::chrono::milliseconds time) {
-  store::Identity identity = *disk.opened().identity;
-  identity.replace = identity.replace || begin.replace;
-  if (begin.how == Begin::How::kJoin) identity.learner = begin.learner;
-  return ask(identity, addresses, run_blocking, security, time,
-             [&](const store::Identity& admitted) { return disk.set_identity(admitted); });
-}
-
-Result<Admission> ask_for_readmission(store::LmdbDisk& disk, const raft::Addresses& addresses,
-                                      const RunBlocking& run_blocking, const PeerSecurity& security,
-                                      std::chrono::milliseconds time) {
+Result<store::Identity> apply_to_rejoin(store::LmdbDisk& disk) {
   const store::Opened& opened = disk.opened();
   if (!opened.readmission) {
     store::Identity asking;
@@ -235,13 +183,7 @@ Result<Admission> ask_for_readmission(store::LmdbDisk& disk, const raft::Address
       opened.doubt.empty()
           ? "a power cut or a failed flush may have lost data that this node acknowledged"
           : opened.doubt);
-  store::Identity asking = *opened.readmission;
-  ClusterView view;
-  run_blocking([&] { view = ask_about(*opened.identity, asking, security, time); });
-  if (view.removed) return Admission{"this node was removed from the cluster", true, {}};
-  asking.learner = view.learner;
-  return ask(asking, addresses, run_blocking, security, time,
-             [&](const store::Identity& admitted) { return disk.start_over(admitted); });
+  return *opened.readmission;
 }
 
 }  // namespace ticketd::server

@@ -6,9 +6,12 @@
 #include <thread>
 #include <utility>
 
+#include "base/address.h"
 #include "base/check.h"
 #include "base/log/log_event.h"
 #include "base/log/logger.h"
+#include "replica/members/joining.h"
+#include "replica/members/random_id.h"
 #include "replica/services.h"
 #include "server/join/advertised.h"
 #include "server/join/cluster_search.h"
@@ -155,10 +158,14 @@ Status MemberDisk::join() {
 }
 
 Status MemberDisk::apply(const std::string& contact, bool replace) {
-  Begin request = begin_;
-  request.contact = contact;
-  request.replace = replace;
-  if (Status stored = apply_to_join(*disk_, request); !stored) return stored;
+  // Keep the token of an earlier attempt, because only its reply may have been lost.
+  store::Identity identity = disk_->opened().identity.value_or(store::Identity{});
+  identity.node = begin_.node;
+  if (identity.join_token == 0) identity.join_token = replica::random_id();
+  identity.replace = identity.replace || replace;
+  identity.learner = begin_.learner;
+  identity.contacts = {contact};
+  if (Status stored = disk_->set_identity(identity); !stored) return stored;
   return request_admission();
 }
 
@@ -227,28 +234,46 @@ Status MemberDisk::resume() {
   return check_identity(disk_->opened(), options_.path, begin_);
 }
 
+Result<net::JoinReply> MemberDisk::ask_to_join(const store::Identity& asking) {
+  const net::JoinCall call = replica::join_call(asking, addresses_);
+  logger::info("asking {} to join", with_commas(asking.contacts));
+  Result<net::JoinReply> reply = Error{};
+  run_blocking_(
+      [&] { reply = wait_for_decision(asking.contacts, call, security_, time_to_join(options_)); });
+  return reply;
+}
+
+/// The options of this start override the ones stored in the directory.
 Status MemberDisk::request_admission() {
   is_joining_ = true;
-  auto admission = ask_for_admission(*disk_, addresses_, begin_, run_blocking_, security_,
-                                     time_to_join(options_));
-  if (!admission) return admission.error();
-  contacts_ = admission->members;
-  if (admission->refusal.empty()) return {};
-  if (standing() == Standing::kApplying) destroy();
-  return Error{admission->refusal};
+  store::Identity asking = *disk_->opened().identity;
+  asking.replace = asking.replace || begin_.replace;
+  if (begin_.how == Begin::How::kJoin) asking.learner = begin_.learner;
+  const auto joined = ask_to_join(asking);
+  if (!joined) {
+    if (standing() == Standing::kApplying) destroy();
+    return joined.error();
+  }
+  contacts_ = others_in(*joined);
+  return disk_->set_identity(replica::admitted_as(asking, *joined));
 }
 
 /// Rejoins as a new incarnation, because the old incarnation may have lost votes and acknowledged
 /// entries. Then opens the disk again.
 Status MemberDisk::request_readmission() {
   find_on_list();
-  auto admission =
-      ask_for_readmission(*disk_, addresses_, run_blocking_, security_, time_to_join(options_));
-  if (!admission) return admission.error();
-  if (!admission->refusal.empty()) {
-    was_removed_ = admission->removed;
-    return Error{admission->refusal};
-  }
+  auto asking = apply_to_rejoin(*disk_);
+  if (!asking) return asking.error();
+  run_blocking_([&] {
+    was_removed_ =
+        !confirm_membership(*disk_->opened().identity, *asking, security_, time_to_join(options_));
+  });
+  // Rejoining would undo the removal, or displace another node that now has the same id.
+  if (was_removed_) return Error{"this node was removed from the cluster"};
+  const auto joined = ask_to_join(*asking);
+  if (!joined) return joined.error();
+  if (Status reset = disk_->start_over(replica::admitted_as(*asking, *joined)); !reset)
+    return reset;
   disk_->close();
   disk_.reset();
   auto lock = take_directory(options_.path, Begin{});

@@ -94,6 +94,7 @@ class MemberDisk {
   Status follow_list();
   void find_on_list();
   Status resume();
+  Result<net::JoinReply> ask_to_join(const store::Identity& asking);
   Status request_admission();
   Status request_readmission();
 
