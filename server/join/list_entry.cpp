@@ -40,14 +40,8 @@ bool listens_at(const NodeOptions& options, const std::string& entry) {
 }  // namespace
 
 std::optional<std::size_t> own_list_index(const NodeOptions& options) {
-  std::string own_address;
-  if (options.advertise_peer) {
-    const std::uint16_t port = options.advertise_peer->port;
-    own_address =
-        to_string(Address{options.advertise_peer->host, port != 0 ? port : options.raft_port});
-  } else if (!options.advertise.empty()) {
-    own_address = to_string(Address{options.advertise, options.raft_port});
-  }
+  if (!options.advertise_peer && options.advertise.empty()) return std::nullopt;
+  const std::string own_address = advertised(options, options.advertise_peer, options.raft_port);
   const auto found = std::find(options.cluster.begin(), options.cluster.end(), own_address);
   if (found == options.cluster.end()) return std::nullopt;
   return static_cast<std::size_t>(found - options.cluster.begin());
@@ -145,22 +139,22 @@ Result<replica::Verdict> ListEntry::next_step() {
   }
 }
 
-Result<ListEntry::Entered> ListEntry::enter(
-    store::LmdbDisk& disk,
-    const std::function<raft::Addresses(const std::string& entry)>& addresses) {
+Result<ListEntry::Entered> ListEntry::enter(store::LmdbDisk& disk,
+                                            const raft::Addresses& listening) {
   while (true) {
     const Result<replica::Verdict> verdict = next_step();
     if (!verdict) return verdict.error();
-    const std::string& entry = options_.cluster[verdict->place];
+    const raft::Addresses addresses =
+        addresses_for_entry(options_, listening, options_.cluster[verdict->place]);
     if (verdict->act == replica::Verdict::Act::kFound) {
       logger::info("all nodes on the list are running and empty: starting a new cluster");
       const Status founded =
-          found_cluster(disk, raft::NodeId(verdict->place + 1), addresses(entry), options_.cluster);
+          found_cluster(disk, raft::NodeId(verdict->place + 1), addresses, options_.cluster);
       if (!founded) return founded.error();
       wait_for("");
-      return Entered{entry};
+      return Entered{addresses};
     }
-    const std::optional<net::JoinReply> joined = ask(*verdict, addresses(entry));
+    const std::optional<net::JoinReply> joined = ask(*verdict, addresses);
     if (!joined) continue;
     const raft::Configuration& configuration = joined->configuration.configuration;
     store::Identity identity = replica::admitted_as({}, *joined);
@@ -172,7 +166,7 @@ Result<ListEntry::Entered> ListEntry::enter(
     identity.learner = configuration.find(joined->self)->stays_learner();
     if (Status stored = disk.set_identity(identity); !stored) return stored.error();
     wait_for("");
-    return Entered{entry, others_in(*joined)};
+    return Entered{addresses, others_in(*joined)};
   }
 }
 

@@ -26,9 +26,9 @@ std::optional<std::size_t> own_list_index(const NodeOptions& options);
 /// thread.
 class ListEntry {
  public:
-  /// The node's address, and the members that admitted it.
+  /// The node's addresses, and the members that admitted it.
   struct Entered {
-    std::string address;
+    raft::Addresses addresses;
     std::vector<net::Peer> members{};
   };
 
@@ -42,10 +42,8 @@ class ListEntry {
   /// Fails if the node could found an unprotected cluster and --open-access is not set. Joining an
   /// existing unprotected cluster is allowed.
   Status check_protection();
-  /// Founds or joins a cluster, and returns once the membership is stored on the disk. `addresses`
-  /// maps an entry of the --cluster list to the addresses that this node would advertise.
-  Result<Entered> enter(store::LmdbDisk& disk,
-                        const std::function<raft::Addresses(const std::string& entry)>& addresses);
+  /// Founds or joins a cluster, and returns once the membership is stored on the disk.
+  Result<Entered> enter(store::LmdbDisk& disk, const raft::Addresses& listening);
   /// Call this if the node is already a member. Returns the address on the list that leads to this
   /// node or, if there is none, the node's previous address. A node without a usable previous
   /// address calls `must_wait`, and waits until it finds itself.

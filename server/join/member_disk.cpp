@@ -208,14 +208,11 @@ ListEntry MemberDisk::answer_probes() {
 
 Status MemberDisk::follow_list() {
   ListEntry entry = answer_probes();
-  const auto addresses_at = [this](const std::string& own) {
-    return addresses_for_entry(options_, addresses_, own);
-  };
   if (auto protection = entry.check_protection(); !protection) return protection.error();
   callbacks_.needs_others();
-  auto entered = entry.enter(*disk_, addresses_at);
+  auto entered = entry.enter(*disk_, addresses_);
   if (!entered) return entered.error();
-  addresses_ = addresses_at(entered->address);
+  addresses_ = entered->addresses;
   contacts_ = entered->members;
   is_joining_ = !contacts_.empty();
   return {};
