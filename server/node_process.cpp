@@ -1,6 +1,6 @@
 #include "server/node_process.h"
 
-#include <exception>
+#include <future>
 #include <thread>
 #include <utility>
 
@@ -83,18 +83,14 @@ void NodeProcess::run_aside(const std::function<void()>& job) {
   }
   transport_->turn_away();
   bool done = false;
-  std::exception_ptr failure;
+  std::packaged_task<void()> task(job);
   std::thread thread([&] {
-    try {
-      job();
-    } catch (...) {
-      failure = std::current_exception();
-    }
+    task();
     asio::post(context_, [&done] { done = true; });
   });
   while (!done) store::do_or_end([this] { context_.run_one(); });
   thread.join();
-  if (failure) std::rethrow_exception(failure);
+  task.get_future().get();  // rethrows the job's exception
 }
 
 net::Probed NodeProcess::probed() const {

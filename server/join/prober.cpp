@@ -61,10 +61,6 @@ std::vector<replica::ProbeResult> probe_all(const std::vector<std::string>& list
   return results;
 }
 
-Prober::~Prober() {
-  if (thread_.joinable()) thread_.join();
-}
-
 void Prober::start(std::function<std::vector<std::string>()> wanted,
                    std::function<void(const std::vector<replica::ProbeResult>&)> seen) {
   wanted_ = std::move(wanted);
@@ -89,7 +85,7 @@ void Prober::wait() {
 void Prober::probe(const std::vector<std::string>& list) {
   if (thread_.joinable()) thread_.join();  // its results were posted already
   try {
-    thread_ = std::thread([this, list] {
+    thread_ = std::jthread([this, list] {
       asio::post(loop_, [this, results = probe_all(list, security_.now(), self_)] {
         if (stopped_) return;
         seen_(results);

@@ -25,8 +25,6 @@ class Prober {
  public:
   Prober(asio::io_context& loop, const PeerSecurity& security, std::uint64_t self = 0)
       : loop_(loop), security_(security), self_(self), timer_(loop) {}
-  /// Waits until the current probes have ended.
-  ~Prober();
 
   /// Calls `wanted` every second to get a list of addresses to probe, which may be empty. Passes
   /// the results to `seen`. Both run on the loop.
@@ -46,7 +44,8 @@ class Prober {
   std::function<std::vector<std::string>()> wanted_;
   std::function<void(const std::vector<replica::ProbeResult>&)> seen_;
   bool stopped_ = false;
-  std::thread thread_;
+  /// Last, so that the destructor first waits until the current probes have ended.
+  std::jthread thread_;
 };
 
 }  // namespace ticketd::server
