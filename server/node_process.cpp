@@ -39,9 +39,7 @@ Status NodeProcess::open() {
   if (disk_.was_removed()) exit_code_ = kExitRemoved;
   if (disk_.is_joining()) {
     const bool votes = begin_.how == Begin::How::kJoin && !begin_.learner;
-    join_progress_.emplace(context_, votes, [this] {
-      if (serving_) serving_();
-    });
+    join_progress_.emplace(context_, votes, serving_);
   }
   return opened;
 }
@@ -111,7 +109,7 @@ void NodeProcess::answer_probes() {
 /// Reports that the node has started, although it has no cluster yet. Otherwise a script that
 /// starts the nodes one at a time would wait forever for the first node.
 void NodeProcess::wait_for_others() {
-  if (serving_) serving_();
+  serving_();
   report_to_manager();
 }
 

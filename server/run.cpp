@@ -76,7 +76,7 @@ int NodeProcess::run() {
   look_for_old_members(old_members_, replica);
   if (join_progress_) {
     join_progress_->start(replica.membership());
-  } else if (serving_) {
+  } else {
     serving_();
   }
   exit_code_ = kExitOk;
