@@ -32,22 +32,6 @@ bool is_hidden(std::uint32_t character) {
   });
 }
 
-/// Returns the length of the first character of a valid UTF-8 string.
-std::size_t first_bytes(std::string_view text) {
-  const auto lead = static_cast<unsigned char>(text[0]);
-  return lead < 0xc0 ? 1 : lead < 0xe0 ? 2 : lead < 0xf0 ? 3 : 4;
-}
-
-std::uint32_t decoded(std::string_view character) {
-  const std::size_t bytes = character.size();
-  const auto lead = static_cast<unsigned char>(character[0]);
-  std::uint32_t code = bytes == 1 ? lead : lead & (0xffU >> (bytes + 1));
-  for (std::size_t i = 1; i < bytes; ++i) {
-    code = code << 6U | (static_cast<unsigned char>(character[i]) & 0x3fU);
-  }
-  return code;
-}
-
 /// Returns text such as "U+202E".
 std::string code_name(std::uint32_t code) {
   std::array<char, 12> text{};
@@ -85,13 +69,14 @@ Html visible(std::string_view text, bool whole) {
   if (!is_utf8(text)) return out << text;
   std::size_t shown = 0;  // number of bytes of `text` already copied to `out`
   for (std::size_t at = 0, bytes = 0; at < text.size(); at += bytes) {
-    bytes = first_bytes(text.substr(at));
+    const Utf8Character decoded = first_character(text.substr(at)).value();
+    bytes = decoded.bytes;
     const std::string_view character = text.substr(at, bytes);
     const bool is_end = at == 0 || at + 1 == text.size();
     const bool is_blank = character == " " && (is_end ? whole : text[at - 1] == ' ');
-    if (!is_blank && !is_hidden(decoded(character))) continue;
+    if (!is_blank && !is_hidden(decoded.code)) continue;
     out << text.substr(shown, at - shown) << "<bdi class=\"hidden\" data-is=\""
-        << (is_blank ? "\u2423" : code_name(decoded(character))) << "\">" << character << "</bdi>";
+        << (is_blank ? "\u2423" : code_name(decoded.code)) << "\">" << character << "</bdi>";
     shown = at + bytes;
   }
   return out << text.substr(shown);
