@@ -36,9 +36,7 @@ std::vector<std::string> sequence_notes(const StatusView& view) {
 void add_sequence_troubles(const StatusView& view, Json& status) {
   const auto [are_keys_full, behind] = troubles_of(view);
   status.add("keys_full", are_keys_full);
-  Json names = Json::array();
-  for (const std::string& name : behind) names.push_back(name);
-  status.add("sequences_behind", names);
+  status.add("sequences_behind", Json::array(behind));
 }
 
 }  // namespace ticketd::status

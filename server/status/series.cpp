@@ -40,12 +40,6 @@ std::vector<std::string> series_shut(const net::StatusReply& node) {
   return services::BehindWatch::decode_names(node.status_of(series::ShutWatch::kStatusNumber));
 }
 
-Json json_of_names(const std::vector<std::string>& names) {
-  auto json = Json::array();
-  for (const std::string& name : names) json.push_back(name);
-  return json;
-}
-
 /// Returns how many bytes of Totals::bytes still fit into a member's database. That estimate is the
 /// same on all members, and assumes well filled pages. So compare it with what the member uses.
 double room_for_series(const auto& space, const series::Totals& totals) {
@@ -100,8 +94,8 @@ Json series_json(const net::StatusReply& node) {
             {"lost", totals.counts.lost},
             {"full_at", first ? Json(utc(first->full_s)) : Json()},
             {"nearly_full", totals.nearly_full_series},
-            {"behind", json_of_names(series_behind(node))}};
-  if (const auto shut = series_shut(node); !shut.empty()) json.add("shut", json_of_names(shut));
+            {"behind", Json::array(series_behind(node))}};
+  if (const auto shut = series_shut(node); !shut.empty()) json.add("shut", Json::array(shut));
   return json;
 }
 

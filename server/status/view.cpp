@@ -189,32 +189,26 @@ std::vector<Cell> cells_of(const StatusView& view, const MemberRow& row) {
 namespace {
 
 Json space_json(const net::StatusReply& node) {
-  Json json = Json::object();
-  json.add("map_bytes", node.map_bytes);
-  json.add("used_bytes", node.used_bytes);
-  json.add("free_bytes", node.free_bytes);
-  json.add("low", node.space_low);
-  return json;
+  return {{"map_bytes", node.map_bytes},
+          {"used_bytes", node.used_bytes},
+          {"free_bytes", node.free_bytes},
+          {"low", node.space_low}};
 }
 
 Json traffic_json(const metrics::Traffic& traffic) {
   const bool known = traffic.seconds > 0;
-  Json json = Json::object();
-  json.add("tickets_per_second", known ? Json(traffic.tickets_per_second()) : Json());
-  json.add("p99_ms", traffic.p99_us ? Json(static_cast<double>(*traffic.p99_us) / 1000) : Json());
-  json.add("failed", known ? Json(traffic.failed) : Json());
-  return json;
+  return {{"tickets_per_second", known ? Json(traffic.tickets_per_second()) : Json()},
+          {"p99_ms", traffic.p99_us ? Json(static_cast<double>(*traffic.p99_us) / 1000) : Json()},
+          {"failed", known ? Json(traffic.failed) : Json()}};
 }
 
 Json disk_json(const net::StatusReply& node) {
-  Json json = Json::object();
-  json.add("journal_flushes", node.journal_flushes);
-  json.add("checkpoints", node.checkpoints);
-  json.add("checkpoint_bytes", node.checkpoint_bytes);
-  json.add("last_checkpoint_bytes", node.last_checkpoint_bytes);
-  json.add("snapshots_made", node.snapshots_made);
-  json.add("snapshots_installed", node.snapshots_installed);
-  return json;
+  return {{"journal_flushes", node.journal_flushes},
+          {"checkpoints", node.checkpoints},
+          {"checkpoint_bytes", node.checkpoint_bytes},
+          {"last_checkpoint_bytes", node.last_checkpoint_bytes},
+          {"snapshots_made", node.snapshots_made},
+          {"snapshots_installed", node.snapshots_installed}};
 }
 
 }  // namespace
