@@ -357,26 +357,16 @@ std::string header(const StatusView& view) {
                    "), snapshots: " + number(node.snapshots_made) + " made, " +
                    number(node.snapshots_installed) + " installed"},
   };
-  if (const std::string steps = tls_steps(merged_members(view)); !steps.empty()) {
-    lines.push_back({"tls", steps});
-  }
-  if (const std::string text = replaced_note(merged_members(view)); !text.empty()) {
-    lines.push_back({"members", text});
-  }
-  if (const std::uint64_t at = last_backup_s(node); at > 0) {
-    lines.push_back({"backup", "last one at " + utc(at)});
-  }
-  if (const std::string text = certificate_text(view); !text.empty()) {
-    lines.push_back({"certificates", text});
-  }
-  if (const std::string text = access_text(view); !text.empty()) lines.push_back({"access", text});
-  for (const ServicePart& part : view.parts) {
-    if (const std::string text = part.summary(node); !text.empty())
-      lines.push_back({part.name, text});
-  }
-  for (const std::string& text : round_trips_text(round_trips_of(view))) {
-    lines.push_back({"network", text});
-  }
+  const auto add = [&lines](const std::string& name, const std::string& text) {
+    if (!text.empty()) lines.push_back({name, text});
+  };
+  add("tls", tls_steps(merged_members(view)));
+  add("members", replaced_note(merged_members(view)));
+  if (const std::uint64_t at = last_backup_s(node); at > 0) add("backup", "last one at " + utc(at));
+  add("certificates", certificate_text(view));
+  add("access", access_text(view));
+  for (const ServicePart& part : view.parts) add(part.name, part.summary(node));
+  for (const std::string& text : round_trips_text(round_trips_of(view))) add("network", text);
   return table(lines, 2);
 }
 

@@ -175,10 +175,7 @@ std::vector<std::string> warnings_of(const StatusView& view, std::uint64_t now_s
           (row.status->disk_short.value_or(false) ? "make room on its disk"
                                                   : "start it with a larger --db-size"));
     }
-    if (std::string note = certificate_note(node, row.status->certificate_end_s, now_s);
-        !note.empty()) {
-      notes.push_back(std::move(note));
-    }
+    notes.push_back(certificate_note(node, row.status->certificate_end_s, now_s));
     if (row.status->certificate_misfits) {
       notes.push_back("node " + node + " redirects clients to " +
                       escaped(row.member.addresses.of("http")) +
@@ -195,18 +192,15 @@ std::vector<std::string> warnings_of(const StatusView& view, std::uint64_t now_s
     levels[to_string(row.status->durability)].push_back(node);
   }
   for (std::string& note : learner_notes(view)) notes.push_back(std::move(note));
-  for (std::string difference :
-       {replaced_note(members), differences(versions, "runs", "run"),
-        differences(levels, "has durability", "have durability"), access_note(members),
-        counters_note(members), log_format_note(view)}) {
-    if (!difference.empty()) notes.push_back(std::move(difference));
-  }
+  notes.insert(notes.end(), {replaced_note(members), differences(versions, "runs", "run"),
+                             differences(levels, "has durability", "have durability"),
+                             access_note(members), counters_note(members), log_format_note(view)});
   for (std::string& note : sequence_notes(view)) notes.push_back(std::move(note));
-  for (std::string note : {behind_note(view.node), shut_note(view.node), open_pause_note(view.node),
-                           range_note(view.node), growth_note(view.node, now_s),
-                           backup_note(last_backup_s(view.node), now_s), founding_note(view)}) {
-    if (!note.empty()) notes.push_back(std::move(note));
-  }
+  notes.insert(notes.end(),
+               {behind_note(view.node), shut_note(view.node), open_pause_note(view.node),
+                range_note(view.node), growth_note(view.node, now_s),
+                backup_note(last_backup_s(view.node), now_s), founding_note(view)});
+  std::erase(notes, "");
   return notes;
 }
 
