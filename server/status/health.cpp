@@ -15,10 +15,6 @@ namespace {
 /// A follower counts as up to date if it is missing fewer entries than this.
 constexpr std::uint64_t kBehindMax = 1'000;
 
-std::string name_of(const net::MemberView& view) {
-  return "node " + std::to_string(view.member.id.node.value);
-}
-
 std::string disk_fault_of(const net::MemberView& view) {
   if (!view.status) return {};
   if (view.status->space_low) return name_of(view) + " is short of space";

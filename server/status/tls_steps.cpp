@@ -13,10 +13,6 @@ std::optional<net::TlsReport> report_of(const MemberRow& row) {
   return row.status ? row.status->tls : std::nullopt;
 }
 
-std::string node_of(const MemberRow& row) {
-  return "node " + std::to_string(row.member.id.node.value);
-}
-
 std::string keys_of(const net::TlsReport& report) {
   return report.keys.empty() ? "no key" : escaped(report.keys);
 }
@@ -25,17 +21,17 @@ std::string keys_of(const net::TlsReport& report) {
 std::string obstacle(const MemberRow& row, const MemberRow& first) {
   const auto own = report_of(row);
   const auto other = report_of(first);
-  if (!own) return node_of(row) + " has not reported its TLS settings";
-  if (!other) return node_of(first) + " has not reported its TLS settings";
+  if (!own) return name_of(row) + " has not reported its TLS settings";
+  if (!other) return name_of(first) + " has not reported its TLS settings";
   if (own->mode != other->mode) {
-    return node_of(first) + " has --peer-tls " + to_string(other->mode) + ", but " + node_of(row) +
+    return name_of(first) + " has --peer-tls " + to_string(other->mode) + ", but " + name_of(row) +
            " has " + to_string(own->mode);
   }
   if (own->keys != other->keys) {
-    return node_of(first) + " has " + keys_of(*other) + ", but " + node_of(row) + " has " +
+    return name_of(first) + " has " + keys_of(*other) + ", but " + name_of(row) + " has " +
            keys_of(*own);
   }
-  return own->settled ? "" : node_of(row) + " is still renewing its connections";
+  return own->settled ? "" : name_of(row) + " is still renewing its connections";
 }
 
 }  // namespace

@@ -80,6 +80,7 @@ std::vector<MemberRow> merged_members(const StatusView& view) {
     }
     fill(row, seen);
     row.unreachable = (led != nullptr ? *led : seen).unreachable;
+    row.behind = (led != nullptr ? *led : seen).behind;
     if (view.leader && row.match_index) {
       const std::uint64_t last = view.leader->last_index.value;
       row.lag = last - std::min(last, row.match_index->value);

@@ -23,24 +23,19 @@ struct StatusView {
   std::vector<ServicePart> parts = service_parts();
 };
 
-/// A member, as described by the contacted node and the leader.
-struct MemberRow {
-  raft::Member member;
-  std::optional<raft::Index> match_index;
+/// A member, as described by the contacted node and the leader. `unlisted` is the leader's
+/// verdict. So are `unreachable` and `behind`, if a leader has answered.
+struct MemberRow : net::MemberView {
   /// Number of log entries that the member has not acknowledged to the leader.
-  std::optional<std::uint64_t> lag;
-  std::optional<std::uint64_t> last_heard_us;
-  /// The last status that the member has reported.
-  std::optional<net::MemberStatus> status;
+  std::optional<std::uint64_t> lag{};
   /// Time since the leader last received a message from this member. If no message has arrived yet,
   /// the time since the leader started. 0 if unknown.
   std::uint64_t silent_us = 0;
-  /// True if the leader has a --cluster list that does not contain this member.
-  bool unlisted = false;
-  /// Why the leader cannot connect to the member, or empty if the connection works. If no leader
-  /// has answered, this field describes the connection from the contacted node instead.
-  std::string unreachable;
 };
+
+inline std::string name_of(const net::MemberView& view) {
+  return "node " + std::to_string(view.member.id.node.value);
+}
 
 /// Returns the members that the contacted node knows. Values from the leader take precedence.
 std::vector<MemberRow> merged_members(const StatusView& view);

@@ -104,7 +104,7 @@ std::vector<std::string> machine_notes(const std::vector<MemberRow>& members, st
   for (const MemberRow& row : members) {
     if (!row.status) continue;
     const net::MemberStatus& status = *row.status;
-    const std::string node = "node " + number(row.member.id.node);
+    const std::string node = name_of(row);
     std::string times;
     for (const std::uint64_t at : status.repaired_s) times += (times.empty() ? "" : ", ") + utc(at);
     if (!times.empty()) {
