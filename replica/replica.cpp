@@ -62,17 +62,17 @@ Replica::Replica(ReplicaOptions options, Services& services, const store::Opened
   for (services::Service* service : services_.all) service->start(*this);
 }
 
-/// Returns a completion callback for the disk. The callback builds an Event from the arguments in
-/// `known` and the disk's result, and passes it to on_disk().
-template <class Event, class... Known>
-auto Replica::report_as(Known... known) {
-  return lifetime_.guard([this, known...](auto&&... result) {
-    on_disk(Event{known..., std::forward<decltype(result)>(result)...});
+/// Returns a completion callback for the disk, which calls `handle` and then schedules a turn.
+template <class Handle>
+auto Replica::then_wake(Handle handle) {
+  return lifetime_.guard([this, handle](auto&&... result) {
+    handle(std::forward<decltype(result)>(result)...);
+    wake();
   });
 }
 
 void Replica::start() {
-  context_.disk.on_compacted(report_as<LogCompacted>());
+  context_.disk.on_compacted(then_wake([this](raft::Index index) { node_.compacted(index); }));
   context_.loop.on_alarm(lifetime_.guard([this] { on_alarm(); }));
   context_.loop.on_turn(lifetime_.guard([this] { turn(); }));
   peers_.fence().start();
@@ -138,16 +138,13 @@ void Replica::carry_out(raft::Ready& ready) {
   applier_.add(ready.committed);
   reads_.answered(ready.reads);
   reads_.serve(position().index);
-  fetch(ready);
-  if (ready.stage) {
-    auto staged = report_as<ChunkStaged>(ready.stage->snapshot_id, ready.stage->file_id);
-    context_.disk.stage(std::move(*ready.stage), std::move(staged));
-  }
-  if (ready.install) {
-    applier_.begin_install();
-    context_.disk.install(*ready.install, report_as<SnapshotInstalled>(*ready.install));
-  }
+  for (const raft::FetchEntries& request : ready.fetch_entries) fetch(request);
+  for (const raft::FetchChunk& request : ready.fetch_chunks) fetch(request);
+  if (ready.stage) stage(std::move(*ready.stage));
+  if (ready.install) install(*ready.install);
 }
+
+// --- The disk and the applier --------------------------------------------------------------------
 
 /// A follower that saved faster than it applies would collect the leader's whole log in memory.
 void Replica::begin_save() {
@@ -156,58 +153,58 @@ void Replica::begin_save() {
   ENSURE(!machine_.disk().is_saving());
   machine_.disk().begin_save();
   applier_.begin_save(save.entries);
-  auto saved = report_as<Saved>(save.id, node_.last_index());
+  auto saved = then_wake([this, id = save.id, last = node_.last_index()] { on_saved(id, last); });
   context_.disk.save(std::move(save), std::move(saved));
 }
 
-void Replica::fetch(const raft::Ready& ready) {
-  for (const raft::FetchEntries& request : ready.fetch_entries) {
-    context_.disk.fetch(request, report_as<EntriesFetched>(request, machine_.disk().begin_read()));
-  }
-  for (const raft::FetchChunk& request : ready.fetch_chunks) {
-    // A request without a snapshot id is not timed, because the disk may first have to create a
-    // snapshot, which can take long.
-    const raft::Time began = request.snapshot_id ? machine_.disk().begin_read() : now();
-    context_.disk.fetch(request, report_as<ChunkFetched>(request, began));
-  }
-}
-
-// --- Events from the disk and the applier --------------------------------------------------------
-
-void Replica::on_disk(DiskEvent event) {
-  std::visit([this](auto& typed) { handle(std::move(typed)); }, event);
-  wake();
-}
-
-void Replica::handle(const Saved& saved) {
+/// `last_index` is the index of the last log entry at the time the save began.
+void Replica::on_saved(raft::SaveId id, raft::Index last_index) {
   const raft::Time now = context_.now();
   machine_.disk().end_save(now);
-  entry_latency_.saved(saved.last_index, now);
-  node_.saved(now, saved.id);
+  entry_latency_.saved(last_index, now);
+  node_.saved(now, id);
   wake();
   applier_.end_save();
 }
 
-void Replica::handle(EntriesFetched fetched) {
-  machine_.disk().end_read(fetched.began);
-  node_.fetched(now(), fetched.request, std::move(fetched.entries));
+void Replica::fetch(const raft::FetchEntries& request) {
+  const raft::Time began = machine_.disk().begin_read();
+  const auto fetched = [this, request, began](raft::Entries entries) {
+    machine_.disk().end_read(began);
+    node_.fetched(now(), request, std::move(entries));
+  };
+  context_.disk.fetch(request, then_wake(fetched));
 }
 
-void Replica::handle(ChunkFetched fetched) {
-  if (fetched.request.snapshot_id) {
-    machine_.disk().end_read(fetched.began);
-  } else if (fetched.chunk) {
-    log_sending(fetched.request.follower, *fetched.chunk);
-  }
-  node_.fetched(now(), fetched.request, std::move(fetched.chunk));
+void Replica::fetch(const raft::FetchChunk& request) {
+  // A request without a snapshot id is not timed, because the disk may first have to create a
+  // snapshot, which can take long.
+  const raft::Time began = request.snapshot_id ? machine_.disk().begin_read() : now();
+  const auto fetched = [this, request, began](std::optional<raft::SnapshotChunk> chunk) {
+    if (request.snapshot_id) {
+      machine_.disk().end_read(began);
+    } else if (chunk) {
+      log_sending(request.follower, *chunk);
+    }
+    node_.fetched(now(), request, std::move(chunk));
+  };
+  context_.disk.fetch(request, then_wake(fetched));
 }
 
-void Replica::handle(const ChunkStaged& staged) {
-  node_.staged(now(), staged.snapshot_id, staged.file_id, staged.held_bytes);
+void Replica::stage(raft::SnapshotChunk chunk) {
+  const auto staged = [this, id = chunk.snapshot_id,
+                       file_id = chunk.file_id](std::uint64_t held_bytes) {
+    node_.staged(now(), id, file_id, held_bytes);
+  };
+  context_.disk.stage(std::move(chunk), then_wake(staged));
 }
 
-void Replica::handle(const SnapshotInstalled& installed) {
-  const auto& [snapshot_id, state] = installed;
+void Replica::install(raft::SnapshotId id) {
+  applier_.begin_install();
+  context_.disk.install(id, then_wake(std::bind_front(&Replica::on_installed, this, id)));
+}
+
+void Replica::on_installed(raft::SnapshotId snapshot_id, const Result<store::AppliedState>& state) {
   if (!state) {
     logger::warn("cannot install the snapshot at index {}: {}; requesting it again",
                  snapshot_id.index.value, state.error().message);

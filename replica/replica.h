@@ -17,7 +17,6 @@
 #include "raft/node.h"
 #include "replica/applier.h"
 #include "replica/context.h"
-#include "replica/disk_event.h"
 #include "replica/leader_calls.h"
 #include "replica/loop.h"
 #include "replica/machine/machine.h"
@@ -163,19 +162,17 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   void turn();
   void lead();
   void carry_out(raft::Ready& ready);
-  void begin_save();
-  void fetch(const raft::Ready& ready);
 
-  // Handlers for events from the disk
-  template <class Event, class... Known>
-  auto report_as(Known... known);
-  void on_disk(DiskEvent event);
-  void handle(const Saved& saved);
-  void handle(EntriesFetched fetched);
-  void handle(ChunkFetched fetched);
-  void handle(const ChunkStaged& staged);
-  void handle(const SnapshotInstalled& installed);
-  void handle(const LogCompacted& compacted) { node_.compacted(compacted.index); }
+  // The work that a raft::Ready gives to the disk
+  template <class Handle>
+  auto then_wake(Handle handle);
+  void begin_save();
+  void on_saved(raft::SaveId id, raft::Index last_index);
+  void fetch(const raft::FetchEntries& request);
+  void fetch(const raft::FetchChunk& request);
+  void stage(raft::SnapshotChunk chunk);
+  void install(raft::SnapshotId id);
+  void on_installed(raft::SnapshotId snapshot_id, const Result<store::AppliedState>& state);
 
   // Functions that run after a turn, and react to the changes that it made
   void follow_changes();
