@@ -56,9 +56,18 @@ struct FieldWriter {
   void name(const std::string& name) { out.string(name); }
   /// Any bytes, but at least one.
   void bytes(const std::string& bytes) { out.string(bytes); }
+  /// Any bytes, or none.
+  void string(const std::string& bytes, std::size_t /*most*/) { out.string(bytes); }
   void number(std::uint64_t number, std::uint64_t /*least*/ = 0, std::uint64_t /*most*/ = 0) {
     out.varint(number);
   }
+  /// Any value of its type, written as the unsigned difference from `base`.
+  template <std::integral T>
+  void varint(T value, T base = 0) {
+    out.varint(static_cast<std::make_unsigned_t<T>>(value - base));
+  }
+  /// A signed number or an enum, in four bytes.
+  void int32(auto value) { out.u32(static_cast<std::uint32_t>(value)); }
   void hash(std::uint64_t hash) { out.u64(hash); }
   /// An enum whose values go from 0 to `last`.
   template <class Choice>
@@ -110,6 +119,8 @@ struct FieldWriter {
   void nested(const T& value) {
     fields(*this, value);
   }
+  /// Only the reader checks the condition.
+  static void require(bool /*condition*/) {}
 
   ByteWriter out;
 };
@@ -129,10 +140,21 @@ struct FieldReader {
     bytes = in.string(kFieldBytesMax);
     require(!bytes.empty());
   }
+  void string(std::string& bytes, std::size_t most) { bytes = in.string(most); }
   void number(std::uint64_t& number, std::uint64_t least = 0,
               std::uint64_t most = kFieldNumberMax) {
     number = in.varint();
     require(number >= least && number <= most);
+  }
+  template <std::integral T>
+  void varint(T& value, T base = 0) {
+    const std::uint64_t read = in.varint();
+    require(std::in_range<std::make_unsigned_t<T>>(read));
+    value = base + static_cast<T>(read);
+  }
+  template <class T>
+  void int32(T& value) {
+    value = static_cast<T>(in.u32());
   }
   void hash(std::uint64_t& hash) { hash = in.u64(); }
   template <class Choice>

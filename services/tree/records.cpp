@@ -75,8 +75,6 @@ std::uint64_t from_big_endian(std::string_view bytes) {
   return number;
 }
 
-std::int32_t to_version(std::uint32_t value) { return static_cast<std::int32_t>(value); }
-
 }  // namespace
 
 std::string node_key(std::string_view path) { return key_of_place('n', path); }
@@ -117,75 +115,48 @@ bool is_unused(const Node& node, std::uint64_t now_us) {
 
 // --- Values --------------------------------------------------------------------------------------
 
+void fields(auto& io, Is<Node> auto& node) {
+  io.choice(node.kind, Node::Kind::kTtl);
+  io.varint(node.owner);
+  io.varint(node.slot);
+  io.varint(node.created);
+  io.varint(node.modified, node.created);
+  io.varint(node.children_changed, node.created);
+  io.varint(node.created_ms);
+  io.varint(node.modified_ms, node.created_ms);
+  io.varint(node.version);
+  io.varint(node.acl_version);
+  io.varint(node.creations);
+  io.varint(node.children);
+  io.varint(node.free_from);
+  io.list(node.acl, kAnyLength);
+  io.varint(node.external_data_bytes);
+  if (node.external_data_bytes == 0) data_field(io, node.data);
+  io.string(node.long_name, services::kMaxValueBytes);
+  if (node.kind == Node::Kind::kTtl) io.varint(node.used_us);
+}
+
 std::string encode(const Node& node) {
-  ByteWriter out;
-  out.reserve(kNodeBytes + (node.data ? node.data->size() : 0));
-  out.u8(static_cast<std::uint8_t>(node.kind));
-  out.varint(node.owner);
-  out.varint(node.slot);
-  out.varint(node.created);
-  out.varint(node.modified - node.created);
-  out.varint(node.children_changed - node.created);
-  out.varint(node.created_ms);
-  out.varint(node.modified_ms - node.created_ms);
-  out.varint(static_cast<std::uint32_t>(node.version));
-  out.varint(static_cast<std::uint32_t>(node.acl_version));
-  out.varint(node.creations);
-  out.varint(node.children);
-  out.varint(node.free_from);
-  put_acl(out, node.acl);
-  out.varint(node.external_data_bytes);
-  if (node.external_data_bytes == 0) put_data(out, node.data);
-  out.string(node.long_name);
-  if (node.kind == Node::Kind::kTtl) out.varint(node.used_us);
-  return out.take();
+  services::FieldWriter writer;
+  writer.out.reserve(kNodeBytes + (node.data ? node.data->size() : 0));
+  writer.nested(node);
+  return writer.out.take();
 }
 
-std::optional<Node> decode_node(std::string_view value) {
-  ByteReader in(value);
-  Node node;
-  const std::uint8_t kind = in.u8();
-  if (kind > static_cast<std::uint8_t>(Node::Kind::kTtl)) return std::nullopt;
-  node.kind = static_cast<Node::Kind>(kind);
-  node.owner = in.varint();
-  node.slot = take_u32(in);
-  node.created = in.varint();
-  node.modified = node.created + in.varint();
-  node.children_changed = node.created + in.varint();
-  node.created_ms = in.varint();
-  node.modified_ms = node.created_ms + in.varint();
-  node.version = to_version(take_u32(in));
-  node.acl_version = to_version(take_u32(in));
-  node.creations = in.varint();
-  node.children = in.varint();
-  node.free_from = in.varint();
-  node.acl = take_acl(in);
-  node.external_data_bytes = take_u32(in);
-  if (node.external_data_bytes == 0) node.data = take_data(in);
-  node.long_name = in.string(services::kMaxValueBytes);
-  if (node.kind == Node::Kind::kTtl) node.used_us = in.varint();
-  return in.at_end() ? std::optional(std::move(node)) : std::nullopt;
+std::optional<Node> decode_node(std::string_view value) { return services::decoded<Node>(value); }
+
+void fields(auto& io, Is<Session> auto& session) {
+  io.varint(session.timeout_ms);
+  io.varint(session.epoch);
+  io.varint(session.ordinal);
+  io.varint(session.ephemerals);
+  io.varint(session.ephemeral_bytes);
 }
 
-std::string encode(const Session& session) {
-  ByteWriter out;
-  out.varint(session.timeout_ms);
-  out.varint(session.epoch);
-  out.varint(session.ordinal);
-  out.varint(session.ephemerals);
-  out.varint(session.ephemeral_bytes);
-  return out.take();
-}
+std::string encode(const Session& session) { return services::encoded(session); }
 
 std::optional<Session> decode_session(std::string_view value) {
-  ByteReader in(value);
-  Session session;
-  session.timeout_ms = take_u32(in);
-  session.epoch = in.varint();
-  session.ordinal = in.varint();
-  session.ephemerals = take_u32(in);
-  session.ephemeral_bytes = in.varint();
-  return in.at_end() ? std::optional(session) : std::nullopt;
+  return services::decoded<Session>(value);
 }
 
 std::string encode(const Pass& pass) {
@@ -203,25 +174,20 @@ std::optional<Pass> decode_pass(std::string_view value) {
   return in.at_end() ? std::optional(std::move(pass)) : std::nullopt;
 }
 
-std::string encode(const Totals& totals) {
-  ByteWriter out;
-  for (const std::uint64_t number :
-       {totals.zxid, totals.time_ms, totals.next_session, totals.sessions, totals.nodes,
-        totals.ephemerals, totals.data_bytes}) {
-    out.varint(number);
-  }
-  return out.take();
+void fields(auto& io, Is<Totals> auto& totals) {
+  io.varint(totals.zxid);
+  io.varint(totals.time_ms);
+  io.varint(totals.next_session);
+  io.varint(totals.sessions);
+  io.varint(totals.nodes);
+  io.varint(totals.ephemerals);
+  io.varint(totals.data_bytes);
 }
 
+std::string encode(const Totals& totals) { return services::encoded(totals); }
+
 std::optional<Totals> decode_totals(std::string_view value) {
-  ByteReader in(value);
-  Totals totals;
-  for (std::uint64_t* number :
-       {&totals.zxid, &totals.time_ms, &totals.next_session, &totals.sessions, &totals.nodes,
-        &totals.ephemerals, &totals.data_bytes}) {
-    *number = in.varint();
-  }
-  return in.at_end() ? std::optional(totals) : std::nullopt;
+  return services::decoded<Totals>(value);
 }
 
 bool is_record(std::string_view key, std::string_view value) {
