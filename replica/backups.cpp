@@ -1,6 +1,5 @@
 #include "replica/backups.h"
 
-#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -75,29 +74,18 @@ void Backups::read(const net::BackupCall& call, net::Responder respond) {
     // The reply to the first request never ends a backup, even if it contains the whole file. The
     // client uses that reply only to learn the file's id, and then requests the data again.
     const bool last = named && piece->offset + piece->data.size() == piece->total_bytes;
-    last ? end_use(piece->file_id) : note_use(piece->file_id);
+    if (last) {
+      in_use_.erase(piece->file_id);
+    } else {
+      forget_unused();
+      in_use_[piece->file_id] = replica_.now() + kTimeout;
+    }
     respond(net::BackupReply{*std::move(piece), replica_.report().own_status().peak_rate.most()});
   }));
 }
 
-void Backups::note_use(std::uint64_t file_id) {
-  forget_unused();
-  const auto known = std::find_if(in_use_.begin(), in_use_.end(),
-                                  [&](const InUse& each) { return each.file_id == file_id; });
-  const raft::Time until = replica_.now() + kTimeout;
-  if (known != in_use_.end()) {
-    known->until = until;
-  } else {
-    in_use_.push_back({file_id, until});
-  }
-}
-
-void Backups::end_use(std::uint64_t file_id) {
-  std::erase_if(in_use_, [&](const InUse& each) { return each.file_id == file_id; });
-}
-
 void Backups::forget_unused() {
-  std::erase_if(in_use_, [&](const InUse& each) { return each.until <= replica_.now(); });
+  std::erase_if(in_use_, [&](const auto& each) { return each.second <= replica_.now(); });
 }
 
 }  // namespace ticketd::replica

@@ -8,8 +8,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <string>
-#include <vector>
 
 #include "base/lifetime.h"
 #include "net/transport.h"
@@ -40,19 +40,14 @@ class Backups {
   bool holds_nothing() const { return reads_ == 0; }
 
  private:
-  struct InUse {
-    std::uint64_t file_id = 0;
-    raft::Time until;
-  };
   net::Reply make();
   void read(const net::BackupCall& call, net::Responder respond);
-  void note_use(std::uint64_t file_id);
-  void end_use(std::uint64_t file_id);
   void forget_unused();
 
   Replica& replica_;
   store::Disk& disk_;
-  std::vector<InUse> in_use_;
+  /// For the id of each file that is being read, the time from which it counts as unused.
+  std::map<std::uint64_t, raft::Time> in_use_;
   /// Number of chunks that the disk is reading.
   std::size_t reads_ = 0;
   bool making_ = false;
