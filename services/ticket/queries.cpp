@@ -138,11 +138,12 @@ void Queries::cache_next() {
       host_.cache(records_of(*listing), answer_when_cached({next}));
       return;
     }
-    for (std::string& key : next_keys(*next, kCachedAtOnce - keys.size())) {
-      keys.push_back(std::move(key));
+    // Cached keys count toward the limit, because checking the cache also takes time.
+    const std::vector<std::string>& sequences = std::get<Lookup>(next->query).sequences;
+    while (next->cached < sequences.size() && keys.size() < kCachedAtOnce) {
+      keys.push_back(sequence_key(sequences[next->cached++]));
     }
-    const auto* lookup = std::get_if<Lookup>(&next->query);
-    if (lookup != nullptr && next->cached < lookup->sequences.size()) break;
+    if (next->cached < sequences.size()) break;
     take_out(*next);
     ready.push_back(next);
   }
@@ -159,19 +160,6 @@ std::function<void()> Queries::answer_when_cached(std::vector<Shared> queries) {
     }
     cache_next();
   };
-}
-
-/// Returns the keys of a lookup's next sequences, up to `most` of them. Cached keys count toward
-/// this limit, because checking the cache also takes time.
-std::vector<std::string> Queries::next_keys(Pending& pending, std::size_t most) {
-  std::vector<std::string> keys;
-  const auto* lookup = std::get_if<Lookup>(&pending.query);
-  if (lookup == nullptr) return keys;
-  const std::size_t end = std::min(lookup->sequences.size(), pending.cached + most);
-  for (; pending.cached < end; ++pending.cached) {
-    keys.push_back(sequence_key(lookup->sequences[pending.cached]));
-  }
-  return keys;
 }
 
 QueryResult Queries::result_of(const Query& query) const {

@@ -99,7 +99,6 @@ class Queries {
   bool is_small_and_cached(const Query& query) const;
   void cache_next();
   std::function<void()> answer_when_cached(std::vector<Shared> queries);
-  static std::vector<std::string> next_keys(Pending& pending, std::size_t most);
   QueryResult result_of(const Query& query) const;
   void answer_from_records(const Shared& pending);
   void note_changed(Awaiting::iterator first, Awaiting::iterator last);
