@@ -4,6 +4,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "base/key_order.h"
 #include "services/position.h"
 
 namespace ticketd::ticket {
@@ -80,14 +81,10 @@ std::optional<std::uint64_t> decode_last(std::string_view value) {
 }
 
 std::optional<std::uint64_t> decode_ordinal(std::string_view value) {
-  std::uint64_t ordinal = 0;
-  if (value.size() != sizeof ordinal) {
+  if (value.size() != sizeof(std::uint64_t)) {
     return std::nullopt;
   }
-  for (const char byte : value) {
-    ordinal = ordinal << 8 | static_cast<unsigned char>(byte);
-  }
-  return ordinal;
+  return ordered_word(value.data());
 }
 
 std::optional<KeyRecord> decode_key_record(std::string_view value) {

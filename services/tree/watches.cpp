@@ -1,5 +1,7 @@
 #include "services/tree/watches.h"
 
+#include <bit>
+
 #include "base/check.h"
 #include "services/tree/path.h"
 
@@ -21,11 +23,7 @@ std::uint8_t kinds_of(Event::Kind kind) {
   return 0;
 }
 
-std::size_t count(std::uint8_t kinds) {
-  std::size_t bits = 0;
-  for (; kinds != 0; kinds = static_cast<std::uint8_t>(kinds & (kinds - 1))) ++bits;
-  return bits;
-}
+std::size_t count(std::uint8_t kinds) { return static_cast<std::size_t>(std::popcount(kinds)); }
 
 }  // namespace
 
