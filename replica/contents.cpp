@@ -1,7 +1,5 @@
 #include "replica/contents.h"
 
-#include <cstddef>
-
 #include "replica/recovery.h"
 #include "replica/services.h"
 #include "services/lock/encoding.h"
@@ -15,8 +13,6 @@
 namespace ticketd::replica {
 namespace {
 
-constexpr std::size_t kRecordsCountedAtOnce = 1'000;
-
 std::string count_of(std::uint64_t count, const std::string& noun) {
   return std::to_string(count) + " " + noun + (count == 1 ? "" : "s");
 }
@@ -24,14 +20,10 @@ std::string count_of(std::uint64_t count, const std::string& noun) {
 Result<std::string> contents_after_log(const store::Opened& opened, services::Records& records) {
   // The database of a node that was killed may be far behind its log.
   services::StateStore state(records, opened.applied.position);
-  const Status applied = apply_rest(opened, state, machines());
+  const Status applied = apply_rest(opened, state);
   if (!applied) return applied.error();
   Contents contents;
-  services::Range range{"", "", kRecordsCountedAtOnce};
-  for (auto page = state.list(range); !page.empty(); page = state.list(range)) {
-    for (const services::Record& record : page) contents.add(record);
-    range.after = page.back().key;
-  }
+  for_each_record(state, "", [&](const services::Record& record) { contents.add(record); });
   return contents.text(state.position()) + ", and the log up to entry " +
          std::to_string(opened.restored.last_index.value);
 }

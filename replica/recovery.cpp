@@ -1,7 +1,6 @@
 #include "replica/recovery.h"
 
 #include <algorithm>
-#include <iterator>
 #include <memory>
 #include <optional>
 #include <string>
@@ -32,34 +31,6 @@ constexpr std::size_t kOldAddressesMax = 64;
 std::optional<std::uint64_t> last_of_unknown(const RecoveryPlan& plan) {
   if (!plan.was_recovered()) return std::nullopt;
   return plan.old_beginning - 1;
-}
-
-std::vector<services::Record> records_with(std::string_view prefix,
-                                           const services::StateStore& state_store) {
-  std::vector<services::Record> all;
-  services::Range range{std::string(prefix), "", kRecordsPerPage};
-  while (true) {
-    std::vector<services::Record> page = state_store.list(range);
-    const bool more = page.size() == range.limit;
-    if (more) range.after = page.back().key;
-    std::ranges::move(page, std::back_inserter(all));
-    if (!more) return all;
-  }
-}
-
-/// Returns all sequences. The unnamed sequence is included even if this node has no record of it,
-/// because the lost nodes may have issued its first numbers.
-std::vector<ticket::Found> all_sequences(const services::StateStore& state_store) {
-  std::vector<ticket::Found> sequences;
-  // The key for the empty name is a prefix of every sequence key, so this lists all sequences.
-  for (const services::Record& record : records_with(ticket::sequence_key(""), state_store)) {
-    sequences.push_back(
-        {std::string(*ticket::sequence_name(record.key)), ticket::decode_last(record.value)});
-  }
-  if (sequences.empty() || !sequences.front().sequence.empty()) {
-    sequences.insert(sequences.begin(), ticket::Found{"", 0});
-  }
-  return sequences;
 }
 
 raft::Term last_term(const raft::Restored& restored) {
@@ -131,13 +102,31 @@ raft::Entries entries_of(const RecoveryPlan& plan, const raft::Configuration& al
 
 }  // namespace
 
-Status apply_rest(const store::Opened& opened, services::StateStore& state_store,
-                  const services::StateMachines& state_machines) {
+void for_each_record(const services::StateStore& state_store, std::string_view prefix,
+                     const std::function<void(const services::Record&)>& visit) {
+  services::Range range{std::string(prefix), "", kRecordsPerPage};
+  while (true) {
+    const std::vector<services::Record> page = state_store.list(range);
+    for (const services::Record& record : page) visit(record);
+    if (page.size() < range.limit) return;
+    range.after = page.back().key;
+  }
+}
+
+Status check_forward(const services::Position& position, std::uint64_t forward) {
+  const std::uint64_t beginning = ticket::counters_of(position).beginning;
+  if (beginning <= kLastNumber - forward) return {};
+  return Error{"--forward is too large. New named sequences already start at " +
+               std::to_string(beginning) +
+               ", and adding --forward to that number would exceed the maximum of 2^64 - 1"};
+}
+
+Status apply_rest(const store::Opened& opened, services::StateStore& state_store) {
   for (const raft::Entry& entry : opened.restored.entries) {
     if (entry.index <= state_store.position().index) continue;
     std::unique_ptr<services::Command> command;
     if (entry.type == raft::EntryType::kCommand) {
-      auto decoded = state_machines.decode(entry.payload.view());
+      auto decoded = machines().decode(entry.payload.view());
       if (!decoded) return decoded.error();
       command = *std::move(decoded);
     }
@@ -155,7 +144,24 @@ std::uint64_t RecoveryPlan::moved(const ticket::Found& found) const {
   return floor == floors.end() ? moved(*found.last) : floor->second;
 }
 
-void RecoveryPlan::note_use(const services::Record& record) {
+void RecoveryPlan::start_from(const services::Position& position) {
+  stamp_us = position.time_us;
+  old_beginning = ticket::counters_of(position).beginning;
+  // The unnamed sequence is included even if the state has no record of it, because the lost nodes
+  // may have issued its first numbers.
+  sequences = {ticket::Found{"", 0}};
+}
+
+void RecoveryPlan::add_record(const services::Record& record) {
+  if (const auto name = ticket::sequence_name(record.key)) {
+    ticket::Found& found = name->empty() ? sequences.front() : sequences.emplace_back();
+    found = {std::string(*name), ticket::decode_last(record.value)};
+    return;
+  }
+  for (const services::StateMachine* machine : machines().all()) {
+    const std::string_view prefix = machine->recovery_prefix();
+    if (!prefix.empty() && record.key.starts_with(prefix)) records.push_back(record);
+  }
   // The last fencing number and the totals of the tree outlast all locks and sessions. But a
   // recovery writes them too.
   if (record.key.starts_with(lock::kLockPrefix) ||
@@ -265,8 +271,7 @@ Result<RecoveryPlan> plan_recovery(store::LmdbDisk& disk, std::uint64_t forward)
 }
 
 Result<RecoveryPlan> plan_recovery(const store::Opened& opened, services::Records& records,
-                                   std::uint64_t forward,
-                                   const services::StateMachines& state_machines) {
+                                   std::uint64_t forward) {
   if (!opened.identity || !opened.identity->is_admitted()) {
     return Error{"the node in this directory never joined a cluster: there is nothing to recover"};
   }
@@ -289,27 +294,21 @@ Result<RecoveryPlan> plan_recovery(const store::Opened& opened, services::Record
     plan.old_addresses.insert(std::move(address));
   }
   services::StateStore state_store(records, opened.applied.position);
-  const Status applied = apply_rest(opened, state_store, state_machines);
+  const Status applied = apply_rest(opened, state_store);
   if (!applied) return applied.error();
-  plan.stamp_us = state_store.position().time_us;
-  plan.sequences = all_sequences(state_store);
-  for (const services::StateMachine* machine : state_machines.all()) {
-    if (machine->recovery_prefix().empty()) continue;
-    std::ranges::move(records_with(machine->recovery_prefix(), state_store),
-                      std::back_inserter(plan.records));
+  const Status possible = check_forward(state_store.position(), forward);
+  if (!possible) return possible.error();
+  plan.start_from(state_store.position());
+  const auto add_records = [&](std::string_view prefix) {
+    for_each_record(state_store, prefix, [&](const auto& record) { plan.add_record(record); });
+  };
+  // The key for the empty name is a prefix of every sequence key, so this adds all sequences.
+  add_records(ticket::sequence_key(""));
+  for (const services::StateMachine* machine : machines().all()) {
+    if (!machine->recovery_prefix().empty()) add_records(machine->recovery_prefix());
   }
-  const std::uint64_t beginning = ticket::counters_of(state_store.position()).beginning;
-  if (beginning > kLastNumber - forward) {
-    return Error{"--forward is too large. New named sequences already start at " +
-                 std::to_string(beginning) +
-                 ", and adding --forward to that number would exceed the maximum of 2^64 - 1"};
-  }
-  plan.old_beginning = beginning;
-  for (const std::string_view prefix : {lock::kLockPrefix, lock::kNumberKey, tree::kTotalsKey}) {
-    for (const services::Record& record : state_store.list({std::string(prefix), "", 1})) {
-      plan.note_use(record);
-    }
-  }
+  add_records(lock::kNumberKey);
+  add_records(tree::kTotalsKey);
   return plan;
 }
 

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <limits>
 #include <map>
 #include <set>
@@ -66,8 +67,10 @@ struct RecoveryPlan {
   std::uint64_t beginning() const { return moved(old_beginning); }
   /// Returns true if the data shows an earlier recovery. One with --forward 0 does not show.
   bool was_recovered() const { return old_beginning > 0; }
-  /// Sets `uses_locks` or `uses_tree` if the record shows such a use. Set `old_beginning` first.
-  void note_use(const services::Record& record);
+  /// Call this with the position of the state, and then add_record() with its records.
+  void start_from(const services::Position& position);
+  /// Keeps what the plan needs of the record, if anything.
+  void add_record(const services::Record& record);
   /// Returns false if the only sequence is the unnamed one, and only recoveries have moved it.
   bool uses_sequences() const;
   bool uses_series() const;
@@ -97,17 +100,22 @@ struct RecoveryPlan {
 /// plan.last_index and have term `term`. `self` becomes the only member and gets a new incarnation.
 store::Founding new_cluster(const RecoveryPlan& plan, raft::Member self, raft::Term term);
 
+/// Visits the records whose keys start with `prefix`, in order. Blocks on the disk.
+void for_each_record(const services::StateStore& state_store, std::string_view prefix,
+                     const std::function<void(const services::Record&)>& visit);
+
+/// Fails if earlier recoveries left too little room to move sequences forward by `forward`.
+Status check_forward(const services::Position& position, std::uint64_t forward);
+
 /// Applies the rest of the log, because even an entry that looks uncommitted here may have been
 /// acknowledged to a client.
-Status apply_rest(const store::Opened& opened, services::StateStore& state_store,
-                  const services::StateMachines& state_machines);
+Status apply_rest(const store::Opened& opened, services::StateStore& state_store);
 
 /// Returns the plan for recovering a node that has this data. Applies all entries of the log to
 /// `records`, even those that may be uncommitted. Fails if the directory belongs to no node, or if
 /// earlier recoveries have left too few unused numbers to move by `forward`.
 Result<RecoveryPlan> plan_recovery(const store::Opened& opened, services::Records& records,
-                                   std::uint64_t forward,
-                                   const services::StateMachines& state_machines = machines());
+                                   std::uint64_t forward);
 /// Like the function above, but reads the node's data from the disk. Does not change the disk.
 Result<RecoveryPlan> plan_recovery(store::LmdbDisk& disk, std::uint64_t forward);
 

@@ -17,9 +17,6 @@ namespace ticketd::replica {
 /// higher traffic.
 std::uint64_t forward_after(std::uint64_t age_s, std::uint64_t busiest_minute);
 
-/// Fails if earlier recoveries left too little room to move sequences forward by `forward`.
-Status check_forward(const store::SnapshotHeader& header, std::uint64_t forward);
-
 /// Reads the backup's snapshot. Requires that only its header has been read. Check `forward` with
 /// check_forward() first. The snapshot does not name its cluster, so the caller must set
 /// RecoveryPlan::before.cluster_id. Fails if the snapshot is damaged.

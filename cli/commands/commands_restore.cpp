@@ -46,7 +46,8 @@ Result<Distance> forward_of(const RestoreCommand& command, const store::BackupPr
                                  ? Distance{*command.forward, ""}
                                  : distance_to_restore(preface, unmoved.uses_sequences(), now_s());
   if (!forward) return forward;
-  if (Status possible = replica::check_forward(header, forward->numbers); !possible) {
+  if (Status possible = replica::check_forward(header.state.position, forward->numbers);
+      !possible) {
     return possible.error();
   }
   return forward;
