@@ -1,7 +1,9 @@
 #include <algorithm>
+#include <array>
 
 #include "net/wire/archive.h"
 #include "net/wire/codec.h"
+#include "net/wire/frame_kinds.h"
 
 namespace ticketd::net {
 
@@ -78,6 +80,21 @@ Status decode_message(FrameType type, std::string_view payload, std::uint8_t ver
   return {};
 }
 
+struct MessageDecoder {
+  const char* name;
+  Status (*decode)(FrameType, std::string_view, std::uint8_t, std::optional<Frame>&);
+};
+
+/// Indexed by the type byte of a frame. Both fields are null for unknown types.
+constexpr auto kDecoders = std::apply(
+    []<class... Message>(FrameKind<Message>... kind) {
+      std::array<MessageDecoder, 256> decoders{};
+      ((decoders[static_cast<std::uint8_t>(kind.type)] = {kind.name, decode_message<Message>}),
+       ...);
+      return decoders;
+    },
+    kFrameKinds);
+
 }  // namespace
 
 Result<Frame> decode(FrameType type, std::string_view payload, std::uint8_t version) {
@@ -90,87 +107,13 @@ Result<Frame> decode(FrameType type, std::string_view payload, std::uint8_t vers
 
 Status decode(FrameType type, std::string_view payload, std::uint8_t version,
               std::optional<Frame>& frame) {
-  switch (type) {
-    case FrameType::kHello:
-      return decode_message<Hello>(type, payload, version, frame);
-    case FrameType::kClientHello:
-      return decode_message<ClientHello>(type, payload, version, frame);
-    case FrameType::kWelcome:
-      return decode_message<Welcome>(type, payload, version, frame);
-    case FrameType::kRefused:
-      return decode_message<Refused>(type, payload, version, frame);
-    case FrameType::kProbe:
-      return decode_message<Probe>(type, payload, version, frame);
-    case FrameType::kProbed:
-      return decode_message<Probed>(type, payload, version, frame);
-    case FrameType::kVoteRequest:
-      return decode_message<raft::VoteRequest>(type, payload, version, frame);
-    case FrameType::kVoteResponse:
-      return decode_message<raft::VoteResponse>(type, payload, version, frame);
-    case FrameType::kAppendRequest:
-      return decode_message<raft::AppendRequest>(type, payload, version, frame);
-    case FrameType::kAppendResponse:
-      return decode_message<raft::AppendResponse>(type, payload, version, frame);
-    case FrameType::kHeartbeatRequest:
-      return decode_message<raft::HeartbeatRequest>(type, payload, version, frame);
-    case FrameType::kHeartbeatResponse:
-      return decode_message<raft::HeartbeatResponse>(type, payload, version, frame);
-    case FrameType::kSnapshotRequest:
-      return decode_message<raft::SnapshotRequest>(type, payload, version, frame);
-    case FrameType::kSnapshotResponse:
-      return decode_message<raft::SnapshotResponse>(type, payload, version, frame);
-    case FrameType::kTimeoutNowRequest:
-      return decode_message<raft::TimeoutNowRequest>(type, payload, version, frame);
-    case FrameType::kMemberStatus:
-      return decode_message<MemberStatus>(type, payload, version, frame);
-    case FrameType::kRequest:
-      return decode_message<Request>(type, payload, version, frame);
-    case FrameType::kResponse:
-      return decode_message<Response>(type, payload, version, frame);
+  const MessageDecoder& decoder = kDecoders[static_cast<std::uint8_t>(type)];
+  if (decoder.decode == nullptr) {
+    return Error{"frame type " + std::to_string(static_cast<int>(type)) + " is unknown"};
   }
-  return Error{"frame type " + std::to_string(static_cast<int>(type)) + " is unknown"};
+  return decoder.decode(type, payload, version, frame);
 }
 
-const char* to_string(FrameType type) {
-  switch (type) {
-    case FrameType::kHello:
-      return "Hello";
-    case FrameType::kClientHello:
-      return "ClientHello";
-    case FrameType::kWelcome:
-      return "Welcome";
-    case FrameType::kRefused:
-      return "Refused";
-    case FrameType::kProbe:
-      return "Probe";
-    case FrameType::kProbed:
-      return "Probed";
-    case FrameType::kVoteRequest:
-      return "VoteRequest";
-    case FrameType::kVoteResponse:
-      return "VoteResponse";
-    case FrameType::kAppendRequest:
-      return "AppendRequest";
-    case FrameType::kAppendResponse:
-      return "AppendResponse";
-    case FrameType::kHeartbeatRequest:
-      return "HeartbeatRequest";
-    case FrameType::kHeartbeatResponse:
-      return "HeartbeatResponse";
-    case FrameType::kSnapshotRequest:
-      return "SnapshotRequest";
-    case FrameType::kSnapshotResponse:
-      return "SnapshotResponse";
-    case FrameType::kTimeoutNowRequest:
-      return "TimeoutNowRequest";
-    case FrameType::kMemberStatus:
-      return "MemberStatus";
-    case FrameType::kRequest:
-      return "Request";
-    case FrameType::kResponse:
-      return "Response";
-  }
-  return nullptr;
-}
+const char* to_string(FrameType type) { return kDecoders[static_cast<std::uint8_t>(type)].name; }
 
 }  // namespace ticketd::net

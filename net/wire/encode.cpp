@@ -3,33 +3,20 @@
 #include "base/hash.h"
 #include "net/wire/archive.h"
 #include "net/wire/codec.h"
+#include "net/wire/frame_kinds.h"
 
 namespace ticketd::net {
 
 namespace {
 
-constexpr FrameType type_for(const Hello&) { return FrameType::kHello; }
-constexpr FrameType type_for(const ClientHello&) { return FrameType::kClientHello; }
-constexpr FrameType type_for(const Welcome&) { return FrameType::kWelcome; }
-constexpr FrameType type_for(const Refused&) { return FrameType::kRefused; }
-constexpr FrameType type_for(const Probe&) { return FrameType::kProbe; }
-constexpr FrameType type_for(const Probed&) { return FrameType::kProbed; }
-constexpr FrameType type_for(const raft::VoteRequest&) { return FrameType::kVoteRequest; }
-constexpr FrameType type_for(const raft::VoteResponse&) { return FrameType::kVoteResponse; }
-constexpr FrameType type_for(const raft::AppendRequest&) { return FrameType::kAppendRequest; }
-constexpr FrameType type_for(const raft::AppendResponse&) { return FrameType::kAppendResponse; }
-constexpr FrameType type_for(const raft::HeartbeatRequest&) { return FrameType::kHeartbeatRequest; }
-constexpr FrameType type_for(const raft::HeartbeatResponse&) {
-  return FrameType::kHeartbeatResponse;
+template <class Message>
+constexpr FrameType type_for(const Message&) {
+  return std::get<FrameKind<Message>>(kFrameKinds).type;
 }
-constexpr FrameType type_for(const raft::SnapshotRequest&) { return FrameType::kSnapshotRequest; }
-constexpr FrameType type_for(const raft::SnapshotResponse&) { return FrameType::kSnapshotResponse; }
-constexpr FrameType type_for(const raft::TimeoutNowRequest&) {
-  return FrameType::kTimeoutNowRequest;
+
+FrameType type_for(const raft::Message& message) {
+  return std::visit([](const auto& each) { return type_for(each); }, message);
 }
-constexpr FrameType type_for(const MemberStatus&) { return FrameType::kMemberStatus; }
-constexpr FrameType type_for(const Request&) { return FrameType::kRequest; }
-constexpr FrameType type_for(const Response&) { return FrameType::kResponse; }
 
 // Uses a fold expression instead of a loop, so that the compiler generates a single store.
 template <class Unsigned, std::size_t... I>
@@ -123,18 +110,7 @@ Status check(const Call& call, std::uint8_t version) {
 }
 
 FrameType type_of(const Frame& frame) {
-  if (const auto* message = std::get_if<raft::Message>(&frame)) {
-    return std::visit([](const auto& each) { return type_for(each); }, *message);
-  }
-  return std::visit(
-      [](const auto& each) {
-        if constexpr (std::is_same_v<decltype(each), const raft::Message&>) {
-          return FrameType{};  // never used, because Raft messages were handled above
-        } else {
-          return type_for(each);
-        }
-      },
-      frame);
+  return std::visit([](const auto& each) { return type_for(each); }, frame);
 }
 
 std::uint16_t header_check(std::uint8_t version, std::uint8_t type, std::uint32_t length) {
