@@ -66,8 +66,29 @@ class Archive {
     }
   }
 
+  template <class M>
+  void message(const char*, M& m) {
+    fields(static_cast<Self&>(*this), m);
+  }
+  void require(bool condition, const char* why) {
+    if (!condition) {
+      static_cast<Self&>(*this).fail(why);
+    }
+  }
+
+  bool ok() const { return fault_.empty(); }
+  const std::string& fault() const { return fault_; }
+
+ protected:
+  void fail(std::string why) {
+    if (fault_.empty()) {
+      fault_ = std::move(why);
+    }
+  }
+
  private:
   std::uint8_t version_;
+  std::string fault_;
 };
 
 /// Appends fields to a buffer. fault() names the first field that a Reader would refuse. If there
@@ -79,27 +100,18 @@ class Writer : public Archive<Writer> {
   explicit Writer(std::string& out, std::uint8_t version = kProtocolVersion)
       : Archive(version), out_(out) {}
 
-  bool ok() const { return fault_.empty(); }
-  const std::string& fault() const { return fault_; }
-  void require(bool condition, const char* why) {
-    if (!condition) {
-      fail(why);
-    }
-  }
-
   void flag(const char*, bool value) { byte(value ? 1 : 0); }
   template <class Enum>
   void choice(const char*, Enum value) {
     byte(static_cast<std::uint8_t>(value));
   }
   void varint(const char* name, std::uint64_t value, std::uint64_t max) {
-    limit(name, value, max);
+    if (value > max) {
+      fail(std::string(name) + " is above " + std::to_string(max));
+    }
     append_varint(value);
   }
-  void count(const char* name, std::size_t value, std::size_t max) {
-    limit(name, value, max);
-    append_varint(value);
-  }
+  void count(const char* name, std::size_t value, std::size_t max) { varint(name, value, max); }
   void fixed(const char*, std::uint64_t value) {
     char bytes[sizeof value];
     for (char& b : bytes) {
@@ -144,22 +156,8 @@ class Writer : public Archive<Writer> {
     byte(static_cast<std::uint8_t>(value.index() + 1));
     std::visit([this](const auto& each) { fields(*this, each); }, value);
   }
-  template <class M>
-  void message(const char*, const M& m) {
-    fields(*this, m);
-  }
 
  private:
-  void limit(const char* name, std::uint64_t value, std::uint64_t max) {
-    if (value > max) {
-      fail(std::string(name) + " is above " + std::to_string(max));
-    }
-  }
-  void fail(std::string why) {
-    if (fault_.empty()) {
-      fault_ = std::move(why);
-    }
-  }
   void byte(std::uint8_t value) { out_.push_back(static_cast<char>(value)); }
   void append_varint(std::uint64_t value) {
     while (value >= 0x80) {
@@ -174,7 +172,6 @@ class Writer : public Archive<Writer> {
   }
 
   std::string& out_;
-  std::string fault_;
 };
 
 /// Reads fields from untrusted bytes. Remembers the first error (see fault()). Do not use values
@@ -186,15 +183,7 @@ class Reader : public Archive<Reader> {
   explicit Reader(std::string_view payload, std::uint8_t version = kProtocolVersion)
       : Archive(version), in_(payload) {}
 
-  bool ok() const { return fault_.empty(); }
-  const std::string& fault() const { return fault_; }
   std::size_t remaining() const { return in_.remaining(); }
-  void require(bool condition, const char* why) {
-    if (!condition) {
-      fail(why);
-    }
-  }
-
   void flag(const char* name, bool& value) { value = small(name, 0, 1) == 1; }
   template <class Enum>
   void choice(const char* name, Enum& value) {
@@ -252,12 +241,10 @@ class Reader : public Archive<Reader> {
     const std::uint8_t kind = small(name, 1, std::variant_size_v<Variant>);
     read_alternative(value, kind - 1U, std::make_index_sequence<std::variant_size_v<Variant>>());
   }
-  template <class M>
-  void message(const char*, M& m) {
-    fields(*this, m);
-  }
 
  private:
+  friend Archive;  // calls fail()
+
   template <class Variant, std::size_t... I>
   void read_alternative(Variant& value, std::size_t index, std::index_sequence<I...>) {
     ((I == index ? fields(*this, value.template emplace<I>()) : void()), ...);
@@ -281,7 +268,6 @@ class Reader : public Archive<Reader> {
   void fail(std::string why);
 
   ByteReader in_;  // ok() returns false after an error
-  std::string fault_;
 };
 
 }  // namespace ticketd::net

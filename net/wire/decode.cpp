@@ -20,9 +20,7 @@ void Reader::cut_short(const char* name) {
 }
 
 void Reader::fail(std::string why) {
-  if (fault_.empty()) {
-    fault_ = std::move(why);
-  }
+  Archive::fail(std::move(why));
   in_.fail();
 }
 
