@@ -1,4 +1,4 @@
 ticketd_library(tls
   SOURCES authorities.cpp certificate.cpp channel.cpp cluster_key.cpp context.cpp handshakes.cpp private_key.cpp
-          signers.cpp validity.cpp
+          validity.cpp
   LINKS base OpenSSL::SSL OpenSSL::Crypto)

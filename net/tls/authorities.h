@@ -26,4 +26,8 @@ Authorities read_authorities(const std::string& file);
 /// Returns the name of an authority that is in both sets, or an empty string.
 std::string common_authority(const Authorities& one, const Authorities& other);
 
+/// Returns the name of an authority in `file` that was signed by an authority in the file
+/// `signers`. Returns an empty string if there is none, or if a file cannot be read.
+std::string authority_signed_by(const std::string& file, const std::string& signers);
+
 }  // namespace ticketd::tls

@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include "net/tls/signers.h"
-
 namespace ticketd::server {
 
 namespace {
