@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 namespace ticketd::tls {
 
@@ -15,6 +16,12 @@ struct CertificateFiles {
   /// File with the trusted authorities. A peer's certificate must be issued by one of them. Empty
   /// if peers need no certificate.
   std::string ca;
+
+  std::vector<std::string> paths() const {
+    std::vector<std::string> given{certificate, key, ca};
+    std::erase(given, "");
+    return given;
+  }
 
   bool operator==(const CertificateFiles&) const = default;
 };

@@ -141,9 +141,8 @@ Status Context::trust(const std::string& ca) {
 
 Status Context::load(const CertificateFiles& files) {
   ERR_clear_error();
-  for (const std::string* file : {&files.certificate, &files.key, &files.ca}) {
-    if (file->empty()) continue;
-    if (Status status = readable(*file); !status) return status;
+  for (const std::string& file : files.paths()) {
+    if (Status status = readable(file); !status) return status;
   }
   if (SSL_CTX_use_certificate_chain_file(context_, files.certificate.c_str()) != 1) {
     const int reason = ERR_GET_REASON(ERR_peek_last_error());

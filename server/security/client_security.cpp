@@ -16,14 +16,6 @@ namespace {
 constexpr const char* kCertificateGroup = "client certificate";
 constexpr const char* kUse = "clients";
 
-std::vector<std::string> client_files(const tls::CertificateFiles& files) {
-  std::vector<std::string> names;
-  for (const std::string& name : {files.certificate, files.key, files.ca}) {
-    if (!name.empty()) names.push_back(name);
-  }
-  return names;
-}
-
 }  // namespace
 
 ClientSecurity::ClientSecurity(asio::io_context& loop, Reloads& reloads, CertificateExpiry& expiry,
@@ -39,7 +31,7 @@ ClientSecurity::~ClientSecurity() { reloads_.forget(kCertificateGroup); }
 Status ClientSecurity::open(const SecurityOptions& options) {
   options_ = options;
   if (options.client_tls == Tls::kOff) return {};
-  return reloads_.set(kCertificateGroup, client_files(options.client_certificate), loader(options));
+  return reloads_.set(kCertificateGroup, options.client_certificate.paths(), loader(options));
 }
 
 void ClientSecurity::change(const SecurityOptions& options) {
@@ -49,8 +41,7 @@ void ClientSecurity::change(const SecurityOptions& options) {
     return;
   }
   if (options.client_tls != Tls::kOff) {
-    return reloads_.replace(kCertificateGroup, client_files(options.client_certificate),
-                            loader(options));
+    return reloads_.replace(kCertificateGroup, options.client_certificate.paths(), loader(options));
   }
   reloads_.forget(kCertificateGroup);
   authorities_.forget_clients();

@@ -28,21 +28,15 @@ bool takes_callers(const SecurityOptions& options) {
   return !options.access.empty() && options.client_tls != Tls::kOff;
 }
 
-std::vector<std::string> names_of(const tls::CertificateFiles& files) {
-  std::vector<std::string> names{files.certificate, files.key, files.ca};
-  std::erase(names, "");
-  return names;
-}
-
 std::vector<std::string> peer_files(const SecurityOptions& options) {
   if (!options.cluster_key.empty()) return {options.cluster_key};
-  return names_of(options.peer_certificate);
+  return options.peer_certificate.paths();
 }
 
 /// Returns the certificate files for callers without a key. Returns an empty list if such callers
 /// are refused.
 std::vector<std::string> caller_files(const SecurityOptions& options) {
-  return takes_callers(options) ? names_of(options.client_certificate) : std::vector<std::string>();
+  return takes_callers(options) ? options.client_certificate.paths() : std::vector<std::string>();
 }
 
 Result<tls::ClusterKeys> read_cluster_keys(const std::string& name) {
