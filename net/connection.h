@@ -51,7 +51,7 @@ class Connection final : public std::enable_shared_from_this<Connection>,
              Expected expected, Clock::duration stall_limit, std::shared_ptr<Warnings> warnings);
 
   /// Enables TLS on an accepted connection if the peer starts a TLS handshake. Call this before
-  /// start(). See tls::Channel::accept() for `members` and `callers`; if both are null, TLS is
+  /// start(). See tls::Channel::accept() for the two contexts; if both are null, TLS is
   /// refused. If the handshake fails, calls `refused` with the reason and sends later messages in
   /// plain text.
   void accept_tls(std::shared_ptr<const tls::Context> members,

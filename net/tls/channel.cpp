@@ -187,16 +187,11 @@ Channel::Channel(std::shared_ptr<const Context> context)
 
 Channel::~Channel() { SSL_free(ssl_); }
 
-std::unique_ptr<Channel> Channel::accept(std::shared_ptr<const Context> context) {
-  std::unique_ptr<Channel> channel(new Channel(std::move(context)));
-  SSL_set_accept_state(channel->ssl_);
-  return channel;
-}
-
-std::unique_ptr<Channel> Channel::accept(std::shared_ptr<const Context> members,
+std::unique_ptr<Channel> Channel::accept(std::shared_ptr<const Context> context,
                                          std::shared_ptr<const Context> callers) {
-  const bool only_callers = members == nullptr;
-  std::unique_ptr<Channel> channel = accept(only_callers ? callers : std::move(members));
+  const bool only_callers = context == nullptr;
+  std::unique_ptr<Channel> channel(new Channel(only_callers ? callers : std::move(context)));
+  SSL_set_accept_state(channel->ssl_);
   channel->callers_ = std::move(callers);
   channel->only_callers_ = only_callers;
   return channel;

@@ -21,13 +21,11 @@ inline constexpr char kFirstByte = 0x16;
 /// would be stuck there until the next socket event, which may never come.
 class Channel {
  public:
-  /// Creates the channel for an accepted connection from a client.
-  static std::unique_ptr<Channel> accept(std::shared_ptr<const Context> context);
-  /// Creates the channel for an accepted connection on the peer port. Uses the context `members`
-  /// for members, and `callers` for callers without a key or certificate (see
+  /// Creates the channel for an accepted connection. A client port has only `context`. The peer
+  /// port uses it for members, and `callers` for callers without a key or certificate (see
   /// Context::for_callers()). If one of the contexts is null, peers of that kind are refused.
-  static std::unique_ptr<Channel> accept(std::shared_ptr<const Context> members,
-                                         std::shared_ptr<const Context> callers);
+  static std::unique_ptr<Channel> accept(std::shared_ptr<const Context> context,
+                                         std::shared_ptr<const Context> callers = nullptr);
   /// Creates the channel for an outgoing connection. If certificates are used, the peer's
   /// certificate must contain `host`, which is a name or an address. Call open({}, ...) to get the
   /// first bytes to send.
