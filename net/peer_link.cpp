@@ -240,7 +240,6 @@ void PeerLink::refused(const Refused& refused) {
     if (trusted.served_for_us) core_->events()->on_refused(peer_.id, trusted);
     return;
   }
-  connection_->close();
   let_go();
   backlog_.clear();
   // Do not warn about a peer that is still starting, because it will be ready soon.
@@ -253,10 +252,7 @@ void PeerLink::refused(const Refused& refused) {
 
 void PeerLink::attempt_failed(const std::string& reason) {
   socket_.reset();
-  if (connection_) {
-    connection_->close();
-    let_go();
-  }
+  let_go();
   if (next_ < endpoints_.size()) {
     return connect_next();
   }
@@ -373,7 +369,6 @@ void PeerLink::sweep(Clock::time_point now) {
        protection() != core_->security().outgoing_protection()) &&
       connection_->unsent() == 0 &&
       unacknowledged_bytes(connection_->socket().descriptor()).value_or(0) == 0) {
-    connection_->close();
     let_go();
     state_ = State::kRest;
     return;
@@ -396,6 +391,7 @@ void PeerLink::break_off(const std::string& reason) {
 
 void PeerLink::let_go() {
   if (connection_) {
+    connection_->close();
     sent_before_ += connection_->written();
     connection_.reset();
   }
@@ -406,10 +402,7 @@ void PeerLink::close() {
   lost_at_.reset();
   socket_.reset();
   backlog_.clear();
-  if (connection_) {
-    connection_->close();
-    let_go();
-  }
+  let_go();
   fail(*core_, pending_.take_all());
   release_held(Clock::now());
 }
