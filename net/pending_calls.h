@@ -36,20 +36,22 @@ class PendingCalls {
       return nullptr;
     }
     Done done = take_from(calls_[static_cast<std::size_t>(id - first_)]);
-    while (!calls_.empty() && !calls_.front().done) {
-      calls_.pop_front();
-      ++first_;
-    }
+    drop_taken();
     return done;
   }
 
   /// Removes and returns the callbacks of all calls whose deadline has passed.
   std::vector<Done> take_expired(Clock::time_point now) {
-    return take_if([now](const Waiting& call) { return call.deadline <= now; });
+    std::vector<Done> taken;
+    for (Waiting& call : calls_) {
+      if (call.done && call.deadline <= now) {
+        taken.push_back(take_from(call));
+      }
+    }
+    drop_taken();
+    return taken;
   }
-  std::vector<Done> take_all() {
-    return take_if([](const Waiting&) { return true; });
-  }
+  std::vector<Done> take_all() { return take_expired(Clock::time_point::max()); }
 
   std::size_t size() const { return waiting_; }
 
@@ -67,19 +69,11 @@ class PendingCalls {
     return done;
   }
 
-  template <class Condition>
-  std::vector<Done> take_if(Condition condition) {
-    std::vector<Done> taken;
-    for (Waiting& call : calls_) {
-      if (call.done && condition(call)) {
-        taken.push_back(take_from(call));
-      }
-    }
+  void drop_taken() {
     while (!calls_.empty() && !calls_.front().done) {
       calls_.pop_front();
       ++first_;
     }
-    return taken;
   }
 
   std::deque<Waiting> calls_;
