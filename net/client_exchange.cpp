@@ -74,11 +74,9 @@ Status Exchange::secure(Clock::time_point deadline) {
 }
 
 Status Exchange::handshake(std::optional<std::uint64_t> cluster_id, Clock::time_point deadline) {
-  std::string bytes;
   // Never send the token over the network in plain text.
   const bool sends_token = channel_ != nullptr || stays_here_;
-  encode(ClientHello{sends_token ? security_.token : ""}, bytes, version_);
-  Result<Frame> answer = say(bytes, deadline);
+  Result<Frame> answer = say(ClientHello{sends_token ? security_.token : ""}, deadline);
   if (!answer && is_refused()) {
     return Error{"the node at " + name_ + " refuses the connection: " + answer.error().message};
   }
@@ -100,9 +98,7 @@ Status Exchange::handshake(std::optional<std::uint64_t> cluster_id, Clock::time_
 
 Result<Probed> Exchange::probe(const Probe& message, Clock::time_point deadline) {
   decoder_.expect(Expected::kProbeAnswer);
-  std::string bytes;
-  encode(message, bytes, version_);
-  Result<Frame> answer = say(bytes, deadline);
+  Result<Frame> answer = say(message, deadline);
   if (!answer) {
     return answer.error();
   }
@@ -136,9 +132,7 @@ bool Exchange::timed_out() const {
 Status Exchange::send(const Call& call, Clock::time_point deadline) {
   if (!check(call, version_) || std::ranges::count(pending_, call, &Pending::call) > 0) return {};
   pending_.push_back({++last_id_, call, std::nullopt});
-  std::string bytes;
-  encode(Request{last_id_, call}, bytes, version_);
-  return write_frame(std::move(bytes), deadline);
+  return write_frame(Request{last_id_, call}, deadline);
 }
 
 Result<Reply> Exchange::request(const Call& call, Clock::time_point deadline) {
@@ -211,12 +205,14 @@ Status Exchange::decrypt(std::string_view received, Clock::time_point deadline) 
   return written;
 }
 
-Result<Frame> Exchange::say(std::string bytes, Clock::time_point deadline) {
-  if (Status written = write_frame(std::move(bytes), deadline); !written) return written.error();
+Result<Frame> Exchange::say(const Frame& frame, Clock::time_point deadline) {
+  if (Status written = write_frame(frame, deadline); !written) return written.error();
   return read_frame(deadline, {});
 }
 
-Status Exchange::write_frame(std::string bytes, Clock::time_point deadline) {
+Status Exchange::write_frame(const Frame& frame, Clock::time_point deadline) {
+  std::string bytes;
+  encode(frame, bytes, version_);
   if (channel_) {
     const std::string plain = std::exchange(bytes, {});
     channel_->seal(plain, bytes);

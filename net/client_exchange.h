@@ -90,9 +90,9 @@ class Exchange {
   Status decrypt(std::string_view received, Clock::time_point deadline);
 
   /// Sends a frame and waits for the answer.
-  Result<Frame> say(std::string bytes, Clock::time_point deadline);
+  Result<Frame> say(const Frame& frame, Clock::time_point deadline);
 
-  Status write_frame(std::string bytes, Clock::time_point deadline);
+  Status write_frame(const Frame& frame, Clock::time_point deadline);
 
   /// Fails once the deadline has passed, and nothing has arrived for `silence`.
   Result<Frame> read_frame(Clock::time_point deadline, Clock::duration silence);
