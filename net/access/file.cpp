@@ -203,14 +203,14 @@ class File {
         return wrong(patterns,
                      std::string(name.text) +
                          " cannot be limited to particular names: remove the list of names");
-      } else if (Status read = read_patterns(patterns, *permission, may); !read) {
+      } else if (Status read = read_patterns(patterns, may.of(*permission)); !read) {
         return read;
       }
     }
     return {};
   }
 
-  Status read_patterns(Word rest, Permission permission, Grants& may) const {
+  Status read_patterns(Word rest, Patterns& patterns) const {
     for (bool more = true; more;) {
       more = rest.text.find(',') != std::string_view::npos;
       Word pattern = take(rest, ',');
@@ -220,7 +220,7 @@ class File {
                      "unnamed sequence");
       }
       if (pattern.text == "\"\"") {
-        may.add_name(permission, "");
+        patterns.add_name("");
         continue;
       }
       if (const char* mistake = mistake_in_pattern(pattern.text)) return wrong(pattern, mistake);
@@ -232,8 +232,7 @@ class File {
       }
       auto name = percent_decoded(pattern.text, Plus::kPlus);
       if (!name) return wrong(pattern, "the name " + name.error().message);
-      is_prefix ? may.add_prefix(permission, *std::move(name))
-                : may.add_name(permission, *std::move(name));
+      is_prefix ? patterns.add_prefix(*std::move(name)) : patterns.add_name(*std::move(name));
     }
     return {};
   }

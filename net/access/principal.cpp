@@ -147,7 +147,8 @@ std::string Principal::reason(Permission permission, const Subject& subject) {
   }
   const User* known = user();
   const Grants& may = known == nullptr ? guard_.rules().everybody : known->may;
-  const auto narrower = subject.is_prefix ? may.narrower(permission, subject.name) : std::nullopt;
+  const auto narrower =
+      subject.is_prefix ? may.of(permission).narrower(subject.name) : std::nullopt;
   const std::string prefix = narrower ? "prefix=" + query_encoded(*narrower) : "";
   // A request must not have two prefixes.
   const bool has_prefix = !subject.name.empty();

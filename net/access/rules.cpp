@@ -25,13 +25,13 @@ std::optional<Permission> permission_named(std::string_view name) {
 
 bool Grants::allow(Permission permission, const Subject& subject) const {
   const auto has = [&](Permission each) {
-    return patterns_[static_cast<std::size_t>(each)].cover(takes_names(each) ? subject : Subject{});
+    return of(each).cover(takes_names(each) ? subject : Subject{});
   };
   return has(permission) || has(Permission::kAdmin);
 }
 
 bool Grants::allow_for_some_name(Permission permission) const {
-  return !patterns_[static_cast<std::size_t>(permission)].empty() || allow(Permission::kAdmin, {});
+  return !of(permission).empty() || allow(Permission::kAdmin, {});
 }
 
 bool Grants::allow_anything() const {

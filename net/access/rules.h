@@ -25,12 +25,10 @@ class Grants {
  public:
   /// Adds the permission without limiting it to particular names.
   void add(Permission permission) { of(permission).add_prefix(""); }
-  /// Adds the permission for one name. Requires takes_names(permission).
-  void add_name(Permission permission, std::string name) {
-    of(permission).add_name(std::move(name));
-  }
-  void add_prefix(Permission permission, std::string prefix) {
-    of(permission).add_prefix(std::move(prefix));
+  /// The names to which a permission applies. Add names only if takes_names(permission).
+  Patterns& of(Permission permission) { return patterns_[static_cast<std::size_t>(permission)]; }
+  const Patterns& of(Permission permission) const {
+    return patterns_[static_cast<std::size_t>(permission)];
   }
 
   /// Returns true if the set contains the permission for `subject`. `subject` is ignored if the
@@ -40,14 +38,8 @@ class Grants {
   bool allow_for_some_name(Permission permission) const;
   /// Returns true if the set is not empty.
   bool allow_anything() const;
-  /// See Patterns::narrower().
-  std::optional<std::string> narrower(Permission permission, std::string_view prefix) const {
-    return patterns_[static_cast<std::size_t>(permission)].narrower(prefix);
-  }
 
  private:
-  Patterns& of(Permission permission) { return patterns_[static_cast<std::size_t>(permission)]; }
-
   std::array<Patterns, kPermissions> patterns_;
 };
 
