@@ -172,10 +172,10 @@ Status Exchange::write(const std::string& bytes, Clock::time_point deadline) {
 }
 
 Status Exchange::read(Clock::time_point deadline) {
-  const FrameDecoder::Space space = decoder_.prepare(kReadBytes);
+  const std::span<char> space = decoder_.prepare(kReadBytes);
   std::size_t count = 0;
   const asio::error_code read = run(deadline, [&](auto&& done) {
-    socket_.async_read_some(asio::buffer(space.data, space.size),
+    socket_.async_read_some(asio::buffer(space.data(), space.size()),
                             [done, &count](const asio::error_code& e, std::size_t n) {
                               count = n;
                               done(e);
@@ -186,7 +186,7 @@ Status Exchange::read(Clock::time_point deadline) {
     return Error{describe(read)};
   }
   if (channel_) {
-    return decrypt({space.data, count}, deadline);
+    return decrypt({space.data(), count}, deadline);
   }
   decoder_.commit(count);
   return {};

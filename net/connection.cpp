@@ -98,8 +98,7 @@ bool Connection::may_read() const {
 
 void Connection::read() {
   using Read = serve::Socket::Read;
-  const FrameDecoder::Space space = decoder_.prepare(read_bytes_);
-  const auto [outcome, bytes] = socket_.read({space.data, space.size});
+  const auto [outcome, bytes] = socket_.read(decoder_.prepare(read_bytes_));
   switch (outcome) {
     case Read::Outcome::kBytes:
       return take_read(bytes);

@@ -72,7 +72,7 @@ std::uint32_t length_in(std::string_view header) {
 
 }  // namespace
 
-FrameDecoder::Space FrameDecoder::prepare(std::size_t bytes) {
+std::span<char> FrameDecoder::prepare(std::size_t bytes) {
   if (capacity_ - end_ < bytes) {
     const std::size_t held = buffered();
     if (capacity_ - held >= bytes && begin_ >= held) {
@@ -99,7 +99,7 @@ void FrameDecoder::commit(std::size_t bytes) {
 
 void FrameDecoder::feed(std::string_view bytes) {
   if (!bytes.empty()) {
-    std::memcpy(prepare(bytes.size()).data, bytes.data(), bytes.size());
+    std::memcpy(prepare(bytes.size()).data(), bytes.data(), bytes.size());
     commit(bytes.size());
   }
 }

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string_view>
 
 #include "base/result.h"
@@ -42,14 +43,10 @@ class FrameDecoder {
   /// Sets the frame types to accept, starting with the next frame.
   void expect(Expected expected) { expected_ = expected; }
 
-  struct Space {
-    char* data;
-    std::size_t size;
-  };
   /// Returns a buffer with room for at least `bytes` bytes. The buffer is valid until the next
   /// prepare() or feed(). After reading data into the buffer, call commit() with the number of
   /// bytes that were read.
-  Space prepare(std::size_t bytes);
+  std::span<char> prepare(std::size_t bytes);
   void commit(std::size_t bytes);
   /// Calls prepare() and commit().
   void feed(std::string_view bytes);

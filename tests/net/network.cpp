@@ -166,8 +166,8 @@ void BareSocket::read(std::size_t max) {
     return;
   }
   asio::error_code error;
-  const FrameDecoder::Space space = decoder_.prepare(max);
-  const std::size_t count = socket_.read_some(asio::buffer(space.data, max), error);
+  const std::span<char> space = decoder_.prepare(max);
+  const std::size_t count = socket_.read_some(asio::buffer(space.data(), max), error);
   decoder_.commit(count);
   bytes_read_ += count;
   closed_ = error && error != asio::error::would_block;
