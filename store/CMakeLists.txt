@@ -14,6 +14,6 @@ ticketd_library(store
           offline/as_owner.cpp offline/read_only.cpp offline/restoration.cpp
           records/checked_engine.cpp records/deferred_changes.cpp records/known_keys.cpp
           records/lookup.cpp records/merged_walk.cpp records/segments.cpp records/sorted_run.cpp
-          snapshot/backup_format.cpp snapshot/directory_snapshots.cpp snapshot/snapshot_format.cpp
-          snapshot/snapshots.cpp snapshot/staging.cpp
+          snapshot/backup_format.cpp snapshot/snapshot_format.cpp snapshot/snapshots.cpp
+          snapshot/staging.cpp
   LINKS base metrics raft services LMDB::LMDB)

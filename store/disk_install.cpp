@@ -24,7 +24,7 @@ Error no_room(const NoRoom& error) {
 
 void JournaledDisk::stage(raft::SnapshotChunk chunk, std::function<void(std::uint64_t)> done) {
   reader_.post([this, chunk = std::move(chunk), done = std::move(done)] {
-    const std::uint64_t held = snapshots_.stage(chunk);
+    const std::uint64_t held = incoming_.stage(chunk);
     post_to_loop([done, held] { done(held); });
   });
 }
@@ -32,7 +32,7 @@ void JournaledDisk::stage(raft::SnapshotChunk chunk, std::function<void(std::uin
 void JournaledDisk::install(raft::SnapshotId snapshot_id,
                             std::function<void(Result<AppliedState>)> done) {
   reader_.post([this, snapshot_id, done = std::move(done)] {
-    const Result<SnapshotHeader> header = snapshots_.finish(snapshot_id);
+    const Result<SnapshotHeader> header = incoming_.finish(snapshot_id);
     post_to_loop([this, header, done] {
       ENSURE(loading_ == nullptr);
       if (!header) {
@@ -110,7 +110,7 @@ void JournaledDisk::load_step() {
 
 Result<bool> JournaledDisk::load_some(Loading& loading) {
   if (!loading.reader) {
-    Result<std::unique_ptr<BlockFile>> file = snapshots_.open_received();
+    Result<std::unique_ptr<BlockFile>> file = incoming_.open_received();
     if (!file) {
       return file.error();
     }
@@ -188,7 +188,7 @@ void JournaledDisk::switched(const CommitResult& committed) {
   ++log_version_;
   ++counters_.snapshots_installed;
   done->file.reset();
-  snapshots_.discard_received();
+  incoming_.discard_received();
   post_prefetch();
   done->done(done->header.state);
 }

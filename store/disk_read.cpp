@@ -96,7 +96,7 @@ void JournaledDisk::fetch(const raft::FetchChunk& request,
                           std::function<void(std::optional<raft::SnapshotChunk>)> done) {
   reader_.post([this, request, done = std::move(done)] {
     snapshots_.fetch(request, [this, done](std::optional<raft::SnapshotChunk> chunk) {
-      post_to_loop([this, done, made = snapshots_.made(), newest = snapshots_.newest(),
+      post_to_loop([this, done, made = snapshots_.made(), newest = snapshots_.newest_id(),
                     chunk = std::move(chunk)] {
         counters_.snapshots_made = std::max(counters_.snapshots_made, made);
         newest_snapshot_ = std::max(newest_snapshot_, newest);
@@ -127,11 +127,12 @@ void JournaledDisk::order_snapshots() {
   for (auto order = due; order != snapshot_orders_.end(); ++order) {
     reader_.post([this, at_least = order->at_least, done = std::move(order->done)] {
       snapshots_.make(at_least, [this, done](const Status& status) {
-        post_to_loop([this, done, status, made = snapshots_.made(), newest = snapshots_.newest()] {
-          counters_.snapshots_made = std::max(counters_.snapshots_made, made);
-          newest_snapshot_ = std::max(newest_snapshot_, newest);
-          done(status ? Result<bool>(true) : Result<bool>(status.error()));
-        });
+        post_to_loop(
+            [this, done, status, made = snapshots_.made(), newest = snapshots_.newest_id()] {
+              counters_.snapshots_made = std::max(counters_.snapshots_made, made);
+              newest_snapshot_ = std::max(newest_snapshot_, newest);
+              done(status ? Result<bool>(true) : Result<bool>(status.error()));
+            });
       });
       post_snapshot_step();
     });

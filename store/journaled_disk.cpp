@@ -29,6 +29,7 @@ JournaledDisk::JournaledDisk(Options options, Post post, Parts parts, const Meta
       journal_(parts.journal),
       engine_(parts.engine),
       snapshots_(parts.snapshots),
+      incoming_(parts.incoming),
       writer_(parts.writer),
       checkpointer_(parts.checkpointer),
       reader_(parts.reader),
@@ -44,7 +45,7 @@ JournaledDisk::JournaledDisk(Options options, Post post, Parts parts, const Meta
       space_(space) {}
 
 void JournaledDisk::start() {
-  newest_snapshot_ = snapshots_.newest();
+  newest_snapshot_ = snapshots_.newest_id();
   maintain();
   arm_watch();
 }

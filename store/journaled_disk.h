@@ -64,6 +64,7 @@ class JournaledDisk final : public Disk {
     Journal& journal;
     Engine& engine;
     SnapshotFiles& snapshots;
+    IncomingSnapshot& incoming;
     Executor& writer;
     Executor& checkpointer;
     Executor& reader;
@@ -249,6 +250,7 @@ class JournaledDisk final : public Disk {
   Journal& journal_;
   Engine& engine_;
   SnapshotFiles& snapshots_;
+  IncomingSnapshot& incoming_;
   Executor& writer_;
   Executor& checkpointer_;
   Executor& reader_;

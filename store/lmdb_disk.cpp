@@ -14,7 +14,8 @@
 #include "store/lmdb/read_opened.h"
 #include "store/open.h"
 #include "store/records/checked_engine.h"
-#include "store/snapshot/directory_snapshots.h"
+#include "store/snapshot/snapshots.h"
+#include "store/snapshot/staging.h"
 #include "store/worker.h"
 
 namespace ticketd::store {
@@ -133,7 +134,8 @@ class Impl final : public LmdbDisk {
   std::optional<OpenStore> store_;
   std::optional<LmdbEngine> unchecked_;
   std::optional<CheckedEngine> engine_;
-  std::optional<DirectorySnapshots> snapshots_;
+  std::optional<Snapshots> snapshots_;
+  std::optional<Staging> staging_;
   std::optional<JournaledDisk> disk_;
 
   // The executors are declared last, because their threads use all members above.
@@ -155,8 +157,11 @@ Impl::Impl(DirectoryLock lock, DiskOptions options, Post post, const MakeWriter&
                      options_.path, options_.steps);
   engine_.emplace(*unchecked_, store_->record,
                   store_->opened.applied.configuration.configuration.log_format(), options_.steps);
-  snapshots_.emplace(environment, store_->tables, options_.path, options_.map_bytes / kSpareDivisor,
-                     random_id(), *options_.machines);
+  const std::uint64_t spare_bytes = options_.map_bytes / kSpareDivisor;
+  snapshots_.emplace(
+      environment, store_->tables,
+      Snapshots::Options{options_.path, spare_bytes, random_id(), options_.machines});
+  staging_.emplace(Staging::Options{options_.path, spare_bytes, options_.machines});
   JournaledDisk::Options disk_options;
   disk_options.checkpoint_bytes = options_.checkpoint_bytes;
   disk_options.checkpoint_interval_us = options_.checkpoint_interval_us;
@@ -166,16 +171,15 @@ Impl::Impl(DirectoryLock lock, DiskOptions options, Post post, const MakeWriter&
   disk_options.machines = options_.machines;
   disk_options.deferred_bytes = std::min(kDeferredBytesMax, options_.map_bytes / kDeferredDivisor);
   disk_.emplace(disk_options, std::move(post),
-                JournaledDisk::Parts{*store_->journal, *engine_, *snapshots_, *writer_,
+                JournaledDisk::Parts{*store_->journal, *engine_, *snapshots_, *staging_, *writer_,
                                      checkpointer_, reader_, prefetcher_},
                 store_->record, store_->space);
   store_->journal->allow(log_format_of(store_->opened));
 }
 
 Status Impl::start() {
-  if (Status tidied = snapshots_->tidy(); !tidied) {
-    return tidied;
-  }
+  if (Status cleaned = staging_->clean(); !cleaned) return cleaned;
+  if (Status adopted = snapshots_->adopt(); !adopted) return adopted;
   disk_->start();
   if (!store_->opened.must_rejoin) disk_->resume_merging();  // start_over() replaces the state
   return {};
@@ -326,6 +330,7 @@ void Impl::close() {
   give_up();
   disk_->close();
   note_clean_end();
+  staging_.reset();
   snapshots_.reset();
   engine_.reset();
   unchecked_.reset();

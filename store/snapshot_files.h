@@ -1,4 +1,4 @@
-// The interface between a JournaledDisk and its snapshot files.
+// The interfaces between a JournaledDisk and its snapshot files.
 #pragma once
 
 #include <cstdint>
@@ -14,13 +14,13 @@
 
 namespace ticketd::store {
 
+/// This node's own snapshots. Runs on the reader.
 class SnapshotFiles {
  public:
   using Answer = std::function<void(std::optional<raft::SnapshotChunk>)>;
   using Made = std::function<void(Status)>;
   virtual ~SnapshotFiles() = default;
 
-  // --- On the reader: this node's snapshots ------------------------------------------------------
   /// Passes the requested chunk to `answer`, either immediately or once the file that is being made
   /// is complete. Afterwards, call step() as long as is_making() returns true.
   virtual void fetch(const raft::FetchChunk& request, Answer answer) = 0;
@@ -33,9 +33,14 @@ class SnapshotFiles {
   /// Number of files made so far.
   virtual std::uint64_t made() const = 0;
   /// The id of the newest file, or (0, 0) if there is none.
-  virtual raft::SnapshotId newest() const = 0;
+  virtual raft::SnapshotId newest_id() const = 0;
+};
 
-  // --- On the reader: the snapshot that is being received ----------------------------------------
+/// The snapshot that is being received. Runs on the reader until it is verified.
+class IncomingSnapshot {
+ public:
+  virtual ~IncomingSnapshot() = default;
+
   /// Appends the chunk if it is the next one. A chunk with offset 0 or of a different snapshot
   /// starts a new file. Returns the number of bytes in the file, which is the offset of the next
   /// chunk.

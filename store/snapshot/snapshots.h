@@ -15,14 +15,13 @@
 #include "store/lmdb/database.h"
 #include "store/lmdb/schema.h"
 #include "store/snapshot/snapshot_format.h"
+#include "store/snapshot_files.h"
 
 namespace ticketd::store {
 
 /// Makes snapshot files, and reads them for other members. Use only on the reader thread.
-class Snapshots {
+class Snapshots final : public SnapshotFiles {
  public:
-  using Answer = std::function<void(std::optional<raft::SnapshotChunk>)>;
-  using Made = std::function<void(Status)>;
   static constexpr std::uint64_t kOrderedSpareFactor = 4;
 
   struct Options {
@@ -35,25 +34,21 @@ class Snapshots {
   };
 
   Snapshots(const Environment& environment, const Tables& tables, Options options);
-  ~Snapshots();
+  ~Snapshots() override;
 
   /// Keeps the usable snapshot files from an earlier run, and removes unfinished and surplus ones.
   Status adopt();
 
-  /// Passes the requested chunk to `answer`, either immediately or once the file that is being made
-  /// is complete. Afterwards, call step() as long as is_making() returns true. A file is checked
-  /// before it is sent again, because it may have been damaged since, or refused for that reason.
-  void fetch(const raft::FetchChunk& request, Answer answer);
-  /// Makes a snapshot file that covers the log up to `at_least`, unless such a file exists.
-  /// Requires that the state in the database has reached that index.
-  void make(raft::Index at_least, Made made);
-  bool is_making() const { return making_ != nullptr || checking_; }
+  /// A file is checked before it is sent again, because it may have been damaged since, or refused
+  /// for that reason.
+  void fetch(const raft::FetchChunk& request, Answer answer) override;
+  void make(raft::Index at_least, Made made) override;
+  bool is_making() const override { return making_ != nullptr || checking_; }
   /// Writes or checks a limited part of a file. Requires is_making().
-  void step();
+  void step() override;
 
-  std::uint64_t made() const { return made_; }
-  /// The id of the newest file, or (0, 0) if there is none.
-  raft::SnapshotId newest_id() const;
+  std::uint64_t made() const override { return made_; }
+  raft::SnapshotId newest_id() const override;
 
  private:
   struct Held {

@@ -86,4 +86,17 @@ Result<SnapshotHeader> Staging::finish(raft::SnapshotId snapshot_id) {
   }
 }
 
+Result<std::unique_ptr<BlockFile>> Staging::open_received() {
+  Result<File> file = File::open(in_directory(options_.path, kInstallingFile), File::Mode::kRead);
+  if (!file) {
+    return file.error();
+  }
+  return std::unique_ptr<BlockFile>(std::make_unique<File>(*std::move(file)));
+}
+
+void Staging::discard_received() {
+  // Ignore errors, because the next start removes the file anyway.
+  (void)remove_file(in_directory(options_.path, kInstallingFile));
+}
+
 }  // namespace ticketd::store

@@ -8,12 +8,13 @@
 #include "raft/snapshot.h"
 #include "store/files/file.h"
 #include "store/snapshot/snapshot_format.h"
+#include "store/snapshot_files.h"
 
 namespace ticketd::store {
 
 /// Receives a snapshot file, on the reader thread. After a restart of the node, the file must be
 /// received from the beginning.
-class Staging {
+class Staging final : public IncomingSnapshot {
  public:
   struct Options {
     std::string path;
@@ -27,14 +28,10 @@ class Staging {
   /// Removes the files of an earlier run.
   Status clean();
 
-  /// Appends the chunk if it is the next one. A chunk with offset 0 or of a different snapshot
-  /// starts a new file. Returns the number of bytes in the file, which is the offset of the next
-  /// chunk.
-  std::uint64_t stage(const raft::SnapshotChunk& chunk);
-
-  /// Call this after the last chunk. Verifies the whole file, and fails if it is not the snapshot
-  /// `snapshot_id`.
-  Result<SnapshotHeader> finish(raft::SnapshotId snapshot_id);
+  std::uint64_t stage(const raft::SnapshotChunk& chunk) override;
+  Result<SnapshotHeader> finish(raft::SnapshotId snapshot_id) override;
+  Result<std::unique_ptr<BlockFile>> open_received() override;
+  void discard_received() override;
 
  private:
   bool begin(const raft::SnapshotChunk& chunk);

@@ -11,7 +11,8 @@
 #include "store/files/durable.h"
 #include "store/journaled_disk.h"
 #include "store/records/checked_engine.h"
-#include "store/snapshot/directory_snapshots.h"
+#include "store/snapshot/snapshots.h"
+#include "store/snapshot/staging.h"
 #include "tests/seed.h"
 #include "tests/store/fixture.h"
 #include "tests/store/map_table.h"
@@ -236,9 +237,11 @@ TEST_CASE("the prefetch of a range ends at its limit of records or of bytes") {
   const TemporaryDirectory directory;
   const Environment environment({directory.path(), 1 << 20});
   const Tables tables{};
-  DirectorySnapshots snapshots(environment, tables, directory.path(), 0, 1, machines());
+  Snapshots snapshots(environment, tables, {directory.path(), 0, 1, &machines()});
+  Staging staging({directory.path(), 0, &machines()});
   JournaledDisk disk({}, [](const Executor::Job& job) { job(); },
-                     {journal, engine, snapshots, at_once, at_once, at_once, at_once}, {}, {});
+                     {journal, engine, snapshots, staging, at_once, at_once, at_once, at_once}, {},
+                     {});
   disk.start();
   const auto walked = [&](const services::Range& range) {
     engine.walked = 0;

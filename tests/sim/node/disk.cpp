@@ -50,7 +50,8 @@ SimulatedDisk::SimulatedDisk(Simulation& simulation, Process& process, DurableSt
       disk_(
           options_of(simulation.knobs),
           [this](std::function<void()> function) { post(std::move(function)); },
-          {journal_, checked_engine_, snapshots_, writer_, checkpointer_, reader_, prefetcher_},
+          {journal_, checked_engine_, snapshots_, snapshots_, writer_, checkpointer_, reader_,
+           prefetcher_},
           durable.record(), engine_.space()) {
   journal_.allow(durable.newest_configuration().log_format());
   disk_.start();

@@ -71,11 +71,11 @@ void SimulatedSnapshots::fetch(const raft::FetchChunk& request, Answer answer) {
 }
 
 void SimulatedSnapshots::make(raft::Index at_least, Made made) {
-  if (newest().index >= at_least) return made({});
+  if (newest_id().index >= at_least) return made({});
   ordered_.push_back(std::move(made));
 }
 
-raft::SnapshotId SimulatedSnapshots::newest() const {
+raft::SnapshotId SimulatedSnapshots::newest_id() const {
   raft::SnapshotId newest;
   for (const SnapshotFile& file : durable_.files) newest = std::max(newest, file.snapshot_id);
   return newest;

@@ -16,7 +16,7 @@ class Simulation;
 /// Holds the snapshot files of a running node. After a stop or crash, the node's own snapshots
 /// survive in DurableState, but received snapshots are lost. Fault::kBadFiles deletes the node's
 /// own snapshots, and damages received ones.
-class SimulatedSnapshots final : public store::SnapshotFiles {
+class SimulatedSnapshots final : public store::SnapshotFiles, public store::IncomingSnapshot {
  public:
   SimulatedSnapshots(Simulation& simulation, DurableState& durable)
       : simulation_(simulation), durable_(durable) {
@@ -28,7 +28,7 @@ class SimulatedSnapshots final : public store::SnapshotFiles {
   bool is_making() const override { return !waiting_.empty() || !ordered_.empty(); }
   void step() override;
   std::uint64_t made() const override { return made_; }
-  raft::SnapshotId newest() const override;
+  raft::SnapshotId newest_id() const override;
 
   std::uint64_t stage(const raft::SnapshotChunk& chunk) override;
   Result<store::SnapshotHeader> finish(raft::SnapshotId snapshot_id) override;
