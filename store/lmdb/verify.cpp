@@ -34,67 +34,54 @@ Error refused_error(const std::string& path, const std::string& why) {
   return Error{"the database " + path + " cannot be used by this ticketd: " + why};
 }
 
-Verdict look_for_schema(const std::string& path) {
-  try {
-    const Result<Environment::Options> options = options_to_read(path);
-    if (!options) {
-      return {kDamagedExit, options.error().message};
+/// A report about a database, or nullopt if it lacks what was looked for or is unreadable.
+using Finding = std::optional<std::string>;
+
+/// Opens the database in a child process, and calls `look` there.
+Finding look_into(const std::string& path, const std::function<Finding(const Transaction&)>& look) {
+  const auto work = [&]() -> Verdict {
+    try {
+      const Result<Environment::Options> options = options_to_read(path);
+      if (!options) return {kRefusedExit, {}};
+      const Environment environment(*options);
+      const Finding found = look(ReadTransaction(environment));
+      return {found ? 0 : kRefusedExit, found.value_or("")};
+    } catch (...) {
+      return {kRefusedExit, {}};
     }
-    Environment environment(*options);
-    ReadTransaction transaction(environment);
-    const Status schema = verify_schema(transaction);
-    return schema ? Verdict{} : Verdict{kDamagedExit, schema.error().message};
-  } catch (const Refused&) {
-    return {};  // the database was written by a different version of ticketd
-  } catch (const std::exception& error) {
-    return {kDamagedExit, error.what()};
-  }
+  };
+  const Result<Ended> ended = run_in_child(work, path);
+  if (!ended || !WIFEXITED(ended->status) || WEXITSTATUS(ended->status) != 0) return std::nullopt;
+  return ended->report;
 }
 
-Verdict look_for_tables(const std::string& path, std::initializer_list<const char*> names) try {
-  const Result<Environment::Options> options = options_to_read(path);
-  if (!options) return {kRefusedExit, {}};
-  const Environment environment(*options);
-  const ReadTransaction view(environment);
-  for (Table table = 0; const char* name : names) {
-    if (mdb_dbi_open(view.handle(), name, 0, &table) != MDB_SUCCESS) return {kRefusedExit, {}};
-  }
-  return {};
-} catch (const std::exception& error) {
-  return {kRefusedExit, error.what()};
+Finding look_for_schema(const Transaction& view) try {
+  return verify_schema(view) ? Finding("") : std::nullopt;
+} catch (const Refused&) {
+  return "";  // the database was written by a different version of ticketd
 }
 
 /// Reports the encoded identity. A database without one has the default identity.
-Verdict look_for_identity(const std::string& path) {
-  const Verdict kUnreadable{kRefusedExit, {}};
-  try {
-    const Result<Environment::Options> options = options_to_read(path);
-    if (!options) return kUnreadable;
-    Environment environment(*options);
-    ReadTransaction transaction(environment);
-    Table meta = 0;
-    if (!verify_schema(transaction) ||
-        mdb_dbi_open(transaction.handle(), "meta", 0, &meta) != MDB_SUCCESS) {
-      return kUnreadable;
-    }
-    const auto value = get_value(transaction, meta, kIdentityKey);
-    if (!value) return kUnreadable;
-    Result<Identity> identity = *value ? decode_identity(**value) : Identity{};
-    if (!identity) return kUnreadable;
-    const auto stored = get_value(transaction, meta, kConfigurationKey);
-    const auto applied = decode_configuration(stored ? stored->value_or("") : "");
-    if (applied && !applied->configuration.empty()) {
-      identity->contacts.clear();
-      for (const raft::Member& each : applied->configuration.members()) {
-        if (each.id.node != identity->node) identity->contacts.push_back(each.addresses.peer);
-      }
-    }
-    constexpr std::size_t kContactsMax = 12;  // more may not fit into the report
-    if (identity->contacts.size() > kContactsMax) identity->contacts.resize(kContactsMax);
-    return {0, encode_identity(*identity)};
-  } catch (...) {
-    return kUnreadable;
+Finding look_for_identity(const Transaction& view) {
+  Table meta = 0;
+  if (!verify_schema(view) || mdb_dbi_open(view.handle(), "meta", 0, &meta) != MDB_SUCCESS) {
+    return std::nullopt;
   }
+  const auto value = get_value(view, meta, kIdentityKey);
+  if (!value) return std::nullopt;
+  Result<Identity> identity = *value ? decode_identity(**value) : Identity{};
+  if (!identity) return std::nullopt;
+  const auto stored = get_value(view, meta, kConfigurationKey);
+  const auto applied = decode_configuration(stored ? stored->value_or("") : "");
+  if (applied && !applied->configuration.empty()) {
+    identity->contacts.clear();
+    for (const raft::Member& each : applied->configuration.members()) {
+      if (each.id.node != identity->node) identity->contacts.push_back(each.addresses.peer);
+    }
+  }
+  constexpr std::size_t kContactsMax = 12;  // more may not fit into the report
+  if (identity->contacts.size() > kContactsMax) identity->contacts.resize(kContactsMax);
+  return encode_identity(*identity);
 }
 
 Verdict verify_in_this_process(const std::string& path, const services::StateMachines& machines,
@@ -120,10 +107,6 @@ Verdict verify_in_this_process(const std::string& path, const services::StateMac
   } catch (const std::exception& error) {
     return {kDamagedExit, error.what()};
   }
-}
-
-bool has_succeeded(const Result<Ended>& ended) {
-  return ended && WIFEXITED(ended->status) && WEXITSTATUS(ended->status) == 0;
 }
 
 Result<Verified> child_verdict(const std::string& path, int status, const std::string& report) {
@@ -205,17 +188,23 @@ Result<Verified> verify_directory(const std::string& directory,
 }
 
 bool holds_our_schema(const std::string& path) {
-  return has_succeeded(run_in_child([&] { return look_for_schema(path); }, path));
+  return look_into(path, look_for_schema).has_value();
 }
 
 bool holds_tables(const std::string& path, std::initializer_list<const char*> names) {
-  return has_succeeded(run_in_child([&] { return look_for_tables(path, names); }, path));
+  const auto look_for_tables = [&](const Transaction& view) -> Finding {
+    for (Table table = 0; const char* name : names) {
+      if (mdb_dbi_open(view.handle(), name, 0, &table) != MDB_SUCCESS) return std::nullopt;
+    }
+    return "";
+  };
+  return look_into(path, look_for_tables).has_value();
 }
 
 std::optional<Identity> identity_in(const std::string& path) {
-  const Result<Ended> ended = run_in_child([&] { return look_for_identity(path); }, path);
-  if (!has_succeeded(ended)) return std::nullopt;
-  return decode_identity(ended->report).value();
+  const Finding encoded = look_into(path, look_for_identity);
+  if (!encoded) return std::nullopt;
+  return decode_identity(*encoded).value();
 }
 
 }  // namespace ticketd::store
