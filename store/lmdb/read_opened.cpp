@@ -53,21 +53,6 @@ Status read_rest(const Transaction& view, const Tables& tables, const MetaRecord
   return {};
 }
 
-Status read_readmission(const Transaction& view, const Tables& tables, Opened& opened) {
-  Result<std::optional<std::string>> value = get_value(view, tables.meta, kReadmissionKey);
-  if (!value) {
-    return damage_error("the database is damaged: " + value.error().message);
-  }
-  if (*value) {
-    Result<Identity> decoded = decode_identity(**value);
-    if (!decoded) {
-      return decoded.error();
-    }
-    opened.readmission = *std::move(decoded);
-  }
-  return {};
-}
-
 }  // namespace
 
 Result<Opened> read_opened(const Environment& environment, const Tables& tables,
@@ -77,19 +62,14 @@ Result<Opened> read_opened(const Environment& environment, const Tables& tables,
   MetaRecord record = read_record(view, tables);
   if (skips) record = without_applied_log(view, tables, record);
   Opened opened;
-  Result<std::optional<std::string>> identity = get_value(view, tables.meta, kIdentityKey);
-  if (!identity) {
-    return damage_error("the database is damaged: " + identity.error().message);
-  }
-  if (*identity) {
-    Result<Identity> decoded = decode_identity(**identity);
-    if (!decoded) {
-      return decoded.error();
-    }
-    opened.identity = *std::move(decoded);
-  }
-  if (Status read = read_readmission(view, tables, opened); !read) {
-    return read.error();
+  for (auto [key, identity] : {std::pair(kIdentityKey, &opened.identity),
+                               std::pair(kReadmissionKey, &opened.readmission)}) {
+    const Result<std::optional<std::string>> value = get_value(view, tables.meta, key);
+    if (!value) return damage_error("the database is damaged: " + value.error().message);
+    if (!*value) continue;
+    Result<Identity> decoded = decode_identity(**value);
+    if (!decoded) return decoded.error();
+    *identity = *std::move(decoded);
   }
   for (auto [key, text] :
        {std::pair(kDoubtKey, &opened.doubt), std::pair(kExclusionKey, &opened.exclusion)}) {
