@@ -50,28 +50,6 @@ raft::Entries read_entries(ByteReader& in) {
   return entries;
 }
 
-struct SealedHeader {
-  RecordHeader header;
-  std::uint64_t checksum = 0;
-};
-
-std::optional<SealedHeader> read_header(std::string_view bytes) {
-  ByteReader in(bytes);
-  const std::uint64_t magic = in.u64();
-  const std::uint32_t version = in.u32();
-  SealedHeader sealed;
-  sealed.header.unflushed = in.u32();
-  sealed.header.epoch = in.u64();
-  sealed.header.sequence = in.u64();
-  sealed.header.checkpoint = in.u64();
-  sealed.header.payload_bytes = in.u64();
-  sealed.checksum = in.u64();
-  if (!in.ok() || magic != kRecordMagic || version != kJournalVersion) {
-    return std::nullopt;
-  }
-  return sealed;
-}
-
 }  // namespace
 
 std::string encode_journal_header(const JournalShape& shape) {
@@ -186,20 +164,32 @@ std::uint64_t find_receipt(std::string_view block, std::uint64_t epoch, std::uin
 }
 
 std::optional<RecordHeader> claimed_header(std::string_view bytes) {
-  const std::optional<SealedHeader> sealed = read_header(bytes);
-  return sealed ? std::optional(sealed->header) : std::nullopt;
+  ByteReader in(bytes);
+  const std::uint64_t magic = in.u64();
+  const std::uint32_t version = in.u32();
+  RecordHeader header;
+  header.unflushed = in.u32();
+  header.epoch = in.u64();
+  header.sequence = in.u64();
+  header.checkpoint = in.u64();
+  header.payload_bytes = in.u64();
+  header.checksum = in.u64();
+  if (!in.ok() || magic != kRecordMagic || version != kJournalVersion) {
+    return std::nullopt;
+  }
+  return header;
 }
 
 std::optional<Record> find_record(std::string_view bytes, std::uint64_t journal_id) {
-  const std::optional<SealedHeader> sealed = read_header(bytes);
-  if (!sealed || sealed->header.payload_bytes > bytes.size() - kRecordHeaderBytes) {
+  const std::optional<RecordHeader> header = claimed_header(bytes);
+  if (!header || header->payload_bytes > bytes.size() - kRecordHeaderBytes) {
     return std::nullopt;
   }
-  const std::string_view payload = bytes.substr(kRecordHeaderBytes, sealed->header.payload_bytes);
-  if (sealed->checksum != record_hash64(bytes, payload, journal_id)) {
+  const std::string_view payload = bytes.substr(kRecordHeaderBytes, header->payload_bytes);
+  if (header->checksum != record_hash64(bytes, payload, journal_id)) {
     return std::nullopt;
   }
-  return Record{sealed->header, payload};
+  return Record{*header, payload};
 }
 
 std::optional<raft::Save> decode_save(std::string_view payload) {

@@ -58,6 +58,7 @@ struct RecordHeader {
   /// replay, the database is older than the journal.
   std::uint64_t checkpoint = 0;
   std::uint64_t payload_bytes = 0;
+  std::uint64_t checksum = 0;
 };
 
 inline constexpr std::uint64_t kRecordHeaderBytes = 56;

@@ -86,8 +86,8 @@ BUGS = (
         test="test_store_crash"),
     Bug("journal-checksum-ignored", "recovery accepts records with wrong checksums", (
         Edit("store/journaling/journal_format.cpp",
-             "  if (sealed->checksum != record_hash64(bytes, payload, journal_id)) {\n",
-             "  if (sealed->checksum == 0 && journal_id == 0) {\n"),), mix(BAD_JOURNALS)),
+             "  if (header->checksum != record_hash64(bytes, payload, journal_id)) {\n",
+             "  if (header->checksum == 0 && journal_id == 0) {\n"),), mix(BAD_JOURNALS)),
     Bug("journal-replay-stops-at-damage",
         "recovery silently drops a damaged record and all records after it", (
         Edit("store/journaling/journal_replay.cpp",
