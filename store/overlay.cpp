@@ -18,12 +18,6 @@ constexpr std::size_t kSkippedRemovalsMax = 1'000;
 /// If more is stored during a lookup, the event loop reads its records again.
 constexpr std::size_t kRecentlyStoredBytesMax = 16 << 20;
 
-DeferredChanges deferred_in(const StateView& view) {
-  Result<DeferredChanges> loaded = DeferredChanges::load(*view.walk(DeferredChanges::rows()));
-  if (!loaded) fatal_damage("the database is damaged: " + loaded.error().message);
-  return *std::move(loaded);
-}
-
 void ensure_storable(std::string_view key, std::string_view value) {
   ENSURE(!key.empty() && key.front() != kReservedKind && !key.starts_with(kSegmentRows));
   ENSURE_LE(key.size(), services::kMaxKeyBytes);
@@ -35,7 +29,7 @@ void ensure_storable(std::string_view key, std::string_view value) {
 Overlay::Overlay(std::unique_ptr<StateView> view, std::uint64_t generation, std::size_t cache_bytes)
     : view_(std::move(view)),
       generation_(generation),
-      deferred_(deferred_in(*view_)),
+      deferred_(require_intact(DeferredChanges::load(*view_->walk(DeferredChanges::rows())))),
       cache_(cache_bytes) {}
 
 // --- One record ----------------------------------------------------------------------------------

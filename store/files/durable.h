@@ -3,6 +3,8 @@
 
 #include <string>
 
+#include "base/result.h"
+
 namespace ticketd::store {
 
 /// Ends the process immediately, with the message on standard error and exit code kFatalExit. Call
@@ -13,6 +15,13 @@ namespace ticketd::store {
 /// Like fatal(), but for a disk that has returned something other than it was given. Restarts the
 /// program if that is allowed (restart.h).
 [[noreturn]] void fatal_damage(const std::string& message);
+
+/// Returns the value of something that was read from the database. An error is fatal_damage().
+template <class Value>
+Value require_intact(Result<Value> result) {
+  if (!result) fatal_damage("the database is damaged: " + result.error().message);
+  if constexpr (!std::is_void_v<Value>) return *std::move(result);
+}
 
 inline constexpr int kFatalExit = 74;  // EX_IOERR
 

@@ -20,16 +20,8 @@ std::uint64_t value_hash(std::string_view key, std::string_view value) {
   return hash64(value, hash64(key));
 }
 
-template <class T>
-T required(Result<T> result) {
-  if (!result) {
-    fatal_damage("the database is damaged: " + result.error().message);
-  }
-  return *std::move(result);
-}
-
 std::string required_value(const Transaction& transaction, Table meta, std::string_view key) {
-  std::optional<std::string> value = required(get_value(transaction, meta, key));
+  std::optional<std::string> value = require_intact(get_value(transaction, meta, key));
   if (!value) {
     fatal_damage("the database lacks the value \"" + std::string(key) + "\"");
   }
@@ -251,12 +243,12 @@ Result<raft::ConfigurationAt> decode_configuration(std::string_view value) {
 }
 
 MetaRecord read_record(const Transaction& transaction, const Tables& tables) {
-  return required(decode_meta_record(required_value(transaction, tables.meta, kRecordKey)));
+  return require_intact(decode_meta_record(required_value(transaction, tables.meta, kRecordKey)));
 }
 
 raft::ConfigurationAt read_configuration(const Transaction& transaction, const Tables& tables,
                                          std::string_view key) {
-  return required(decode_configuration(required_value(transaction, tables.meta, key)));
+  return require_intact(decode_configuration(required_value(transaction, tables.meta, key)));
 }
 
 }  // namespace ticketd::store

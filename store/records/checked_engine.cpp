@@ -14,16 +14,6 @@
 namespace ticketd::store {
 namespace {
 
-void require_intact(const Status& status) {
-  if (!status) fatal_damage("the database is damaged: " + status.error().message);
-}
-
-template <class Value>
-Value intact(Result<Value> result) {
-  if (!result) require_intact(result.error());
-  return *std::move(result);
-}
-
 void read_checked(const Segments::Segment& segment, const StateView& table, std::string& records) {
   const RestartOnCrash guard;
   require_intact(segment.read(table, records));
@@ -152,7 +142,7 @@ CheckedEngine::CheckedEngine(Engine& inner, const MetaRecord& record, raft::LogF
       steps_(steps),
       generation_(record.generation),
       stored_(std::make_shared<Segments>(
-          intact(Segments::load(*inner.view(record.generation), record.segments)))),
+          require_intact(Segments::load(*inner.view(record.generation), record.segments)))),
       storing_(stored_) {
   checksums_ = checksums_of(*stored_, log_format >= raft::kSegmentsSince);
 }
@@ -201,11 +191,11 @@ Segments CheckedEngine::after_changes(const Batch& batch, ByteWriter& rows) {
   const std::unique_ptr<StateView> table = inner_.view(generation_);
   const std::shared_ptr<const Segments> before = segments_of(*table);
   if (checksums_ != Checksums::kBeingAdded) {
-    return intact(before->changed(*table, batch.changes, rows));
+    return require_intact(before->changed(*table, batch.changes, rows));
   }
   Segments extended = *before;
   extended.extend(*table, steps_.extended_bytes, rows);
-  return intact(extended.changed(*table, batch.changes, rows));
+  return require_intact(extended.changed(*table, batch.changes, rows));
 }
 
 bool CheckedEngine::clear_other_generation() {
@@ -224,8 +214,8 @@ void CheckedEngine::load(const Records& records) {
 /// The last step checks the rows that only a starting node would read.
 bool CheckedEngine::verify_step() {
   if (!inner_.verify_step()) return false;
-  intact(Segments::load(*inner_.view(generation_), stored_->checksum()));
-  intact(DeferredChanges::load(*view(generation_)->walk(DeferredChanges::rows())));
+  require_intact(Segments::load(*inner_.view(generation_), stored_->checksum()));
+  require_intact(DeferredChanges::load(*view(generation_)->walk(DeferredChanges::rows())));
   return true;
 }
 

@@ -243,11 +243,8 @@ Status Snapshots::begin(std::uint64_t spare_bytes) {
   }
   making->file = *std::move(file);
   making->writer.emplace(*making->file, making->header);
-  Result<MergedWalk> walk = walk_state(making->view, making->state);
-  if (!walk) {
-    fatal_damage("the database is damaged: " + walk.error().message);
-  }
-  making->next = making->walk.emplace(*std::move(walk)).next_record();
+  making->walk.emplace(require_intact(walk_state(making->view, making->state)));
+  making->next = making->walk->next_record();
   making_ = std::move(making);
   return {};
 }

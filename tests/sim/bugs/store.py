@@ -30,7 +30,8 @@ BUGS = (
              "    return table_->walk(range);"),), test="test_store_formats"),
     Bug("segment-rows-not-verified", "only a starting node finds a damaged row of a segment", (
         Edit("store/records/checked_engine.cpp",
-             "  intact(Segments::load(*inner_.view(generation_), stored_->checksum()));\n", ""),
+             "  require_intact(Segments::load(*inner_.view(generation_), stored_->checksum()));\n",
+             ""),
     ), DATA_ROT),
     Bug("recount-ignores-entries", "a verification ignores entries that are applied meanwhile", (
         Edit("services/state_store.cpp", "recount_.digest += difference;", "{}"),), DATA_ROT),
