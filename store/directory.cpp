@@ -42,14 +42,11 @@ Status sync_name(const std::string& path) {
   if (::faccessat(AT_FDCWD, above.c_str(), R_OK, AT_EACCESS) == 0) {
     return sync_directory(above);
   }
-  const int descriptor = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (descriptor < 0) {
+  const Descriptor directory(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!directory) {
     return system_error("open", path, errno);
   }
-  const int rc = ::syncfs(descriptor);
-  const int error = errno;
-  ::close(descriptor);
-  return rc == 0 ? Status() : Status(system_error("sync", path, error));
+  return ::syncfs(directory.number()) == 0 ? Status() : Status(system_error("sync", path, errno));
 }
 
 /// Creates the directory and all missing parents.
@@ -138,40 +135,20 @@ Status check_ours(const std::string& path) {
 
 }  // namespace
 
-DirectoryLock::DirectoryLock(DirectoryLock&& other) noexcept
-    : path_(std::move(other.path_)),
-      directory_(std::exchange(other.directory_, -1)),
-      descriptor_(std::exchange(other.descriptor_, -1)) {}
-
-DirectoryLock& DirectoryLock::operator=(DirectoryLock&& other) noexcept {
-  std::swap(path_, other.path_);
-  std::swap(directory_, other.directory_);
-  std::swap(descriptor_, other.descriptor_);
-  return *this;
-}
-
-DirectoryLock::~DirectoryLock() {
-  for (const int descriptor : {descriptor_, directory_}) {
-    if (descriptor >= 0) {
-      ::close(descriptor);
-    }
-  }
-}
-
 /// Readers take a shared lock on the directory, which tells others that waiting is worthwhile. The
 /// lock file still admits only one reader at a time.
 int DirectoryLock::lock_directory(bool only_reads, std::function<void()> on_wait) {
-  directory_ = ::open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (directory_ < 0) {
+  directory_ = Descriptor(::open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!directory_) {
     return errno;
   }
   // Some file systems (NFS) cannot lock directories. There we rely on the lock file alone.
   const auto locks = [this](int kind) {
-    return ::flock(directory_, kind | LOCK_NB) == 0 || errno != EWOULDBLOCK;
+    return ::flock(directory_.number(), kind | LOCK_NB) == 0 || errno != EWOULDBLOCK;
   };
   while (!locks(only_reads ? LOCK_SH : LOCK_EX)) {
     if (only_reads || !locks(LOCK_SH)) return EWOULDBLOCK;
-    ::flock(directory_, LOCK_UN);
+    ::flock(directory_.number(), LOCK_UN);
     if (on_wait) std::exchange(on_wait, nullptr)();
     std::this_thread::sleep_for(kBetweenLockAttempts);
   }
@@ -205,21 +182,22 @@ Result<std::optional<DirectoryLock>> DirectoryLock::take(const std::string& path
     } else if (error != 0) {
       return system_error("open", path, error);
     }
-    lock.descriptor_ = ::open(lock_path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0640);
-    if (lock.descriptor_ < 0) {
+    lock.descriptor_ = Descriptor(::open(lock_path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0640));
+    if (!lock.descriptor_) {
       return system_error("open", lock_path, errno);
     }
     struct flock wanted = whole_file();
-    if (::fcntl(lock.descriptor_, F_OFD_SETLK, &wanted) != 0) {
+    if (::fcntl(lock.descriptor_.number(), F_OFD_SETLK, &wanted) != 0) {
       if (errno == EAGAIN || errno == EACCES) {
         return std::optional<DirectoryLock>();
       }
       return system_error("lock", lock_path, errno);
     }
-    if (!still_named(lock.descriptor_, lock_path) || !still_named(lock.directory_, path)) {
+    if (!still_named(lock.descriptor_.number(), lock_path) ||
+        !still_named(lock.directory_.number(), path)) {
       continue;
     }
-    if (Status written = write_holder(lock.descriptor_, lock_path, ""); !written) {
+    if (Status written = write_holder(lock.descriptor_.number(), lock_path, ""); !written) {
       return written.error();
     }
     return std::optional<DirectoryLock>(std::move(lock));
@@ -227,29 +205,28 @@ Result<std::optional<DirectoryLock>> DirectoryLock::take(const std::string& path
 }
 
 std::optional<Holder> DirectoryLock::holder(const std::string& path) {
-  const int descriptor = ::open(in_directory(path, kLockFile).c_str(), O_RDWR | O_CLOEXEC);
-  if (descriptor < 0) {
+  const Descriptor file(::open(in_directory(path, kLockFile).c_str(), O_RDWR | O_CLOEXEC));
+  if (!file) {
     return std::nullopt;
   }
   struct flock asked = whole_file();
   std::optional<Holder> holder;
-  if (::fcntl(descriptor, F_OFD_GETLK, &asked) == 0 && asked.l_type != F_UNLCK) {
+  if (::fcntl(file.number(), F_OFD_GETLK, &asked) == 0 && asked.l_type != F_UNLCK) {
     std::array<char, 512> text{};
-    const ssize_t count = ::pread(descriptor, text.data(), text.size(), 0);
+    const ssize_t count = ::pread(file.number(), text.data(), text.size(), 0);
     holder = parse_holder(
         std::string_view(text.data(), count > 0 ? static_cast<std::size_t>(count) : 0));
   }
-  ::close(descriptor);
   return holder;
 }
 
 Status DirectoryLock::announce(const std::string& peer_address) {
-  return write_holder(descriptor_, in_directory(path_, kLockFile), peer_address);
+  return write_holder(descriptor_.number(), in_directory(path_, kLockFile), peer_address);
 }
 
 Status DirectoryLock::touch() const {
-  (void)::futimens(descriptor_, nullptr);
-  if (::fsync(descriptor_) == 0 || errno == ENOSPC || errno == EDQUOT) return {};
+  (void)::futimens(descriptor_.number(), nullptr);
+  if (::fsync(descriptor_.number()) == 0 || errno == ENOSPC || errno == EDQUOT) return {};
   const std::string reason = std::strerror(errno);
   return Error{"cannot flush " + in_directory(path_, kLockFile) + ": " + reason};
 }

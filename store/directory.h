@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/result.h"
+#include "store/files/descriptor.h"
 
 namespace ticketd::store {
 
@@ -34,10 +35,6 @@ class DirectoryLock {
   /// Returns the current holder, or nullopt if there is none.
   static std::optional<Holder> holder(const std::string& path);
 
-  DirectoryLock(DirectoryLock&& other) noexcept;
-  DirectoryLock& operator=(DirectoryLock&& other) noexcept;
-  ~DirectoryLock();
-
   const std::string& path() const { return path_; }
   /// Publishes this node's address to other processes.
   Status announce(const std::string& peer_address);
@@ -52,8 +49,8 @@ class DirectoryLock {
   int lock_directory(bool only_reads, std::function<void()> on_wait);
 
   std::string path_;
-  int directory_ = -1;
-  int descriptor_ = -1;
+  Descriptor directory_;
+  Descriptor descriptor_;
 };
 
 /// Returns true if the directory contains a node's data or an unfinished restore. Data that is

@@ -47,31 +47,18 @@ Result<File> File::open(const std::string& path, Mode mode) {
   return File(path, descriptor);
 }
 
-File::File(File&& other) noexcept
-    : path_(std::move(other.path_)), descriptor_(std::exchange(other.descriptor_, -1)) {}
-
-File& File::operator=(File&& other) noexcept {
-  std::swap(path_, other.path_);
-  std::swap(descriptor_, other.descriptor_);
-  return *this;
-}
-
-File::~File() {
-  if (descriptor_ >= 0) {
-    ::close(descriptor_);
-  }
-}
-
 Error File::failed(const char* what, int error) const { return system_error(what, path_, error); }
 
 std::uint64_t File::size() const {
   struct stat status {};
-  return ::fstat(descriptor_, &status) == 0 ? static_cast<std::uint64_t>(status.st_size) : 0;
+  if (::fstat(descriptor_.number(), &status) != 0) return 0;
+  return static_cast<std::uint64_t>(status.st_size);
 }
 
 Status File::read(std::uint64_t offset, std::span<char> out) const {
   while (!out.empty()) {
-    const ssize_t count = ::pread(descriptor_, out.data(), out.size(), static_cast<off_t>(offset));
+    const ssize_t count =
+        ::pread(descriptor_.number(), out.data(), out.size(), static_cast<off_t>(offset));
     if (count < 0 && errno == EINTR) {
       continue;
     }
@@ -100,7 +87,7 @@ Status File::sync() {
 int File::try_write(std::uint64_t offset, std::string_view bytes) {
   while (!bytes.empty()) {
     const ssize_t count =
-        ::pwrite(descriptor_, bytes.data(), bytes.size(), static_cast<off_t>(offset));
+        ::pwrite(descriptor_.number(), bytes.data(), bytes.size(), static_cast<off_t>(offset));
     if (count < 0 && errno == EINTR) {
       continue;
     }
@@ -113,32 +100,29 @@ int File::try_write(std::uint64_t offset, std::string_view bytes) {
   return 0;
 }
 
-int File::try_sync() { return ::fdatasync(descriptor_) == 0 ? 0 : errno; }
+int File::try_sync() { return ::fdatasync(descriptor_.number()) == 0 ? 0 : errno; }
 
-bool File::has_name() const { return store::has_name(descriptor_); }
+bool File::has_name() const { return store::has_name(descriptor_.number()); }
 
 // Uses the file's write lifetime hint as a flag, because the kernel keeps that hint only in memory.
 // It does no harm if the kernel acts on the hint, since journal data really is short-lived.
 void File::note_intact(bool intact) const {
   std::uint64_t hint = intact ? RWH_WRITE_LIFE_SHORT : RWH_WRITE_LIFE_NOT_SET;
-  ::fcntl(descriptor_, F_SET_RW_HINT, &hint);
+  ::fcntl(descriptor_.number(), F_SET_RW_HINT, &hint);
 }
 
 bool File::is_noted_intact() const {
   std::uint64_t hint = RWH_WRITE_LIFE_NOT_SET;
-  return ::fcntl(descriptor_, F_GET_RW_HINT, &hint) == 0 && hint == RWH_WRITE_LIFE_SHORT;
+  return ::fcntl(descriptor_.number(), F_GET_RW_HINT, &hint) == 0 && hint == RWH_WRITE_LIFE_SHORT;
 }
 
 Status sync_directory(const std::string& path) {
-  const int descriptor = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (descriptor < 0) {
+  const Descriptor directory(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!directory) {
     return system_error("open", path, errno);
   }
-  const int rc = ::fsync(descriptor);
-  const int error = errno;
-  ::close(descriptor);
-  if (rc != 0) {
-    return system_error("sync", path, error);
+  if (::fsync(directory.number()) != 0) {
+    return system_error("sync", path, errno);
   }
   return {};
 }

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "store/files/descriptor.h"
 
 namespace ticketd::store {
 
@@ -43,10 +44,6 @@ class File : public BlockFile {
   /// kCreate creates an empty file, and replaces the file if it exists.
   static Result<File> open(const std::string& path, Mode mode);
 
-  File(File&& other) noexcept;
-  File& operator=(File&& other) noexcept;
-  ~File() override;
-
   const std::string& name() const override { return path_; }
   std::uint64_t size() const override;
   Status read(std::uint64_t offset, std::span<char> out) const override;
@@ -70,7 +67,7 @@ class File : public BlockFile {
   Error failed(const char* what, int error) const;
 
   std::string path_;
-  int descriptor_ = -1;
+  Descriptor descriptor_;
 };
 
 /// Makes the creation, renaming and removal of files in the directory durable.

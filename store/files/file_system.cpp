@@ -90,14 +90,14 @@ void keep_reserve(const std::string& file, std::uint64_t bytes) {
 }
 
 void avoid_copies_on_write(const std::string& path) {
-  const int descriptor = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (descriptor < 0) return;
+  const Descriptor directory(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!directory) return;
   int flags = 0;
-  if (::ioctl(descriptor, FS_IOC_GETFLAGS, &flags) == 0) {
+  if (::ioctl(directory.number(), FS_IOC_GETFLAGS, &flags) == 0) {
     flags |= FS_NOCOW_FL;
-    ::ioctl(descriptor, FS_IOC_SETFLAGS, &flags);  // fails if the file system does not support it
+    // This fails if the file system does not support it.
+    ::ioctl(directory.number(), FS_IOC_SETFLAGS, &flags);
   }
-  ::close(descriptor);
 }
 
 }  // namespace ticketd::store

@@ -27,10 +27,9 @@ struct alignas(4096) Page {
 }  // namespace
 
 void evict_from_cache(const std::string& path) {
-  const int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-  if (descriptor < 0) return;
-  ::posix_fadvise(descriptor, 0, 0, POSIX_FADV_DONTNEED);
-  ::close(descriptor);
+  const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+  if (!file) return;
+  ::posix_fadvise(file.number(), 0, 0, POSIX_FADV_DONTNEED);
 }
 
 Status read_into_cache(const File& file, std::uint64_t bytes) {

@@ -147,8 +147,9 @@ BUGS = (
         Edit("store/offline/restoration.cpp", "    count += records.size();\n",
              "    return records.size();\n"),), test="test_replica_recovery"),
     Bug("failed-flush-repeated", "a flush that fails is tried once more", (
-        Edit("store/files/file.cpp", "return ::fdatasync(descriptor_) == 0 ? 0 : errno;",
-             "return ::fdatasync(descriptor_) == 0 || ::fdatasync(descriptor_) == 0 ? 0 : errno;"),
+        Edit("store/files/file.cpp", "return ::fdatasync(descriptor_.number()) == 0 ? 0 : errno;",
+             "return ::fdatasync(descriptor_.number()) == 0 || "
+             "::fdatasync(descriptor_.number()) == 0 ? 0 : errno;"),
     ), test=WRITEBACK_TEST),
     Bug("failed-flush-at-start-forgotten", "only the first start knows that its flush failed", (
         Edit("store/open.cpp",
