@@ -1,13 +1,13 @@
 #include "store/snapshot/snapshots.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <utility>
 
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/log/log_event.h"
 #include "base/log/logger.h"
+#include "base/text/hex.h"
 #include "services/limits.h"
 #include "store/files/durable.h"
 #include "store/files/layout.h"
@@ -25,10 +25,9 @@ constexpr std::size_t kFlushBytes = 32 << 20;
 constexpr std::size_t kChunkBytesMax = 4 << 20;
 
 std::string file_name(const SnapshotHeader& header) {
-  char id[17];
-  std::snprintf(id, sizeof id, "%016llx", static_cast<unsigned long long>(header.file_id));
   return std::string(kSnapshotPrefix) + std::to_string(header.snapshot_id().index.value) + "-" +
-         std::to_string(header.snapshot_id().term.value) + "-" + id + std::string(kSnapshotSuffix);
+         std::to_string(header.snapshot_id().term.value) + "-" + hex(header.file_id) +
+         std::string(kSnapshotSuffix);
 }
 
 }  // namespace
