@@ -32,7 +32,6 @@ struct CommitResult {
 /// Result of reading the log.
 struct LogRead {
   raft::Index compacted;
-  raft::Index last;
   raft::Entries entries;
 };
 

@@ -82,7 +82,7 @@ Status replace_journal(const DiskOptions& options, std::uint64_t id) {
     }
     if (Status created = create_journal(*file, {id, half_bytes(options)}); !created) {
       const auto disk = disk_space(options.path);
-      const bool too_large = disk && disk->available_bytes < 2 * half_bytes(options);
+      const bool too_large = disk && *disk < 2 * half_bytes(options);
       return Error{created.error().message + (too_large
                                                   ? ": free up disk space, or start with a smaller "
                                                     "--db-size, which makes the journal smaller"

@@ -82,12 +82,8 @@ bool has_name(int descriptor);
 /// Returns the names of the files in the directory, or an empty list if it cannot be read.
 std::vector<std::string> list_directory(const std::string& path);
 
-struct DiskSpace {
-  std::uint64_t available_bytes = 0;
-  std::uint64_t total_bytes = 0;
-};
-/// Returns the space on the file system that contains `path`, or nullopt if it is not known.
-std::optional<DiskSpace> disk_space(const std::string& path);
+/// Returns the free bytes on the file system that contains `path`, or nullopt if that is not known.
+std::optional<std::uint64_t> disk_space(const std::string& path);
 
 /// Returns an id of the current boot, or an empty string if it is not available.
 std::string running_boot();

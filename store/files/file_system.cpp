@@ -80,8 +80,8 @@ std::optional<std::string> file_system_warning(const std::string& path) {
 }
 
 void keep_reserve(const std::string& file, std::uint64_t bytes) {
-  const std::optional<DiskSpace> space = disk_space(file.substr(0, file.rfind('/')));
-  if (exists(file) || !space || space->available_bytes / 4 < bytes) return;
+  const std::optional<std::uint64_t> space = disk_space(file.substr(0, file.rfind('/')));
+  if (exists(file) || !space || *space / 4 < bytes) return;
   const int descriptor = ::open(file.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0640);
   if (descriptor < 0) return;
   const bool kept = ::fallocate(descriptor, FALLOC_FL_KEEP_SIZE, 0, static_cast<off_t>(bytes)) == 0;

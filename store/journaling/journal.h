@@ -106,7 +106,6 @@ class Journal {
 
   std::uint64_t bytes_in_half() const { return used_; }
   std::uint64_t last_sequence() const { return next_sequence_ - 1; }
-  std::uint64_t epoch() const { return epoch_; }
 
   /// Writes the record to the operating system, so that it survives a crash of this process. A
   /// failure is fatal(). Each record must be written before the next call of place().

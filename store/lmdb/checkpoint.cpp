@@ -98,8 +98,8 @@ bool is_full(const DatabaseError& error, const std::string& path) {
   if (error.code() != EIO) {
     return error.is_full();
   }
-  const std::optional<DiskSpace> space = disk_space(path);
-  if (space && space->available_bytes < kFullDiskBytes) {
+  const std::optional<std::uint64_t> space = disk_space(path);
+  if (space && *space < kFullDiskBytes) {
     return true;
   }
   // The user's quota may be exhausted even if the disk has room. Only a test write can tell.
@@ -293,8 +293,8 @@ SpaceReport Checkpointer::space() {
   const std::uint64_t map_free =
       report.map_bytes > report.used_bytes ? report.map_bytes - report.used_bytes : 0;
   report.free_bytes = map_free;
-  if (const std::optional<DiskSpace> disk = disk_space(options_.path)) {
-    available_bytes_ = disk->available_bytes;
+  if (const std::optional<std::uint64_t> disk = disk_space(options_.path)) {
+    available_bytes_ = disk;
   }
   if (available_bytes_) {
     // Free pages in the database file can be reused without additional disk space.

@@ -117,7 +117,7 @@ LogRead LmdbEngine::read_log(raft::Index from, raft::Index to, std::size_t max_b
 LogRead LmdbEngine::read_checked_log(raft::Index from, raft::Index to, std::size_t max_bytes) {
   log_view_.renew();
   const MetaRecord record = read_record(log_view_, tables_);
-  LogRead read{record.compacted.index, record.last_index,
+  LogRead read{record.compacted.index,
                read_entries(log_view_, tables_, record, from, to, max_bytes)};
   log_view_.reset();
   return read;

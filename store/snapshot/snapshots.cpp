@@ -230,8 +230,7 @@ Status Snapshots::begin(std::uint64_t spare_bytes) {
   const std::uint64_t needed =
       std::min((stat.ms_leaf_pages + stat.ms_branch_pages) * std::uint64_t{stat.ms_psize},
                environment_.map_use(making->view).used_bytes());
-  const DiskSpace space = disk_space(options_.path).value_or(DiskSpace{});
-  if (space.available_bytes < needed + spare_bytes) {
+  if (disk_space(options_.path).value_or(0) < needed + spare_bytes) {
     return Error{"the disk would have too little space left for tickets: free up disk space"};
   }
   making->unfinished_path = in_directory(options_.path, file_name(making->header)) + ".new";

@@ -200,10 +200,9 @@ store::LogRead SimulatedEngine::read_log(raft::Index from, raft::Index to, std::
   const std::deque<StoredEntry>& log = durable_.stored.log;
   store::LogRead read;
   read.compacted = durable_.compacted.index;
-  read.last = read.compacted + log.size();
+  const raft::Index last = read.compacted + log.size();
   std::size_t bytes = 0;
-  for (raft::Index index = from; index > read.compacted && index <= std::min(to, read.last);
-       ++index) {
+  for (raft::Index index = from; index > read.compacted && index <= std::min(to, last); ++index) {
     const raft::Entry& entry = log[index - (read.compacted + 1)].entry;
     if (!read.entries.empty() && bytes + entry.charge() > max_bytes) break;
     bytes += entry.charge();
