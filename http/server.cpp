@@ -8,15 +8,15 @@ namespace ticketd::http {
 
 Result<std::unique_ptr<Server>> Server::open(asio::io_context& loop, Options options,
                                              Monitor& monitor) {
-  auto impl = listen(loop, {"HTTP", options.host, options.port}, options.limits);
-  if (!impl) {
-    return std::move(impl).error();
+  auto sockets = listen(loop, {"HTTP", options.host, options.port});
+  if (!sockets) {
+    return std::move(sockets).error();
   }
-  return std::unique_ptr<Server>(new Server(std::move(*impl), std::move(options), monitor));
+  return std::unique_ptr<Server>(new Server(std::move(*sockets), std::move(options), monitor));
 }
 
-Server::Server(std::shared_ptr<Impl> impl, Options options, Monitor& monitor)
-    : serve::Server(std::move(impl)),
+Server::Server(Sockets sockets, Options options, Monitor& monitor)
+    : serve::Server(std::move(sockets), options.limits),
       options_(std::move(options)),
       routes_(monitor_routes(monitor)),
       writer_(options_.server) {

@@ -30,7 +30,7 @@ class Server final : public serve::Server, public Connection::Owner {
   const Options& options() const override { return options_; }
 
  private:
-  Server(std::shared_ptr<Impl> impl, Options options, Monitor& monitor);
+  Server(Sockets sockets, Options options, Monitor& monitor);
 
   std::unique_ptr<serve::Protocol> make_protocol(serve::Connection& connection) override;
 

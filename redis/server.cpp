@@ -11,16 +11,15 @@
 namespace ticketd::redis {
 
 Result<std::unique_ptr<Server>> Server::open(asio::io_context& loop, Options options) {
-  auto impl = listen(loop, {"Redis", options.host, options.port}, options.limits);
-  if (!impl) {
-    return std::move(impl).error();
+  auto sockets = listen(loop, {"Redis", options.host, options.port});
+  if (!sockets) {
+    return std::move(sockets).error();
   }
-  return std::unique_ptr<Server>(new Server(loop, std::move(*impl), std::move(options)));
+  return std::unique_ptr<Server>(new Server(std::move(*sockets), std::move(options)));
 }
 
-Server::Server(asio::io_context& loop, std::shared_ptr<Impl> impl, Options options)
-    : serve::Server(std::move(impl)),
-      loop_(loop),
+Server::Server(Sockets sockets, Options options)
+    : serve::Server(std::move(sockets), options.limits),
       options_(std::move(options)) {
   count({&metrics::kTake, &metrics::kRead, &lock::kChangeOperation, &lock::kReadOperation});
   if (!options_.counters.empty()) count({&metrics::kAdvance, &metrics::kDelete});
@@ -45,7 +44,7 @@ void Server::start(ticket::Api& service, Operations& operations, Transact transa
 void Server::transact(std::function<bool(lock::Draft&)> attempt, lock::Done done) {
   const auto has_returned = std::make_shared<bool>(false);
   transact_(std::move(attempt),
-            [&loop = loop_, has_returned, done = std::move(done)](lock::Answer answer) {
+            [&loop = loop(), has_returned, done = std::move(done)](lock::Answer answer) {
               if (*has_returned) return done(std::move(answer));
               asio::post(loop, [done, answer = std::move(answer)] { done(answer); });
             });

@@ -53,7 +53,7 @@ class Server final : public serve::Server {
   void transact(std::function<bool(lock::Draft&)> attempt, lock::Done done);
   const SeriesApi& series() const { return series_; }
   Scripts& scripts() { return scripts_; }
-  asio::io_context& loop() { return loop_; }
+  using serve::Server::loop;
   /// Returns true after the start, until the clock is settled. Gives up soon, because a node
   /// without a majority must still answer TIME.
   bool awaits_clocks() const;
@@ -66,11 +66,10 @@ class Server final : public serve::Server {
   std::string describe_all();
 
  private:
-  Server(asio::io_context& loop, std::shared_ptr<Impl> impl, Options options);
+  Server(Sockets sockets, Options options);
 
   std::unique_ptr<serve::Protocol> make_protocol(serve::Connection& connection) override;
 
-  asio::io_context& loop_;
   const Options options_;
   const std::chrono::steady_clock::time_point opened_ = std::chrono::steady_clock::now();
   std::chrono::steady_clock::time_point started_;

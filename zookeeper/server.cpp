@@ -15,13 +15,13 @@ constexpr std::chrono::seconds kBetweenNotes{1};
 }  // namespace
 
 Result<std::unique_ptr<Server>> Server::open(asio::io_context& loop, Options options) {
-  auto impl = listen(loop, {"ZooKeeper", options.host, options.port}, options.limits);
-  if (!impl) return std::move(impl).error();
-  return std::unique_ptr<Server>(new Server(std::move(*impl), std::move(options)));
+  auto sockets = listen(loop, {"ZooKeeper", options.host, options.port});
+  if (!sockets) return std::move(sockets).error();
+  return std::unique_ptr<Server>(new Server(std::move(*sockets), std::move(options)));
 }
 
-Server::Server(std::shared_ptr<Impl> impl, Options options)
-    : serve::Server(std::move(impl)), options_(std::move(options)) {
+Server::Server(Sockets sockets, Options options)
+    : serve::Server(std::move(sockets), options.limits), options_(std::move(options)) {
   count({&metrics::kRead, &metrics::kWrite});
 }
 

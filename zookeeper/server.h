@@ -37,7 +37,7 @@ class Server final : public serve::Server, public Connection::Owner {
   void start(tree::Tree& tree, std::function<Role()> role);
 
  private:
-  Server(std::shared_ptr<Impl> impl, Options options);
+  Server(Sockets sockets, Options options);
 
   std::unique_ptr<serve::Protocol> make_protocol(serve::Connection& connection) override;
   Facts facts(bool with_clients, bool with_watchers) const;

@@ -3,12 +3,15 @@
 
 #include <array>
 #include <asio/io_context.hpp>
+#include <asio/steady_timer.hpp>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <vector>
 
+#include "base/lifetime.h"
 #include "base/metrics/requests.h"
 #include "base/result.h"
 #include "net/serve/connection.h"
@@ -21,7 +24,7 @@ namespace ticketd::serve {
 
 /// The base class of the front ends. A derived class creates the Protocol of each connection, and
 /// adds functions to open and start the server. Use only on the event loop's thread.
-class Server {
+class Server : public Connection::Owner {
  public:
   /// Closes all connections immediately. Services must still answer their pending calls before the
   /// event loop is destroyed, but those answers are ignored.
@@ -31,11 +34,11 @@ class Server {
 
   /// Enables TLS. `encryption` must remain valid until the server is destroyed, or until close()
   /// has called `closed`.
-  void use(Encryption& encryption);
+  void use(Encryption& encryption) { encryption_ = &encryption; }
 
   /// Also listens on a Unix socket, whose clients share the limits of the port. Call this at most
   /// once, before turn_away() and start(). Errors name the path and the reason.
-  Status listen_on(const UnixEndpoint& endpoint);
+  Status listen_on(const UnixEndpoint& endpoint) { return listener_->listen_on(endpoint); }
 
   /// Accepts clients and tells them that the node is not ready, until start() is called. Without
   /// this call, clients wait in the backlog until start(). Call this at most once.
@@ -43,10 +46,10 @@ class Server {
 
   /// The port on which the server listens. If port 0 was requested, this is the port that was
   /// chosen. Returns 0 if the server has only a Unix socket.
-  std::uint16_t port() const;
+  std::uint16_t port() const { return listener_->port(); }
 
   /// Number of connections, including the ones that are being closed.
-  std::size_t connections() const;
+  std::size_t connections() const { return connections_.size(); }
   /// Number of plain-text or TLS connections. A client that has sent nothing counts as plain text.
   std::size_t connections(Transport transport) const;
 
@@ -59,7 +62,7 @@ class Server {
     /// Rejected because TLS was unexpected or missing, or because the handshake failed.
     std::uint64_t tls = 0;
   };
-  const Refusals& refusals() const;
+  const Refusals& refusals() const { return refusals_; }
 
   /// Statistics of the requests that were answered since the server started.
   const metrics::Requests& requests(Transport transport) const {
@@ -76,13 +79,16 @@ class Server {
   void close(std::function<void()> closed);
 
  protected:
-  class Impl;
+  struct Sockets {
+    std::shared_ptr<Listener> listener;
+    std::shared_ptr<ReadySet> ready_set;
+  };
 
   /// Binds and listens. Clients wait in the backlog until turn_away() or start(). `loop` must
   /// outlive the server. Errors name the address and the reason.
-  static Result<std::shared_ptr<Impl>> listen(asio::io_context& loop, const Endpoint& endpoint,
-                                              const Limits& limits);
-  explicit Server(std::shared_ptr<Impl> impl);
+  static Result<Sockets> listen(asio::io_context& loop, const Endpoint& endpoint);
+  Server(Sockets sockets, const Limits& limits);
+  asio::io_context& loop() const { return loop_; }
   /// Adds these operations to the metrics, with a count of 0.
   void count(const std::vector<const metrics::Operation*>& operations);
   metrics::Requests& requests(Transport transport) {
@@ -99,14 +105,68 @@ class Server {
   void visit(const std::function<void(const Protocol&)>& see) const;
 
  private:
+  /// Maximum size of a read.
+  static constexpr std::size_t kReadBytes = std::size_t{64} * 1024;
+
   /// Creates the protocol of a new connection. The protocol may outlive the server until its
   /// pending calls have ended. Also called before start(), for clients that are turned away.
-  virtual std::unique_ptr<Protocol> make_protocol(Connection& connection) = 0;
+  std::unique_ptr<Protocol> make_protocol(Connection& connection) override = 0;
+  const Limits& limits() const override { return limits_; }
+  bool is_crowded() const override {
+    return connections_.size() > limits_.connections - limits_.connections / 10;
+  }
+  std::span<char> read_buffer() override { return read_buffer_; }
+  ReadySet& ready_set() override { return *ready_set_; }
+  Encryption* encryption() override { return encryption_; }
+  void on_tls_rejected(const Connection& connection, const std::string& why) override;
+  void resume_later(std::shared_ptr<Connection> connection) override;
+  void closed(Connection& connection) override;
 
-  /// Shared with pending handlers of the event loop.
-  std::shared_ptr<Impl> impl_;
+  void start_accepting();
+  void on_accept(asio::ip::tcp::socket socket);
+  void make_room();
+  bool has_enough(const asio::ip::address& client);
+  void resume();
+  void check_later();
+  void check();
+  void drain();
+  void abandon_all();
+  void finish_if_closed();
+
+  asio::io_context& loop_;
+  const Limits limits_;
+  const std::shared_ptr<Listener> listener_;
+  const std::shared_ptr<ReadySet> ready_set_;
+  /// Null if TLS is disabled.
+  Encryption* encryption_ = nullptr;
+  /// False until start() or turn_away(). Clients wait in the backlog until then.
+  bool accepting_ = false;
+  bool serving_ = false;
+  std::array<char, kReadBytes> read_buffer_;
+
+  /// Each connection stores its position in this vector, in Connection::index.
+  std::vector<std::shared_ptr<Connection>> connections_;
+  /// Index of the last connection that make_room() has examined.
+  std::size_t next_candidate_ = 0;
+  /// Number of connections per client address. Empty if this number is not limited.
+  std::map<asio::ip::address, std::size_t> counts_;
+  Connection::Clock::time_point next_warning_{};
+  Connection::Clock::time_point next_tls_warning_{};
+  Refusals refusals_;
+  std::vector<std::shared_ptr<Connection>> to_resume_;
+  std::vector<std::shared_ptr<Connection>> resuming_;
+
+  /// Schedules check(). Runs while there are connections.
+  asio::steady_timer check_timer_;
+  bool checking_ = false;
+
+  asio::steady_timer close_timer_;
+  bool closing_ = false;
+  std::function<void()> on_closed_;
+
   /// Indexed by Transport.
   std::array<metrics::Requests, 2> requests_;
+  Lifetime lifetime_;
 };
 
 }  // namespace ticketd::serve

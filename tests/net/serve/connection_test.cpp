@@ -60,7 +60,7 @@ class Echo final : public Protocol {
 class EchoServer final : public Server {
  public:
   explicit EchoServer(asio::io_context& loop, const Limits& limits = {})
-      : Server(*listen(loop, {"echo", "127.0.0.1", 0}, limits)) {}
+      : Server(*listen(loop, {"echo", "127.0.0.1", 0}), limits) {}
   using Server::start;
 
   int given_back = 0;

@@ -68,7 +68,7 @@ class LineEcho final : public Protocol {
 class LineServer final : public Server {
  public:
   LineServer(asio::io_context& loop, const Limits& limits)
-      : Server(*listen(loop, {"lines", "127.0.0.1", 0}, limits)) {}
+      : Server(*listen(loop, {"lines", "127.0.0.1", 0}), limits) {}
   using Server::start;
 
   /// The protocol of the newest connection.
