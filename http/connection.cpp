@@ -12,6 +12,7 @@
 #include "base/text/percent.h"
 #include "http/answers.h"
 #include "http/parser/text.h"
+#include "http/server.h"
 #include "net/serve/slow_requests.h"
 
 namespace ticketd::http {
@@ -84,7 +85,7 @@ Response refuse_batch_body(const Result<std::string>& name, std::uint64_t bytes,
 
 }  // namespace
 
-Connection::Connection(serve::Connection& connection, Owner& owner)
+Connection::Connection(serve::Connection& connection, Server& owner)
     : connection_(connection),
       owner_(owner),
       principal_(*owner.options().guard, connection.client().address().to_string()),
@@ -195,6 +196,12 @@ void Connection::answer(const Request& request, const Route& route, Framing fram
   pipeline_.push_written(written(response, framing), framing);
 }
 
+void Connection::write_ready(std::string& out) {
+  pipeline_.take_ready(out, owner_.writer(), owner_.requests(connection_.transport()),
+                       connection_.batch_time());
+  if (!next_parts_.empty() && out.empty()) ask_for_part();
+}
+
 void Connection::send_close_reason(serve::Reason why) { push(words_for(why), {}); }
 
 [[gnu::noinline]] Response Connection::words_for(serve::Reason why) const {
@@ -218,7 +225,7 @@ void Connection::send_close_reason(serve::Reason why) { push(words_for(why), {})
 std::string Connection::written(const Response& response, Framing framing) {
   std::string bytes;
   if (response.problem && response.problem->is_counted) {
-    owner_.counted_requests(connection_.transport()).refused(name_of(response.problem->verdict));
+    owner_.requests(connection_.transport()).refused(name_of(response.problem->verdict));
   }
   if (response.problem && framing.wants_problem) {
     owner_.writer().write(bytes, as_problem_json(response), framing);

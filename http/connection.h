@@ -24,27 +24,16 @@
 
 namespace ticketd::http {
 
+class Server;
+
 /// Parses requests, calls the handlers of their routes, and writes the responses in the order of
 /// the requests. Handlers access the connection through an Exchange and a Reply. Use only on the
 /// event loop's thread.
 class Connection final : public serve::Protocol {
  public:
-  /// The interface that a connection uses to call its server.
-  class Owner {
-   public:
-    virtual std::span<const Route> routes() const = 0;
-    virtual const Options& options() const = 0;
-    /// Returns the response writer, after updating its time for the Date header.
-    virtual const ResponseWriter& writer() = 0;
-    virtual metrics::Requests& counted_requests(serve::Transport transport) = 0;
-
-   protected:
-    ~Owner() = default;
-  };
-
   /// `connection` owns this object. `owner` must either outlive this object, or close the
   /// connection before being destroyed.
-  Connection(serve::Connection& connection, Owner& owner);
+  Connection(serve::Connection& connection, Server& owner);
 
  private:
   friend class Exchange;
@@ -59,11 +48,7 @@ class Connection final : public serve::Protocol {
   serve::Load load() const override {
     return {pipeline_.size(), pipeline_.held_bytes(), parser_.in_request()};
   }
-  void write_ready(std::string& out) override {
-    pipeline_.take_ready(out, owner_.writer(), owner_.counted_requests(connection_.transport()),
-                         connection_.batch_time());
-    if (!next_parts_.empty() && out.empty()) ask_for_part();
-  }
+  void write_ready(std::string& out) override;
   void send_close_reason(serve::Reason why) override;
   /// The essential routes work even while the server refuses clients.
   bool answers_refused() const override { return true; }
@@ -102,7 +87,7 @@ class Connection final : public serve::Protocol {
   [[gnu::cold, gnu::noinline]] void log_slow(serve::SlowRequests& slow, std::uint64_t place);
 
   serve::Connection& connection_;
-  Owner& owner_;
+  Server& owner_;
   access::Principal principal_;
   /// The last Authorization header that was passed to principal_. Most requests repeat the header,
   /// and comparing it with this copy avoids hashing the token again.

@@ -17,7 +17,7 @@
 namespace ticketd::http {
 
 /// Serves HTTP clients on one port. Owns their connections. Use only on the event loop's thread.
-class Server final : public serve::Server, public Connection::Owner {
+class Server final : public serve::Server {
  public:
   /// Starts to listen (see serve::Server::listen()), and serves the monitoring routes. `monitor`
   /// must stay valid until the server is destroyed or close() has called back.
@@ -27,19 +27,19 @@ class Server final : public serve::Server, public Connection::Owner {
   /// Starts to serve. Call this once. The services behind these routes must stay valid until the
   /// server is destroyed or close() has called back.
   void start(std::vector<Route> services);
-  const Options& options() const override { return options_; }
+  const Options& options() const { return options_; }
+
+  // --- For connections ---------------------------------------------------------------------------
+
+  std::span<const Route> routes() const { return routes_; }
+  /// Returns the response writer, after updating its time for the Date header.
+  const ResponseWriter& writer();
+  using serve::Server::requests;
 
  private:
   Server(Sockets sockets, Options options, Monitor& monitor);
 
   std::unique_ptr<serve::Protocol> make_protocol(serve::Connection& connection) override;
-
-  // --- Connection::Owner -------------------------------------------------------------------------
-  std::span<const Route> routes() const override { return routes_; }
-  const ResponseWriter& writer() override;
-  metrics::Requests& counted_requests(serve::Transport transport) override {
-    return requests(transport);
-  }
 
   const Options options_;
   std::vector<Route> routes_;

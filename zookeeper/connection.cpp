@@ -8,7 +8,7 @@
 #include "base/check.h"
 #include "base/client_network.h"
 #include "zookeeper/four_letter_words.h"
-#include "zookeeper/options.h"
+#include "zookeeper/server.h"
 
 namespace ticketd::zookeeper {
 
@@ -76,12 +76,12 @@ std::size_t length_of(std::string_view bytes) {
 
 }  // namespace
 
-Connection::Connection(serve::Connection& connection, Owner& owner)
+Connection::Connection(serve::Connection& connection, Server& owner)
     : tree::Client(owner.next_number()),
       connection_(connection),
       owner_(owner),
       identities_{{"ip", unmapped(connection.client().address()).to_string()}},
-      principal_(owner.guard(), identities_.front().id) {}
+      principal_(*owner.options().guard, identities_.front().id) {}
 
 Connection::~Connection() { leave_tree(); }
 
@@ -170,6 +170,10 @@ std::size_t Connection::message_bytes(std::string_view out) const {
   return std::min(out.size(), kLengthBytes + length_of(out));
 }
 
+void Connection::note_reading() {
+  if (stage_ == Stage::kServing) owner_.tree().heard(*this);
+}
+
 bool Connection::is_full() const {
   return ready_.size() + connection_.output_bytes() > connection_.limits().output_bytes;
 }
@@ -256,7 +260,7 @@ void Connection::end(std::string_view why) {
   stage_ = Stage::kOver;
   for (std::size_t i = 0; i < sent_; ++i) {
     if (queue_[i].is_deferred) continue;
-    owner_.counted_requests(connection_.transport())
+    owner_.requests(connection_.transport())
         .answered({operation_of(queue_[i].op), metrics::Outcome::kUnknown, queue_[i].came},
                   std::chrono::steady_clock::now());
   }
@@ -367,13 +371,17 @@ void Connection::on_event(const tree::Event& event, tree::Zxid /*zxid*/) {
   connection_.write_soon();
 }
 
+tree::Zxid Connection::last_zxid() {
+  return principal_.may(access::Permission::kTree) ? owner_.tree().zxid() : tree::Zxid{};
+}
+
 void Connection::finish_front(tree::Code code) {
   const Request& request = queue_.front();
   const auto now = std::chrono::steady_clock::now();
   const metrics::Request counted{operation_of(request.op), outcome_of(request.op, code),
                                  request.came};
-  owner_.counted_requests(connection_.transport()).answered(counted, now);
-  serve::SlowRequests* slow = owner_.slow_requests();
+  owner_.requests(connection_.transport()).answered(counted, now);
+  serve::SlowRequests* slow = owner_.options().slow_requests;
   if (slow != nullptr && slow->is_slow(counted)) {
     slow->log(
         {.counted = counted,

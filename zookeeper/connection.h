@@ -27,6 +27,8 @@
 
 namespace ticketd::zookeeper {
 
+class Server;
+
 /// Handles one client's requests, which take effect and are answered in order. Consecutive writes
 /// run in parallel. A read waits until this member has applied all earlier writes, and must not see
 /// later writes.
@@ -36,30 +38,8 @@ namespace ticketd::zookeeper {
 /// together with the write before it.
 class Connection final : public serve::Protocol, private tree::Client {
  public:
-  /// The interface that a connection uses to call its server.
-  class Owner {
-   public:
-    virtual tree::Tree& tree() = 0;
-    /// Returns the number of a new connection, starting at 1.
-    virtual std::uint64_t next_number() = 0;
-    virtual Counters& counters() = 0;
-    virtual metrics::Requests& counted_requests(serve::Transport transport) = 0;
-    /// Returns the log for slow requests, or null if there is none.
-    virtual serve::SlowRequests* slow_requests() = 0;
-    /// Answers a four-letter command, such as `ruok`. `done` may be called immediately or later.
-    virtual void answer_word(std::string_view word, std::function<void(std::string)> done) = 0;
-    /// Credentials of the super user. Empty if there is none.
-    virtual const std::string& super() const = 0;
-    virtual access::Guard& guard() = 0;
-    /// Logs why the server has closed a connection.
-    virtual void log_close(std::string_view why) = 0;
-
-   protected:
-    ~Owner() = default;
-  };
-
   /// `connection` owns this object. `owner` must stay valid until the connection is closed.
-  Connection(serve::Connection& connection, Owner& owner);
+  Connection(serve::Connection& connection, Server& owner);
   ~Connection() override;
 
   using tree::Client::number;
@@ -98,9 +78,7 @@ class Connection final : public serve::Protocol, private tree::Client {
   serve::Load load() const override;
   void write_ready(std::string& out) override;
   std::size_t message_bytes(std::string_view out) const override;
-  void note_reading() override {
-    if (stage_ == Stage::kServing) owner_.tree().heard(*this);
-  }
+  void note_reading() override;
   void send_close_reason(serve::Reason) override {}
   void release_memory() override;
 
@@ -135,9 +113,7 @@ class Connection final : public serve::Protocol, private tree::Client {
 
   /// Returns the zxid for the header of an answer. Returns 0, as for an empty tree, if the client
   /// may not use the tree.
-  tree::Zxid last_zxid() {
-    return principal_.may(access::Permission::kTree) ? owner_.tree().zxid() : tree::Zxid{};
-  }
+  tree::Zxid last_zxid();
   /// Answers the first request in the queue.
   void answer(tree::Code code);
   /// Like answer(kOk), and calls `write` with a jute::Writer for the body.
@@ -172,7 +148,7 @@ class Connection final : public serve::Protocol, private tree::Client {
   bool may_read(const tree::Node& node) const;
 
   serve::Connection& connection_;
-  Owner& owner_;
+  Server& owner_;
   /// Created when the connect request arrives, because the server may not have been started yet
   /// when this object is constructed.
   std::optional<tree::Reader> reader_;

@@ -7,7 +7,7 @@
 #include "net/access/token.h"
 #include "services/tree/path.h"
 #include "zookeeper/connection.h"
-#include "zookeeper/options.h"
+#include "zookeeper/server.h"
 
 namespace ticketd::zookeeper {
 
@@ -393,7 +393,7 @@ void Connection::authenticate(jute::Reader& in) {
     const auto found = std::find(identities_.begin(), identities_.end(), each);
     if (found == identities_.end()) identities_.push_back(std::move(each));
   };
-  if (!owner_.super().empty() && who.id == owner_.super()) add({"super", ""});
+  if (!owner_.options().super.empty() && who.id == owner_.options().super) add({"super", ""});
   add(std::move(who));
   const access::User* user = is_token ? principal_.user() : nullptr;
   if (user != nullptr) add(identity_of(*user));

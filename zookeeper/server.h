@@ -23,7 +23,7 @@ namespace ticketd::zookeeper {
 
 /// Serves ZooKeeper clients on one port. Owns their connections. Use only on the event loop's
 /// thread.
-class Server final : public serve::Server, public Connection::Owner {
+class Server final : public serve::Server {
  public:
   ~Server() override { abandon(); }
   Server(const Server&) = delete;
@@ -36,24 +36,24 @@ class Server final : public serve::Server, public Connection::Owner {
   /// close() has called back. `role` returns the current role of this member.
   void start(tree::Tree& tree, std::function<Role()> role);
 
+  // --- For connections ---------------------------------------------------------------------------
+
+  const Options& options() const { return options_; }
+  tree::Tree& tree() const { return *tree_; }
+  /// Returns the number of a new connection, starting at 1.
+  std::uint64_t next_number() { return ++last_number_; }
+  Counters& counters() { return counters_; }
+  using serve::Server::requests;
+  /// Answers a four-letter command, such as `ruok`. `done` may be called immediately or later.
+  void answer_word(std::string_view word, std::function<void(std::string)> done);
+  /// Logs why the server has closed a connection.
+  void log_close(std::string_view why);
+
  private:
   Server(Sockets sockets, Options options);
 
   std::unique_ptr<serve::Protocol> make_protocol(serve::Connection& connection) override;
   Facts facts(bool with_clients, bool with_watchers) const;
-
-  // --- Connection::Owner -------------------------------------------------------------------------
-  tree::Tree& tree() override { return *tree_; }
-  std::uint64_t next_number() override { return ++last_number_; }
-  Counters& counters() override { return counters_; }
-  metrics::Requests& counted_requests(serve::Transport transport) override {
-    return requests(transport);
-  }
-  serve::SlowRequests* slow_requests() override { return options_.slow_requests; }
-  void answer_word(std::string_view word, std::function<void(std::string)> done) override;
-  const std::string& super() const override { return options_.super; }
-  access::Guard& guard() override { return *options_.guard; }
-  void log_close(std::string_view why) override;
 
   const Options options_;
   const std::chrono::steady_clock::time_point opened_ = std::chrono::steady_clock::now();

@@ -136,12 +136,15 @@ TEST_CASE_FIXTURE(
   CHECK(service.last < 200'000);
 }
 
-/// A connection without a server, so that the test can see its output buffer.
-class OneConnection final : public serve::Connection::Owner, public Connection::Owner {
+/// A connection that the test owns, so that it can see the output buffer.
+class OneConnection final : public serve::Connection::Owner {
  public:
   OneConnection(asio::io_context& loop, serve::Limits limits)
       : client(loop), loop_(loop), ready_set_(*serve::ReadySet::open(loop)) {
     options_.limits = limits;
+    options_.server = "s";
+    server_ = *Server::open(loop, options_, monitor_);
+    server_->start(ticket_routes(service_, options_));
     asio::ip::tcp::acceptor acceptor(loop, {asio::ip::make_address("127.0.0.1"), 0});
     // Set the buffer size before connecting, so that the TCP window is never larger.
     client.open(asio::ip::tcp::v4());
@@ -160,12 +163,8 @@ class OneConnection final : public serve::Connection::Owner, public Connection::
   }
 
   bool is_crowded() const override { return false; }
-  std::span<const Route> routes() const override { return routes_; }
-  const Options& options() const override { return options_; }
-  const ResponseWriter& writer() override { return writer_; }
-  metrics::Requests& counted_requests(serve::Transport) override { return requests_; }
   std::unique_ptr<serve::Protocol> make_protocol(serve::Connection& made) override {
-    return std::make_unique<Connection>(made, *this);
+    return std::make_unique<Connection>(made, *server_);
   }
   const serve::Limits& limits() const override { return options_.limits; }
   std::span<char> read_buffer() override { return buffer_; }
@@ -184,11 +183,10 @@ class OneConnection final : public serve::Connection::Owner, public Connection::
  private:
   asio::io_context& loop_;
   const std::shared_ptr<serve::ReadySet> ready_set_;
-  metrics::Requests requests_;
   Options options_;
   FakeService service_;
-  const std::vector<Route> routes_ = ticket_routes(service_, options_);
-  ResponseWriter writer_{"s"};
+  FakeMonitor monitor_;
+  std::unique_ptr<Server> server_;
   std::array<char, 16 * 1024> buffer_;
 };
 
