@@ -7,8 +7,12 @@
 #include <cstdio>
 #include <filesystem>
 #include <iterator>
+#include <map>
 #include <set>
 #include <system_error>
+
+#include "base/version.h"
+#include "zookeeper/server.h"
 
 namespace ticketd::zookeeper {
 
@@ -34,108 +38,118 @@ std::string decimal(double number) {
 
 /// Returns a version that looks like ZooKeeper's, because tools use it to decide which commands to
 /// send.
-std::string version(const Facts& facts) {
-  return "3.8.0-ticketd-" + facts.version + ", built on unknown";
+std::string version() {
+  return "3.8.0-ticketd-" + std::string(ticketd::version()) + ", built on unknown";
 }
 
-std::string short_line(const Facts::Client& client) {
-  return " /" + client.address + "[1](queued=" + std::to_string(client.waiting) +
-         ",recved=" + std::to_string(client.counters.received) +
-         ",sent=" + std::to_string(client.counters.sent) + ")\n";
+std::string short_line(const Connection& client) {
+  return " /" + client.address() + "[1](queued=" + std::to_string(client.waiting()) +
+         ",recved=" + std::to_string(client.counters().received) +
+         ",sent=" + std::to_string(client.counters().sent) + ")\n";
 }
 
-std::string server_lines(const Facts& facts) {
-  const Counters& all = facts.counters;
+std::size_t outstanding(const Server& server) {
+  std::size_t requests = 0;
+  server.visit_clients([&](const Connection& client) { requests += client.waiting(); });
+  return requests;
+}
+
+std::string server_lines(Server& server) {
+  const Role role = server.role();
+  const Counters& all = server.counters();
   return "Latency min/avg/max: " + std::to_string(all.latency_min_ms) + "/" +
          decimal(all.latency_average_ms()) + "/" + std::to_string(all.latency_max_ms) +
          "\nReceived: " + std::to_string(all.received) + "\nSent: " + std::to_string(all.sent) +
-         "\nConnections: " + std::to_string(facts.connections) +
-         "\nOutstanding: " + std::to_string(facts.waiting) + "\nZxid: " + hex(facts.zxid) +
-         "\nMode: " + facts.role.mode + "\nNode count: " + std::to_string(facts.nodes) + "\n" +
+         "\nConnections: " + std::to_string(server.connections()) +
+         "\nOutstanding: " + std::to_string(outstanding(server)) +
+         "\nZxid: " + hex(server.tree().zxid()) + "\nMode: " + role.mode +
+         "\nNode count: " + std::to_string(server.tree().totals().nodes) + "\n" +
          // Several requests can share a log entry, so the size of a single proposal is not known.
-         (facts.role.mode == "leader" ? "Proposal sizes last/min/max: -1/-1/-1\n" : "");
+         (role.mode == "leader" ? "Proposal sizes last/min/max: -1/-1/-1\n" : "");
 }
 
-std::string version_line(const Facts& facts) {
-  return "Zookeeper version: " + version(facts) + "\n";
+std::string version_line() { return "Zookeeper version: " + version() + "\n"; }
+
+std::string say_stat(Server& server) {
+  std::string text = version_line() + "Clients:\n";
+  server.visit_clients([&](const Connection& client) { text += short_line(client); });
+  return text + "\n" + server_lines(server);
 }
 
-std::string say_stat(const Facts& facts) {
-  std::string text = version_line(facts) + "Clients:\n";
-  for (const Facts::Client& client : facts.clients) text += short_line(client);
-  return text + "\n" + server_lines(facts);
-}
-
-std::string say_monitored(const Facts& facts) {
+std::string say_monitored(Server& server) {
+  const Role role = server.role();
+  const tree::Totals totals = server.tree().totals();
   rlimit files{};
   getrlimit(RLIMIT_NOFILE, &files);
   std::error_code ignored;
   const auto open_files =
       std::distance(std::filesystem::directory_iterator("/proc/self/fd", ignored), {});
-  std::string text = "zk_version\t" + version(facts) + "\n";
+  std::string text = "zk_version\t" + version() + "\n";
   const auto add = [&text](std::string_view name, const std::string& value) {
     text.append("zk_").append(name).append("\t").append(value).append("\n");
   };
   const auto count = [&](std::string_view name, std::uint64_t value) {
     add(name, std::to_string(value));
   };
-  add("server_state", facts.role.mode);
-  count("max_latency", facts.counters.latency_max_ms);
-  count("min_latency", facts.counters.latency_min_ms);
-  add("avg_latency", decimal(facts.counters.latency_average_ms()));
-  count("packets_received", facts.counters.received);
-  count("packets_sent", facts.counters.sent);
-  count("num_alive_connections", facts.connections);
-  count("outstanding_requests", facts.waiting);
-  count("znode_count", facts.nodes);
-  count("watch_count", facts.watches);
-  count("ephemerals_count", facts.ephemerals);
-  count("approximate_data_size", facts.data_bytes);
+  add("server_state", role.mode);
+  count("max_latency", server.counters().latency_max_ms);
+  count("min_latency", server.counters().latency_min_ms);
+  add("avg_latency", decimal(server.counters().latency_average_ms()));
+  count("packets_received", server.counters().received);
+  count("packets_sent", server.counters().sent);
+  count("num_alive_connections", server.connections());
+  count("outstanding_requests", outstanding(server));
+  count("znode_count", totals.nodes);
+  count("watch_count", server.tree().watches().size());
+  count("ephemerals_count", totals.ephemerals);
+  count("approximate_data_size", totals.data_bytes);
   count("open_file_descriptor_count", static_cast<std::uint64_t>(open_files));
   count("max_file_descriptor_count", files.rlim_cur);
-  count("global_sessions", facts.sessions);
-  count("uptime", facts.uptime_ms);
-  if (facts.role.mode != "leader") return text;
-  count("quorum_size", facts.role.voters);
-  count("learners", facts.role.followers);
-  count("followers", facts.role.followers);
-  count("synced_followers", facts.role.synced);
+  count("global_sessions", totals.sessions);
+  count("uptime", static_cast<std::uint64_t>(server.uptime() / std::chrono::milliseconds(1)));
+  if (role.mode != "leader") return text;
+  count("quorum_size", role.voters);
+  count("learners", role.followers);
+  count("followers", role.followers);
+  count("synced_followers", role.synced);
   count("pending_syncs", 0);
   return text;
 }
 
-std::string say_environment(const Facts& facts) {
+std::string say_environment() {
   utsname system{};
   uname(&system);
-  return "Environment:\nzookeeper.version=" + version(facts) + "\nhost.name=" + system.nodename +
+  return "Environment:\nzookeeper.version=" + version() + "\nhost.name=" + system.nodename +
          "\nos.name=" + system.sysname + "\nos.arch=" + system.machine +
          "\nos.version=" + system.release + "\n";
 }
 
-std::string say_settings(const Facts& facts) {
-  std::string text;
-  for (const auto& [name, value] : facts.settings)
-    text.append(name).append("=").append(value) += '\n';
-  return text;
+std::string say_settings(Server& server) {
+  const tree::Options& limits = server.tree().options();
+  return "clientPort=" + std::to_string(server.port()) +
+         "\ntickTime=" + std::to_string(limits.timeout_min_ms / 2) +
+         "\nmaxClientCnxns=" + std::to_string(server.options().limits.connections_of_address) +
+         "\nminSessionTimeout=" + std::to_string(limits.timeout_min_ms) +
+         "\nmaxSessionTimeout=" + std::to_string(limits.timeout_max_ms) + "\n";
 }
 
-std::string say_clients(const Facts& facts) {
+std::string say_clients(Server& server) {
   std::string text;
-  for (const Facts::Client& client : facts.clients) {
+  server.visit_clients([&](const Connection& client) {
     text += short_line(client);
     text.erase(text.size() - 2);
-    text += ",sid=" + hex(client.session) + ",to=" + std::to_string(client.timeout_ms) +
-            ",minlat=" + std::to_string(client.counters.latency_min_ms) +
-            ",avglat=" + decimal(client.counters.latency_average_ms()) +
-            ",maxlat=" + std::to_string(client.counters.latency_max_ms) + ")\n";
-  }
+    text += ",sid=" + hex(client.session()) + ",to=" + std::to_string(client.timeout_ms()) +
+            ",minlat=" + std::to_string(client.counters().latency_min_ms) +
+            ",avglat=" + decimal(client.counters().latency_average_ms()) +
+            ",maxlat=" + std::to_string(client.counters().latency_max_ms) + ")\n";
+  });
   return text + "\n";
 }
 
-std::string say_watches(const Facts& facts) {
-  return std::to_string(facts.watching_clients) + " connections watching " +
-         std::to_string(facts.watched_paths) +
-         " paths\nTotal watches:" + std::to_string(facts.watches) + "\n";
+std::string say_watches(const tree::Watches& watches) {
+  return std::to_string(watches.clients()) + " connections watching " +
+         std::to_string(watches.paths()) +
+         " paths\nTotal watches:" + std::to_string(watches.size()) + "\n";
 }
 
 /// Formats the groups as text: each heading is followed by its lines, indented with a tab.
@@ -148,25 +162,29 @@ std::string grouped(const std::map<std::string, std::vector<std::string>>& group
   return text;
 }
 
-std::string say_watchers(const Facts& facts, bool by_path) {
+std::string say_watchers(Server& server, bool by_path) {
+  std::map<std::uint64_t, std::uint64_t> sessions;
+  server.visit_clients([&](const Connection& each) { sessions[each.number()] = each.session(); });
   std::map<std::string, std::vector<std::string>> groups;
-  for (const auto& [path, session] : facts.watchers) {
-    by_path ? groups[path].push_back(hex(session)) : groups[hex(session)].push_back(path);
-  }
+  server.tree().watches().visit([&](const std::string& path, const tree::Client& client) {
+    const std::string session = hex(sessions[client.number()]);
+    by_path ? groups[path].push_back(session) : groups[session].push_back(path);
+  });
   return grouped(groups);
 }
 
-std::string say_sessions(const Facts& facts) {
-  std::string text = "SessionTracker dump:\nGlobal Sessions(" + std::to_string(facts.sessions) +
+std::string say_sessions(Server& server, const tree::Reader::Ephemerals& ephemerals) {
+  const tree::Totals totals = server.tree().totals();
+  std::string text = "SessionTracker dump:\nGlobal Sessions(" + std::to_string(totals.sessions) +
                      "), of which on this node:\n";
-  for (const Facts::Client& client : facts.clients) {
-    text += hex(client.session) + "\t" + std::to_string(client.timeout_ms) + "ms\n";
-  }
+  server.visit_clients([&](const Connection& client) {
+    text += hex(client.session()) + "\t" + std::to_string(client.timeout_ms()) + "ms\n";
+  });
   std::map<std::string, std::vector<std::string>> owners;
-  for (const auto& [session, paths] : facts.ephemeral_paths) owners[hex(session) + ":"] = paths;
+  for (const auto& [session, paths] : ephemerals) owners[hex(session) + ":"] = paths;
   return text + "ephemeral nodes dump:\nSessions with Ephemerals (" +
          std::to_string(owners.size()) + "):\n" + grouped(owners) +
-         "Ephemeral nodes: " + std::to_string(facts.ephemerals) + "\n";
+         "Ephemeral nodes: " + std::to_string(totals.ephemerals) + "\n";
 }
 
 }  // namespace
@@ -180,26 +198,23 @@ bool is_four_letter_word(std::string_view word) {
 
 bool is_probe(std::string_view word) { return word == "ruok" || word == "isro"; }
 
-bool needs_clients(std::string_view word) {
-  return word == "stat" || word == "cons" || word == "dump" || needs_watchers(word);
-}
-bool needs_watchers(std::string_view word) { return word == "wchc" || word == "wchp"; }
 bool needs_ephemerals(std::string_view word) { return word == "dump"; }
 
-std::string answer_word(std::string_view word, const Facts& facts) {
+std::string answer_word(std::string_view word, Server& server,
+                        const tree::Reader::Ephemerals& ephemerals) {
   if (word == "ruok") return "imok";
-  if (word == "isro") return facts.serving ? "rw" : "null";
-  if (word == "envi") return say_environment(facts);
-  if (word == "conf") return say_settings(facts);
-  if (!facts.serving) return std::string(kNotServing);
-  if (word == "srvr") return version_line(facts) + server_lines(facts);
-  if (word == "stat") return say_stat(facts);
-  if (word == "mntr") return say_monitored(facts);
-  if (word == "cons") return say_clients(facts);
-  if (word == "wchs") return say_watches(facts);
-  if (word == "wchc") return say_watchers(facts, false);
-  if (word == "wchp") return say_watchers(facts, true);
-  if (word == "dump") return say_sessions(facts);
+  if (word == "isro") return server.tree().is_serving() ? "rw" : "null";
+  if (word == "envi") return say_environment();
+  if (word == "conf") return say_settings(server);
+  if (!server.tree().is_serving()) return std::string(kNotServing);
+  if (word == "srvr") return version_line() + server_lines(server);
+  if (word == "stat") return say_stat(server);
+  if (word == "mntr") return say_monitored(server);
+  if (word == "cons") return say_clients(server);
+  if (word == "wchs") return say_watches(server.tree().watches());
+  if (word == "wchc") return say_watchers(server, false);
+  if (word == "wchp") return say_watchers(server, true);
+  if (word == "dump") return say_sessions(server, ephemerals);
   return decline_word(word);
 }
 

@@ -49,11 +49,16 @@ class Server final : public serve::Server {
   /// Logs why the server has closed a connection.
   void log_close(std::string_view why);
 
+  // --- For four-letter commands ------------------------------------------------------------------
+
+  Role role() const { return role_(); }
+  std::chrono::nanoseconds uptime() const { return std::chrono::steady_clock::now() - opened_; }
+  void visit_clients(const std::function<void(const Connection&)>& see) const;
+
  private:
   Server(Sockets sockets, Options options);
 
   std::unique_ptr<serve::Protocol> make_protocol(serve::Connection& connection) override;
-  Facts facts(bool with_clients, bool with_watchers) const;
 
   const Options options_;
   const std::chrono::steady_clock::time_point opened_ = std::chrono::steady_clock::now();
