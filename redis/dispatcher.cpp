@@ -37,8 +37,14 @@ Dispatcher::Dispatcher(Connection& connection, serve::Connection& client, Server
 std::string Dispatcher::own_line() const {
   const auto now = std::chrono::steady_clock::now();
   const asio::ip::tcp::endpoint from = client_.client();
-  return client_line(session_, {to_string(Address{from.address().to_string(), from.port()}),
-                                now - opened_, client_.idle_time(now), transaction_ != nullptr});
+  return "id=" + std::to_string(session_.id) +
+         " addr=" + to_string(Address{from.address().to_string(), from.port()}) +
+         " name=" + session_.name +
+         " age=" + std::to_string((now - opened_) / std::chrono::seconds(1)) +
+         " idle=" + std::to_string(client_.idle_time(now) / std::chrono::seconds(1)) +
+         " flags=" + (transaction_ != nullptr ? "x" : "N") +
+         " db=0 user=default resp=" + (session_.protocol == Protocol::kResp3 ? "3" : "2") +
+         " lib-name=" + session_.library + " lib-ver=" + session_.library_version + "\n";
 }
 
 std::string Dispatcher::all_lines() const { return server_.describe_all(); }
@@ -145,14 +151,14 @@ void Dispatcher::reply_at_once(const Command& command, Arguments arguments) {
       return end_if_guessing();
     case CommandId::kHello: {
       std::string bytes;
-      reply_hello(arguments, server_.surroundings(), principal_, session_, bytes);
+      reply_hello(arguments, server_, principal_, session_, bytes);
       connection_.reply_encoded(std::move(bytes));
       return end_if_guessing();
     }
     case CommandId::kCluster: {
       std::string bytes;
       ReplyWriter writer(bytes, session_.protocol);
-      const auto view = reply_cluster(arguments, server_.surroundings(), writer);
+      const auto view = reply_cluster(arguments, server_, writer);
       const auto* asked = std::get_if<ClusterView>(&view);
       return asked ? start(cluster_view_call(*asked)) : connection_.reply_encoded(std::move(bytes));
     }
@@ -175,7 +181,7 @@ void Dispatcher::write_reply(const Command& command, Arguments arguments, ReplyW
       // authenticate, to find out whether the server is part of a cluster.
       static constexpr std::string_view kForEverybody[] = {"INFO", "cluster"};
       if (!principal_.may(access::Permission::kObserve)) arguments = kForEverybody;
-      return reply_info(arguments, server_.surroundings(), writer);
+      return reply_info(arguments, server_, writer);
     case CommandId::kRole:
       return reply_role(server_.operations().view(), writer);
     case CommandId::kDbSize:
@@ -189,7 +195,7 @@ void Dispatcher::write_reply(const Command& command, Arguments arguments, ReplyW
     case CommandId::kClient:
       return reply_client(arguments, *this, session_, writer);
     case CommandId::kConfig:
-      return reply_config(arguments, server_.surroundings(), writer);
+      return reply_config(arguments, server_, writer);
     case CommandId::kScript:
       return server_.scripts().reply_script(arguments, writer);
     case CommandId::kSelect:

@@ -73,11 +73,4 @@ bool Server::awaits_clocks() const {
   return !options_.is_clock_settled() && std::chrono::steady_clock::now() < started_ + kWaitMax;
 }
 
-Surroundings Server::surroundings() {
-  const auto uptime =
-      std::chrono::duration_cast<std::chrono::seconds>(std::chrono::steady_clock::now() - opened_);
-  return {*operations_,  options_, counters_,
-          connections(), port(),   static_cast<std::uint64_t>(uptime.count())};
-}
-
 }  // namespace ticketd::redis

@@ -48,7 +48,7 @@ class Server final : public serve::Server {
 
   // --- For connections and their calls -----------------------------------------------------------
   ticket::Api& tickets() { return *service_; }
-  Operations& operations() { return *operations_; }
+  Operations& operations() const { return *operations_; }
   /// See lock::Locks::transact().
   void transact(std::function<bool(lock::Draft&)> attempt, lock::Done done);
   const SeriesApi& series() const { return series_; }
@@ -57,10 +57,12 @@ class Server final : public serve::Server {
   /// Returns true after the start, until the clock is settled. Gives up soon, because a node
   /// without a majority must still answer TIME.
   bool awaits_clocks() const;
-  Surroundings surroundings();
+  std::chrono::nanoseconds uptime() const { return std::chrono::steady_clock::now() - opened_; }
   /// Returns the number of a new connection, starting at 1.
-  std::uint64_t count_connection() { return ++counters_.connections; }
-  void count_commands(std::size_t number) { counters_.commands += number; }
+  std::uint64_t count_connection() { return ++total_connections_; }
+  void count_commands(std::size_t number) { total_commands_ += number; }
+  std::uint64_t total_connections() const { return total_connections_; }
+  std::uint64_t total_commands() const { return total_commands_; }
   using serve::Server::requests;
   /// Returns the lines of CLIENT LIST for all open connections, ordered by connection number.
   std::string describe_all();
@@ -79,7 +81,8 @@ class Server final : public serve::Server {
   SeriesApi series_;
   Scripts scripts_;
   MistakenCounters mistaken_counters_;
-  Counters counters_;
+  std::uint64_t total_connections_ = 0;
+  std::uint64_t total_commands_ = 0;
 };
 
 }  // namespace ticketd::redis

@@ -20,6 +20,8 @@
 
 namespace ticketd::redis {
 
+class Server;
+
 inline constexpr std::string_view kWrongArguments = "ERR wrong number of arguments";
 inline constexpr std::string_view kNoLeader = "CLUSTERDOWN No Raft leader";
 inline constexpr std::string_view kNoScript = "NOSCRIPT No matching script. Please use EVAL.";
@@ -40,7 +42,7 @@ std::string denied(const access::Refusal& refusal);
 void reply_ping(Arguments arguments, ReplyWriter& reply);
 void reply_auth(Arguments arguments, access::Principal& principal, ReplyWriter& reply);
 /// Appends the reply to `out`. May change the protocol version, starting with this reply.
-void reply_hello(Arguments arguments, const Surroundings& around, access::Principal& principal,
+void reply_hello(Arguments arguments, const Server& server, access::Principal& principal,
                  Session& session, std::string& out);
 void reply_client(Arguments arguments, const Clients& clients, Session& session,
                   ReplyWriter& reply);
@@ -48,8 +50,8 @@ void reply_select(Arguments arguments, ReplyWriter& reply);
 void reply_time(std::uint64_t wall_clock_ms, ReplyWriter& reply);
 
 // --- replies_server.cpp: the server and its commands ---------------------------------------------
-void reply_info(Arguments arguments, const Surroundings& around, ReplyWriter& reply);
-void reply_config(Arguments arguments, const Surroundings& around, ReplyWriter& reply);
+void reply_info(Arguments arguments, const Server& server, ReplyWriter& reply);
+void reply_config(Arguments arguments, const Server& server, ReplyWriter& reply);
 void reply_command(Arguments arguments, ReplyWriter& reply);
 
 // --- replies_monitoring.cpp: commands of monitoring programs -------------------------------------
@@ -63,8 +65,6 @@ void reply_role(const NodeView& view, ReplyWriter& reply);
 void reply_dbsize(const NodeView& view, ReplyWriter& reply);
 void reply_latency(Arguments arguments, ReplyWriter& reply);
 void reply_slowlog(Arguments arguments, ReplyWriter& reply);
-/// Returns a line of CLIENT LIST.
-std::string client_line(const Session& session, const ClientState& state);
 
 // --- replies_cluster.cpp -------------------------------------------------------------------------
 /// Returns the name of a member for CLUSTER commands: 40 hexadecimal digits that contain its node
@@ -79,7 +79,7 @@ std::uint16_t key_slot(std::string_view key);
 /// Handles the CLUSTER command. For SLOTS, SHARDS and NODES, writes nothing and returns the
 /// requested view, which the caller sends later. Other subcommands are answered immediately.
 std::variant<std::monostate, ClusterView> reply_cluster(Arguments arguments,
-                                                        const Surroundings& around,
+                                                        const Server& server,
                                                         ReplyWriter& reply);
 /// Writes the requested view of the cluster. Call this as soon as a leader is known, or after the
 /// wait for one has timed out.

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "redis/replies/replies.h"
+#include "redis/server.h"
 
 namespace ticketd::redis {
 
@@ -141,7 +142,7 @@ void reply_auth(Arguments arguments, access::Principal& principal, ReplyWriter& 
   fault ? reply.error(*fault) : reply.ok();
 }
 
-void reply_hello(Arguments arguments, const Surroundings& around, access::Principal& principal,
+void reply_hello(Arguments arguments, const Server& server, access::Principal& principal,
                  Session& session, std::string& out) {
   auto hello = parse_hello(arguments, session.protocol);
   if (!hello) {
@@ -160,13 +161,13 @@ void reply_hello(Arguments arguments, const Surroundings& around, access::Princi
   if (hello->name) {
     session.name = std::move(*hello->name);
   }
-  const NodeView view = around.operations.view();
+  const NodeView view = server.operations().view();
   ReplyWriter reply(out, session.protocol);
   reply.map(7);
   reply.bulk("server");
   reply.bulk("ticketd");
   reply.bulk("version");
-  reply.bulk(around.options.version);
+  reply.bulk(server.options().version);
   reply.bulk("proto");
   reply.integer(session.protocol == Protocol::kResp3 ? 3 : 2);
   reply.bulk("id");

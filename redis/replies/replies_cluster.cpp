@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/text/hex.h"
 #include "redis/replies/replies.h"
+#include "redis/server.h"
 
 namespace ticketd::redis {
 
@@ -164,7 +165,7 @@ std::uint16_t key_slot(std::string_view key) {
 }
 
 std::variant<std::monostate, ClusterView> reply_cluster(Arguments arguments,
-                                                        const Surroundings& around,
+                                                        const Server& server,
                                                         ReplyWriter& reply) {
   struct Subcommand {
     std::string_view name;
@@ -186,9 +187,9 @@ std::variant<std::monostate, ClusterView> reply_cluster(Arguments arguments,
   } else if (found->name == "NODES") {
     return ClusterView::kNodes;
   } else if (found->name == "INFO") {
-    reply.text(cluster_info(around.operations.view()));
+    reply.text(cluster_info(server.operations().view()));
   } else if (found->name == "MYID") {
-    const NodeView view = around.operations.view();
+    const NodeView view = server.operations().view();
     reply.bulk(node_name(view.cluster_id, view.self));
   } else {
     reply.integer(key_slot(arguments[2]));

@@ -8,10 +8,6 @@ namespace ticketd::redis {
 
 namespace {
 
-std::string seconds(std::chrono::steady_clock::duration time) {
-  return std::to_string(std::chrono::duration_cast<std::chrono::seconds>(time).count());
-}
-
 void reply_leading(const NodeView& view, ReplyWriter& reply) {
   const auto replicas = live_replicas(view);
   const Member* self = view.find(view.self);
@@ -88,14 +84,6 @@ void reply_slowlog(Arguments arguments, ReplyWriter& reply) {
   } else {
     reply.error(unknown_subcommand(arguments[1]));
   }
-}
-
-std::string client_line(const Session& session, const ClientState& state) {
-  return "id=" + std::to_string(session.id) + " addr=" + state.address + " name=" + session.name +
-         " age=" + seconds(state.age) + " idle=" + seconds(state.idle) +
-         " flags=" + (state.in_transaction ? "x" : "N") +
-         " db=0 user=default resp=" + (session.protocol == Protocol::kResp3 ? "3" : "2") +
-         " lib-name=" + session.library + " lib-ver=" + session.library_version + "\n";
 }
 
 }  // namespace ticketd::redis

@@ -10,6 +10,7 @@
 #include "base/address.h"
 #include "base/text/ascii.h"
 #include "redis/replies/replies.h"
+#include "redis/server.h"
 
 namespace ticketd::redis {
 
@@ -29,23 +30,24 @@ std::string line(std::string_view name, Number value) {
 
 // --- INFO ----------------------------------------------------------------------------------------
 
-std::string server_lines(const Surroundings& around, const NodeView&) {
-  return line("redis_version", kRedisVersion) + line("ticketd_version", around.options.version) +
+std::string server_lines(const Server& server, const NodeView&) {
+  return line("redis_version", kRedisVersion) + line("ticketd_version", server.options().version) +
          line("redis_mode", "cluster") + line("process_id", getpid()) +
-         line("tcp_port", around.port) + line("uptime_in_seconds", around.uptime_s);
+         line("tcp_port", server.port()) +
+         line("uptime_in_seconds", server.uptime() / std::chrono::seconds(1));
 }
 
-std::string client_lines(const Surroundings& around, const NodeView&) {
-  return line("connected_clients", around.connections) +
-         line("maxclients", around.options.limits.connections);
+std::string client_lines(const Server& server, const NodeView&) {
+  return line("connected_clients", server.connections()) +
+         line("maxclients", server.options().limits.connections);
 }
 
-std::string stats_lines(const Surroundings& around, const NodeView&) {
-  return line("total_connections_received", around.counters.connections) +
-         line("total_commands_processed", around.counters.commands);
+std::string stats_lines(const Server& server, const NodeView&) {
+  return line("total_connections_received", server.total_connections()) +
+         line("total_commands_processed", server.total_commands());
 }
 
-std::string replication_lines(const Surroundings&, const NodeView& view) {
+std::string replication_lines(const Server&, const NodeView& view) {
   const Member* self = view.find(view.self);
   const std::string applied = line("master_repl_offset", self != nullptr ? self->applied_index : 0);
   if (view.leader == view.self) {
@@ -68,16 +70,16 @@ std::string replication_lines(const Surroundings&, const NodeView& view) {
   return lines + line("master_link_status", leader != nullptr ? "up" : "down") + applied;
 }
 
-std::string cluster_lines(const Surroundings&, const NodeView&) {
+std::string cluster_lines(const Server&, const NodeView&) {
   return line("cluster_enabled", 1);
 }
 
-std::string keyspace_lines(const Surroundings&, const NodeView& view) {
+std::string keyspace_lines(const Server&, const NodeView& view) {
   const std::string& sequences = view.stats.at("sequences");
   return sequences == "0" ? "" : line("db0", "keys=" + sequences + ",expires=0,avg_ttl=0");
 }
 
-std::string raft_lines(const Surroundings&, const NodeView& view) {
+std::string raft_lines(const Server&, const NodeView& view) {
   std::string lines;
   for (const auto& [name, value] : view.stats) {
     lines += line("raft_" + name, value);
@@ -87,7 +89,7 @@ std::string raft_lines(const Surroundings&, const NodeView& view) {
 
 struct Section {
   std::string_view name;
-  std::string (*lines)(const Surroundings& around, const NodeView& view);
+  std::string (*lines)(const Server& server, const NodeView& view);
 };
 
 constexpr Section kSections[] = {
@@ -200,19 +202,19 @@ std::array<Setting, 4> settings(const Options& options) {
 
 }  // namespace
 
-void reply_info(Arguments arguments, const Surroundings& around, ReplyWriter& reply) {
-  const NodeView view = around.operations.view();
+void reply_info(Arguments arguments, const Server& server, ReplyWriter& reply) {
+  const NodeView view = server.operations().view();
   std::string text;
   for (const Section& section : kSections) {
     if (is_asked(section, arguments)) {
       text.append(text.empty() ? "" : "\r\n").append("# ").append(section.name).append("\r\n");
-      text.append(section.lines(around, view));
+      text.append(section.lines(server, view));
     }
   }
   reply.text(text);
 }
 
-void reply_config(Arguments arguments, const Surroundings& around, ReplyWriter& reply) {
+void reply_config(Arguments arguments, const Server& server, ReplyWriter& reply) {
   if (!equals_ignoring_case(arguments[1], "GET")) {
     return reply.error(unknown_subcommand(arguments[1]));
   }
@@ -220,7 +222,7 @@ void reply_config(Arguments arguments, const Surroundings& around, ReplyWriter& 
     return reply.error(kWrongArguments);
   }
   std::vector<Setting> asked;
-  for (const Setting& setting : settings(around.options)) {
+  for (const Setting& setting : settings(server.options())) {
     if (std::any_of(arguments.begin() + 2, arguments.end(), [&](std::string_view pattern) {
           return pattern == "*" || in_lower_case(pattern) == setting.name;
         })) {

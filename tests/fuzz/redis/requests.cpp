@@ -13,6 +13,7 @@
 
 #include "base/address.h"
 #include "base/check.h"
+#include "base/text/times.h"
 #include "base/utf8.h"
 #include "redis/commands.h"
 #include "redis/counters/counter_commands.h"
