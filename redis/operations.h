@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "services/answer.h"
 #include "services/leader.h"
 
 namespace ticketd::redis {
@@ -58,19 +59,9 @@ struct MemberChange {
 };
 
 struct Outcome {
-  enum class Kind {
-    kDone,
-    /// Refused. Repeating the request does not help.
-    kRefused,
-    /// Nothing was done. The client may retry.
-    kBusy,
-    /// Nothing was done, because this node does not lead.
-    kNoLeader,
-    /// The operation may have been carried out.
-    kUnknown,
-  };
-  Kind kind = Kind::kDone;
-  /// One line for the user. Empty for kDone.
+  /// Unset if the operation was carried out. After kUnknown, it may have been.
+  std::optional<services::Reason> failure;
+  /// One line for the user, about the failure.
   std::string message;
 };
 

@@ -120,18 +120,8 @@ std::map<std::string, std::string> statistics(replica::Replica& replica,
 redis::Outcome told(const net::Reply& reply) {
   if (std::holds_alternative<net::DoneReply>(reply)) return {};
   const auto* error = std::get_if<net::ErrorReply>(&reply);
-  if (error == nullptr) return {redis::Outcome::Kind::kUnknown, "unexpected reply"};
-  switch (error->code) {
-    case Reason::kNotLeader:
-    case Reason::kNoLeader:
-      return {redis::Outcome::Kind::kNoLeader, error->message};
-    case Reason::kBusy:
-      return {redis::Outcome::Kind::kBusy, error->message};
-    case Reason::kUnknown:
-      return {redis::Outcome::Kind::kUnknown, error->message};
-    default:
-      return {redis::Outcome::Kind::kRefused, error->message};
-  }
+  if (error == nullptr) return {Reason::kUnknown, "unexpected reply"};
+  return {error->code == Reason::kNotLeader ? Reason::kNoLeader : error->code, error->message};
 }
 
 net::Responder answering(redis::Operations::Done done) {

@@ -75,7 +75,7 @@ class OperationCall final : public LeaderCall {
   void run_once(Connection& connection) {
     const Run run = std::exchange(run_, nullptr);
     run(connection.server().operations(), [this, &connection](const Outcome& outcome) {
-      if (outcome.kind == Outcome::Kind::kNoLeader && connection.serving()) {
+      if (outcome.failure == services::Reason::kNoLeader && connection.serving()) {
         return connection.find_leader(*this);
       }
       connection.answer(*this, kNotCounted,

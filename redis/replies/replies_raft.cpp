@@ -46,19 +46,17 @@ void reply_raft(CommandId id, const NodeView& view, ReplyWriter& reply) {
 }
 
 void reply_outcome(const Outcome& outcome, ReplyWriter& reply) {
-  switch (outcome.kind) {
-    case Outcome::Kind::kDone:
-      return reply.ok();
-    case Outcome::Kind::kRefused:
-      return reply.error("ERR " + outcome.message);
-    case Outcome::Kind::kBusy:
+  if (!outcome.failure) return reply.ok();
+  switch (*outcome.failure) {
+    case services::Reason::kBusy:
       return reply.error("TRYAGAIN " + outcome.message);
-    case Outcome::Kind::kNoLeader:
+    case services::Reason::kNoLeader:
       return reply.error(kNoLeader);
-    case Outcome::Kind::kUnknown:
+    case services::Reason::kUnknown:
       return reply.error("UNKNOWN outcome unknown: " + outcome.message);
+    default:
+      return reply.error("ERR " + outcome.message);
   }
-  UNREACHABLE("unknown outcome");
 }
 
 }  // namespace ticketd::redis

@@ -29,7 +29,7 @@ TEST_CASE("a write gets a CLUSTERDOWN error if there is no leader") {
   const std::string expected = "-CLUSTERDOWN No Raft leader\r\n";
   check_both(
       [](ReplyWriter& reply) {
-        reply_outcome({Outcome::Kind::kNoLeader, ""}, reply);
+        reply_outcome({services::Reason::kNoLeader, ""}, reply);
       },
       expected);
   check_both(

@@ -145,11 +145,11 @@ TEST_CASE_FIXTURE(ServerFixture,
   CHECK(operations.removed->address.empty());
   CHECK(operations.removed->previous_index == 0);
   CHECK(exchange("RAFT.SNAPSHOT\r\n") == "+OK\r\n");
-  using Kind = Outcome::Kind;
+  using services::Reason;
   for (const auto& [kind, reply] :
-       {std::pair(Kind::kRefused, "-ERR words"), std::pair(Kind::kBusy, "-TRYAGAIN words"),
-        std::pair(Kind::kNoLeader, "-CLUSTERDOWN No Raft leader"),
-        std::pair(Kind::kUnknown, "-UNKNOWN outcome unknown: words")}) {
+       {std::pair(Reason::kRefused, "-ERR words"), std::pair(Reason::kBusy, "-TRYAGAIN words"),
+        std::pair(Reason::kNoLeader, "-CLUSTERDOWN No Raft leader"),
+        std::pair(Reason::kUnknown, "-UNKNOWN outcome unknown: words")}) {
     operations.outcome = {kind, "words"};
     CHECK(exchange("RAFT.REMOVESERVER 2 127.0.0.1:9002 4\r\n") == std::string(reply) + "\r\n");
   }
@@ -174,7 +174,7 @@ TEST_CASE_FIXTURE(
   REQUIRE(until([&] { return operations.waiting.size() == 1; }));
   loop.poll();
   CHECK(client->received.empty());
-  std::exchange(operations.waiting, {})[0]({Outcome::Kind::kRefused, "nothing new to snapshot"});
+  std::exchange(operations.waiting, {})[0]({services::Reason::kRefused, "nothing new to snapshot"});
   REQUIRE(client->wait_for("+PONG\r\n"));
   CHECK(client->received == "-ERR nothing new to snapshot\r\n+PONG\r\n");
 }
@@ -198,7 +198,7 @@ TEST_CASE_FIXTURE(ServerFixture, "RAFT commands may be answered after the server
   REQUIRE(until([&] { return service.leader_waiting.size() == 1; }));
   server.reset();
   std::exchange(service.leader_waiting, {})[0](services::LeaderHere{});
-  std::exchange(operations.waiting, {})[0]({Outcome::Kind::kNoLeader, "words"});
+  std::exchange(operations.waiting, {})[0]({services::Reason::kNoLeader, "words"});
   CHECK_FALSE(operations.added);
   CHECK(service.leader_questions == 2);
 }

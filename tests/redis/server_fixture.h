@@ -56,7 +56,7 @@ class FakeOperations : public Operations {
     answer(std::move(done));
   }
   void remove_server(MemberChange call, Done done) override {
-    if (!service_.leads()) return done({Outcome::Kind::kNoLeader, "words"});
+    if (!service_.leads()) return done({services::Reason::kNoLeader, "words"});
     removed = std::move(call);
     answer(std::move(done));
   }

@@ -146,7 +146,7 @@ TEST_CASE_FIXTURE(
   const services::Refusal lost{.message = "words", .leader = next.addresses};
   for (auto& done : std::exchange(service.waiting, {})) done(lost);
   service.leader = next;
-  std::exchange(operations.waiting, {})[0](Outcome{Outcome::Kind::kNoLeader, "words"});
+  std::exchange(operations.waiting, {})[0](Outcome{services::Reason::kNoLeader, "words"});
   CHECK(client->wait_for("-MOVED 0 h:7000\r\n-MOVED 15495 h:7000\r\n-MOVED 0 h:7000\r\n"));
 }
 
