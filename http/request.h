@@ -14,6 +14,9 @@ namespace ticketd::http {
 
 /// The methods that the server distinguishes. All others are kOther.
 enum class Method : std::uint8_t { kGet, kHead, kPost, kPut, kDelete, kOptions, kOther };
+/// Indexed by Method. The position after the last name is kOther.
+inline constexpr std::string_view kMethodNames[] = {"GET", "HEAD",   "POST",
+                                                    "PUT", "DELETE", "OPTIONS"};
 
 /// A complete and well-formed request. The views are valid until the next call of Parser::next().
 struct Request {

@@ -81,23 +81,8 @@ std::string allowed_methods(std::span<const Route> routes, std::string_view path
 }  // namespace
 
 std::string_view method_name(Method method) {
-  switch (method) {
-    case Method::kGet:
-      return "GET";
-    case Method::kHead:
-      return "HEAD";
-    case Method::kPost:
-      return "POST";
-    case Method::kPut:
-      return "PUT";
-    case Method::kDelete:
-      return "DELETE";
-    case Method::kOptions:
-      return "OPTIONS";
-    case Method::kOther:
-      break;
-  }
-  UNREACHABLE("method_name() was called for Method::kOther");
+  ENSURE(method != Method::kOther);
+  return kMethodNames[static_cast<std::size_t>(method)];
 }
 
 std::variant<const Route*, Response> find_route(std::span<const Route> routes,

@@ -43,13 +43,7 @@ bool consists_of(std::string_view text, const std::array<bool, 256>& table) {
 bool is_token(std::string_view text) { return !text.empty() && consists_of(text, kToken); }
 
 Method method_named(std::string_view name) {
-  if (name == "POST") return Method::kPost;
-  if (name == "GET") return Method::kGet;
-  if (name == "HEAD") return Method::kHead;
-  if (name == "PUT") return Method::kPut;
-  if (name == "DELETE") return Method::kDelete;
-  if (name == "OPTIONS") return Method::kOptions;
-  return Method::kOther;
+  return static_cast<Method>(std::ranges::find(kMethodNames, name) - kMethodNames);
 }
 
 }  // namespace
