@@ -61,33 +61,19 @@ ticketd::Status read_idempotency_key(const Request& request, std::string& key) {
                " visible ASCII characters"};
 }
 
-Result<bool> is_stale(std::string_view query) {
-  const auto consistency = single(query, "consistency");
-  if (!consistency) {
-    return consistency.error();
-  }
-  if (!*consistency || **consistency == "linearizable") {
-    return false;
-  }
-  if (**consistency == "stale") {
-    return true;
-  }
-  return Error{"consistency must be linearizable (the default) or stale"};
+/// Reads a parameter with two valid values. Returns false if it is missing or `usual`, and true if
+/// it is `other`.
+Result<bool> chooses(std::string_view query, std::string_view name, std::string_view usual,
+                     std::string_view other, const char* fault) {
+  const auto value = single(query, name);
+  if (!value) return value.error();
+  if (*value && *value != usual && *value != other) return Error{fault};
+  return *value == other;
 }
 
-/// Returns true if the client wants to receive the numbers of a lookup as strings.
-Result<bool> wants_strings(std::string_view query) {
-  const auto numbers = single(query, "numbers");
-  if (!numbers) {
-    return numbers.error();
-  }
-  if (!*numbers || **numbers == "number") {
-    return false;
-  }
-  if (**numbers == "string") {
-    return true;
-  }
-  return Error{"use numbers=number (the default) or numbers=string"};
+Result<bool> is_stale(std::string_view query) {
+  return chooses(query, "consistency", "linearizable", "stale",
+                 "consistency must be linearizable (the default) or stale");
 }
 
 /// Parses a body that contains a number, possibly surrounded by white space.
@@ -215,13 +201,9 @@ std::variant<ParsedRequest, Response> read_sequence(const Request& request, std:
   }
   const auto stale = is_stale(request.query());
   if (!stale) return bad_request(stale.error());
-  const auto at_least = single(request.query(), "at_least");
+  const auto at_least = single_number(request.query(), "at_least", 0, UINT64_MAX);
   if (!at_least) return bad_request(at_least.error());
-  const std::optional<std::uint64_t> wanted = *at_least ? whole_number(**at_least) : std::nullopt;
-  if (*at_least && !wanted) {
-    return bad_request(Error{"at_least must be a whole number from 0 to 18446744073709551615"});
-  }
-  return ParsedRequest{.what = ticket::Read{std::move(lookup), *stale, wanted},
+  return ParsedRequest{.what = ticket::Read{std::move(lookup), *stale, *at_least},
                        .shape = Shape::kLast};
 }
 
@@ -270,7 +252,8 @@ std::variant<ParsedRequest, Response> look_up_sequences(const Request& request,
   if (keys->empty()) return empty_lookup();
   const auto stale = is_stale(fields);
   if (!stale) return bad_request(stale.error());
-  const auto strings = wants_strings(fields);
+  const auto strings = chooses(fields, "numbers", "number", "string",
+                               "use numbers=number (the default) or numbers=string");
   if (!strings) return bad_request(strings.error());
   return ParsedRequest{.what = ticket::Read{ticket::Lookup{std::move(*keys)}, *stale},
                        .shape = *strings ? Shape::kLookupOfStrings : Shape::kLookup};
