@@ -5,21 +5,11 @@
 namespace ticketd::jute {
 
 std::uint64_t Reader::take(std::size_t bytes) {
-  if (rest_.size() < bytes) {
-    fail();
-    return 0;
-  }
   std::uint64_t value = 0;
-  for (const char byte : rest_.substr(0, bytes)) {
+  for (const char byte : in_.bytes(bytes)) {
     value = value << 8 | static_cast<unsigned char>(byte);
   }
-  rest_.remove_prefix(bytes);
   return value;
-}
-
-void Reader::fail() {
-  ok_ = false;
-  rest_ = {};
 }
 
 std::int32_t Reader::i32() { return static_cast<std::int32_t>(take(4)); }
@@ -30,13 +20,9 @@ std::optional<std::string> Reader::buffer() {
   const std::int32_t size = i32();
   if (size < 0) return std::nullopt;
   const auto bytes = static_cast<std::size_t>(size);
-  if (bytes > rest_.size()) {
-    fail();
-    return std::nullopt;
-  }
-  std::string value(rest_.substr(0, bytes));
-  rest_.remove_prefix(bytes);
-  return value;
+  const std::string_view value = in_.bytes(bytes);
+  if (value.size() < bytes) return std::nullopt;
+  return std::string(value);
 }
 
 std::string Reader::text() { return buffer().value_or(""); }
@@ -44,8 +30,8 @@ std::string Reader::text() { return buffer().value_or(""); }
 std::size_t Reader::count() {
   const std::int32_t items = i32();
   // Each item takes at least one byte, so an invalid count is rejected before memory is allocated.
-  if (items > 0 && static_cast<std::size_t>(items) > rest_.size()) fail();
-  return items > 0 && ok_ ? static_cast<std::size_t>(items) : 0;
+  if (items > 0 && static_cast<std::size_t>(items) > remaining()) fail();
+  return items > 0 && ok() ? static_cast<std::size_t>(items) : 0;
 }
 
 void Writer::put(std::uint64_t value, std::size_t bytes) {

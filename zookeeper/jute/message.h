@@ -8,13 +8,15 @@
 #include <string>
 #include <string_view>
 
+#include "base/bytes.h"
+
 namespace ticketd::jute {
 
 /// Reads untrusted input. After the first truncated or malformed value, ok() is false, and every
 /// read returns zero or an empty value.
 class Reader {
  public:
-  explicit Reader(std::string_view input) : rest_(input) {}
+  explicit Reader(std::string_view input) : in_(input) {}
 
   std::int32_t i32();
   std::int64_t i64();
@@ -26,15 +28,14 @@ class Reader {
   /// Reads the number of items in a list. Returns 0 for a null list.
   std::size_t count();
 
-  void fail();
-  bool ok() const { return ok_; }
-  std::size_t remaining() const { return rest_.size(); }
+  void fail() { in_.fail(); }
+  bool ok() const { return in_.ok(); }
+  std::size_t remaining() const { return in_.remaining(); }
 
  private:
   std::uint64_t take(std::size_t bytes);
 
-  std::string_view rest_;
-  bool ok_ = true;
+  ByteReader in_;
 };
 
 /// Appends encoded values to a string.
