@@ -79,7 +79,7 @@ std::size_t Parser::take_repeats(std::string_view& input, std::size_t most) cons
 }
 
 Parsed Parser::result(std::string_view text) {
-  const std::string_view from = inline_ ? std::string_view(inline_text_) : text;
+  const std::string_view from = expected_ == Expected::kInline ? inline_text_ : text;
   arguments_.clear();
   for (const Word& word : words_) {
     arguments_.push_back(from.substr(word.at, word.size));
@@ -93,7 +93,6 @@ void Parser::reset() {
   piece_ = {};
   clear_keeping(held_, kBytesKept);
   clear_keeping(inline_text_, kBytesKept);
-  inline_ = false;
   expected_ = Expected::kAny;
   at_ = searched_ = 0;
   if (words_.capacity() > kBytesKept / kWordBytes) {
@@ -244,7 +243,6 @@ Parser::Step Parser::scan_inline(std::string_view text) {
   while (!line.empty() && !is_visible(line.front()) && line.front() != ' ') {
     line.remove_prefix(1);
   }
-  inline_ = true;
   if (!split_words(line, inline_text_, words_)) {
     return wrong("unbalanced quotes in request");
   }

@@ -111,7 +111,6 @@ class Parser {
   std::vector<Word> words_;
   /// The words of an inline command, without quotes.
   std::string inline_text_;
-  bool inline_ = false;
   std::string fault_;
   std::vector<std::string_view> arguments_;
 };

@@ -392,7 +392,6 @@ void Connection::finish_front(tree::Code code) {
   const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(now - request.came);
   for (Counters* counters : {&owner_.counters(), &counters_}) {
     counters->note_answer(static_cast<std::uint64_t>(took.count()));
-    ++counters->sent;
   }
   queued_bytes_ -= kRequestBytes + request.body.size();
   queue_.pop_front();

@@ -9,7 +9,6 @@ namespace ticketd::zookeeper {
 /// Counters of one connection, or their sum over all connections.
 struct Counters {
   std::uint64_t received = 0;
-  std::uint64_t sent = 0;
   std::uint64_t answered = 0;
   std::uint64_t latency_min_ms = 0;
   std::uint64_t latency_max_ms = 0;

@@ -45,7 +45,7 @@ std::string version() {
 std::string short_line(const Connection& client) {
   return " /" + client.address() + "[1](queued=" + std::to_string(client.waiting()) +
          ",recved=" + std::to_string(client.counters().received) +
-         ",sent=" + std::to_string(client.counters().sent) + ")\n";
+         ",sent=" + std::to_string(client.counters().answered) + ")\n";
 }
 
 std::size_t outstanding(const Server& server) {
@@ -59,7 +59,7 @@ std::string server_lines(Server& server) {
   const Counters& all = server.counters();
   return "Latency min/avg/max: " + std::to_string(all.latency_min_ms) + "/" +
          decimal(all.latency_average_ms()) + "/" + std::to_string(all.latency_max_ms) +
-         "\nReceived: " + std::to_string(all.received) + "\nSent: " + std::to_string(all.sent) +
+         "\nReceived: " + std::to_string(all.received) + "\nSent: " + std::to_string(all.answered) +
          "\nConnections: " + std::to_string(server.connections()) +
          "\nOutstanding: " + std::to_string(outstanding(server)) +
          "\nZxid: " + hex(server.tree().zxid()) + "\nMode: " + role.mode +
@@ -96,7 +96,7 @@ std::string say_monitored(Server& server) {
   count("min_latency", server.counters().latency_min_ms);
   add("avg_latency", decimal(server.counters().latency_average_ms()));
   count("packets_received", server.counters().received);
-  count("packets_sent", server.counters().sent);
+  count("packets_sent", server.counters().answered);
   count("num_alive_connections", server.connections());
   count("outstanding_requests", outstanding(server));
   count("znode_count", totals.nodes);

@@ -71,8 +71,6 @@ class Listener : public std::enable_shared_from_this<Listener> {
   void stop();
 
   std::uint16_t port() const { return port_; }
-  /// Number of addresses on which this object listens.
-  std::size_t addresses() const { return sockets_.size(); }
   /// Number of failed accept() calls.
   std::uint64_t failures() const { return failures_; }
 
