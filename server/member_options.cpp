@@ -6,9 +6,9 @@
 #include <memory>
 #include <random>
 
+#include "base/random_id.h"
 #include "base/text/times.h"
 #include "base/version.h"
-#include "replica/members/random_id.h"
 
 namespace ticketd::server {
 
@@ -16,7 +16,7 @@ replica::ReplicaOptions replica_options_of(const NodeOptions& options, const sto
                                            std::uint64_t verified_s) {
   replica::ReplicaOptions replica;
   replica.raft.self = {opened.identity->node, opened.identity->incarnation};
-  replica.raft.seed = replica::random_id();
+  replica.raft.seed = random_id();
   replica.raft.election_timeout_min = options.election_timeout / 2;
   replica.raft.election_timeout_max = options.election_timeout;
   if (options.is_election_timeout_given) replica.raft.margin_round_trips = 0;
@@ -45,7 +45,7 @@ net::TcpOptions peer_options_of(const NodeOptions& options) {
   peer.host = options.host;
   peer.port = options.raft_port;
   peer.election_timeout = options.election_timeout;
-  peer.seed = replica::random_id();
+  peer.seed = random_id();
   return peer;
 }
 

@@ -8,10 +8,10 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <random>
 #include <string>
 #include <utility>
 
+#include "base/random_id.h"
 #include "net/tcp_transport.h"
 #include "replica/local_member.h"
 #include "server/asio_loop.h"
@@ -106,8 +106,7 @@ class NodeProcess {
       }};
   FrontEnds front_ends_{context_, options_, monitor_, permissions_.guard()};
   /// Random id of this process, which it reports to probes (see net::Probed::process).
-  const std::uint64_t process_ =
-      std::uint64_t{std::random_device{}()} << 32 | std::random_device{}();
+  const std::uint64_t process_ = random_id();
   std::string waits_for_;
   MemberDisk disk_{context_,
                    options_,

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/random_id.h"
 #include "store/files/durable.h"
 #include "store/files/layout.h"
 #include "store/files/mapping_faults.h"

@@ -2,11 +2,11 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <random>
 #include <utility>
 
 #include "base/log/log_event.h"
 #include "base/log/logger.h"
+#include "base/random_id.h"
 #include "store/files/durable.h"
 #include "store/files/file_system.h"
 #include "store/files/last_save.h"
@@ -349,11 +349,6 @@ Status LmdbDisk::begin_repair(const DirectoryLock& lock, const DiskOptions& opti
   return created ? replace_damaged(lock) : created;
 } catch (const DatabaseError& error) {
   return Error{"cannot create a new database in " + options.path + ": " + error.what()};
-}
-
-std::uint64_t random_id() {
-  std::random_device source;
-  return static_cast<std::uint64_t>(source()) << 32 | source();
 }
 
 Result<OpenStore> open_store(const DiskOptions& options) {

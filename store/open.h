@@ -30,7 +30,4 @@ struct OpenStore {
 /// the directory's lock. Blocks.
 Result<OpenStore> open_store(const DiskOptions& options);
 
-/// Returns a random id for a journal or a snapshot file.
-std::uint64_t random_id();
-
 }  // namespace ticketd::store

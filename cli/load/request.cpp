@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <iterator>
 #include <numeric>
-#include <random>
 #include <sstream>
 #include <vector>
 
 #include "base/check.h"
+#include "base/random_id.h"
 #include "base/text/percent.h"
 #include "cli/protocol_clients/http.h"
 #include "cli/protocol_clients/redis.h"
@@ -111,11 +111,6 @@ std::size_t first_difference(const std::string& request, const std::string& othe
   return static_cast<std::size_t>(std::ranges::mismatch(request, other).in1 - request.begin());
 }
 
-std::uint64_t fresh_seed() {
-  std::random_device device;
-  return std::uint64_t{device()} << 32 | device();
-}
-
 std::uint64_t scattering_stride(std::uint64_t keys) {
   std::uint64_t stride = keys * 618 / 1000 + 1;
   while (std::gcd(stride, keys) != 1) {
@@ -131,7 +126,7 @@ RequestWriter::RequestWriter(const Work& work, std::string_view host)
       stride_(scattering_stride(work.keys)),
       request_(request_with(work, host, {})),
       is_ascending_(work.ascending),
-      uuids_(fresh_seed()) {
+      uuids_(random_id()) {
   ENSURE(keys_ >= 1 && keys_ <= kKeysMax);
   if (keys_ > 1) {
     ENSURE(work.takes_tickets() && !work.sequence.empty());

@@ -11,10 +11,10 @@
 #include <cstdlib>
 #include <cstring>
 #include <mutex>
-#include <random>
 #include <system_error>
 #include <thread>
 
+#include "base/random_id.h"
 #include "base/text/escaped.h"
 #include "base/text/hex.h"
 #include "cli/commands/commands.h"
@@ -82,9 +82,7 @@ std::string owner_suffix() {
 /// Returns a unique owner id, HOST:PID:RANDOM. The random part is needed because processes in
 /// different containers may have the same host name and process id.
 std::string new_owner() {
-  std::random_device random;
-  return owner_prefix() + std::to_string(::getpid()) + ":" +
-         hex(std::uint64_t{random()} << 32 | random()) + owner_suffix();
+  return owner_prefix() + std::to_string(::getpid()) + ":" + hex(random_id()) + owner_suffix();
 }
 
 /// Returns true if `owner` is a `ticketd lock` that waits for this process. Only the environment

@@ -1,6 +1,6 @@
 #include "replica/members/old_members.h"
 
-#include "replica/members/random_id.h"
+#include "base/random_id.h"
 
 namespace ticketd::replica {
 

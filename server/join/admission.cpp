@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "base/log/logger.h"
+#include "base/random_id.h"
 #include "net/client.h"
 #include "replica/members/joining.h"
-#include "replica/members/random_id.h"
 #include "services/ticket/command.h"
 #include "store/files/permissions.h"
 
@@ -143,7 +143,7 @@ Status found_cluster(store::LmdbDisk& disk, raft::NodeId node, const raft::Addre
                      const std::vector<std::string>& founders) {
   store::Identity identity;
   identity.node = node;
-  identity.cluster_id = replica::random_id();
+  identity.cluster_id = random_id();
   identity.incarnation = raft::Incarnation(1);  // the index of the entry that bootstrap() writes
   raft::Member self;
   self.id = {identity.node, identity.incarnation};
@@ -163,7 +163,7 @@ Result<store::Identity> apply_to_rejoin(store::LmdbDisk& disk) {
   if (!opened.readmission) {
     store::Identity asking;
     asking.node = opened.identity->node;
-    asking.join_token = replica::random_id();
+    asking.join_token = random_id();
     asking.replace = true;
     asking.learner = stays_learner(opened);
     asking.contacts = addresses_of_others(opened);

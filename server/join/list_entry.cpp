@@ -7,10 +7,10 @@
 
 #include "base/address.h"
 #include "base/log/logger.h"
+#include "base/random_id.h"
 #include "net/client.h"
 #include "net/sockets.h"
 #include "replica/members/joining.h"
-#include "replica/members/random_id.h"
 #include "server/join/advertised.h"
 #include "server/join/prober.h"
 
@@ -192,7 +192,7 @@ std::optional<net::JoinReply> ListEntry::ask(const replica::Verdict& verdict,
     }
     store::Identity asking;
     asking.node = self->node;
-    asking.join_token = replica::random_id();
+    asking.join_token = random_id();
     asking.replace = self->replace;
     asking.learner = self->learner;
     reply = client.call_leader(verdict.contacts, replica::join_call(asking, addresses));

@@ -10,8 +10,8 @@
 #include "base/check.h"
 #include "base/log/log_event.h"
 #include "base/log/logger.h"
+#include "base/random_id.h"
 #include "replica/members/joining.h"
-#include "replica/members/random_id.h"
 #include "replica/services.h"
 #include "server/join/advertised.h"
 #include "server/join/cluster_search.h"
@@ -161,7 +161,7 @@ Status MemberDisk::apply(const std::string& contact, bool replace) {
   // Keep the token of an earlier attempt, because only its reply may have been lost.
   store::Identity identity = disk_->opened().identity.value_or(store::Identity{});
   identity.node = begin_.node;
-  if (identity.join_token == 0) identity.join_token = replica::random_id();
+  if (identity.join_token == 0) identity.join_token = random_id();
   identity.replace = identity.replace || replace;
   identity.learner = begin_.learner;
   identity.contacts = {contact};

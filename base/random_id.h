@@ -1,10 +1,10 @@
-// Random ids for clusters, and for nodes that join one.
+// Ids and seeds that differ between runs. base/random.h has repeatable numbers.
 #pragma once
 
 #include <cstdint>
 #include <random>
 
-namespace ticketd::replica {
+namespace ticketd {
 
 /// Returns a random id, which is never 0.
 inline std::uint64_t random_id() {
@@ -13,4 +13,4 @@ inline std::uint64_t random_id() {
   return any(device);
 }
 
-}  // namespace ticketd::replica
+}  // namespace ticketd
