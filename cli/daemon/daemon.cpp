@@ -14,9 +14,12 @@
 #include <utility>
 
 #include "cli/console.h"
+#include "store/files/descriptor.h"
 
 namespace ticketd::cli {
 namespace {
+
+using store::Descriptor;
 
 /// Maximum number of bytes that repeat_log() copies. The last lines contain the cause of a failure.
 constexpr off_t kRepeatedBytesMax = 64 << 10;
@@ -58,23 +61,6 @@ void pass_ending_signals_on() {
 Error system_error(const std::string& what, int code) {
   return Error{"cannot " + what + ": " + std::strerror(code)};
 }
-
-/// Closes a file descriptor in its destructor.
-class Descriptor {
- public:
-  explicit Descriptor(int number = -1) : number_(number) {}
-  Descriptor(Descriptor&& other) noexcept : number_(std::exchange(other.number_, -1)) {}
-  Descriptor& operator=(Descriptor&& other) = delete;
-  ~Descriptor() { close(); }
-
-  int number() const { return number_; }
-  void close() {
-    if (number_ >= 0) ::close(std::exchange(number_, -1));
-  }
-
- private:
-  int number_;
-};
 
 Status detach(int log) {
   if (::setsid() < 0) return system_error("begin a session", errno);
