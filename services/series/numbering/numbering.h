@@ -39,7 +39,7 @@ struct PrintedNumber {
 /// Prints and reads the numbers of one series. The state machine and the command line share it.
 ///
 ///   const Numbering numbering(summary.definition, summary.earlier);
-///   numbering.text({"2026", 42}, {date, numbering.current_format()});  // INV-2026-00042
+///   numbering.text("2026", 42, {date, numbering.current_format()});  // INV-2026-00042
 class Numbering {
  public:
   /// Requires has_valid_formats().
