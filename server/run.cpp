@@ -103,7 +103,7 @@ void NodeProcess::report_to_manager() {
     // Report READY even without a leader, because the first of three nodes may wait a long time for
     // the second.
     manager_.tell("READY=1\nSTATUS=" +
-                  (member_ ? role_in_words(member_->replica()) : "waiting for " + waits_for_));
+                  (member_ ? role_in_words(member_->replica()) : monitor_.waiting_text()));
   }
   if (manager_.watchdog()) manager_.alive();
   manager_timer_.expires_after(

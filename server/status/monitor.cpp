@@ -17,7 +17,7 @@ std::string leader_fault(replica::Replica& replica) {
 
 std::vector<http::Check> Monitor::checks() {
   if (member_.replica == nullptr) {
-    return {{"membership", "this node is waiting " + waits_for_}};
+    return {{"membership", "this node is " + waiting_text()}};
   }
   replica::Replica& replica = *member_.replica;
   const raft::Node& node = replica.node();

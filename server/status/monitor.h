@@ -62,8 +62,12 @@ class Monitor final : public http::Monitor {
   void set(Section section) { section_ = std::move(section); }
   /// Call this before the first request.
   void set(Security security) { security_ = security; }
-  /// Sets what the node is waiting for before it can join its cluster.
-  void set_waits_for(const std::string& reason) { waits_for_ = "for " + reason; }
+  /// Sets what the node is waiting for before it can join its cluster. Empty means its admission.
+  void set_waits_for(const std::string& reason) { waits_for_ = reason; }
+  std::string waiting_text() const {
+    return "waiting " +
+           (waits_for_.empty() ? "to be admitted to its cluster" : "for " + waits_for_);
+  }
   /// Call this when the node is about to shut down. From then on, reports the node as not ready, so
   /// that it gets no new clients.
   void leave() { leaves_ = true; }
@@ -107,7 +111,7 @@ class Monitor final : public http::Monitor {
   Member member_;
   Section section_ = [](const http::Exchange&, const auto& done) { done({}); };
   Security security_;
-  std::string waits_for_ = "to be admitted to its cluster";
+  std::string waits_for_;
   bool leaves_ = false;
   const std::chrono::system_clock::time_point began_ = std::chrono::system_clock::now();
 };

@@ -4,8 +4,9 @@
 import ctypes
 import shutil
 
+from support import isolation
 from support.harness import ProcessTest, main, wait_until
-from support.http_client import ticket
+from support.http_client import curl, ticket
 from support.node import LEADING, SERVING, VOTER, Node, ticketd
 from support.suggested_commands import follow_to_start
 
@@ -69,6 +70,15 @@ class StartLines(ProcessTest):
             node.rejoin()  # although their --join names no leader
         self.first.wait_line(VOTER)
         self.assertLess(1, self.first.ticket())
+
+    def test_an_emptied_first_node_says_that_it_waits_for_its_admission(self):
+        self.begin("--dir", "elsewhere")
+        self.others[1].kill()
+        self.first.kill()
+        shutil.rmtree(self.first.data)
+        self.first.http_port = isolation.free_port()
+        self.first.run_until("asking .* to join", "--http_port", self.first.http_port)
+        self.assertIn("waiting to be admitted", curl(f"{self.first.url}readyz").text)
 
     def test_found_no_keeps_an_empty_node_waiting(self):
         for config in ("found = no\n", "found = no\npath = volume\n"):
