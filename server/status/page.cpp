@@ -58,8 +58,8 @@ Html with_commands(std::string_view text) {
   while (true) {
     const std::size_t begin = text.find('`');
     const std::size_t end = text.find('`', begin + 1);
+    if (end == std::string_view::npos) return out << visible(text, false);
     out << visible(text.substr(0, begin), false);
-    if (begin == std::string_view::npos || end == std::string_view::npos) return out;
     out << "<code>" << visible(text.substr(begin + 1, end - begin - 1), false) << "</code>";
     text.remove_prefix(end + 1);
   }

@@ -131,6 +131,15 @@ TEST_CASE("the banner formats a command, and is red if all series are paused") {
   CHECK(has(banner(2), "run <code>ticketd series resume NAME FILE</code>"));
 }
 
+TEST_CASE("a warning keeps its end with any number of backticks") {
+  for (const char* version : {"a last", "a`b last", "a`b`c last", "a`b`c`d last"}) {
+    CAPTURE(version);
+    Page shown = page();
+    change(shown.view, 2, [&](net::MemberView& member) { member.status->version = version; });
+    CHECK(has(between(html_of(shown), "<h2>Worth a look", "</section>"), " last"));
+  }
+}
+
 TEST_CASE("the page lists silent members first") {
   Page shown = page();
   change(shown.view, 2, [](net::MemberView& member) { member.last_heard_us = 40'000'000; });
