@@ -45,6 +45,8 @@ TEST_CASE("malformed request lines are refused") {
                            "POST a HTTP/1.1",
                            "POST ftp://h/ HTTP/1.1",
                            "POST http:///a HTTP/1.1",
+                           "POST http HTTP/1.1",
+                           "POST https HTTP/1.1",
                            "PO(ST / HTTP/1.1",
                            "POST http://a@b/ HTTP/1.1",
                            "POST h:80 HTTP/1.1",
