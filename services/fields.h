@@ -32,6 +32,8 @@ namespace ticketd::services {
 inline constexpr std::size_t kFieldBytesMax = 255;
 /// Default limit of a number. It is low enough that the sum of two cannot overflow.
 inline constexpr std::uint64_t kFieldNumberMax = std::numeric_limits<std::int64_t>::max();
+/// Most elements to reserve memory for, because a damaged list may seem longer than it is.
+inline constexpr std::size_t kReservedMax = 4'096;
 
 /// Matches `Type`, with or without const.
 template <class T, class Type>
@@ -197,7 +199,7 @@ struct FieldReader {
   void list(std::vector<T>& all, std::size_t most) {
     std::uint64_t size = 0;
     number(size, 0, most);
-    all.reserve(std::min<std::size_t>(size, in.remaining()));
+    all.reserve(std::min<std::size_t>({size, in.remaining(), kReservedMax}));
     while (in.ok() && all.size() < size) nested(all.emplace_back());
   }
 

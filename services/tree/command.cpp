@@ -16,9 +16,6 @@ constexpr std::uint8_t kVersion = 2;
 /// Maximum length of a session password that a client may send.
 constexpr std::size_t kPasswordBytesMax = 64;
 
-/// Maximum number of operations to reserve memory for, because a malformed entry may claim to
-/// contain more operations than it does.
-constexpr std::size_t kReservedMax = 4'096;
 /// Initial buffer size for encoding an operation. Enough for a typical operation with little data.
 constexpr std::size_t kUsualOperationBytes = 63;
 
@@ -158,7 +155,7 @@ Result<Batch> decode_batch(std::string_view entry) {
   batch.time_ms = in.varint();
   std::size_t operations = 0;
   for (ByteReader counted = in; counted.remaining() > 0; ++operations) counted.string(entry.size());
-  batch.operations.reserve(std::min(operations, kReservedMax));
+  batch.operations.reserve(std::min(operations, services::kReservedMax));
   while (in.ok() && in.remaining() > 0) {
     const Status decoded = decode_into(in.string(entry.size()), batch.operations.emplace_back());
     if (!decoded) return decoded.error();

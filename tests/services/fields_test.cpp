@@ -55,5 +55,20 @@ TEST_CASE("added fields are refused if they are empty, unknown or truncated") {
   }
 }
 
+TEST_CASE("a long list is read, but its claimed length alone reserves little memory") {
+  const std::vector<std::string> names(3 * kReservedMax, "n");
+  FieldWriter writer;
+  writer.list(names, kFieldNumberMax);
+  std::string bytes = writer.out.take();
+  const auto read = [&bytes] {
+    std::vector<std::string> list;
+    FieldReader{ByteReader(bytes)}.list(list, kFieldNumberMax);
+    return list;
+  };
+  CHECK(read() == names);
+  bytes[bytes.find('n')] = '\xff';
+  CHECK(read().capacity() <= kReservedMax);
+}
+
 }  // namespace
 }  // namespace ticketd::services
