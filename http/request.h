@@ -17,6 +17,7 @@ enum class Method : std::uint8_t { kGet, kHead, kPost, kPut, kDelete, kOptions, 
 /// Indexed by Method. The position after the last name is kOther.
 inline constexpr std::string_view kMethodNames[] = {"GET", "HEAD",   "POST",
                                                     "PUT", "DELETE", "OPTIONS"};
+static_assert(std::size(kMethodNames) == static_cast<std::size_t>(Method::kOther));
 
 /// A complete and well-formed request. The views are valid until the next call of Parser::next().
 struct Request {
