@@ -3,6 +3,21 @@
 # Ctrl-C ends the whole run, even if the current step handles the signal itself.
 trap 'exit 130' INT
 
+# Tests with real nodes mostly wait. Work that only needs a processor runs in that idle time.
+declare -A running=()  # process groups, by name
+trap 'for group in "${running[@]}"; do kill -- "-$group" 2>/dev/null || true; done' EXIT
+begin() {  # name, command
+  setsid scripts/when-idle bash -c "$2" >"build/$1.txt" 2>&1 </dev/null &
+  running[$1]=$!
+}
+finish() {  # name
+  local status=0
+  echo "== waiting for the background job '$1'"
+  wait "${running[$1]}" || { cat "build/$1.txt"; status=1; }
+  unset "running[$1]"
+  return "$status"
+}
+
 # Prints the matching lines of the build's catalog, which cmake/Tests.cmake describes.
 select_tests() {  # preset, patterns for names or labels
   local catalog=build/$1/tests/catalog pattern

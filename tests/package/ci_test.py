@@ -26,7 +26,6 @@ echo "${0##*/}" "$@" >>"$CALLS"
 STAND_INS = {**{f"scripts/{name}": RECORD for name in GATE_STEPS + FURTHER_STEPS},
              **dict.fromkeys(("bench/compare", "bench/cost", "bench/limits", "compiler"), RECORD),
              "scripts/demo": RECORD + "cmake --preset release",
-             "scripts/lint": RECORD + "cmake --preset debug",
              "scripts/when-idle": '#!/bin/sh\nexec "$@"'}
 PROJECT = """
 cmake_minimum_required(VERSION 3.25)
@@ -218,6 +217,10 @@ class FullRun(TinyProject):
         self.write(".gitignore", "build\ncalls\n")
         self.assert_exit(0, f"git init -q && {COMMIT}")
 
+    def steps(self):
+        """Leaves out the compiler, which also runs in the background."""
+        return [call for call in self.calls if call != "compiler"]
+
     def test_all_runs_each_tier_and_step_and_names_what_failed_at_the_end(self):
         self.assert_exit(0, "scripts/test --all")
         self.assertCountEqual(["one", "gate", "long"] * 2, self.cases())
@@ -230,12 +233,25 @@ class FullRun(TinyProject):
     def test_an_interrupted_step_ends_the_whole_run(self):
         for command in ("scripts/test --all", "scripts/search 60"):
             self.assertNotIn("repeat", self.assert_exit(130, command, INTERRUPTED="fault-run"))
-            self.assertIn("fault-run", self.calls[-1])
+            self.assertIn("fault-run", self.steps()[-1])
+
+    def test_all_reports_a_failed_build_in_the_background_with_the_step_that_needs_it(self):
+        said = self.assert_exit(1, "scripts/test --all", FAILING="compiler")
+        self.assertEqual([f"scripts/test --preset {preset}"
+                          for preset in ("tsan threads", "asan", "release")],
+                         said.partition("steps failed\n")[2].splitlines())
+
+    def test_an_interruption_ends_the_builds_in_the_background(self):
+        os.mkfifo(self.tree / "compiling")
+        self.write("compiler", '#!/bin/sh\necho >../../compiling; sleep 60; echo late >>"$CALLS"')
+        self.write("scripts/tryton", "#!/bin/sh\ncat compiling")
+        self.assert_exit(130, "scripts/test --all", INTERRUPTED="fault-run")
+        self.assertNotIn("late", self.calls)
 
     def test_all_continues_after_an_interruption_and_remembers_a_failure(self):
         self.assert_exit(130, "scripts/test --all", FAILING="tryton", INTERRUPTED="fault-run")
         said = self.assert_exit(1, "scripts/test --all")
-        self.assertRegex(self.calls[0], "^fault-run")
+        self.assertRegex(self.steps()[0], "^fault-run")
         self.assertTrue(said.endswith("steps failed\nscripts/tryton\n"), said)
         self.assert_exit(0, "scripts/test --all")
         self.assertIn("tryton", self.calls)
