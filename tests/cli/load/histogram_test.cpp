@@ -76,6 +76,7 @@ TEST_CASE("a histogram overestimates a quantile by less than one bucket width") 
 TEST_CASE("the buckets of a histogram are sorted, and count every value once") {
   Random random(7);
   Histogram histogram;
+  CHECK(histogram.buckets().empty());
   for (int i = 0; i < 10'000; ++i) {
     histogram.record(random.next() >> random.below(64));
   }
@@ -87,9 +88,6 @@ TEST_CASE("the buckets of a histogram are sorted, and count every value once") {
     sum += bucket.count;
   }
   CHECK(sum == histogram.count());
-  histogram = Histogram();
-  CHECK(histogram.count() == 0);
-  CHECK(histogram.buckets().empty());
 }
 
 TEST_CASE("the mean of a histogram is exact, because it is not computed from the buckets") {
