@@ -22,7 +22,7 @@ struct Origin {
     kService,
   };
   Source source = Source::kCommandLine;
-  /// For messages. The other sources have the name of the variable, or FILE:LINE.
+  /// For messages: "command line", the name of the variable, or FILE:LINE. Empty for kService.
   std::string place = "command line";
 };
 

@@ -1,7 +1,6 @@
 // series take --file: numbers all references of a file.
 #include <unistd.h>
 
-#include <algorithm>
 #include <optional>
 #include <utility>
 #include <variant>

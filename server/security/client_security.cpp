@@ -2,7 +2,6 @@
 
 #include <asio/post.hpp>
 #include <utility>
-#include <vector>
 
 #include "base/log/logger.h"
 #include "net/tls/validity.h"
