@@ -5,6 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "base/digest.h"
+
 namespace ticketd::tree {
 namespace {
 
@@ -36,6 +38,31 @@ TEST_CASE("every operation survives encoding and decoding") {
     const auto batch = decode_batch(encode_batch(1, 2, encoded, large_sessions));
     REQUIRE(batch.ok());
     CHECK(*batch == Batch{1, 2, kOperations, large_sessions});
+  }
+}
+
+TEST_CASE("every operation has the same bytes as in the logs of earlier releases") {
+  const std::string write =
+      "024d020302026970093132372e302e302e310664696765737408616e6e3a6861736809"
+      "00022f61056461746101010664696765737408616e6e3a68617368030109"
+      "00022f610000010000"
+      "01022f6107000000"
+      "02022f610007000000"
+      "02022f6101ffffffff"
+      "03022f610007000000"
+      "04022f6107000000"
+      "05f8ffffff"
+      "06022f6109";
+  const std::vector<std::string> released{
+      "001070707070707070707070707070707070904e",
+      "014d10707070707070707070707070707070700500000000000000904e",
+      write,
+      "034d0204",
+      "04022f6105",
+      "05"};
+  REQUIRE(released.size() == kOperations.size());
+  for (std::size_t i = 0; i < released.size(); ++i) {
+    CHECK(hexadecimal(encode(kOperations[i])) == released[i]);
   }
 }
 
