@@ -22,7 +22,7 @@ from support.shim import EXECUTIONS, NAMES
 INTERVAL_S = 3 * 86_400
 
 
-class RepairSteps(ProcessTest):
+class DamagedNode(ProcessTest):
     def setUp(self):
         self.cluster = self.new_cluster(0, "--db-size", 20)
         self.shims = troubles.begin_with_shims(self.cluster)
@@ -62,6 +62,8 @@ class RepairSteps(ProcessTest):
             return response.status == 200
         return False
 
+
+class RepairSteps(DamagedNode):
     def stop_by_kill(self):
         self.node.kill()
 
@@ -116,6 +118,17 @@ class RepairSteps(ProcessTest):
         self.assertNotEqual(0, self.node.rejoin(wait=False).wait_exit(30))
         self.node.wait_line(pattern)
         self.assertTrue(self.damaged == (self.node.directory / "data.mdb").read_bytes())
+
+    def test_a_node_that_is_admitted_but_cannot_catch_up_keeps_its_damaged_data(self):
+        self.damage()
+        self.node.advertise = "127.0.0.77"  # the leader cannot reach it there
+        self.node.rejoin(wait=False)
+        self.node.wait_line("waiting for the leader to connect")
+        self.node.stop()
+        self.assertTrue(self.keeps_data_or_votes())
+        self.node.advertise = None
+        self.node.rejoin(wait=False)
+        wait_until(self.is_repaired, "the repair", 30)
 
     def test_a_signal_stops_a_node_that_is_restarting_for_a_repair(self):
         for number in (signal.SIGTERM, signal.SIGINT):
