@@ -11,6 +11,7 @@ from support.harness import TIMING, ProcessTest, main, wait_until
 from support.http_client import Connection, NoAnswer, NotConnected, curl, request_bytes, ticket
 from support.node import LEARNER, VOTER, ticketd
 from support.packages import require
+from support.redis_client import redis_cli
 
 # Bind-mounts the file $0 over the kernel's boot id, then runs the command.
 AS_IF_BOOTED = 'mount --bind "$0" /proc/sys/kernel/random/boot_id && exec "$@"'
@@ -79,6 +80,17 @@ class Levels(DurabilityTest):
         learner.wait_line(LEARNER)
         self.assertEqual("learner", cluster.members()[2]["suffrage"])
         self.assertGreater(self.incarnation(learner), before)
+
+    def test_a_learner_that_was_promoted_during_a_power_cut_rejoins_as_a_voter(self):
+        cluster = self.new_cluster(0, "--durability", "medium")
+        leader = cluster.add(1, redis=True).start()
+        learner = cluster.add(2, under=self.under_boot(cluster, "first"))
+        learner.join(leader, "--learner")
+        self.cut_power(cluster, learner)
+        self.assertIn("has not caught up", redis_cli(leader, "RAFT.ADDVOTER", 2, learner.peer))
+        learner.rejoin(wait=False)
+        learner.wait_line("a power cut or a failed flush may have lost")
+        cluster.wait_voters(1, 2)
 
     def test_a_rejoin_after_a_power_cut_may_be_interrupted_at_any_point(self):
         cluster = self.begin(3, "--durability", "medium")

@@ -289,6 +289,15 @@ class OneNode(ProcessTest):
         held[0][0].close()
         wait_until(lambda: greet("127.0.0.1")[1], "another connection", 10)
 
+    def test_conf_shows_the_value_of_each_option(self):
+        node = self.new_cluster().add(1, "--zookeeper-client-connections", 3,
+                                      "--zookeeper-min-timeout", "8s",
+                                      "--zookeeper-max-timeout", "90s", zookeeper=True).start()
+        self.assertEqual(
+            [f"clientPort={node.zookeeper_port}", "tickTime=4000", "maxClientCnxns=3",
+             "minSessionTimeout=8000", "maxSessionTimeout=90000"],
+            zookeeper_wire.four_letter_word((node.host, node.zookeeper_port), "conf").split())
+
     def test_the_tree_survives_a_killed_node(self):
         node = self.new_cluster().add(1, zookeeper=True)
         node.start()

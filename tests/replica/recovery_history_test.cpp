@@ -3,12 +3,14 @@
 
 #include <map>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "base/random.h"
 #include "replica/recovery.h"
 #include "replica/services.h"
+#include "services/lock/encoding.h"
 #include "services/ticket/state_machine.h"
 #include "tests/services/map_records.h"
 
@@ -33,6 +35,8 @@ class Data {
     apply(position_.term, &command);
     return command.outcomes().front();
   }
+
+  void put(std::string_view key, std::string_view value) { records_.put(key, value); }
 
   RecoveryPlan plan(std::uint64_t forward) {
     store::Opened opened;
@@ -106,6 +110,13 @@ TEST_CASE("numbers only grow through any history of restores that include the ot
 
 TEST_CASE("numbers repeat in a history of restores that ignore the other copies") {
   CHECK_FALSE(numbers_grow(0, false));
+}
+
+TEST_CASE("a plan knows that locks were used, even if only their last fencing number remains") {
+  Data cluster;
+  CHECK_FALSE(cluster.plan(kHistoryForward).uses_locks);
+  cluster.put(lock::kNumberKey, lock::encode_number(7));
+  CHECK(cluster.plan(kHistoryForward).uses_locks);
 }
 
 }  // namespace

@@ -51,6 +51,11 @@ net::StatusReply reply(MemberId self, Role role) {
   out.used_bytes = 12u << 20;
   out.free_bytes = 988u << 20;
   out.journal_flushes = 42;
+  out.checkpoints = 6;
+  out.checkpoint_bytes = 9u << 20;
+  out.last_checkpoint_bytes = 2u << 20;
+  out.snapshots_made = 4;
+  out.snapshots_installed = 1;
   out.version = "0.1.0";
   out.members = {member(id(1, 1), true), member(id(2, 3), true), member(id(3, 5), false)};
   for (net::MemberView& view : out.members) {
@@ -177,11 +182,11 @@ TEST_CASE("the status in JSON has the documented fields") {
                                         {"free_bytes", 988u << 20},
                                         {"low", false}});
   CHECK(json["disk"] == nlohmann::json{{"journal_flushes", 42},
-                                       {"checkpoints", 0},
-                                       {"checkpoint_bytes", 0},
-                                       {"last_checkpoint_bytes", 0},
-                                       {"snapshots_made", 0},
-                                       {"snapshots_installed", 0}});
+                                       {"checkpoints", 6},
+                                       {"checkpoint_bytes", 9u << 20},
+                                       {"last_checkpoint_bytes", 2u << 20},
+                                       {"snapshots_made", 4},
+                                       {"snapshots_installed", 1}});
   CHECK(json["version"] == "0.1.0");
   CHECK(json["members"][1] == nlohmann::json{{"id", 2},
                                              {"incarnation", 3},
@@ -280,7 +285,7 @@ format   log format 3; some members cannot read format 4 yet
 state    3 sequences, 5 idempotency keys, digest 0000000000001234
 space    12.0 MiB of 1000.0 MiB used, 988.0 MiB free
 load     - tickets/s, p99 - in the last minute
-disk     42 flushes, 0 checkpoints (0.0 MiB, the last 0.0 MiB), snapshots: 0 made, 0 installed
+disk     42 flushes, 6 checkpoints (9.0 MiB, the last 2.0 MiB), snapshots: 4 made, 1 installed
 
 ID  ROLE      SUFFRAGE  PEER            HTTP            REDIS           DURABILITY  VERSION  FORMAT  TLS  MATCH  LAG  LAST HEARD  APPLIED  UPTIME              VERIFIED
 1   leader    voter     127.0.0.1:9001  127.0.0.1:8001  127.0.0.1:7001  high        0.1.0    4       -      110    0           -       97     2 h  2023-11-14T22:13:20Z
