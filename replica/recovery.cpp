@@ -307,7 +307,7 @@ Result<RecoveryPlan> plan_recovery(const store::Opened& opened, services::Record
   for (const services::StateMachine* machine : machines().all()) {
     if (!machine->recovery_prefix().empty()) add_records(machine->recovery_prefix());
   }
-  // These two records only show whether locks and the tree have been used.
+  // add_record() sets `uses_locks` and `uses_tree` from the following records.
   add_records(lock::kNumberKey);
   add_records(tree::kTotalsKey);
   return plan;
