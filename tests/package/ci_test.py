@@ -238,7 +238,7 @@ class FullRun(TinyProject):
     def test_all_reports_a_failed_build_in_the_background_with_the_step_that_needs_it(self):
         said = self.assert_exit(1, "scripts/test --all", FAILING="compiler")
         self.assertEqual([f"scripts/test --preset {preset}"
-                          for preset in ("tsan threads", "asan", "release")],
+                          for preset in ("release", "tsan threads", "asan")],
                          said.partition("steps failed\n")[2].splitlines())
 
     def test_an_interruption_ends_the_builds_in_the_background(self):
