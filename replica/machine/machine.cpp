@@ -16,6 +16,7 @@ namespace {
 
 /// Long enough for all members to have measured a change of the network.
 constexpr raft::Micros kFarForAtLeast = 3'000'000, kFarForReportsMin = 12;
+constexpr raft::Micros kTimeoutsOfShortRest = 6;
 
 }  // namespace
 
@@ -28,7 +29,8 @@ Machine::Machine(const Context& context, const Peers& peers, const Applier& appl
       links_(context),
       report_(std::move(report)),
       trial_(context, peers, links_, report_),
-      rest_(kTimeoutsBetweenHandovers * context.options.raft.election_timeout_max) {}
+      rest_(kTimeoutsBetweenHandovers * context.options.raft.election_timeout_max),
+      short_rest_(kTimeoutsOfShortRest * context.options.raft.election_timeout_max) {}
 
 // --- Measuring -----------------------------------------------------------------------------------
 
@@ -45,7 +47,7 @@ void Machine::describe(net::MemberStatus& status) const {
   status.disk_hangs = disk_.hangs();
   status.is_starved = starvation_.is_starved();
   status.checkpoint_us = disk_.slowest_checkpoint(now);
-  status.rests_after = rest_.lasts(now) ? rests_after_ : Trouble::kNone;
+  status.rests_after = rest_.lasts(now) || short_rest_.lasts(now) ? rests_after_ : Trouble::kNone;
   status.doubted_term = trial_.doubted_term();
   status.is_stopping = context_.host.life() >= services::Life::kStopping;
   links_.describe(status);
@@ -151,6 +153,8 @@ bool Machine::must_wait(Trouble trouble, raft::Time now) const {
   if (awaits_successor_ && rest_.lasts(now)) return true;
   // Leadership cannot return to a resting voter for distance, or to a full one for any cause.
   if (trouble == Trouble::kDistance || context_.disk.space().full) return false;
+  // Free space does not depend on who leads, so the rests of other voters say nothing about it.
+  if (trouble == Trouble::kSpace) return sent_.rests_after == trouble;
   return std::ranges::any_of(context_.members().members(), [&](const raft::Member& member) {
     const net::MemberStatus* status = last_report(member.id);
     return status != nullptr && status->rests_after == trouble && peers_.is_present(member.id);
@@ -187,7 +191,7 @@ void Machine::hand_over(Trouble trouble, raft::MemberId successor, raft::Time no
 }
 
 void Machine::rest(Trouble trouble, raft::Time now) {
-  rest_.begin(now);
+  (trouble == Trouble::kNetwork ? short_rest_ : rest_).begin(now);
   rests_after_ = trouble;
 }
 

@@ -70,7 +70,8 @@ class Machine {
   Ranking ranking_{std::vector<Voter>()};
   /// When this leader hands over if it stays far from a majority.
   std::optional<raft::Time> too_far_at_;
-  Backoff rest_;
+  /// A lost contact is often a single stall, so the rest after it is shorter.
+  Backoff rest_, short_rest_;
   net::Trouble rests_after_ = net::Trouble::kNone;
   /// True from the start of a handover until another member leads.
   bool awaits_successor_ = false;

@@ -134,7 +134,7 @@ TEST_CASE_FIXTURE(Sites, "a deposed leader gets leadership back for its place on
     return from == 1 || to == 1 ? 25'000U : 50'000U;
   };
   REQUIRE(leader_after(5) == 1);
-  for (const raft::Micros rest : {15U, 30U}) {
+  for (const raft::Micros rest : {3U, 6U, 12U}) {
     network.cut(raft::NodeId(1));
     world.run_for(2 * kSecond);
     network.heal();

@@ -184,13 +184,8 @@ TEST_CASE_FIXTURE(Handovers, "a starved leader stays until another voter has rec
 TEST_CASE_FIXTURE(Handovers, "two leaders in a row hand over for lack of space") {
   afflict(1, Flaw::kLowSpace);
   REQUIRE(leader_after(kSecond) == 2);
-  SUBCASE("at once if the disk is full") { afflict(2, Flaw::kFullDisk); }
-  SUBCASE("after the rest if it still serves") {
-    afflict(2, Flaw::kLowSpace);
-    REQUIRE(leader_after(13 * kSecond) == 2);
-    CHECK(std::holds_alternative<ticket::Done>(take(2)));
-    world.run_for(kSecond);
-  }
+  SUBCASE("the second disk is full") { afflict(2, Flaw::kFullDisk); }
+  SUBCASE("the second disk is nearly full") { afflict(2, Flaw::kLowSpace); }
   CHECK(leader_after(kSecond) == 3);
 }
 
