@@ -147,16 +147,17 @@ bool Machine::has(Trouble trouble, raft::Time now) const {
   return (space.low || space.full) && majority_has_space(context_, peers_);
 }
 
-/// During a rest, a handover that has failed is not repeated. Neither is one whose cause is back,
-/// because that cause may move with the leadership.
+/// A node pauses before it repeats a handover that has failed, or whose cause is back. It also
+/// waits while another voter rests for the same cause, which may have moved with the leadership.
 bool Machine::must_wait(Trouble trouble, raft::Time now) const {
-  if (awaits_successor_ && rest_.lasts(now)) return true;
+  const bool pauses = now < pause_ends_at_;
+  if (pauses && awaits_successor_) return true;
   // Leadership cannot return to a resting voter for distance, or to a full one for any cause.
   if (trouble == Trouble::kDistance || context_.disk.space().full) return false;
-  // Free space does not depend on who leads, so the rests of other voters say nothing about it.
-  if (trouble == Trouble::kSpace) return sent_.rests_after == trouble;
+  if (pauses && rests_after_ == trouble) return true;
+  if (trouble == Trouble::kSpace) return false;  // free space does not depend on who leads
   return std::ranges::any_of(context_.members().members(), [&](const raft::Member& member) {
-    const net::MemberStatus* status = last_report(member.id);
+    const net::MemberStatus* status = peers_.book().status(member.id);
     return status != nullptr && status->rests_after == trouble && peers_.is_present(member.id);
   });
 }
@@ -178,6 +179,7 @@ void Machine::hand_over(Trouble trouble, raft::MemberId successor, raft::Time no
   rest(trouble, now);
   report_();  // otherwise the successor could hand back before it knows of the trouble
   awaits_successor_ = true;
+  pause_ends_at_ = now + kTimeoutsBetweenHandovers * context_.options.raft.election_timeout_max;
   const LogEvent event("handing_over", {{"peer", successor.node.value}});
   if (trouble == Trouble::kDistance) {
     return logger::info("node {} is much nearer to a majority; transferring leadership to it",

@@ -73,6 +73,8 @@ class Machine {
   /// A lost contact is often a single stall, so the rest after it is shorter.
   Backoff rest_, short_rest_;
   net::Trouble rests_after_ = net::Trouble::kNone;
+  /// Unlike a rest, the pause after a handover does not grow, because requests may be waiting.
+  raft::Time pause_ends_at_;
   /// True from the start of a handover until another member leads.
   bool awaits_successor_ = false;
   raft::Term deposed_in_;

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <set>
+#include <utility>
 
 #include "tests/replica/cluster.h"
 
@@ -47,6 +48,18 @@ struct Handovers : Cluster {
         return (from == id || to == id) && from != 1 && to != 1 ? 3'600 * kSecond : 0;
       };
     }
+  }
+  /// Lets node 1 hand over for this trouble, and ends the trouble.
+  void hand_over_for(Flaw trouble) {
+    afflict(1, trouble);
+    if (trouble == Flaw::kSlowReads) take(1);
+    REQUIRE(world.run_until([this] { return at(2).replica->leads(); }));
+    at(1).disk->space_report().low = false;
+    at(1).loop->alarm_delay = 0;
+  }
+  void return_to_first_leader() {
+    ask(await_leader(), net::TransferCall{raft::NodeId(1)});
+    REQUIRE(leader_after(kSecond / 5) == 1);
   }
   /// Ends the process, which closes its connections.
   void kill(std::uint64_t id) {
@@ -108,13 +121,16 @@ TEST_CASE("a leader in any trouble passes over a first candidate with any flaw" 
 }
 
 TEST_CASE_FIXTURE(Handovers, "a leader hands over again, but only after a pause") {
+  hand_over_for(Flaw::kLowSpace);  // doubles the next rest, but not the pause
+  world.run_for(15 * kSecond);
+  return_to_first_leader();
   std::uint64_t successor = 2;
-  SUBCASE("the first handover has succeeded") {
+  SUBCASE("the last handover has succeeded") {
     afflict(1, Flaw::kLowSpace);
     REQUIRE(leader_after(kSecond) == 2);
-    ask(2, net::TransferCall{raft::NodeId(1)});
+    return_to_first_leader();
   }
-  SUBCASE("the first handover has failed, even if the disk is full") {
+  SUBCASE("the last handover has failed, even if the disk is full") {
     afflict(1, Flaw::kFullDisk);
     afflict(2, Flaw::kDead);
     REQUIRE(leader_after(kSecond) == 1);
@@ -124,13 +140,31 @@ TEST_CASE_FIXTURE(Handovers, "a leader hands over again, but only after a pause"
   CHECK(leader_after(2 * kSecond) == successor);
 }
 
-TEST_CASE_FIXTURE(Handovers, "a full disk ends the pause after a handover that has succeeded") {
-  afflict(1, Flaw::kLowSpace);
-  REQUIRE(leader_after(kSecond) == 2);
-  ask(2, net::TransferCall{raft::NodeId(1)});
-  REQUIRE(leader_after(kSecond) == 1);
-  afflict(1, Flaw::kFullDisk);
-  CHECK(leader_after(kSecond / 5) == 2);
+TEST_CASE("a new trouble ends the pause after a handover that has succeeded") {
+  using enum Flaw;
+  for (const auto& [first, second] :
+       {std::pair(kLowSpace, kFullDisk), std::pair(kLowSpace, kStarved),
+        std::pair(kSlowReads, kLowSpace)}) {
+    INFO("trouble ", first, ", then ", second);
+    Handovers cluster;
+    cluster.hand_over_for(first);
+    cluster.world.run_for(2 * kSecond);
+    cluster.return_to_first_leader();
+    cluster.afflict(1, second);
+    CHECK(cluster.leader_after(second == kStarved ? 5 * kSecond : kSecond / 5) == 2);
+  }
+}
+
+TEST_CASE("a leader rests equally long after any trouble of its machine") {
+  for (const Flaw trouble : {Flaw::kLowSpace, Flaw::kStarved, Flaw::kSlowReads}) {
+    INFO("trouble ", trouble);
+    Handovers cluster;
+    cluster.hand_over_for(trouble);
+    cluster.world.run_for(14 * kSecond);
+    CHECK(cluster.rank(1, 5) == Ranking::kRests);
+    cluster.world.run_for(2 * kSecond);
+    CHECK(cluster.rank(1, 5) == 0);
+  }
 }
 
 TEST_CASE("a successor knows of the trouble at once, whenever the next report is due") {

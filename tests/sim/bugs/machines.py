@@ -26,7 +26,7 @@ BUGS = (
         Edit("replica/machine/ranking.cpp", "status->disk_hangs", "false"),
         ), test="test_replica"),
     Bug("only-one-handover", "a node hands over for trouble only once in its life", (
-        Edit("replica/machine/machine.cpp", "awaits_successor_ && rest_.lasts(now)",
+        Edit("replica/machine/machine.cpp", "pauses && awaits_successor_",
              "rests_after_ != Trouble::kNone"),
         ), test="test_replica"),
     Bug("stopping-voter-is-chosen", "a leader waits for a successor that is shutting down", (
