@@ -234,8 +234,7 @@ def run_trials(seed, numbers, can_verify):
         for number in numbers:
             trial = Trial(prepared, seed, number, can_verify)
             counts, gap_s, problems = trial.run()
-            for node in cluster.nodes.values():
-                node.kill()
+            cluster.kill()
             if problems or counts["outages"]:
                 cluster.dump(60)
                 print(f"{'FAILED' if problems else 'SLOW'} {trial.story}, {fullness:.0%} full",

@@ -184,8 +184,7 @@ class SurvivingMembers(DisasterTest):
         self.cluster.wait_equal()
 
     def test_a_second_survivor_is_not_recovered_to_the_numbers_of_the_first(self):
-        for node in self.cluster.running:
-            node.kill()
+        self.cluster.kill()
         self.assert_exit(0, self.recover(self.first), NO_NEWER_DATA)
         last = self.take(self.first.rejoin())
         self.assert_exit(1, self.recover(self.second), f"{OTHER_CLUSTER}, which has a leader")
@@ -332,8 +331,8 @@ class RandomHistory(DisasterTest):
     def end_cluster(self):
         """Stops the cluster, and may lose its disks. Returns the --forward that is needed next."""
         is_lost = self.random.random() < 0.3
+        self.cluster.kill(*self.current)
         for node in self.current:
-            node.kill()
             if is_lost:
                 shutil.rmtree(node.directory)
             else:

@@ -54,8 +54,7 @@ class Failover(ProcessTest):
         cluster.wait_equal()
         cluster.leader().kill()
         self.assertEqual(2, ticket(cluster.running[0]))
-        for node in cluster.running:
-            node.kill()  # a handover to a node that stops too would wait for the timeout
+        cluster.kill()  # a handover to a node that stops too would wait for the timeout
 
     def test_service_continues_when_a_follower_is_killed(self):
         cluster = self.new_cluster(3)
@@ -76,10 +75,7 @@ class Failover(ProcessTest):
         with Load(cluster.nodes.values()) as load:
             for _ in range(scaled(2, at_least=1)):
                 load.wait_done(scaled(400, at_least=50))
-                for node in cluster.nodes.values():
-                    node.process.kill()
-                for node in cluster.nodes.values():
-                    node.kill()
+                cluster.kill()
                 for node in cluster.nodes.values():
                     node.rejoin(wait=False)
                 load.wait_done(scaled(400, at_least=50))

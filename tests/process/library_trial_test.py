@@ -147,8 +147,7 @@ class Trial(ProcessTest):
     def kill_all_nodes(self):
         """Needs reserves that are still unused."""
         self.take_from_reserves()
-        for node in self.cluster.nodes.values():
-            node.kill()
+        self.cluster.kill()
         assert_holds(self.take_from_reserves, "the caches serve", OUTAGE_SECONDS)
         self.take_from_reserves()
         for node in self.cluster.nodes.values():
@@ -264,8 +263,7 @@ class GoAndJava(Trial):
 
     def kill_all_nodes(self):
         with self.random.choice(self.workers).holding():
-            for node in self.cluster.nodes.values():
-                node.kill()
+            self.cluster.kill()
             for worker in self.workers:
                 worker.wait_for("failed", 0)
             for node in self.cluster.nodes.values():

@@ -173,8 +173,7 @@ class Learners(ProcessTest):
         learner = cluster.add(4).join(cluster[1], "--learner")
         with Load(cluster.nodes.values()) as load:
             load.wait_done(scaled(2000, at_least=200))
-            for node_id in (1, 2, 3):
-                cluster[node_id].kill()
+            cluster.kill(cluster[1], cluster[2], cluster[3])
         learner.stop()
         before = [each.value for each in load.history() if each.outcome == DONE]
         self.assertEqual([], load.violations())
@@ -224,8 +223,7 @@ class Leaving(ProcessTest):
     def test_the_leave_command_changes_nothing_if_there_is_no_leader(self):
         cluster = self.new_cluster(3)
         follower, other = cluster.followers()
-        for node in (other, cluster.leader()):
-            node.kill()
+        cluster.kill(other, cluster.leader())
         for running in (True, False):
             if not running:
                 follower.kill()

@@ -315,8 +315,7 @@ class Scraped(ProcessTest):
         wait_until(lambda: prometheus.query(f"histogram_quantile(0.99, {took})"), "their latency")
         self.assertNotIn("TicketdNoLeader", prometheus.alerts())
         left, *others = cluster.followers() + [leader]
-        for node in others:
-            node.kill()
+        cluster.kill(*others)
         wait_until(lambda: prometheus.alerts().get("TicketdNoLeader") == "pending", "the alert")
         self.assertEqual(200, curl(left.url + "livez").status)
 

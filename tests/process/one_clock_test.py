@@ -63,8 +63,7 @@ class OneClock(ProcessTest):
                    "a verification with the true time")
 
     def test_a_node_without_a_majority_still_tells_the_time(self):
-        for node in self.cluster.running:
-            node.kill()
+        self.cluster.kill()
         self.node.rejoin()
         with self.connect() as redis:
             redis.send(redis_client.request("TIME") + redis_client.request("PING"))

@@ -62,8 +62,7 @@ class StartLines(ProcessTest):
     def test_an_emptied_first_node_waits_for_the_stopped_nodes_beside_it(self):
         self.begin()
         wait_until((self.others[0].data / "member").exists, "node 2 notes its membership")
-        for node in self.cluster.nodes.values():
-            node.kill()
+        self.cluster.kill()
         shutil.rmtree(self.first.data)
         self.first.run_until("data/2 already belongs to a cluster")
         for node in self.others:
@@ -73,8 +72,7 @@ class StartLines(ProcessTest):
 
     def test_an_emptied_first_node_says_that_it_waits_for_its_admission(self):
         self.begin("--dir", "elsewhere")
-        self.others[1].kill()
-        self.first.kill()
+        self.cluster.kill(self.others[1], self.first)
         shutil.rmtree(self.first.data)
         self.first.http_port = isolation.free_port()
         self.first.run_until("asking .* to join", "--http_port", self.first.http_port)

@@ -371,8 +371,7 @@ class Refusals(RefusalTest):
         self.cluster.wait_voters(1, 2)
         follower.pause()
         self.check_cases(leader)
-        leader.kill()
-        follower.kill()
+        self.cluster.kill()
 
 
 if __name__ == "__main__":

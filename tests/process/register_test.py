@@ -150,8 +150,7 @@ class Pages(SeriesTest):
             self.assertIn("issued", confirmed_search(f"order-{number}"))
         denial = "No series that you may read has a document"
         self.assertIn(denial, confirmed_search("unknown"))
-        cluster.leader().kill()
-        other.kill()
+        cluster.kill(cluster.leader(), other)
         alone = words_of(get(follower, "/find", document="unknown"))
         self.assertNotIn(denial, alone)
         self.assertIn("may be outdated", alone)

@@ -199,8 +199,7 @@ class RepairSteps(DamagedNode):
 
     def test_another_cluster_at_the_addresses_of_its_members_is_no_majority(self):
         self.damage()
-        for node in self.cluster.running:
-            node.kill()
+        self.cluster.kill()
         stranger = self.new_cluster().add(3)
         stranger.raft_port = self.cluster[1].raft_port
         stranger.start()

@@ -92,15 +92,11 @@ class ReturningSite(ProcessTest):
 
     def serve_and_lose_power(self, security=()):
         self.serve(security)
-        self.cut_power(*self.old, self.far)
-
-    def cut_power(self, *nodes):
-        for node in nodes:
-            node.kill()
+        self.cluster.kill(*self.old, self.far)
 
     def boot(self, *options):
         """Starts the old site, after a power cut if it runs."""
-        self.cut_power(*self.old)
+        self.cluster.kill(*self.old)
         for node in self.old:
             node.rejoin(*options)
 
@@ -123,7 +119,7 @@ class ReturningSite(ProcessTest):
             with contextlib.suppress(NotConnected, NoAnswer):
                 seen[node] |= statuses(node)
         with contextlib.ExitStack() as clients:
-            self.cut_power(*self.old)
+            self.cluster.kill(*self.old)
             for node in self.old:
                 clients.enter_context(Repeat(lambda node=node: ask(node)))
             self.boot()
@@ -165,9 +161,9 @@ class ReturningSite(ProcessTest):
         self.assertIsNone(self.far.logged(PAUSED))
 
         with self.noting("the new site is down"):
-            self.cut_power(self.far)
+            self.cluster.kill(self.far)
             self.boot_and_stay_out()
-            self.cut_power(*self.old)
+            self.cluster.kill(*self.old)
             self.assertRegex(self.old[0].rejoin().ticketd("status", "--check").out, FENCED)
         with self.noting("a second recovery, beside fenced nodes"):
             self.recover(self.far).rejoin()
@@ -187,7 +183,7 @@ class ReturningSite(ProcessTest):
         self.assert_exit(0, follow(message, "backup", first, FILE=self.backup.with_name("last")))
 
         with self.noting("the fence is removed"):
-            self.cut_power(*self.old)
+            self.cluster.kill(*self.old)
             self.far.pause()  # it accepts connections, and stays silent
             for node in self.old:
                 (node.directory / "fence").unlink()
@@ -215,7 +211,7 @@ class ReturningSite(ProcessTest):
             highest = ticket(second.join(self.far))
         with self.noting("the new cluster is lost, and an old node is recovered"):
             self.cluster.wait_equal()
-            self.cut_power(self.far, second)
+            self.cluster.kill(self.far, second)
             self.assertGreater(ticket(self.recover(first).rejoin()), highest)
 
     def test_mistakes_and_strangers_do_not_stop_the_old_site(self):
@@ -313,7 +309,7 @@ class ReturningSite(ProcessTest):
         self.serve_and_lose_power()
         ticket(self.recover(self.far).rejoin())
         self.boot_and_stay_out()
-        self.cut_power(*self.old, self.far)
+        self.cluster.kill(*self.old, self.far)
         for node, program in zip(self.old, (TICKETD, first_release)):
             node.program = program
             self.assertRegex(node.rejoin().ticketd("status", "--check").out, FENCED)
@@ -326,7 +322,7 @@ class ReturningSite(ProcessTest):
         ticket(self.recover(self.far).rejoin())
         self.old[0].program = TICKETD
         for old, new in ((TICKETD, previous), (previous, TICKETD)):
-            self.cut_power(*self.old)
+            self.cluster.kill(*self.old)
             self.far.stop()
             self.far.program = new
             self.far.rejoin()

@@ -262,8 +262,7 @@ class SuggestedCommands(ProcessTest):
         self.assert_works(self.restore(self.node, self.file).err, "drop")
         follow_to_start(self.restore(self.node, self.file).err, "join", self.node, ID=1)
         self.cluster.wait_voters(1, 2, 3)
-        for node in others:
-            node.kill()
+        self.cluster.kill(*others)
         wait_until(lambda: self.node.status()["leader"] is None, "the loss of the leader")
         message = self.restore(self.cluster.add(4), self.file).err
         self.node.stop()

@@ -294,8 +294,7 @@ class WithoutLeader(ProcessTest):
         node = cluster.add(3, redis=True)
         clock = Clock(node, speed=1)
         node.join(cluster[1])
-        for other in (cluster[1], cluster[2]):
-            other.kill()
+        cluster.kill(cluster[1], cluster[2])
         wait_until(lambda: not node.status()["leader"], "the loss of the leader")
         with Connection(node.http_endpoint) as held:
             held.send(request_bytes("POST"))

@@ -257,8 +257,7 @@ class Posting(TrytonTest):
     def test_the_clerk_is_told_to_try_again_if_all_nodes_are_killed_between_two_takes(self):
         second = self.company.draft(self.date)
         with self.posting_held_at("between_two_takes", second) as posting:
-            for node in self.cluster.running:
-                node.kill()
+            self.cluster.kill()
         posting.exception()
         for node in self.cluster.nodes.values():
             node.rejoin()

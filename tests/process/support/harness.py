@@ -60,11 +60,19 @@ class Cluster:
             node.start() if node_id == 1 else node.join(self[1])
         return self
 
+    def kill(self, *nodes):
+        """Kills these nodes, or all, as if at one moment. An election takes only milliseconds, so
+        the others could hold one between two kills."""
+        nodes = nodes or [node for node in self.nodes.values() if node.running]
+        for node in nodes:
+            node.pause()
+        for node in nodes:
+            node.kill()
+
     def restore(self, backup):
         """Kills all nodes, deletes their data, and restores the backup at the same addresses."""
         first, *others = self.nodes.values()
-        for node in (first, *others):
-            node.kill()
+        self.kill()
         for node in (first, *others):
             shutil.rmtree(node.directory)
         answer = ticketd(*first.command_line("restore", backup, "--id", first.id,
