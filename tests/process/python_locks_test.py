@@ -78,14 +78,17 @@ class Locks(ProcessTest):
         def overtaken(index, request, timeout):
             if request.wait:
                 lock.release()
-                self.assertRaises(errors.Error, waiter.result)
+                gave_up.wait()
                 polls.append(threading.current_thread())
             return ask_node(index, request, 60 if request.wait else timeout)
         self.enterContext(self.client.lock("a", ttl=600))
         lock, ask_node, polls = self.client.lock("a"), self.client.cluster.ask_node, []
+        gave_up = threading.Event()
+        self.addCleanup(gave_up.set)
         self.client.cluster.ask_node = overtaken
-        with mock.patch("ticketd.locks.PLACE_SECONDS", 2), ThreadPoolExecutor() as pool:
-            waiter = pool.submit(lock.acquire)
+        with mock.patch("ticketd.locks.PLACE_SECONDS", 2):
+            self.assertRaises(errors.Error, lock.acquire)
+            gave_up.set()
             wait_until(lambda: polls, "the poll")
         polls[0].join()
         self.assertEqual(0, self.waiting())
