@@ -91,6 +91,7 @@ if(NOT TICKETD_SANITIZE)
   process_test(web_page long)
   process_test(zookeeper_exact_limits gate)
   process_test(zookeeper_model gate)
+  process_test(zookeeper_upgrade long)
   # With sanitizers, credential_changes would take minutes. The others preload the shim.
   process_test(credential_changes gate)
   process_test(first_commit gate)
