@@ -3,6 +3,9 @@
 
 #include <doctest/doctest.h>
 
+#include <filesystem>
+#include <fstream>
+
 #include "cli/options/given.h"
 #include "cli/options/option_sources.h"
 #include "tests/cli/captured.h"
@@ -21,6 +24,16 @@ SuggestedCommands commands_of(const std::vector<std::string>& arguments,
   REQUIRE(given.ok());
   REQUIRE(add_sources(*given, surroundings).ok());
   return SuggestedCommands(*given);
+}
+
+/// Returns the advice that a node without data gives in this working directory.
+std::string beginning_in(const std::string& directory, const std::vector<std::string>& arguments) {
+  const SuggestedCommands commands = commands_of(arguments);
+  const std::filesystem::path before = std::filesystem::current_path();
+  std::filesystem::current_path(directory);
+  std::string advice = commands.beginning();
+  std::filesystem::current_path(before);
+  return advice;
 }
 
 constexpr const char* kPath = "path = /data\n";
@@ -84,9 +97,17 @@ TEST_CASE("the join command suggests how to restart the node later, without join
 }
 
 TEST_CASE("a node without data suggests a new cluster only for the default directory") {
-  CHECK(contains(commands_of({"-p1"}).beginning(), "`ticketd start --id 1 --raft-port 1`"));
-  CHECK_FALSE(contains(commands_of({"-P", "volume"}).beginning(), "ticketd start"));
-  CHECK_FALSE(contains(commands_of({"--found", "no"}).beginning(), "ticketd start"));
+  const TemporaryDirectory empty;
+  CHECK(contains(beginning_in(empty / ".", {"-p1"}), "`ticketd start --id 1 --raft-port 1`"));
+  CHECK_FALSE(contains(beginning_in(empty / ".", {"-P", "volume"}), "ticketd start"));
+  CHECK_FALSE(contains(beginning_in(empty / ".", {"--found", "no"}), "ticketd start"));
+}
+
+TEST_CASE("in a clone, the suggested new cluster does not write to the sources") {
+  const TemporaryDirectory clone;
+  std::filesystem::create_directory(clone / "store");
+  REQUIRE(std::ofstream(clone / "store/CMakeLists.txt").good());
+  CHECK(contains(beginning_in(clone / ".", {}), "`ticketd start --id 1 --path one`"));
 }
 
 TEST_CASE("'drop' and 'leave' each suggest the command to run next") {
