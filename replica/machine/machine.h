@@ -20,7 +20,7 @@ namespace ticketd::replica {
 
 /// A follower in trouble holds up nobody, because the others form a majority. So one rule is
 /// enough: a leader hands over to a voter that would do much better. If there is none, it stays.
-/// Afterwards it *rests*: other voters are preferred, and must_wait() limits further handovers.
+/// Afterwards it *rests*: other voters are preferred, and further handovers may have to wait.
 /// Slow saves are left to the Raft core (raft::DiskLag), and a slow network to LinkTrial.
 /// Owned by a Replica. Use only on the event loop's thread.
 class Machine {
