@@ -331,7 +331,8 @@ class RandomHistory(DisasterTest):
     def end_cluster(self):
         """Stops the cluster, and may lose its disks. Returns the --forward that is needed next."""
         is_lost = self.random.random() < 0.3
-        self.cluster.kill(*self.current)
+        if self.current:
+            self.cluster.kill(*self.current)
         for node in self.current:
             if is_lost:
                 shutil.rmtree(node.directory)

@@ -332,9 +332,7 @@ class Probes(ProcessTest):
         self.assertEqual((200, "ok service\nok membership\nok leader\nok open\nok log\n"),
                          self.ready(left, "?verbose"))
         self.assertEqual(0, left.ticketd("status", "--check").code)
-        for node in cluster.running:
-            if node is not left:
-                node.kill()
+        cluster.kill(*(node for node in cluster.running if node is not left))
         wait_until(lambda: self.ready(left)[0] == 503, "a node that is not ready")
         self.assertRegex(self.ready(left)[1], r"\Ano leader: no contact for \d+ s\n\Z")
         alive = curl(left.url + "livez")
