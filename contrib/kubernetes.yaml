@@ -111,7 +111,7 @@ spec:
                   items: [{key: cluster.key, path: cluster.key}, {key: access, path: access}]
       containers:
         - name: ticketd
-          image: ticketd:1.3.0
+          image: ticketd:2.0.0
           resources: {"limits":{"memory":"2Gi"},"requests":{"cpu":"250m","memory":"512Mi"}}
           securityContext:
             allowPrivilegeEscalation: false
@@ -195,7 +195,7 @@ spec:
             - {name: backups, persistentVolumeClaim: {claimName: tickets-backups}}
           containers:
             - name: ticketd
-              image: ticketd:1.3.0
+              image: ticketd:2.0.0
               resources: {"limits":{"memory":"2Gi"},"requests":{"cpu":"250m","memory":"512Mi"}}
               securityContext:
                 allowPrivilegeEscalation: false
