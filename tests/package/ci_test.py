@@ -16,7 +16,7 @@ REAL = (".ci/run", "CMakePresets.json", "cmake/Tests.cmake", "scripts/search", "
         "scripts/testing.sh", "tests/process/released/commits", "tests/process/support/tiers.py",
         "tests/process/support/packages.py", "tests/process/support/isolation.py",
         "tests/process/support/pace.py", "tests/run_cases.py")
-GATE_STEPS = ("demo", "setup", "old-releases", "lint", "compatibility", "fault-run")
+GATE_STEPS = ("demo", "setup", "old-releases", "lint", "fault-run")
 FURTHER_STEPS = ("applications", "tryton", "jepsen", "planted-bugs")
 RECORD = """#!/bin/sh
 echo "${0##*/}" "$@" >>"$CALLS"
