@@ -10,20 +10,14 @@ const errors = require("./errors.js");
 const NO_TRANSACTION =
   "a claim needs a transaction. Pass the connection that has sent BEGIN, and not a pool";
 const USAGE = "pass a function that runs one statement in your transaction, and returns its rows";
-const NOT_INSTALLED =
-  "this database has no schema ticketd with claims. Run: ticketd-claims install";
 const TOO_OLD = "the claims of this database are missing or too old, or this role may not use " +
-  "them. Run: ticketd-claims install";
-// By the error code of PostgreSQL.
-const ADVICE = { "25P01": NO_TRANSACTION, "3F000": NOT_INSTALLED, "42883": NOT_INSTALLED };
+  "them. Run: ticketd-claims install, and grant the rights that docs/claims.md lists";
 
-// The server, the transaction's id, and whether the role can use format 2. A restored dump of
-// format 1 leaves the functions, but takes away the fifth column, taken_as.
-const INSPECT = `SELECT json_build_array(pg_postmaster_start_time(), pg_current_xact_id()::text,
+// The transaction's id, and whether the role can use format 2. A restored dump of format 1 leaves
+// the functions, but takes away the fifth column, taken_as.
+const INSPECT = `SELECT json_build_array(pg_current_xact_id()::text,
   has_function_privilege(to_regprocedure('ticketd.reserve(jsonb)'), 'EXECUTE') AND
   has_column_privilege(to_regclass('ticketd.claims'), int2 '5', 'INSERT'))::text AS result`;
-
-const running = new Map(); // the takes in format 1, by server and transaction
 
 async function take(connection, series, options = {}) {
   const { draft, ...others } = only(options, "draft", "date", "period", "highest", "signal");
@@ -54,9 +48,9 @@ function call(name, argument) {
 }
 
 /** Returns the only column of a row, which is an object, an array, or just the value. */
-function valueOf(row, column) {
+function valueOf(row) {
   if (Array.isArray(row)) return row[0];
-  return row !== null && typeof row === "object" ? row[column] : row;
+  return row !== null && typeof row === "object" ? row.result : row;
 }
 
 /** A person may have voided the number of an earlier attempt. Throws any other error. */
@@ -68,7 +62,7 @@ function indexOfVoid(error) {
 /** Carries out one take. */
 class Transaction {
   #run;
-  #hasQuery; // such callers expect the driver's own errors, and may still have format 1
+  #hasQuery; // such callers expect the driver's own errors
 
   constructor(connection) {
     this.#hasQuery = typeof connection?.query === "function";
@@ -78,20 +72,10 @@ class Transaction {
   }
 
   async take(series, drafts, send) {
-    const [server, transaction, hasFormat2] = await this.#result(INSPECT);
-    const key = `${server} ${transaction}`;
-    if (running.has(key)) {
-      await running.get(key); // or the caller's ROLLBACK could come between its statements
-      throw new TypeError("takes on one connection must not overlap: await each, or use takeMany");
-    }
-    if (hasFormat2) return this.#takeInFormat2({ transaction, series, numbers: {} }, drafts, send);
-    if (!this.#hasQuery) throw new errors.TicketdError(TOO_OLD);
-    running.set(key, this.#takeInFormat1(series, drafts, send).finally(() => running.delete(key)));
-    return running.get(key);
-  }
-
-  /** `state.numbers` has the number of each reserved reference, or "" if it has none to use. */
-  async #takeInFormat2(state, drafts, send) {
+    const [transaction, hasFormat2] = await this.#result(INSPECT);
+    if (!hasFormat2) throw new errors.TicketdError(TOO_OLD);
+    // `numbers` has the number of each reserved reference, or "" if it has none to use.
+    const state = { transaction, series, numbers: {} };
     const takes = await this.#reserve(state, drafts);
     const claimed = new Set();
     let mayHaveClaims = false;
@@ -127,38 +111,9 @@ class Transaction {
       ({ reference: result.references[index], date, period }));
   }
 
-  /** Claims first, because that format cannot reserve. */
-  async #takeInFormat1(series, drafts, send) {
-    const claim = async (wanted) => {
-      const { rows } = await this.#run(
-        `SELECT ticketd.claim($1, value ->> 0, (value ->> 1)::date)
-         FROM json_array_elements($2::text::json)`,
-        [series, JSON.stringify(wanted.map(keyAndDate))]);
-      return wanted.map(({ date, period }, row) =>
-        ({ reference: valueOf(rows[row], "claim"), date, period }));
-    };
-    let documents;
-    try {
-      await this.#run("SAVEPOINT ticketd");
-      const takes = await claim(drafts);
-      while (!documents) {
-        documents = await send(takes).catch(async (error) => {
-          const index = indexOfVoid(error);
-          [takes[index]] = await claim([drafts[index]]);
-        });
-      }
-    } catch (cause) {
-      await this.#run("ROLLBACK TO ticketd").then(() => this.#run("RELEASE ticketd"))
-        .catch(() => {}); // the transaction cannot commit if this fails
-      throw ADVICE[cause?.code] ? new errors.TicketdError(ADVICE[cause.code], { cause }) : cause;
-    }
-    await this.#run("RELEASE ticketd");
-    return documents;
-  }
-
   async #result(statement) {
     const reply = await this.#run(statement, []);
-    const text = valueOf((reply?.rows ?? reply)?.[0], "result");
+    const text = valueOf((reply?.rows ?? reply)?.[0]);
     if (text === null) throw new errors.TicketdError(NO_TRANSACTION);
     if (typeof text !== "string" || typeof reply === "string") throw new TypeError(USAGE);
     return JSON.parse(text);

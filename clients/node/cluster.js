@@ -13,6 +13,9 @@ const errors = require("./errors.js");
 const DEFAULT_URL = "http://127.0.0.1:8000";
 const NOT_TICKETD = " (port 8000 does not answer like ticketd. Django's server uses it too: give " +
   "ticketd another --http-port, and set TICKETD_NODES)";
+const INSTALL = "Install ticketd 1.3.0 or later on all nodes, and run: ticketd upgrade";
+// The header Server of the releases that this library does not support.
+const TOO_OLD = /^ticketd\/(0|1\.[0-2])\./;
 const PAUSE_MS = 100;
 // One URL may be a proxy for several nodes, of which one is silent.
 const MIN_ATTEMPTS = 3;
@@ -67,7 +70,11 @@ class Node {
     const isDefault = this.url.href.replace("localhost", "127.0.0.1") === `${DEFAULT_URL}/`;
     if (isDefault && !RETRIED_STATUSES.includes(status)) detail += NOT_TICKETD;
     if (status === 200) throw new Error(`unexpected response: ${detail}`);
-    throw refusalOf({ detail, ...(json.name && json), status });
+    const details = { detail, ...(json.name && json), status };
+    if (TOO_OLD.test(headers.server)) {
+      details.detail += ` (${headers.server} is too old. ${INSTALL})`;
+    }
+    throw refusalOf(details);
   }
 
   async isReady() {
@@ -341,4 +348,6 @@ function conflict(name, detail, values) {
 /** Promises of the clusters that ticketd/testing runs. All clients use the last one. */
 const replacements = [];
 
-module.exports = { Cluster, DEFAULT_URL, PAUSE_MS, RETRIED_STATUSES, conflict, replacements };
+module.exports = {
+  Cluster, DEFAULT_URL, INSTALL, PAUSE_MS, RETRIED_STATUSES, conflict, replacements,
+};

@@ -95,8 +95,6 @@ export class MaxReached extends Refusal { readonly code: "max-reached" }
 export class OtherDefinition extends Refusal { readonly code: "other-definition" }
 /** A void has a number in place of a reference. */
 export class NumberAsReference extends Refusal { readonly code: "number-as-reference" }
-/** Any 409, while a node of version 1.0.0 leads. */
-export class Conflict extends Refusal { readonly code: "conflict" }
 /** The sequence has not reached your largest id, and would repeat ids. */
 export class SequenceBehind extends Refusal { readonly code: "sequence-behind" }
 /** The sequence has passed your `max`, or has no ids left. */

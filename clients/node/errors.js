@@ -63,7 +63,6 @@ module.exports = {
   MaxReached: class extends Refusal {},
   OtherDefinition: class extends Refusal {},
   NumberAsReference: class extends Refusal {},
-  Conflict: class extends Refusal {},
   SequenceBehind: class extends Refusal {},
   SequenceUsedUp: class extends Refusal {},
   LockHeld: class extends Refusal {},

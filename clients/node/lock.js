@@ -7,7 +7,7 @@ const { performance } = require("./builtins.js").perfHooks;
 const { clearTimeout, setTimeout } = require("./builtins.js").timers;
 const { setImmediate: endOfTurn, setTimeout: sleep } = require("./builtins.js").timersPromises;
 const { milliseconds, only, required, strings } = require("./arguments.js");
-const { PAUSE_MS } = require("./cluster.js");
+const { INSTALL, PAUSE_MS, conflict } = require("./cluster.js");
 const errors = require("./errors.js");
 
 const MAX_TTL_SECONDS = 30 * 24 * 3600;
@@ -18,13 +18,12 @@ const MAX_RENEWAL_MS = 10_000;
 const MAX_LATE_REPLIES = 3;
 // Even a caller that does not want to wait repeats its requests for this long.
 const FAILOVER_MS = 3000;
-// Polls overlap, at different nodes. Each keeps a waiter's place for PLACE_MS. Once the cluster has
-// said `keeps_place`, they are brief: they are answered after half of that time, and two are
-// enough. After two silent nodes, a third must still be in time. Any other poll must stay open.
+// Polls overlap, at different nodes. Each keeps a waiter's place for PLACE_MS, and is answered
+// after half of that time. After two silent nodes, a third must still be in time.
 const POLL_MS = 3000;
 const PLACE_MS = 4 * POLL_MS;
 const POLL_TIMEOUT_MS = 1250;
-const MAX_BRIEF_POLLS = 2;
+const MAX_POLLS = 2;
 // A caller that gives up waits for this share of the client's timeout to leave the queue.
 const LEAVING_SHARE = 1 / 3;
 // A take may arrive after its owner has died or released the lock. So it asks for at most this
@@ -113,8 +112,7 @@ class Owner {
   #id = `${hostname()}:${process.pid}:${randomUUID()}`;
   #polls = new Set();
   #pollsSent = 0;
-  #briefPolls = 0;
-  #keepsPlace = false;
+  #openPolls = 0;
 
   constructor(cluster, name, ttlMs, text) {
     this.ttlMs = ttlMs;
@@ -134,8 +132,11 @@ class Owner {
         lateReplies++;
       } catch (error) {
         if (signal.aborted || !error.retry || performance.now() >= deadline) throw error;
-        if (error instanceof errors.LockHeld) this.#keepsPlace = "keeps_place" in error.details;
-        else console.warn(`ticketd: still waiting for the lock '${this.#name}': ${error.message}`);
+        if (!(error instanceof errors.LockHeld)) {
+          console.warn(`ticketd: still waiting for the lock '${this.#name}': ${error.message}`);
+        } else if (!error.details.keeps_place) {
+          await this.#requirePolls(signal);
+        }
         await this.#waitInQueue(deadline, signal);
       }
     }
@@ -174,12 +175,31 @@ class Owner {
     return performance.now() - reply.sent < this.ttlMs * TRUSTED_SHARE / 2 ? reply : null;
   }
 
+  /** Throws if the cluster ignores `poll`, because a waiter could lose its place there. A node
+   * that is catching up ignores it too, so this asks all nodes, for a few seconds. */
+  async #requirePolls(signal) {
+    const nodes = this.#cluster.rotation();
+    const end = performance.now() + FAILOVER_MS;
+    for (let asked = 0; asked < this.#cluster.size || performance.now() < end; asked++) {
+      try {
+        await this.#cluster.askNode(nodes.next().value, this.#takeRequest(signal));
+        return;
+      } catch (error) {
+        if (error.details?.keeps_place) return;
+      }
+      await sleep(PAUSE_MS);
+      signal.throwIfAborted();
+    }
+    throw conflict("old-log-format",
+                   `the lock '${this.#name}' is held, and waiting needs log format 10. ${INSTALL}`);
+  }
+
   /** Resolves when it is worth trying to take the lock again. */
   async #waitInQueue(deadline, signal) {
     const refusing = new Set(); // the nodes that have refused their last poll
     const nodes = this.#cluster.rotation();
     for (let now, due = 0; !signal.aborted && (now = performance.now()) < deadline;) {
-      if (now >= due && this.#briefPolls < MAX_BRIEF_POLLS) {
+      if (now >= due && this.#openPolls < MAX_POLLS) {
         const node = nodes.next().value;
         refusing.delete(node);
         this.#poll(node, signal);
@@ -192,8 +212,7 @@ class Owner {
       this.#polls.delete(poll);
       if (!error) return;
       if (!error.retry && refusing.add(node).size === this.#cluster.size) throw error;
-      if (error instanceof errors.LockHeld) this.#keepsPlace = "keeps_place" in error.details;
-      else due = Math.min(due, performance.now() + PAUSE_MS);
+      if (!(error instanceof errors.LockHeld)) due = Math.min(due, performance.now() + PAUSE_MS);
     }
   }
 
@@ -205,10 +224,9 @@ class Owner {
 
   #sendPoll(node, signal) {
     const request = this.#takeRequest(signal, { wait_ms: PLACE_MS, poll: ++this.#pollsSent });
-    if (!this.#keepsPlace) return this.#cluster.askNode(node, { ...request, waitMs: PLACE_MS });
-    this.#briefPolls++;
+    this.#openPolls++;
     return this.#cluster.askNode(node, { ...request, waitMs: PLACE_MS / 2 }, POLL_TIMEOUT_MS)
-      .finally(() => this.#briefPolls--);
+      .finally(() => this.#openPolls--);
   }
 
   /** Even a take that does not wait has `poll`, so that its refusal can say `keeps_place`. */

@@ -2,7 +2,7 @@
 "use strict";
 
 const { highestOf, integer, only, required } = require("./arguments.js");
-const { conflict } = require("./cluster.js");
+const { INSTALL, conflict } = require("./cluster.js");
 const { MAX_COUNT, Supply } = require("./supply.js");
 
 const MAX_ID = 2n ** 64n - 1n;
@@ -84,9 +84,10 @@ class Sequence {
       throw conflict(error.code, `${detail}. ${more}`, { ...others, highest: `${highest}` });
     });
     const first = BigInt(json.first);
-    if (highest && first <= highest) { // ticketd 1.1 ignores the parameter
+    if (highest && first <= highest) {
       throw conflict("sequence-behind", `sequence '${this.name}' is behind the application, ` +
-        `which has ${highest}: it has issued ${first}`, { highest: `${highest}` });
+        `which has ${highest}: it has issued ${first}, so the node ignores \`highest\`. ` +
+        INSTALL, { highest: `${highest}` });
     }
     this.#highest.set(cluster, first + BigInt(count - 1));
     return first;

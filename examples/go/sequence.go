@@ -38,8 +38,9 @@ func (s *Sequence) Next(ctx context.Context) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	if id <= highest { // Nodes before 1.2.0 ignore the parameter.
-		return 0, &Refusal{http.StatusConflict, fmt.Sprintf("the sequence is behind your id %d", highest)}
+	if id <= highest {
+		return 0, &Refusal{http.StatusConflict, fmt.Sprintf(
+			"the sequence is behind your id %d, and the node ignores that. Install ticketd 1.3.0 or later", highest)}
 	}
 	for id > highest && !s.highest.CompareAndSwap(highest, id) {
 		highest = s.highest.Load()

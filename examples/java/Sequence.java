@@ -23,8 +23,10 @@ public final class Sequence {
     long id = cluster.send("POST", path, 3000, Cluster.RETRY_MS);
     // A new sequence begins at 0, which Hibernate reads as "not saved".
     if (id == 0) id = cluster.send("POST", path, 3000, Cluster.RETRY_MS);
-    // Nodes before 1.2.0 ignore the parameter.
-    if (id <= known) throw new Cluster.Refusal(409, "the sequence is behind your id " + known);
+    if (id <= known) {
+      throw new Cluster.Refusal(409, "the sequence is behind your id " + known
+          + ", and the node ignores that. Install ticketd 1.3.0 or later");
+    }
     highest.accumulateAndGet(id, Math::max);
     return id;
   }

@@ -162,23 +162,18 @@ class Drivers(Shop):
                     GRANT SELECT, INSERT ON ticketd.claims, invoices, notes TO clerk""")
         os.environ["PGUSER"] = "clerk"
 
-    def install_format_1(self, dropped="SCHEMA ticketd CASCADE"):
-        old = claiming.released_library(self.new_cluster().directory) / "ticketd/claims/claims.sql"
-        self.sql(f"DROP {dropped};" + old.read_text("utf-8"))
-
     def test_each_driver_serves_a_role_with_few_rights_without_a_guard(self):
         self.become_clerk()
         self.play_all(CASES | OVERLAPS)
 
-    def test_format_1_serves_cursors_and_connections_and_refuses_overlaps_and_functions(self):
-        self.install_format_1()
-        self.become_clerk()
-        self.play_all(CASES, ["psycopg", "psycopg2", "pg"])
-        self.play_all({"all at once": Case([[take(1), take(2, date=FUTURE), take(3)]],
-                                           "1(, TypeError.*must not overlap.*){2}", "1")}, ["pg"])
-        with import_module("psycopg").connect() as connection:
-            self.assertRaisesRegex(ticketd.Error, "too old.*install", claims.take,
-                                   connection.execute, self.series)
+    def assert_takes_name_the_command_that_installs(self, only=MANUAL):
+        refused = Case([take(1), take(2, 3), NOTE], "(.*too old.*Run: ticketd-claims install.*){2}")
+        with mock.patch.object(self, "settle"):  # the job refuses format 1 too
+            self.play_all({"refused": refused}, only)
+
+    def test_each_driver_refuses_claims_of_format_1_and_takes_no_number(self):
+        self.sql(f"DROP SCHEMA ticketd CASCADE; {claiming.FORMAT_1}; TRUNCATE ticketd.unsettled")
+        self.assert_takes_name_the_command_that_installs()
 
     def test_takes_the_guard_and_the_job_work_with_any_form_of_rows(self):
         psycopg, rows = import_module("psycopg"), import_module("psycopg.rows")
@@ -205,9 +200,6 @@ class Drivers(Shop):
             check(cursor, cursor.execute)
         for cursor in cursors:
             check(cursor, cursor)
-        self.install_format_1()
-        for cursor in cursors:
-            check(cursor, cursor)
 
     def test_scalar_rows_work_with_asyncio_and_do_not_hide_autocommit(self):
         async def take_one(autocommit):
@@ -218,18 +210,20 @@ class Drivers(Shop):
         self.assertRaisesRegex(ticketd.Error, "needs a transaction", asyncio.run, take_one(True))
         self.assertEqual("1", asyncio.run(take_one(False)).text)
 
-    def test_takes_go_on_after_a_restore_of_the_table_in_format_1(self):
-        self.install_format_1("TABLE ticketd.claims")
-        self.play_all({"a take": Case([take(1)], "1", "1")}, ["psycopg"])
+    def test_takes_are_refused_after_a_restore_of_the_table_in_format_1(self):
+        self.sql("""CREATE TABLE ticketd.restored AS
+                    SELECT reference, series, state FROM ticketd.claims;
+                    DROP TABLE ticketd.claims; ALTER TABLE ticketd.restored RENAME TO claims""")
+        self.assert_takes_name_the_command_that_installs(["psycopg", "pg"])
 
-    def test_takes_go_on_for_a_role_that_lacks_a_privilege_of_format_2(self):
+    def test_takes_are_refused_for_a_role_that_lacks_a_privilege(self):
         self.become_clerk()
         for change in ("REVOKE EXECUTE ON FUNCTION ticketd.reserve FROM PUBLIC",
                        """GRANT EXECUTE ON FUNCTION ticketd.reserve TO PUBLIC;
                           REVOKE INSERT ON ticketd.claims FROM clerk;
                           GRANT INSERT (reference, series, state) ON ticketd.claims TO clerk"""):
             self.sql(change)
-            self.play_all({change.split()[0]: Case([take(1)], "1", "1")}, ["psycopg", "pg"])
+            self.assert_takes_name_the_command_that_installs(["psycopg", "pg"])
 
     def test_a_role_can_remove_no_claim_of_another_transaction_or_of_a_number(self):
         self.become_clerk()

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""A new number needs its claim: accidents, restores, and databases and workers of 1.1.0."""
+"""A new number needs its claim: accidents, restores, and a database with claims of format 1."""
 
 import os
 import re
@@ -7,22 +7,13 @@ import subprocess
 import sys
 
 from support import claiming
-from support.claiming import DATE, SERIES, claims, guard, listed
+from support.claiming import DATE, SERIES, claims, guard
 from support.claims_case import Claims
 from support.harness import main
-from support.libraries import output_of
 from support.node import ROOT
 
 GRANTS = """GRANT USAGE ON SCHEMA ticketd TO clerk; GRANT SELECT ON ticketd.application TO clerk;
             GRANT SELECT, INSERT ON ticketd.claims, invoices TO clerk"""
-WORKER = """if True:
-    import os, sys, psycopg2, ticketd.claims
-    cursor = psycopg2.connect(os.environ["DATABASE_URL"], user="clerk").cursor()
-    series = ticketd.Client().series("invoices", format="{number}")
-    for draft, outcome in map(str.split, sys.argv[1:]):
-        document = ticketd.claims.take(cursor, series, draft=draft, date="2020-01-02")
-        cursor.execute("INSERT INTO invoices VALUES (%s, %s)", (document.text, document.reference))
-        getattr(cursor.connection, outcome)()"""
 
 
 class Guard(Claims):
@@ -170,44 +161,37 @@ class Guard(Claims):
                            env=self.environment, stdout=subprocess.DEVNULL, stderr=errors)
         self.assertIn(b"warning: no table", os.read(screen, 1000))
 
-    def test_claims_of_format_1_are_migrated_and_both_releases_work_on_both_formats(self):
-        def work(environment, *postings):
-            output_of(sys.executable, "-c", WORKER, *postings, **environment)
-
-        def run(environment, *arguments):
-            return self.assert_exit(0, claiming.command(environment, *arguments))
-
+    def test_claims_of_format_1_are_refused_until_they_are_migrated_with_all_their_data(self):
         def contents():
             return self.sql("""SELECT ticketd.life(); TABLE ticketd.application;
                                SELECT reference, series, state FROM ticketd.claims ORDER BY 1;
                                TABLE ticketd.progress; TABLE ticketd.unsettled""")
-        new = self.environment
-        old = {**new, "PYTHONPATH": str(claiming.released_library(self.cluster.directory))}
-        self.sql("DROP SCHEMA ticketd CASCADE")
-        run(old, "install")
-        self.sql(f"CREATE ROLE clerk LOGIN; {GRANTS}")
-        work(old, "1 commit", "2 rollback")
-        self.assert_settles(voided=[2])
-        work(new, "3 commit", "4 rollback", "5 rollback")
-        self.assertIn("waiting: 2", run(old, "settle").out)
+        self.sql(f"""DROP SCHEMA ticketd CASCADE; {claiming.FORMAT_1};
+                     CREATE ROLE clerk LOGIN; {GRANTS}""")
+        references = self.sql("""SELECT reference FROM ticketd.claims WHERE reference <> ''
+                                 UNION SELECT reference FROM ticketd.unsettled ORDER BY 1""")
+        self.assertEqual(["1", "2", "3", "4"], [self.series.take(each).text for each in references])
+        self.series.void(references[1], "rolled back, never issued")
+        for draft in ("repeated", "abandoned"):
+            self.cursor.execute("SELECT ticketd.claim(%s, %s)", (SERIES, f'["{draft}", null]'))
+            self.series.take(*self.cursor.fetchone())
+            self.cursor.connection.rollback()
 
-        before = contents()
-        run(new, "install")
-        self.assertEqual(before, contents())
+        before, register = contents(), list(self.series.register())
+        for action in (["settle", "--wait", 0], ["keep", SERIES, 4], ["void", SERIES, 4]):
+            self.command(2, *action, error="too old. Run: ticketd-claims install")
+        self.command(0, "install")
+        self.assertEqual((before, register), (contents(), list(self.series.register())))
         self.assertEqual(["claims, format 2"],
                          self.sql("SELECT obj_description('ticketd'::regnamespace)"))
-        self.sql(claiming.GUARD)
-        work(old, "4 commit")
-        self.assertEqual(["5"], listed(run(old, "settle", "--wait", 0), "void"))
 
-        run(old, "install")
-        work(old, "6 commit", "7 rollback")
-        work(new, "8 commit")
-        self.assert_refused("7", self.claim()[1])
-        self.cursor.connection.rollback()
-        self.assertEqual(["7", "9"], listed(run(old, "settle", SERIES, "--wait", 0), "void"))
-        self.assert_commits(1, 3, 4, 6, 8)
-        self.assert_settles()
+        self.sql(claiming.GUARD)
+        self.assert_refused("3", references[2])
+        self.cursor.execute("SET ROLE clerk")
+        self.store(*self.claim(draft="repeated"))
+        self.store(*self.claim())
+        self.assert_commits(5, 7)
+        self.assert_settles(voided=[6], doubtful=[4])  # loading the dump has begun a new life
 
 
 if __name__ == "__main__":

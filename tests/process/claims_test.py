@@ -338,8 +338,6 @@ class Command(Claims):
             slow.connection.rollback()
         self.command(2, "void", SERIES, 1, error="closed.*`keep`")
         self.assertEqual(["3"], listed(self.command(0, "keep", SERIES, 1), "refused"))
-        self.sql("ALTER TABLE ticketd.claims DROP is_refused")  # as in format 1
-        self.command(2, "settle", error="closed.*`keep`")
         self.command(0, "keep", SERIES, 3)
         self.assert_settles()
 

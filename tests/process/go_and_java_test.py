@@ -91,8 +91,9 @@ class Go(ProcessTest):
         server = ScriptedServer(self, [response(200, text) for text in "7989"])
         program = self.start(server.address)
         program.ask("sequence", NAME, 5)
-        self.assertEqual(["7", "9"] + 2 * ["refused 409 the sequence is behind your id 9"],
-                         [program.ask("next") for _ in range(4)])
+        behind = ("refused 409 the sequence is behind your id 9, and the node ignores that. "
+                  "Install ticketd 1.3.0 or later")
+        self.assertEqual(["7", "9", behind, behind], [program.ask("next") for _ in range(4)])
 
     def test_one_node_that_refuses_or_is_silent_is_passed_over_and_not_asked_again(self):
         servers = [ScriptedServer(self, script) for script in (

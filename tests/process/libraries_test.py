@@ -23,7 +23,7 @@ from support.scripted_server import SILENCE, ScriptedServer, response
 # No call of the libraries can meet these, except for a full queue, which they wait out.
 OUT_OF_REACH = set("""cross-site wrong-method unfit-format series-in-use period-in-use no-document
     wrong-last-number list-required no-sequence sequence-ahead key-reused keys-full delete-disabled
-    lock-queue-full""".split())
+    lock-queue-full conflict""".split())
 READY = response(200, "ok\n")
 
 

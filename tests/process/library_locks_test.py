@@ -14,7 +14,6 @@ from functools import partial
 from pathlib import Path
 from urllib.parse import parse_qsl
 
-import releases
 from support.figures import report
 from support.harness import ProcessTest, main, wait_until
 from support.http_client import Connection, curl, request_bytes
@@ -29,8 +28,6 @@ DRIVERS = Path(__file__).parent / "drivers"
 COMMANDS = {"python": [sys.executable, "-uB", DRIVERS / "lock_driver.py"],
             "node": ["node", DRIVERS / "lock_driver.mjs"]}
 PLACE_SECONDS = 12
-# Before log format 10, one begins every 3 s, and a silent node keeps it for 15 s.
-OPEN_POLLS = 6
 
 
 class User:
@@ -96,31 +93,14 @@ def wait_for_queue(node, name, length):
 class OnNodes(ProcessTest):
     def test_waiters_keep_their_places_and_the_holder_its_lock_while_their_node_is_frozen(self):
         cluster = self.new_cluster(3)
-        self.take_turns_beside(cluster, [cluster.leader()], connections=2)
-
-    @tier("long")
-    def test_waiters_keep_their_places_with_older_releases_and_during_an_upgrade(self):
-        for name, upgraded in (("8f864e9", ()), ("5f65cde", ()), ("5f65cde", (2,))):
-            cluster = self.cluster_of_release(name, 3, upgraded)
-            with self.noting(f"{name}, with {upgraded} upgraded"):
-                self.take_turns_beside(cluster, [cluster.leader()], connections=OPEN_POLLS)
+        self.take_turns_beside(cluster, [cluster.leader()])
 
     @tier("long")
     def test_waiters_keep_their_places_if_their_next_two_nodes_freeze(self):
-        for cluster, connections in ((self.new_cluster(5), 2),
-                                     (self.cluster_of_release("5f65cde", 5), OPEN_POLLS)):
-            self.take_turns_beside(cluster, cluster.followers()[:2], connections)
+        cluster = self.new_cluster(5)
+        self.take_turns_beside(cluster, cluster.followers()[:2])
 
-    def cluster_of_release(self, name, size, upgraded=()):
-        cluster, ids = self.new_cluster(), range(1, size + 1)
-        for node in map(cluster.add, ids):
-            if node.id not in upgraded:
-                node.program = releases.program_of(name)
-            (node.start if node.id == 1 else partial(node.join, cluster[1]))()
-        cluster.wait_voters(*ids)
-        return cluster
-
-    def take_turns_beside(self, cluster, frozen, connections):
+    def take_turns_beside(self, cluster, frozen):
         """Freezes these nodes just after the waiters have joined the queue at the leader."""
         nodes = [cluster.leader(), *cluster.followers()]
         healthy, urls = nodes[-1], [node.url for node in nodes]
@@ -139,8 +119,8 @@ class OnNodes(ProcessTest):
 
         def take_turns(language):
             holder, waiter, last, watcher = users[language]
-            assert_holds(lambda: waiter.connections() <= connections,
-                         f"{connections} connections in {language}", PLACE_SECONDS + 4)
+            assert_holds(lambda: waiter.connections() <= 2, f"two connections in {language}",
+                         PLACE_SECONDS + 4)
             self.assertEqual((None, []), (holder.log.find("lost"), waiter.log.lines))
             holder.release()
             watcher.says(f"^{waiter.number()} {language}$")
@@ -235,6 +215,11 @@ def refused(status, name, retry=False, **values):
     return response(status, json.dumps({"name": name, "detail": name, "retry": retry, **values}))
 
 
+HELD = refused(409, "lock-held", True, keeps_place=True)
+# The same from a node before 1.3.0, or from a cluster that has not activated log format 10.
+HELD_WITHOUT_POLLS = refused(409, "lock-held", True)
+
+
 class WithScriptedServers(ProcessTest):
     def holder(self, language, ttl, *script):
         server = ScriptedServer(self, script)
@@ -296,8 +281,7 @@ class WithScriptedServers(ProcessTest):
 
     def test_a_lock_that_was_granted_in_the_queue_counts_only_after_a_renewal(self):
         def wait(language):
-            held = refused(409, "lock-held", True)
-            holder, requests = self.holder(language, 600, held, granted, granted,
+            holder, requests = self.holder(language, 600, HELD, granted, granted,
                                            refused(409, "not-lock-holder"), granted)
             self.assertEqual(2**62 + 1, holder.number())
             # Only a renewal may ask for long, because a delayed take gets the lock for nobody.
@@ -309,7 +293,7 @@ class WithScriptedServers(ProcessTest):
     def test_a_waiter_passes_over_a_node_that_refuses_it(self):
         def wait(language):
             scripts = ([refused(401, "wrong-token")],
-                       [refused(409, "lock-held", True), refused(503, "busy", True), granted])
+                       [HELD, refused(503, "busy", True), granted])
             urls = [f"http://{ScriptedServer(self, it).address}" for it in scripts]
             self.assertEqual(2**62 + 1, User(self, language, urls, "hold", 600).number())
         in_both_languages(wait)
@@ -317,8 +301,7 @@ class WithScriptedServers(ProcessTest):
     def test_a_waiter_counts_its_polls_and_leaves_busy_and_silent_nodes_whatever_its_timeout(self):
         def wait(language):
             busy = refused(503, "busy", True).replace("Connection: close", KEEP_OPEN)
-            server = ScriptedServer(self, [refused(409, "lock-held", True, keeps_place=True),
-                                           busy, busy, SILENCE, SILENCE, granted])
+            server = ScriptedServer(self, [HELD, busy, busy, SILENCE, SILENCE, granted])
             waiter = User(self, language, 5 * [f"http://{server.address}"], "hold", 600, 600, 600)
             wait_until(lambda: len(server.requests) >= 5, "two silent polls")
             self.assertLessEqual(waiter.connections(), 2)
@@ -327,21 +310,39 @@ class WithScriptedServers(ProcessTest):
                              [parameters_of(each)["poll"] for each in server.requests[1:6]])
         in_both_languages(wait)
 
-    def test_a_waiter_neither_ends_nor_counts_polls_until_the_cluster_keeps_its_place(self):
+    def test_a_cluster_that_ignores_polls_gets_no_waiter_and_the_error_says_what_to_do(self):
         def wait(language):
-            held = partial(refused, 409, "lock-held", True)
-            server = ScriptedServer(self, [held(), *4 * [SILENCE], held(keeps_place=True),
-                                           granted])
-            waiter = User(self, language, [f"http://{server.address}"], "hold", 600, 600, 600)
-            wait_until(lambda: waiter.connections() >= 4, "four open polls")
-            waiter.number()
+            servers = [ScriptedServer(self, [HELD_WITHOUT_POLLS]) for _ in range(3)]
+            urls = [f"http://{server.address}" for server in servers]
+            User(self, language, urls, "hold", 10, 0).says("^LockHeld")
+            User(self, language, urls, "hold", 10).says(
+                "^OldLogFormat: .*Install ticketd 1.3.0 .*ticketd upgrade")
+            for server in servers:
+                self.assertEqual({False}, {"wait_ms" in it.target for it in server.requests})
         in_both_languages(wait)
+
+    def test_a_node_that_does_not_know_the_log_format_yet_ends_no_wait(self):
+        def wait(language):
+            for scripts in ([[HELD_WITHOUT_POLLS, HELD_WITHOUT_POLLS, HELD, granted]],
+                            [[HELD_WITHOUT_POLLS, HELD_WITHOUT_POLLS, SILENCE], [HELD, granted]]):
+                urls = [f"http://{ScriptedServer(self, it).address}" for it in scripts]
+                self.assertEqual(2**62 + 1, User(self, language, urls, "hold", 600).number())
+        in_both_languages(wait)
+
+    def test_the_refusal_of_an_old_node_says_what_to_install(self):
+        def fail(language):
+            for version, is_old in {"0.1.0": True, "1.0.0+1748.ge35b860f": True, "1.2.0": True,
+                                    "1.3.0": False, "1.10.0": False, "2.0.0": False}.items():
+                reply = response(400, "unknown parameter").replace(
+                    "\r\n", f"\r\nServer: ticketd/{version}\r\n", 1)
+                error = self.holder(language, 10, reply)[0].says("^Refusal: 400 unknown.*")
+                self.assertEqual(is_old, "Install ticketd 1.3.0" in error, error)
+        in_both_languages(fail)
 
     def test_late_replies_and_final_refusals_end_the_wait(self):
         def fail(language):
             self.holder(language, 1, lambda request: granted(request, 0.4))[0].says("^Unavailable")
-            self.holder(language, 10, refused(409, "lock-held", True),
-                        refused(403, "forbidden"))[0].says("^Forbidden")
+            self.holder(language, 10, HELD, refused(403, "forbidden"))[0].says("^Forbidden")
         in_both_languages(fail)
 
 

@@ -21,6 +21,9 @@ from ticketd.forks import Process, fork_count, this_process
 DEFAULT_URL = "http://127.0.0.1:8000"
 NOT_TICKETD = (" (port 8000 does not answer like ticketd. Django's server uses it too: give ticketd"
                " another --http-port, and set TICKETD_NODES)")
+INSTALL = "Install ticketd 1.3.0 or later on all nodes, and run: ticketd upgrade"
+# The header Server of the releases that this library does not support.
+TOO_OLD = re.compile(r"ticketd/(0|1\.[0-2])\.")
 PAUSE_SECONDS = 0.1
 # One URL may be a proxy for several nodes, of which one is silent.
 MIN_ATTEMPTS = 3
@@ -118,9 +121,11 @@ class Node:
         else:
             connection.close()
         if response.status != 200:
-            details = body if body.get("name") else {}
-            raise refusal_of({"detail": self._excerpt(text, response.status), **details,
-                              "status": response.status})
+            details = {"detail": self._excerpt(text, response.status),
+                       **(body if body.get("name") else {}), "status": response.status}
+            if TOO_OLD.match(response.server):
+                details["detail"] = f"{details['detail']} ({response.server} is too old. {INSTALL})"
+            raise refusal_of(details)
         return Reply(body, response.is_replayed, sent)
 
     def _send(self, connection: HTTPConnection, request: Request, timeout: float) -> Response:

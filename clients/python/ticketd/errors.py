@@ -193,8 +193,4 @@ class FencingNumberMissing(Refusal):
     """The holder of a lock needs its number to release it."""
 
 
-class Conflict(Refusal):
-    """Any 409, while a node of version 1.0.0 leads."""
-
-
 _CLASSES = {each.__name__: each for each in Refusal.__subclasses__()}

@@ -17,7 +17,7 @@ from typing import Any, NamedTuple
 from urllib.parse import urlencode
 
 from ticketd import errors
-from ticketd.cluster import PAUSE_SECONDS, Cluster, Reply, Request, segment_of
+from ticketd.cluster import INSTALL, PAUSE_SECONDS, Cluster, Reply, Request, segment_of
 from ticketd.forks import Process, this_process
 from ticketd.threads import in_thread, start
 
@@ -29,13 +29,12 @@ MAX_RENEWAL_SECONDS = 10
 MAX_LATE_REPLIES = 3
 # Even a caller that does not want to wait repeats its requests for this long.
 FAILOVER_SECONDS = 3
-# Polls overlap, at different nodes. Each keeps a waiter's place for PLACE_SECONDS. Once the cluster
-# has said `keeps_place`, they are brief: they are answered after half of that time, and two are
-# enough. After two silent nodes, a third must still be in time. Any other poll must stay open.
+# Polls overlap, at different nodes. Each keeps a waiter's place for PLACE_SECONDS, and is answered
+# after half of that time. After two silent nodes, a third must still be in time.
 POLL_SECONDS = 3
 PLACE_SECONDS = 4 * POLL_SECONDS
 POLL_TIMEOUT_SECONDS = 1.25
-MAX_BRIEF_POLLS = 2
+MAX_POLLS = 2
 # A caller that gives up waits for this share of the client's timeout to leave the queue.
 LEAVING_SHARE = 1 / 3
 # A take may arrive after its owner has died or released the lock. So it asks for at most this
@@ -181,8 +180,7 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
             lambda: f"{socket.gethostname()}:{os.getpid()}:{uuid.uuid4().hex}")
         self._polled: queue.SimpleQueue[errors.Error | None] = queue.SimpleQueue()
         self._polls_sent = 0
-        self._brief_polls: set[int] = set()
-        self._keeps_place = False
+        self._open_polls: set[int] = set()
 
     @property
     def _id(self) -> str:
@@ -202,10 +200,10 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
             except errors.Error as error:
                 if not error.retry or time.monotonic() >= deadline:
                     raise
-                if isinstance(error, errors.LockHeld):
-                    self._keeps_place = "keeps_place" in error.details
-                else:
+                if not isinstance(error, errors.LockHeld):
                     _log.warning("still waiting for the lock %r: %s", self._name, error)
+                elif not _keeps_place(error):
+                    self._require_polls()
                 self._wait_in_queue(deadline)
         raise errors.Unavailable(f"replies are too slow for the lock {self._name!r}. Raise its ttl")
 
@@ -272,16 +270,31 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
         is_in_time = time.monotonic() - reply.sent < self._ttl * TRUSTED_SHARE / 2
         return reply if is_in_time and reply.json["owner"] == self._id else None
 
+    def _require_polls(self) -> None:
+        """Raises if the cluster ignores `poll`, because a waiter could lose its place there. A node
+        that is catching up ignores it too, so this asks all nodes, for a few seconds."""
+        end = time.monotonic() + FAILOVER_SECONDS
+        for asked, node in enumerate(self._cluster.rotation()):
+            if asked >= self._cluster.size and time.monotonic() >= end:
+                raise errors.conflict("old-log-format", f"the lock {self._name!r} is held, and "
+                                      f"waiting needs log format 10. {INSTALL}")
+            try:
+                self._cluster.ask_node(node, self._take_request())
+                return
+            except errors.Error as error:
+                if _keeps_place(error):
+                    return
+            time.sleep(PAUSE_SECONDS)
+
     def _wait_in_queue(self, deadline: float) -> None:
         """Returns when it is worth trying to take the lock again."""
         refusing: set[int] = set()  # the nodes that have refused their last poll
         nodes, due = self._cluster.rotation(), -math.inf
         while not self.is_done and (now := time.monotonic()) < deadline:
-            if now >= due and len(self._brief_polls) < MAX_BRIEF_POLLS:
+            if now >= due and len(self._open_polls) < MAX_POLLS:
                 refusing.discard(node := next(nodes))
                 self._polls_sent += 1
-                if self._keeps_place:
-                    self._brief_polls.add(self._polls_sent)
+                self._open_polls.add(self._polls_sent)
                 start(self._poll, node, self._polls_sent, refusing)
                 due = now + POLL_SECONDS
             with contextlib.suppress(queue.Empty):
@@ -291,9 +304,7 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
                     return
                 if not error.retry and len(refusing) == self._cluster.size:
                     raise error
-                if isinstance(error, errors.LockHeld):
-                    self._keeps_place = "keeps_place" in error.details
-                else:
+                if not isinstance(error, errors.LockHeld):
                     due = min(due, time.monotonic() + PAUSE_SECONDS)
 
     def _poll(self, node: int, count: int, refusing: set[int]) -> None:
@@ -311,14 +322,11 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
             self.give_back(int(reply.json["number"]))
 
     def _send_poll(self, node: int, count: int) -> Reply:
-        request = self._take_request(PLACE_SECONDS, count)
-        if count not in self._brief_polls:
-            return self._cluster.ask_node(node, request)
+        request = self._take_request(PLACE_SECONDS, count)._replace(wait=PLACE_SECONDS / 2)
         try:
-            return self._cluster.ask_node(node, request._replace(wait=PLACE_SECONDS / 2),
-                                          POLL_TIMEOUT_SECONDS)
+            return self._cluster.ask_node(node, request, POLL_TIMEOUT_SECONDS)
         finally:
-            self._brief_polls.remove(count)
+            self._open_polls.remove(count)
 
     def _take_request(self, wait: float = 0, poll: int = 1) -> Request:
         """Even a take that does not wait has `poll`, so that its refusal can say `keeps_place`."""
@@ -362,6 +370,10 @@ def holders_of(cluster: Cluster, name: str) -> Iterator[Holder | None]:
         if (number := holder.number if holder else 0) != known:
             known = number
             yield holder
+
+
+def _keeps_place(error: errors.Error) -> bool:
+    return isinstance(error, errors.LockHeld) and "keeps_place" in error.details
 
 
 def _target(name: str, wait: float, **parameters: object) -> str:

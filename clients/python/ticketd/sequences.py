@@ -7,7 +7,7 @@ from collections.abc import Callable
 from typing import Any
 
 from ticketd import errors
-from ticketd.cluster import Cluster, Request, segment_of
+from ticketd.cluster import INSTALL, Cluster, Request, segment_of
 from ticketd.forks import Process, this_process
 from ticketd.supply import MAX_COUNT, Supply
 
@@ -102,10 +102,11 @@ class _Requests:  # pylint: disable=too-few-public-methods
             refusal.details["highest"] = str(highest)
             raise
         first = int(reply.json["first"])
-        if highest and first <= highest:  # ticketd 1.1 ignores the parameter
+        if highest and first <= highest:
             raise errors.conflict(
                 "sequence-behind", f"sequence {self._name!r} is behind the application, "
-                f"which has {highest}: it has issued {first}", highest=str(highest))
+                f"which has {highest}: it has issued {first}, so the node ignores `highest`. "
+                f"{INSTALL}", highest=str(highest))
         self._highest[cluster] = first + count - 1
         return first
 

@@ -20,4 +20,4 @@ async function watch(name) {
 }
 
 await { hold, watch }[process.argv[2]](...process.argv.slice(3))
-  .catch((error) => console.log(error.name));
+  .catch((error) => console.log(`${error.name}: ${error.message}`));

@@ -30,4 +30,4 @@ def watch(name):
 try:
     {"hold": hold, "watch": watch}[sys.argv[1]](*sys.argv[2:])
 except ticketd.Error as error:
-    print(type(error).__name__)
+    print(f"{type(error).__name__}: {error}")

@@ -10,7 +10,6 @@ import importlib
 import itertools
 import os
 import random
-import shutil
 import signal
 import subprocess
 import sys
@@ -31,6 +30,7 @@ SERIES, FORMAT, DATE = "invoices", "INV-{year}-{number}", "2026-03-31"
 TABLES = """CREATE TABLE invoices (number text PRIMARY KEY, reference text UNIQUE, content text);
             CREATE SEQUENCE drafts;"""
 GUARD = "SELECT ticketd.guard('invoices', claims => true);"
+FORMAT_1 = (ROOT / "tests/process/released/8f864e9/claims.sql").read_text("utf-8")
 FATES = {"commit": 76, "rollback": 14, "late commit": 2, "late rollback": 1,
          "killed before the commit": 3, "killed after the commit": 1, "savepoint rolled back": 3}
 
@@ -43,12 +43,6 @@ def environment_for(cluster, url=""):
     nodes = ",".join(f"http://{node.http}" for node in cluster.nodes.values())
     return {**os.environ, "NODES": nodes, "DATABASE_URL": url, "PYTHONDONTWRITEBYTECODE": "1",
             "PYTHONPATH": f"{LIBRARY}:{ROOT / 'tests/process'}"}
-
-
-def released_library(directory):
-    """Unpacks the Python library of 1.1.0, and returns its entry for PYTHONPATH."""
-    shutil.unpack_archive(ROOT / "tests/process/released/8f864e9/python.tar.xz", directory / "old")
-    return directory / "old"
 
 
 def command(environment, *arguments):

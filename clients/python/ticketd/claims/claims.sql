@@ -53,7 +53,7 @@ CREATE TABLE IF NOT EXISTS ticketd.unsettled (
     number    text NOT NULL,
     taken     timestamptz NOT NULL);
 
--- Format 2 only adds to format 1, because 1.1.0 may install its functions and its comment again.
+-- Migrates format 1, which lacks these columns.
 -- No row is written, so the life goes on. ALTER waits for open transactions, so it runs only once.
 DO $$ BEGIN
     PERFORM FROM pg_attribute

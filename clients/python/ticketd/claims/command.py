@@ -80,8 +80,8 @@ def _print(report: Report, program: str) -> None:
 
 
 def _warn_unless_guarded(cursor: Any) -> None:
-    """Warns only once, except at a terminal, because cron mails each warning. A comment remembers
-    that, so that it works with each format of the tables."""
+    """Warns only once, except at a terminal, because cron mails each warning. A comment on a
+    table remembers that."""
     cursor.execute("""
         SELECT NOT EXISTS (SELECT FROM pg_trigger WHERE tgname = 'ticketd_guard'
                            AND tgenabled IN ('O', 'A') AND position('true' IN tgargs) = 1),

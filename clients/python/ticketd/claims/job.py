@@ -11,7 +11,7 @@ from typing import Any
 
 from ticketd import _rows
 from ticketd.client import PAGE_SIZE, Client, Document, Series
-from ticketd.errors import Refusal
+from ticketd.errors import Error, Refusal
 
 WAIT_SECONDS = 600
 IN_A_ROW = 5
@@ -45,6 +45,7 @@ class Job:
         """Settles these series, and all in which the database has committed a claim."""
         if in_a_row is None:  # no count reaches NULL, so the job would void all lost numbers
             in_a_row = IN_A_ROW
+        self._require_format_2()
         known = self._sql("""SELECT series FROM ticketd.claims WHERE series IS NOT NULL
                              UNION SELECT series FROM ticketd.progress""")
         names = sorted({*series, *(row[0] for row in known)})
@@ -70,8 +71,16 @@ class Job:
 
     def _decide(self, series: str, numbers: Iterable[str], decision: str) -> Report:
         listed = [numbers] if isinstance(numbers, str) else list(numbers)  # "12" is not 1 and 2
+        self._require_format_2()
         self._sql("SELECT ticketd.decide(%s, %s, %s)", series, listed, decision)
         return self._carry_out(Report(), {(series, number) for number in listed})
+
+    def _require_format_2(self) -> None:
+        if not self._sql("""SELECT 1 FROM pg_attribute
+                            WHERE attrelid = to_regclass('ticketd.claims')
+                              AND attname = 'is_refused'"""):
+            raise Error("the claims of this database are missing or too old. "
+                        "Run: ticketd-claims install")
 
     def _read(self, names: list[str]) -> list[str]:
         """Returns a message for each series that ticketd refuses to show."""
@@ -123,9 +132,8 @@ class Job:
 
     def _carry_out(self, report: Report, asked: Container[tuple[str, str]] = ()) -> Report:
         """`asked` has the series and numbers that a person has just decided."""
-        for name, reference, number, state, reason, can_mark in self._sql("""
-                SELECT unsettled.series, reference, number, state, ticketd.void_reason(),
-                       to_jsonb(claims) ? 'is_refused'  -- format 1 lacks the column
+        for name, reference, number, state, reason in self._sql("""
+                SELECT unsettled.series, reference, number, state, ticketd.void_reason()
                 FROM ticketd.unsettled LEFT JOIN ticketd.claims USING (reference)
                 WHERE state IS DISTINCT FROM 'used' ORDER BY 1, period, place"""):
             if state is None:
@@ -148,7 +156,7 @@ class Job:
                 message = f"{name}: {number}: {refusal}"
                 if document and refusal.status == 409:  # its period is closed
                     report.refused.append((name, document))
-                    if can_mark and not self._mark(reference) and (name, number) not in asked:
+                    if not self._mark(reference) and (name, number) not in asked:
                         continue
                     message += ". Tell your auditor that it is unused, and `keep` it"
                 report.refusals.append(message)

@@ -11,7 +11,7 @@ import asyncio
 import contextlib
 import functools
 import json
-from collections.abc import AsyncIterable, Callable, Iterator
+from collections.abc import AsyncIterable, Callable
 from typing import Any, NamedTuple
 
 from ticketd import _rows, errors
@@ -21,11 +21,8 @@ Send = Callable[[list[Take]], list[Document]]
 
 _NO_TRANSACTION = ("a claim needs a transaction. Begin one, or turn autocommit off. "
                    "Use its connection, and not a pool")
-_NOT_INSTALLED = "this database has no schema ticketd with claims. Run: ticketd-claims install"
 _TOO_OLD = ("the claims of this database are missing or too old, or this role may not use them. "
-            "Run: ticketd-claims install")
-# By the error code of PostgreSQL.
-_ADVICE = {"25P01": _NO_TRANSACTION, "3F000": _NOT_INSTALLED, "42883": _NOT_INSTALLED}
+            "Run: ticketd-claims install, and grant the rights that docs/claims.md lists")
 
 # The transaction's id, and whether the role can use format 2. A restored dump of format 1 leaves
 # the functions, but takes away the fifth column, taken_as.
@@ -67,7 +64,7 @@ class Transaction:
     async def take(self, series: str, drafts: list[Draft], send: Send) -> list[Document]:
         transaction, has_format_2 = await self._result(_INSPECT)
         if not has_format_2:
-            return self._take_in_format_1(series, drafts, send)
+            raise errors.Error(_TOO_OLD)
         numbers: dict[str, str] = {}  # by reserved reference; empty if it has none to use
         step = functools.partial(_call, transaction=transaction, series=series, numbers=numbers)
 
@@ -103,9 +100,6 @@ class Transaction:
                 await self._clean_up(step("abort_if_claimed"))
             raise
 
-    def _take_in_format_1(self, series: str, drafts: list[Draft], send: Send) -> list[Document]:
-        raise errors.Error(_TOO_OLD)
-
     async def _result(self, statement: str) -> Any:
         rows = await self._run(statement)
         try:
@@ -137,7 +131,7 @@ class Transaction:
 
 
 class CursorTransaction(Transaction):
-    """Callers with a cursor expect the driver's own errors, and may still have format 1."""
+    """Callers with a cursor expect the driver's own errors."""
 
     def __init__(self, cursor: Any) -> None:
         super().__init__(cursor.execute)
@@ -148,40 +142,12 @@ class CursorTransaction(Transaction):
         return _rows.fetch(self._cursor)
 
     async def _fail(self, error: dict[str, str]) -> None:
-        with self._savepoint():
-            self._cursor.execute(_call("fail", **error))
-
-    def _take_in_format_1(self, series: str, drafts: list[Draft], send: Send) -> list[Document]:
-        """Claims first, because that format cannot reserve."""
-        def claim(wanted: list[Draft]) -> list[Take]:
-            self._cursor.execute("""SELECT ticketd.claim(%s, value ->> 0, (value ->> 1)::date)
-                                    FROM json_array_elements(%s::text::json)""",
-                                 (series, json.dumps(list(map(_key_and_date, wanted)))))
-            return [Take(row[0], each.date, period=each.period)
-                    for row, each in zip(_rows.fetch(self._cursor), wanted)]
-
-        with self._savepoint():
-            takes = claim(drafts)
-            while True:
-                try:
-                    return send(takes)
-                except errors.Void as void:
-                    index = int(void.details.get("index", 0))
-                    [takes[index]] = claim([drafts[index]])
-
-    @contextlib.contextmanager
-    def _savepoint(self) -> Iterator[None]:
+        self._cursor.execute("SAVEPOINT ticketd")
         try:
-            self._cursor.execute("SAVEPOINT ticketd")
-            yield
-        except BaseException as error:
+            self._cursor.execute(_call("fail", **error))
+        finally:
             with contextlib.suppress(Exception):  # the transaction cannot commit if this fails
                 self._cursor.execute("ROLLBACK TO ticketd; RELEASE ticketd")
-            details = getattr(error.__cause__ or error, "diag", None)  # Django wraps the error
-            if details and details.sqlstate in _ADVICE:
-                raise errors.Error(_ADVICE[details.sqlstate]) from error
-            raise
-        self._cursor.execute("RELEASE ticketd")
 
 
 class AsyncTransaction(Transaction):
