@@ -10,7 +10,6 @@ from typing import Any, Iterator, NamedTuple
 import usage
 from clusters import Cluster
 from records import SERIES, Records, room_for
-from servers import Ticketd
 
 USUAL_BATCH, LARGEST_BATCH = 1024, 10_000
 BATCH_CLIENTS = 16
@@ -35,10 +34,6 @@ class Load(NamedTuple):
 PIPELINES = Load(16, pipeline=256)
 
 
-def has_batches() -> bool:
-    return Ticketd.has_option("bench", "--batch")
-
-
 def order_name(ascending: bool) -> str:
     return "ascending" if ascending else "random"
 
@@ -51,9 +46,9 @@ class Series(Records):
         self.ascending = ascending
 
     def bulk(self, batch: int = USUAL_BATCH, clients: int = BATCH_CLIENTS) -> Load:
-        """Returns a load of batches, or of pipelines if the nodes have no batches. A batch is no
-        larger than a cycle, which keeps smoke tests small."""
-        return Load(clients, batch=min(batch, self.cycle)) if has_batches() else PIPELINES
+        """Returns a load of batches. A batch is no larger than a cycle, which keeps smoke tests
+        small."""
+        return Load(clients, batch=min(batch, self.cycle))
 
     def options(self, load: Load) -> list[Any]:
         """Returns the options of `ticketd bench`."""

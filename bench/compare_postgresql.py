@@ -4,7 +4,7 @@ import argparse
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from batches import USUAL_BATCH, Load, filled_series, has_batches, order_name
+from batches import USUAL_BATCH, Load, filled_series, order_name
 from clusters import HttpCluster
 from compare_records import cell, is_wanted, rate
 from postgresql import PROCEDURE, SINGLE, PostgreSQL
@@ -45,8 +45,7 @@ class PostgreSQLTable:
         try:
             with PostgreSQL(directory / "postgresql") as server:
                 for request in REQUESTS * (self.given.rounds if self.given.records else 1):
-                    if request.numbers == 1 or has_batches():
-                        self._measure_ticketd(request, directory)
+                    self._measure_ticketd(request, directory)
                     self._measure_postgresql(request, server)
         except (Failed, OSError) as failure:
             self.has_failed = True

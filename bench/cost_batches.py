@@ -11,8 +11,7 @@ from http.client import HTTPConnection
 from pathlib import Path
 from typing import Any, Iterator
 
-from batches import (LARGEST_BATCH, PIPELINES, USUAL_BATCH, Load, Series, filled_series,
-                     has_batches, order_name)
+from batches import LARGEST_BATCH, PIPELINES, USUAL_BATCH, Load, Series, filled_series, order_name
 from postgresql import PostgreSQL
 from records import APPLIED
 from servers import Failed, wait_until
@@ -41,9 +40,8 @@ def postgresql_at_its_best(given: argparse.Namespace, directory: Path) -> dict[b
 
 def rates(given: argparse.Namespace, series: Series) -> list[Any]:
     """Returns the results of the usual batches, and then those of the largest."""
-    has_largest = "largest" in given.goals and has_batches()
     results = []
-    for size in (USUAL_BATCH, LARGEST_BATCH) if has_largest else (USUAL_BATCH,):
+    for size in (USUAL_BATCH, LARGEST_BATCH) if "largest" in given.goals else (USUAL_BATCH,):
         load = series.bulk(size)
         label = f"ticketd, {order_name(series.ascending)}, {load}"
         found = series.run_until_idle(load)
@@ -110,7 +108,7 @@ def follower_stall(given: argparse.Namespace, series: Series) -> Rows:
 
 
 def from_python(given: argparse.Namespace, series: Series) -> Rows:
-    """Takes --filled numbers in batches, or single numbers for --seconds."""
+    """Takes --filled numbers in batches."""
     say("batches: one connection from Python")
     references = [str(uuid.uuid4()) for _ in range(given.filled)]
     connection = HTTPConnection(series.cluster.http[series.cluster.leader()], timeout=60)
@@ -127,13 +125,8 @@ def from_python(given: argparse.Namespace, series: Series) -> Rows:
     begun = time.monotonic()
     with contextlib.closing(connection):
         while (done := len(numbers)) < len(references):
-            if has_batches():
-                takes = [{"reference": each} for each in references[done:done + LARGEST_BATCH]]
-                numbers += json.loads(ask("POST", "takes", {"takes": takes}))["numbers"]
-            else:
-                numbers.append(ask("PUT", f"refs/{references[done]}").decode())
-                if time.monotonic() - begun > given.seconds:
-                    break
+            takes = [{"reference": each} for each in references[done:done + LARGEST_BATCH]]
+            numbers += json.loads(ask("POST", "takes", {"takes": takes}))["numbers"]
     seconds = (time.monotonic() - begun) * 1_000_000 / len(numbers)
     if len(set(numbers)) != len(numbers):
         raise Failed("two references got the same number")
@@ -147,7 +140,7 @@ def after_restart(given: argparse.Namespace, series: Series) -> Rows:
     cluster = series.cluster
     # Measure all usual rates first, because a restart slows down the loads after it.
     usual = {load: series.run(load, "--time", given.seconds)[RATE]
-             for load in dict.fromkeys((PIPELINES, series.bulk()))}
+             for load in (PIPELINES, series.bulk())}
     rows = []
     for load, before in usual.items():
         series.fill(round(RESTART_FACTOR * given.filled))
@@ -217,7 +210,6 @@ def cost_of_batches(given: argparse.Namespace, directory: Path) -> None:
                 with filled_series(given, given.cluster, directory) as series:
                     rows += measure(given, series)
     finally:  # a failure does not discard the earlier results
-        show(given, "Batches" if has_batches() else "Pipelines and single takes instead",
-             ["", "Result", "Goal"], rate_goals(ours, theirs) + rows)
+        show(given, "Batches", ["", "Result", "Goal"], rate_goals(ours, theirs) + rows)
         if ours or theirs:
             show_rates(given, ours, theirs)

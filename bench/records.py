@@ -12,7 +12,7 @@ from servers import Failed, wait_until
 
 # The approximate number of idempotency keys between two merges.
 CYCLE = 700_000
-# The bytes that a node has yet to merge. Older nodes lack this metric, and defer nothing.
+# The bytes that a node has yet to merge.
 DEFERRED = "ticketd_deferred_bytes"
 APPLIED = "ticketd_applied_index"
 IDLE_TIMEOUT_S = 120

@@ -1,7 +1,6 @@
 """Starts servers to benchmark. Each runs on free loopback ports with its data in a directory of its
 own, which is deleted at the end. This module has ticketd and the bare server."""
 
-import functools
 import json
 import os
 import re
@@ -181,10 +180,8 @@ class Ticketd(Server):
     # A command that runs each new node, such as a profiler.
     launcher: tuple[str, ...] = ()
     size = 3
-    # An option that older binaries may lack.
-    needed_option = "--http-port"
     node_options: tuple[Any, ...] = ()
-    # Front ends to enable besides HTTP, if the binary has them.
+    # Front ends to enable besides HTTP.
     front_ends: tuple[str, ...] = ("redis",)
 
     def __init__(self, directory: Path) -> None:
@@ -201,14 +198,7 @@ class Ticketd(Server):
         for program in (cls.binary, cls.generator):
             if not program.exists():
                 return f"{program}: build it"
-        return "" if cls.has_option(cls.needed_option) else f"a ticketd with {cls.needed_option}"
-
-    @staticmethod
-    @functools.cache
-    def has_option(*words: str) -> bool:
-        # The option lacks its value, so no node starts.
-        said = subprocess.run([Ticketd.binary, *words], capture_output=True, check=False)
-        return b"unknown option" not in said.stderr
+        return ""
 
     def start(self) -> None:
         for node in range(1, self.size + 1):
@@ -224,7 +214,7 @@ class Ticketd(Server):
         options = ["--path", self.directory / label, "--http-port", http_port,
                    "--raft-port", peer_port, *self.options_of(node)]
         for front_end, port in (("redis", redis_port), ("zookeeper", zookeeper_port)):
-            if front_end in self.front_ends and self.has_option(f"--{front_end}-port"):
+            if front_end in self.front_ends:
                 options += [f"--{front_end}-port", port]
         process = self.processes.start(
             label, [*self.launcher, self.binary, *begin, "--id", node, *options])
@@ -275,7 +265,6 @@ class TicketdRedis(Ticketd):
     """A ticketd cluster, measured over the Redis protocol."""
 
     protocol = "Redis"
-    needed_option = "--redis-port"
     redis_command: tuple[str, ...] = ("TICKET",)
 
     def bench_options(self) -> list[Any]:
@@ -290,8 +279,7 @@ class TicketdCounter(TicketdRedis):
 
     label = "ticketd, 3 nodes, INCR"
     counterpart = TicketdRedis
-    needed_option = "--redis-counters"
-    node_options = (needed_option, "k")
+    node_options = ("--redis-counters", "k")
     redis_command = ("INCR", "k")
 
     def bench_options(self) -> list[Any]:
@@ -304,10 +292,9 @@ class TicketdSocket(Ticketd):
     protocol = "HTTP, Unix socket"
     pipeline_max = 1
     speaks = "http"
-    needed_option = "--http-socket"
 
     def options_of(self, node: int) -> list[Any]:
-        return [self.needed_option, self.socket_path(f"node{node}")]
+        return [f"--{self.speaks}-socket", self.socket_path(f"node{node}")]
 
     def bench_options(self) -> list[Any]:
         return [f"--{self.speaks}", "unix:" + self.socket_path(f"node{self.leader() + 1}")]
@@ -316,7 +303,6 @@ class TicketdSocket(Ticketd):
 class TicketdRedisSocket(TicketdSocket):
     protocol = "Redis, Unix socket"
     speaks = "redis"
-    needed_option = "--redis-socket"
 
 
 # Requests over ZooKeeper's protocol: create a sequential node below the root, or read the root.
@@ -330,7 +316,6 @@ class TicketdCreates(Ticketd):
     protocol = "ZooKeeper"
     pipeline_max = 1
     front_ends = ("zookeeper",)
-    needed_option = "--zookeeper-port"
 
     def bench_options(self) -> list[Any]:
         return ["--zookeeper", self.zookeeper[self.leader()], *CREATE]

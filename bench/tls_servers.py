@@ -44,7 +44,6 @@ class WithTls(Server):
 
 class TicketdTls(WithTls, Ticketd):
     protocol = "HTTP, TLS"
-    needed_option = "--tls-cert"
 
     def options_of(self, node: int) -> list[Any]:
         return ["--tls-cert", self.certificate]

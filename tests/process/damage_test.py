@@ -118,14 +118,14 @@ class Bystander(Repeat):
 
 
 class Trial:  # pylint: disable=too-many-instance-attributes,too-few-public-methods
-    def __init__(self, prepared, seed, number, can_verify):
-        self.prepared, self.can_verify = prepared, can_verify
+    def __init__(self, prepared, seed, number):
+        self.prepared = prepared
         self.random = random = Random(f"{seed} trial {number}")
         self.application = copy.deepcopy(prepared.application)
         self.application.random = random
         self.kind = damages.KINDS[number % len(damages.KINDS)]
         self.file, self.part = random.choice(TARGETS)
-        self.options = VERIFY_OFTEN if random.random() < 0.5 and can_verify else []
+        self.options = VERIFY_OFTEN if random.random() < 0.5 else []
         self.state = random.choice(["running"] * 4 + ["stopped", "killed"])
         role = random.choice(["leader"] * 3 + ["follower"])
         if self.file == "snapshot":
@@ -194,12 +194,12 @@ class Trial:  # pylint: disable=too-many-instance-attributes,too-few-public-meth
     def _wait_healthy(self):
         """Gives the background verification a whole pass, unless the node has found the damage."""
         victim = self.victim
-        if self.can_verify and not self.options and not victim.log.find(RESTARTED):
+        if not self.options and not victim.log.find(RESTARTED):
             victim.stop()
             victim.rejoin(*VERIFY_OFTEN)
         # A pass that is under way may have begun before the damage.
         since, passes = len(victim.log.lines), 2 if self.options else 1
-        wait_until(lambda: not self.can_verify or victim.log.find(RESTARTED) or passes <= sum(
+        wait_until(lambda: victim.log.find(RESTARTED) or passes <= sum(
             "verified all data" in line for line in victim.log.lines[since:]), "a verification")
         wait_until(self._is_healthy, lambda: f"health: {victim.ticketd('status', '--check')}", 40)
 
@@ -225,14 +225,14 @@ class Trial:  # pylint: disable=too-many-instance-attributes,too-few-public-meth
         return problems
 
 
-def run_trials(seed, numbers, can_verify):
+def run_trials(seed, numbers):
     """Runs trials that share their old data. Returns the rows, counts and gap of each."""
     cluster = Cluster("--db-size", DATABASE_MB, "--election-timeout", ELECTION_TIMEOUT_S * 1000)
     fullness, results = FULLNESS[numbers[0] % len(FULLNESS)], []
     try:
         prepared = Prepared(cluster, Random(f"{seed} data {numbers[0] // 100}"), fullness)
         for number in numbers:
-            trial = Trial(prepared, seed, number, can_verify)
+            trial = Trial(prepared, seed, number)
             counts, gap_s, problems = trial.run()
             cluster.kill()
             if problems or counts["outages"]:
@@ -250,14 +250,14 @@ def run_trials(seed, numbers, can_verify):
     return results
 
 
-def campaign(seed, numbers, clusters=5, can_verify=True):
+def campaign(seed, numbers, clusters=5):
     """Runs the trials with these numbers, prints the table, and returns its totals."""
     by_data = defaultdict(list)
     for number in numbers:
         by_data[number // 100, number % len(FULLNESS)].append(number)
     table, longest_s = defaultdict(Counter), 0
     with ProcessPoolExecutor(clusters) as pool:
-        jobs = [pool.submit(run_trials, seed, some, can_verify) for some in by_data.values()]
+        jobs = [pool.submit(run_trials, seed, some) for some in by_data.values()]
         for rows, counts, gap_s in itertools.chain.from_iterable(job.result() for job in jobs):
             longest_s = max(longest_s, gap_s)
             for row in rows:
@@ -280,10 +280,9 @@ if __name__ == "__main__":
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--first", type=int, default=0, help="the number of the first trial")
     parser.add_argument("--clusters", type=int, default=5, help="how many run at a time")
-    parser.add_argument("--no-verification", action="store_true", help="for older releases")
     given, _ = parser.parse_known_args()
     if given.count:
         totals = campaign(given.seed, range(given.first, given.first + given.count),
-                          given.clusters, not given.no_verification)
+                          given.clusters)
         sys.exit(totals["failed"] + totals["outages"] > 0)
     main()
