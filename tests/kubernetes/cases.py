@@ -5,7 +5,6 @@ Usage: scripts/kubernetes [CASE...]
 
   pipeline   the namespace is deleted, the pipeline runs again, and a fetched backup is restored
   upgrade    from the last release's chart and program; then the nightly check, TLS, a removed user
-  oldest     the same, from 1.0.0
   tenant     permissions for one namespace, a foreign ConfigMap, a tainted machine, a hung backup
   rendered   `helm template` and `kubectl apply`, with IPv6 Services and an assigned user id
   life       other sizes, rollbacks, lost volumes and a restore
@@ -24,7 +23,7 @@ from application import Application
 from commands import (INSTALL, ROOT, TIMEOUT_S, UPGRADE, await_empty_nodes, await_voters, create,
                       create_namespace, documented, get, heading, output_of, repair, restoring, run,
                       secret, wait_until)
-from images import FIRST_RELEASE, RELEASE
+from images import RELEASE
 from life import life
 
 
@@ -79,12 +78,12 @@ def audit(application, namespace):
     assert "differences: 0" in run(f"{auditor} {check}")
 
 
-def upgrade(namespace, release=RELEASE, no_permissions=""):
+def upgrade(namespace):
     create_namespace(namespace)
-    subprocess.run(f"git -C '{ROOT}' archive --prefix {release}/ {release}:contrib/helm/ticketd "
+    subprocess.run(f"git -C '{ROOT}' archive --prefix {RELEASE}/ {RELEASE}:contrib/helm/ticketd "
                    "| tar -x", shell=True, check=True)
-    run(f"helm install tickets ./{release} --wait "
-        f"--set 'image.tag={release},users.auditor=read:inv*,users.monitoring={no_permissions}'")
+    run(f"helm install tickets ./{RELEASE} --wait "
+        f"--set 'image.tag={RELEASE},users.auditor=read:inv*,users.monitoring='")
     run("kubectl exec tickets-0 -- ticketd version")
     access = secret("access")
     with Application(namespace) as application:
@@ -123,10 +122,6 @@ def upgrade(namespace, release=RELEASE, no_permissions=""):
     assert "users.auditor=" in run(f"{UPGRADE} --set users.auditor=null", fails=True)
     run(f"{UPGRADE} --set users.auditor=")
     assert re.findall(r"(?m)^\w+", secret("access")) == ["app"]
-
-
-def oldest(namespace):
-    upgrade(namespace, FIRST_RELEASE, no_permissions="null")
 
 
 def tenant(namespace):
@@ -189,7 +184,7 @@ def rendered(namespace):
 
 
 def main():
-    cases = {case.__name__: case for case in (pipeline, upgrade, oldest, tenant, rendered, life)}
+    cases = {case.__name__: case for case in (pipeline, upgrade, tenant, rendered, life)}
     if not set(sys.argv[1:]) <= set(cases):
         sys.exit(f"the cases are: {', '.join(cases)}")
     directory = Path.home() / "operator"

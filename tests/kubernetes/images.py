@@ -16,8 +16,7 @@ import tarfile
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-# The commits of the first release with a chart and of the last one, from which the test upgrades.
-FIRST_RELEASE = "e35b860"
+# The commit of the last release, from which the test upgrades.
 RELEASE = (ROOT / "tests/process/released/commits").read_text("ascii").split()[-1]
 TOOLS = ("cat", "date", "ls", "rm", "sh", "sleep", "tar")
 
@@ -41,13 +40,9 @@ def layer_with(program):
     return archive({path: Path(source).read_bytes() for path, source in sources.items()})
 
 
-def released_layer(release):
-    return layer_with(ROOT / "build/releases" / release / "ticketd")
-
-
 def main():
-    files = {"new.tar": layer_with(sys.argv[1]), "old.tar": released_layer(RELEASE),
-             "first.tar": released_layer(FIRST_RELEASE)}
+    files = {"new.tar": layer_with(sys.argv[1]),
+             "old.tar": layer_with(ROOT / "build/releases" / RELEASE / "ticketd")}
     manifest = []
     dockerfile = (ROOT / "package/Dockerfile").read_text("utf-8")
     settings = {"Env": ["PATH=/usr/bin", *re.findall(r"(?m)^ENV (.*)", dockerfile)],
@@ -57,7 +52,6 @@ def main():
     images = {f"ticketd:{version[1]}": ("new.tar", settings),
               "ticketd:next": ("new.tar", settings),
               f"ticketd:{RELEASE}": ("old.tar", settings),
-              f"ticketd:{FIRST_RELEASE}": ("first.tar", settings),
               "localhost/pause:1": ("new.tar", {**settings, "Entrypoint": ["sleep", "infinity"]})}
     for number, (name, (layer, config)) in enumerate(images.items()):
         digest = hashlib.sha256(files[layer]).hexdigest()

@@ -16,7 +16,7 @@ REAL = (".ci/run", "CMakePresets.json", "cmake/Tests.cmake", "scripts/search", "
         "scripts/testing.sh", "tests/process/released/commits", "tests/process/support/tiers.py",
         "tests/process/support/packages.py", "tests/process/support/isolation.py",
         "tests/process/support/pace.py", "tests/run_cases.py")
-GATE_STEPS = ("demo", "setup", "old-releases", "lint", "fault-run")
+GATE_STEPS = ("demo", "setup", "last-release", "lint", "fault-run")
 FURTHER_STEPS = ("applications", "tryton", "jepsen", "planted-bugs")
 RECORD = """#!/bin/sh
 echo "${0##*/}" "$@" >>"$CALLS"
@@ -122,8 +122,8 @@ class Gate(TinyProject):
 
     def test_it_runs_two_tiers_once_with_fixed_seeds_and_the_last_release(self):
         said = self.assert_exit(0, ".ci/run", TICKETD_TEST_SEED="77")
-        self.assertEqual(["case one fixed", "case gate fixed", "old-releases last"],
-                         [call for word in ("case", "old") for call in self.calls if word in call])
+        self.assertEqual(["case one fixed", "case gate fixed", "last-release"],
+                         [call for word in ("case", "last") for call in self.calls if word in call])
         self.assertIn("summary of the asan build", said)
 
     def test_it_fails_if_any_step_fails(self):
@@ -226,8 +226,8 @@ class FullRun(TinyProject):
         self.assertCountEqual(["one", "gate", "long"] * 2, self.cases())
         self.assertLessEqual({*GATE_STEPS, *FURTHER_STEPS}, {c.split()[0] for c in self.calls})
         everything = self.calls
-        said = self.assert_exit(1, "scripts/test --all", FAILING="old-releases")
-        self.assertTrue(said.endswith("steps failed\nscripts/old-releases\n"), said)
+        said = self.assert_exit(1, "scripts/test --all", FAILING="last-release")
+        self.assertTrue(said.endswith("steps failed\nscripts/last-release\n"), said)
         self.assertCountEqual(everything, self.calls)
 
     def test_an_interrupted_step_ends_the_whole_run(self):
@@ -296,25 +296,24 @@ class Search(TinyProject):
         self.assertCountEqual(map(str, range(17)), re.findall(r"model_(\d+) .*Passed", said))
 
 
-class OldReleases(TinyProject):
+class LastRelease(TinyProject):
     def commit(self, version):
         self.write("program", f"#!/bin/sh\necho {version}")
         return self.assert_exit(0, f"git add -A && {COMMIT} && git rev-parse --short HEAD").strip()
 
-    def test_each_release_is_built_once_and_from_its_own_commit(self):
-        shutil.copy(ROOT / "scripts/old-releases", self.tree / "scripts")
-        self.assertIn("use a clone", self.assert_exit(1, "scripts/old-releases last"))
-        self.assertIn("is no release", self.assert_exit(1, "scripts/old-releases HEAD"))
+    def test_the_last_release_is_built_once_and_from_its_own_commit(self):
+        shutil.copy(ROOT / "scripts/last-release", self.tree / "scripts")
+        self.assertIn("use a clone", self.assert_exit(1, "scripts/last-release"))
+        self.assertIn("usage", self.assert_exit(2, "scripts/last-release HEAD"))
         self.write("CMakeLists.txt",
                    PROJECT + "add_custom_target(ticketd cp ../../program ticketd)")
         self.assert_exit(0, "git init")
         first, last, _ = map(self.commit, ("first", "last", "today"))
         self.write("tests/process/released/commits", f"{first}\n{last}\n")
-        for argument, commit, version in (("last", last, "last"), ("", first, "first")):
-            said = self.assert_exit(0, f"scripts/old-releases {argument}")
-            self.assertEqual([commit], re.findall("building release (.*)", said))
-            self.assertEqual(f"{version}\n",
-                             self.assert_exit(0, f"build/releases/{commit}/ticketd"))
+        for built in ([last], []):
+            said = self.assert_exit(0, "scripts/last-release")
+            self.assertEqual(built, re.findall("building release (.*)", said))
+            self.assertEqual("last\n", self.assert_exit(0, f"build/releases/{last}/ticketd"))
 
 
 if __name__ == "__main__":

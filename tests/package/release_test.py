@@ -103,13 +103,12 @@ class Release(unittest.TestCase):
                           find(r"kProtocolVersion = (\d+)", "net/wire/protocol_version.h")),
                          formats)
 
-    @tier("long")
-    def test_the_table_of_releases_has_the_version_that_each_released_program_prints(self):
+    @tier("gate")
+    def test_the_table_of_releases_has_the_version_that_the_last_release_prints(self):
         rows = re.findall(r"^\| (`\d.*?) \|", (ROOT / "docs/upgrading.md").read_text("utf-8"),
                           re.MULTILINE)
-        for index, name in enumerate(releases.NAMES):
-            printed = run(releases.program_of(name), "--version").stdout
-            self.assertIn(f"`{printed.split()[1]}`", rows[-1 - index])
+        printed = run(releases.last_program(), "--version").stdout
+        self.assertIn(f"`{printed.split()[1]}`", rows[-len(releases.NAMES)])
 
 
 if __name__ == "__main__":

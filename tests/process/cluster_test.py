@@ -266,7 +266,7 @@ class OneCommand(ListTest):
     @tier("gate")
     def test_a_node_joins_a_cluster_of_the_previous_release(self):
         cluster = self.new_list(2)
-        cluster[1].program = releases.program_of(releases.NAMES[-1])
+        cluster[1].program = releases.last_program()
         cluster[1].start()
         self.assertEqual(1, ticket(cluster[1]))
         self.run_nodes(cluster, 2)

@@ -13,6 +13,7 @@ import resource
 import socket
 import time
 
+import releases
 from support import http_client, peer_client, redis_client, zookeeper_wire
 from support.figures import report
 from support.harness import SLOWDOWN, Cluster, ProcessTest, close_cleanly, main
@@ -25,7 +26,7 @@ PARTS, RATIO_MAX, TRIES = 16, 4, 3
 HARMLESS_MS = 10
 KIB, MIB = 1 << 10, 1 << 20
 # These numbers are from docs/internals/protocol.md.
-HELLO_FRAME, REQUEST_FRAME, HEADER_BYTES, VERSION_WITH_SERVICES = 0x02, 0x30, 20, 3
+REQUEST_FRAME, HEADER_BYTES = 0x30, 20
 QUERY_CALL, SERVICE_CALL = 2, 10
 PEER_REPLIES = {2: "QueryReply", 8: "ServiceReply"}
 numbers = (number % 16**5 for number in itertools.count())
@@ -66,7 +67,7 @@ def find_in_series(references):
     request_id, series_service, timeout_us, is_find = b"\1", b"s", varint(10**7), b"\x09"
     find = is_find + varint(len("a")) + b"a" + peer_list(references)
     call = bytes([SERVICE_CALL]) + series_service + varint(len(find)) + find + timeout_us
-    return peer_client.frame(REQUEST_FRAME, request_id + call, VERSION_WITH_SERVICES)
+    return peer_client.frame(REQUEST_FRAME, request_id + call + varint(releases.NEWEST_FORMAT))
 
 
 # The columns: the name of the shape, the parser's limit in bytes, how the result must begin, and a
@@ -191,7 +192,7 @@ class LinearTime(ProcessTest):
             return zookeeper_wire.ERRORS[client.reply().error]
         self.check(ZOOKEEPER, send)
 
-    def peer_connection(self, hello):
+    def peer_connection(self):
         connection = self.enterContext(
             socket.create_connection((self.node.host, self.node.raft_port), 15 * SLOWDOWN))
         stream = self.enterContext(connection.makefile("rb"))
@@ -201,14 +202,12 @@ class LinearTime(ProcessTest):
             length = int.from_bytes(stream.read(HEADER_BYTES)[8:12], "little")
             _request_id, kind, *_ = stream.read(length)
             return PEER_REPLIES.get(kind, kind)
-        send(hello)
+        send(peer_client.CLIENT_HELLO)
         return send
 
     def test_calls_on_the_peer_port(self):
-        self.check(PEER, self.peer_connection(peer_client.CLIENT_HELLO))
-        no_token = b"\0"
-        hello = peer_client.frame(HELLO_FRAME, no_token, VERSION_WITH_SERVICES)
-        self.check(SERVICE, self.peer_connection(hello))
+        self.check(PEER, self.peer_connection())
+        self.check(SERVICE, self.peer_connection())
 
     def command_with_file(self, *words):
         def send(text):

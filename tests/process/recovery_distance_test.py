@@ -137,7 +137,7 @@ class Recover(DistanceTest):
         for name in releases.NAMES:
             with self.subTest(name):
                 folder = self.cluster.directory / name
-                releases.unpack_data(name, folder)
+                releases.unpack(name, "data", folder)
                 for other in ("stopped", "recovered"):
                     shutil.rmtree(folder / other)
                 self.assertRegex(self.preview(folder / "killed", "--db-size", 10).err,

@@ -14,9 +14,8 @@ from collections import Counter
 import releases
 from openapi_test import schema_faults
 from support import redis_client, reference
-from support.harness import TICKETD, ProcessTest, main, wait_until
+from support.harness import ProcessTest, main, wait_until
 from support.http_client import Connection, curl, request_bytes
-from support.tiers import tier
 from support.users import Users
 
 MANUAL = reference.refusals()
@@ -25,7 +24,9 @@ WITHOUT_NAME = ("CLUSTERDOWN No Raft leader", "ERR wrong number of arguments", "
                 "ERR max number of clients reached", "ERR unknown command '[paused]'",
                 "WRONGPASS invalid username-password pair or user is disabled.")
 PROBLEM = "application/problem+json"
-RELEASE_1_0_0, RELEASE_WITHOUT_DATES = "e35b860", "a9af12c"
+# Names that no request over HTTP or Redis can provoke.
+OUT_OF_REACH = {"conflict",  # only the commands that import or resume a series get it
+                "old-log-format"}  # needs a log format that the last release lacks
 
 
 class Case:  # pylint: disable=too-few-public-methods
@@ -122,10 +123,6 @@ CASES = {
         Case("paused", "GET /series/invoices/refs/x", "SERIES.GET invoices x",
              paused_by="recovery"),
         Case("list-required", "DELETE /series/invoices/pause", "SERIES.RESUME invoices")],
-    "with_an_old_log_format": [Case("old-log-format", "PUT /series/a/pause", "SERIES.PAUSE a")],
-    "with_a_leader_of_1_0_0": [
-        Case("conflict", "PUT /series/a/refs/x?date=2025-01-01", "SERIES.TAKE a x DATE 2025-01-01"),
-        Case("invalid-request", "PUT /series/a/refs/x", "SERIES.TAKE a x")],
     "with_a_full_queue": [Case("lock-queue-full", "POST /lock/held?owner=bob&wait_ms=1000")],
     "without_space": [Case("no-space", "PUT /series/plain/refs/x", "SERIES.TAKE plain x")],
     "without_connections": [Case("too-many-connections", "POST /seq/a", "TICKET a")],
@@ -181,16 +178,13 @@ class RefusalTest(ProcessTest):
         self.connections = contextlib.ExitStack()
         self.addCleanup(self.connections.close)
 
-    def add(self, *options, release=None, **keywords):
-        node = self.cluster.add(len(self.cluster.nodes) + 1, "--redis-counters", "counter",
+    def add(self, *options, **keywords):
+        return self.cluster.add(len(self.cluster.nodes) + 1, "--redis-counters", "counter",
                                 "--redis-forward", "--idempotency-keys", 1, *options, redis=True,
                                 **keywords)
-        if release:
-            node.program = releases.program_of(release)
-        return node
 
     def prepared(self, node):
-        wait_until(lambda: ask(node, "GET /series/a/numbers/1").status == 404, "the log format")
+        wait_until(lambda: ask(node, "GET /series/a/numbers/1").status == 404, "the node to serve")
         for request in PREPARATION:
             response = ask(node, request)
             self.assertEqual(200, response.status, (request, response))
@@ -249,8 +243,7 @@ class RefusalTest(ProcessTest):
     def check_redis(self, case, reply):
         if reply in WITHOUT_NAME:
             return  # the metric shows which name it stands for
-        ending = {"conflict": "2025-03-31", "date-out-of-order": "[date-out-of-order] 2025-03-31"
-                  }.get(case.name, f"[{case.name}]")
+        ending = f"[{case.name}]" + (" 2025-03-31" if case.name == "date-out-of-order" else "")
         self.assertRegex(reply, f"^{MANUAL[case.name].prefix} .*{case.says}.* {re.escape(ending)}$")
 
 
@@ -258,7 +251,8 @@ class Refusals(RefusalTest):
     def test_each_name_has_a_case_and_is_documented(self):
         node = self.add().start()
         names = list(counts(self.http(node)))
-        self.assertCountEqual(names, {case.name for cases in CASES.values() for case in cases})
+        provoked = {case.name for cases in CASES.values() for case in cases}
+        self.assertCountEqual(names, provoked | OUT_OF_REACH)
         self.assertCountEqual(names, MANUAL)
         headers = json.loads(curl(node.url + "openapi.json").body)["components"]["headers"]
         self.assertCountEqual(names, headers["Ticketd-Error"]["schema"]["enum"])
@@ -286,40 +280,11 @@ class Refusals(RefusalTest):
     def test_refusals_as_a_user(self):
         self.check_cases(*self.start_with_a_user())
 
-    def start_with_data(self, release, directory):
-        releases.unpack_data(release, self.cluster.directory)
-        node = self.add("--hold-format", directory=self.cluster.directory / directory).rejoin()
-        wait_until(lambda: ask(node, "POST /").status == 200, "the node to serve")
-        return node
-
     def test_refusals_recovered(self):
-        self.check_cases(self.start_with_data(RELEASE_1_0_0, "recovered"))
-
-    def test_refusals_with_an_old_log_format(self):
-        self.check_cases(self.start_with_data(RELEASE_WITHOUT_DATES, "stopped"))
-
-    @tier("long")
-    def test_refusals_with_a_leader_of_1_0_0(self):
-        leader = self.prepared(self.add(release=RELEASE_1_0_0).start())
-        self.check_cases(self.add().join(leader, "--learner"))
-
-    @tier("long")
-    def test_a_follower_and_a_command_of_1_0_0_understand_a_new_leader(self):
-        old = self.prepared(self.add("--election-timeout", 5000, release=RELEASE_1_0_0).start())
-        new = self.add("--election-timeout", 5000).join(old)
-
-        def answers():
-            responses = [ask(old, case.http) for case in CASES["prepared"]
-                         if "/series" in case.http and case.name != "date-in-future"]
-            commands = [node.ticketd("series", "take", "a", "x", "--date", "2025-01-01",
-                                     program=program)
-                        for node in (old, new) for program in (old.program, TICKETD)]
-            for command in commands:
-                self.assert_exit(1, command, "earliest possible one is 2025-03-31$")
-            return [(response.status, response.text) for response in responses]
-        released = answers()
-        self.cluster.lead(new)
-        self.assertEqual(released, answers())
+        releases.unpack(releases.NAMES[-1], "data", self.cluster.directory)
+        node = self.add(directory=self.cluster.directory / "recovered").rejoin()
+        wait_until(lambda: ask(node, "POST /").status == 200, "the node to serve")
+        self.check_cases(node)
 
     def test_refusals_with_a_full_queue(self):
         node = self.prepared(self.add().start())

@@ -63,7 +63,7 @@ class ThreeRegions(SitesTest):
 
     def test_this_version_and_the_last_release_lead_each_other(self):
         old, new, _ = self.sites.nodes
-        old.program = releases.program_of(releases.NAMES[-1])
+        old.program = releases.last_program()
         self.network.link_all(round_trip_ms=40, mbit=100)
         self.sites.begin()
         numbers = []
@@ -80,7 +80,7 @@ class ThreeRegions(SitesTest):
 
     def test_a_leader_with_a_thin_link_is_replaced_beside_the_last_release(self):
         old, new, leader = self.sites.nodes
-        old.program = releases.program_of(releases.NAMES[-1])
+        old.program = releases.last_program()
         self.sites.begin()
         self.cluster.lead(leader)
         with troubles.bad_network(self.network, leader.id, mbit=0.1):

@@ -12,7 +12,7 @@ import releases
 from support import isolation, zookeeper_wire
 from support.certificates import Authority
 from support.cut_links import ports_of
-from support.harness import TICKETD, TIMING, ProcessTest, main, seeded_uuid, wait_until
+from support.harness import TIMING, ProcessTest, main, seeded_uuid, wait_until
 from support.http_client import Connection, NoAnswer, NotConnected, curl, ticket
 from support.load import Repeat
 from support.node import ticketd
@@ -58,7 +58,7 @@ class ReturningSite(ProcessTest):
     def setUp(self):
         # A recovered node delays its first requests by 4 s, which must not use up their time.
         self.cluster = self.new_cluster(0, "--request-timeout", "15s", "--db-size", 10,
-                                        "--hold-format", "--election-timeout", 1000)
+                                        "--election-timeout", 1000)
         self.old = [self.cluster.add(node_id, zookeeper=True) for node_id in (1, 2, 3)]
         self.far_port = isolation.free_port()
         site = self.cluster.directory / "far" / "away"  # `recover` must not find the others' data
@@ -303,34 +303,14 @@ class ReturningSite(ProcessTest):
             node.wait_line(FENCED)
         wait_until(lambda: self.far.ticketd("next").code == 0, "a number from the new site")
 
-    def test_a_fence_outlasts_an_upgrade_from_the_first_release_with_fences_and_the_way_back(self):
-        first_release = releases.program_of("5f65cde")
-        self.old[0].program = first_release  # it chooses the log format
-        self.serve_and_lose_power()
-        ticket(self.recover(self.far).rejoin())
-        self.boot_and_stay_out()
-        self.cluster.kill(*self.old, self.far)
-        for node, program in zip(self.old, (TICKETD, first_release)):
-            node.program = program
-            self.assertRegex(node.rejoin().ticketd("status", "--check").out, FENCED)
-            node.stop()
-
-    def test_the_new_site_pauses_if_either_side_runs_the_previous_release(self):
-        previous = releases.program_of("8f864e9")
-        self.old[0].program = previous  # it chooses the log format
-        self.serve_and_lose_power()
-        ticket(self.recover(self.far).rejoin())
-        self.old[0].program = TICKETD
-        for old, new in ((TICKETD, previous), (previous, TICKETD)):
-            self.cluster.kill(*self.old)
-            self.far.stop()
-            self.far.program = new
-            self.far.rejoin()
-            for node in self.old:
-                node.program = old
-            self.boot()
-            self.assert_old_site_serves()
-            self.assert_pauses(self.far)
+    def test_a_fence_of_the_first_release_with_fences_outlasts_an_upgrade(self):
+        cluster = self.new_cluster()
+        releases.unpack("5f65cde", "fenced", cluster.directory)
+        node = cluster.add(1, directory=cluster.directory / "replaced")
+        for _ in range(2):
+            node.rejoin().wait_line("fenced: this cluster was replaced")
+            self.assertEqual({503}, statuses(node))
+            self.assertEqual(0, node.stop())
 
 
 if __name__ == "__main__":

@@ -5,12 +5,9 @@ idempotency keys is full. The operators learn of both."""
 import itertools
 import json
 
-import releases
 from support import redis_client
 from support.harness import ProcessTest, main, wait_until
 from support.http_client import curl
-from support.node import TICKETD
-from support.tiers import tier
 
 
 def post(node, target, *options):
@@ -93,25 +90,6 @@ class Behind(ProcessTest):
             events = [json.loads(line) for line in node.log.lines if '"sequence_behind"' in line]
             self.assertEqual(["", r"<b>\x1b"], [event["sequence"] for event in events])
             self.assertTrue(events[1]["msg"].isprintable(), events)
-
-    @tier("long")
-    def test_takes_and_locks_work_while_a_member_runs_an_older_release(self):
-        cluster = self.new_cluster()
-        old, new = cluster.add(1), cluster.add(2)
-        old.program = releases.program_of("8f864e9")
-        new.join(old.start())
-        for leader in (old, new):
-            cluster.lead(leader)
-            for target in ("seq/a?highest=99", "lock/a?owner=a&ttl_ms=600000",
-                           "lock/a?owner=a&ttl_ms=30000", "lock/a?owner=a"):
-                self.assertEqual(200, post(new, target).status, target)
-            self.assert_exit(1, new.ticketd("next", f"b{leader.id}", "--highest", 0), "is behind")
-        cluster.wait_equal()
-        self.assertEqual(0, old.stop())
-        old.program = TICKETD
-        old.rejoin()
-        wait_until(lambda: new.ticketd("upgrade").code == 0, "the upgrade")
-        self.assert_behind(post(old, "seq/a?highest=99"))
 
 
 class FullTable(ProcessTest):

@@ -5,30 +5,32 @@ shut. See docs/register.md#shut-periods."""
 import calendar
 
 import releases
-from support.harness import TICKETD, main, wait_until
+from support.harness import main, wait_until
 from support.http_client import curl
 from support.series_case import SeriesTest
 from support.shim import Shim
-from support.tiers import tier
 
 
 class ShutPeriods(SeriesTest):
-    def start(self, release=None):
-        """Returns a node with a monthly series, in March 2026."""
-        cluster = self.new_cluster()
-        node = cluster.add(1)
-        if release:
-            node.program = releases.program_of(release)
+    @staticmethod
+    def in_march_2026(node):
         Shim(node).stop_wall_clock(calendar.timegm((2026, 3, 15, 12, 0, 0)))
-        node.start()
+        return node
+
+    def start(self):
+        """Returns a node with a monthly series."""
+        node = self.in_march_2026(self.new_cluster().add(1)).start()
         self.assert_answer(200, "monthly", self.ask(
             "PUT", node, format="B{yy}{month}-{number}", restart="monthly"))
         return node
 
-    def restart_with_this_program(self, node):
-        node.stop()
-        node.program = TICKETD
-        node.rejoin()
+    def open(self, release, directory):
+        """Returns a node with such a series, which a release has recorded in the same month."""
+        cluster, self.name = self.new_cluster(), "monthly"
+        releases.unpack(release, "periods", cluster.directory)
+        node = self.in_march_2026(cluster.add(1, directory=cluster.directory / directory)).rejoin()
+        self.assert_exit(0, node.ticketd("upgrade"))
+        return node
 
     def assert_open(self, node, *months):
         for month in months:
@@ -78,36 +80,23 @@ class ShutPeriods(SeriesTest):
         self.assert_exit(0, self.series(node, "continue", "B2605-7"), r"stay open: 2026-04\. ")
         self.assert_shut(node, "2026-03")
         self.wait_named(node, True)
-        self.restart_with_this_program(node)
-        self.wait_named(node, True)
+        node.stop()
+        self.wait_named(node.rejoin(), True)
         self.assert_exit(0, node.ticketd("status", "--check"))
         self.assert_exit(0, self.series(node, "continue", 0, "--period", "2026-03"))
         self.wait_named(node, False)
 
-    @tier("long")
     def test_a_running_series_of_an_earlier_release_goes_on(self):
-        for release, has_log_format_8 in (("e35b860", False), ("8f864e9", True)):
+        for release in ("e35b860", "8f864e9"):
             with self.subTest(release):
-                node = self.start(release)
-                self.assert_open(node, "2026-02")
-                self.assert_exit(0, self.series(node, "continue", "B2609-1000"))
-                self.restart_with_this_program(node)
-                if has_log_format_8:
-                    self.assert_shut(node, "2026-04")
-                self.wait_named(node, has_log_format_8)
-                self.assert_exit(0, node.ticketd("upgrade"))
+                node = self.open(release, "continued")  # it took B2602-1, and continued B2609-1000
                 self.wait_named(node, False)
                 self.assert_open(node, "2026-03", "2026-04")
                 self.assert_shut(node, "2026-01")
 
-    @tier("long")
     def test_an_import_of_unknown_time_is_named_until_the_next_take(self):
-        node = self.start("e35b860")
-        file = self.write(node, "reference,number\na,B2603-1\nb,B2609-1\n")
-        self.assert_exit(0, self.series(node, "import", file, "--yes"))
-        self.restart_with_this_program(node)
+        node = self.open("e35b860", "imported")  # B2603-1 and B2609-1
         self.wait_named(node, True)
-        self.assert_exit(0, node.ticketd("upgrade"))
         self.assert_open(node, "2026-03")
         self.wait_named(node, False)
         self.assert_open(node, "2026-04")

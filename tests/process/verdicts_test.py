@@ -7,12 +7,10 @@ import os
 import signal
 from pathlib import Path
 
-import releases
 from support import damages, rot
 from support.harness import ProcessTest, main, wait_until
 from support.http_client import curl
-from support.node import TICKETD, VOTER, spawn, ticketd
-from support.tiers import tier
+from support.node import VOTER, spawn, ticketd
 
 SMALL = ("--db-size", 20)
 DROPPED = "Dropped the log up to entry"
@@ -141,20 +139,6 @@ class Checks(ProcessTest):
             with contextlib.suppress(ProcessLookupError):
                 os.kill(int(child), signal.SIGKILL)
         return parent.poll() is not None
-
-    @tier("long")
-    def test_a_restart_finds_damage_that_is_older_than_the_checksums(self):
-        cluster = self.new_cluster(0, *SMALL, "--hold-format")
-        node = cluster.add(1)
-        node.program = releases.program_of("a9af12c")
-        rot.issue_invoices(node.start())
-        rot.damage_stopped(node)
-        node.program = TICKETD
-        node.rejoin("--verify-interval", 0)
-        self.assert_exit(0, node.ticketd("upgrade"))
-        node.stop()
-        self.assertEqual(1, node.rejoin("--verify-interval", 0, wait=False).wait_exit())
-        node.wait_line("is damaged")
 
 
 if __name__ == "__main__":

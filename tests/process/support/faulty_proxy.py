@@ -37,7 +37,7 @@ _ERROR_CODES = {Fault.NO_LEADER: 2, Fault.BUSY: 4, Fault.NO_SPACE: 5, Fault.OUTC
                 Fault.FORBIDDEN: 11}
 _REFUSED_FRAME, _RESPONSE_FRAME = 0x04, 0x31
 _ERROR_REPLY, _NODE_IS_STARTING = 7, 5
-_HEADER_BYTES, _VERSION_OFFSET, _LENGTH_OFFSET = 20, 4, 8
+_HEADER_BYTES, _LENGTH_OFFSET = 20, 8
 
 
 def read_frame(connection):
@@ -48,9 +48,9 @@ def read_frame(connection):
     return header + (connection.recv(length, socket.MSG_WAITALL) if length else b"")
 
 
-def _refusal_of(hello):
-    empty_fields = bytes(10)  # the cluster's id, a configuration index and a message
-    return frame(_REFUSED_FRAME, bytes([_NODE_IS_STARTING]) + empty_fields, hello[_VERSION_OFFSET])
+def _refusal():
+    empty_fields = bytes(11)  # the cluster's id, a configuration index, a message and a time
+    return frame(_REFUSED_FRAME, bytes([_NODE_IS_STARTING]) + empty_fields)
 
 
 def error_for(request, fault):
@@ -59,7 +59,7 @@ def error_for(request, fault):
     no_leader_address, is_replayed, is_leaderless = 0, False, fault is Fault.NO_LEADER
     payload = [request_id, _ERROR_REPLY, _ERROR_CODES[fault], *varint(len(message)), *message,
                no_leader_address, is_replayed, is_leaderless]
-    return frame(_RESPONSE_FRAME, bytes(payload), request[_VERSION_OFFSET])
+    return frame(_RESPONSE_FRAME, bytes(payload))
 
 
 class ProxiedCommand:  # pylint: disable=too-many-instance-attributes
@@ -112,7 +112,7 @@ class ProxiedCommand:  # pylint: disable=too-many-instance-attributes
             fault = Fault.NONE
         if fault is Fault.UNREACHABLE:
             self.injected.append(fault)
-            client.sendall(_refusal_of(hello))
+            client.sendall(_refusal())
             return
         with socket.create_connection(self._target) as node:
             node.sendall(hello)

@@ -9,15 +9,12 @@ from pathlib import Path
 
 from support.pace import wait_until
 
-def _spoken_version():
-    """Returns the oldest protocol version that the program under test supports. The previous
-    release supports it as well."""
-    header = (Path(__file__).parents[3] / "net/wire/protocol_version.h").read_text("utf-8")
-    return int(re.search(r" kOldestProtocolVersion = (\d+);", header)[1])
+_VERSION_HEADER = Path(__file__).parents[3] / "net/wire/protocol_version.h"
+VERSION = int(re.search(r" kProtocolVersion = (\d+);", _VERSION_HEADER.read_text("utf-8"))[1])
 
-
-_MAGIC, _VERSION = b"tktd", _spoken_version()
-_CLIENT_HELLO, _REFUSED, _REQUEST = 0x02, 0x04, 0x30
+_MAGIC = b"tktd"
+_HELLO, _CLIENT_HELLO, REFUSED, _PROBE, _REQUEST = 0x01, 0x02, 0x04, 0x05, 0x30
+FIRST_FRAMES = (_HELLO, _CLIENT_HELLO, _PROBE)
 _HEADER = struct.Struct("<4sBBHIQ")
 _CHANGE_CALL, _LEAVE_CALL, _CHANGE_REPLY, _TAKE = 1, 8, 1, 1
 
@@ -65,13 +62,13 @@ def xxh64(data, seed=0):
     return value
 
 
-def frame(kind, payload, version=_VERSION):
+def frame(kind, payload, version=VERSION):
     check = xxh64(struct.pack("<BBI", version, kind, len(payload))) & 0xFFFF
     seed, = struct.unpack("<Q", struct.pack("<BBHI", version, kind, check, len(payload)))
     return _HEADER.pack(_MAGIC, version, kind, check, len(payload), xxh64(payload, seed)) + payload
 
 
-CLIENT_HELLO = frame(_CLIENT_HELLO, b"")
+CLIENT_HELLO = frame(_CLIENT_HELLO, b"\0")  # without a token
 
 
 def varint(number):
@@ -83,8 +80,9 @@ def varint(number):
 
 
 def take_request(request_id, name, count=1, timeout_us=5_000_000):
-    no_key = varint(0)
-    call = bytes([_TAKE]) + varint(len(name)) + name + varint(count) + no_key + varint(timeout_us)
+    no_key = no_highest = varint(0)
+    call = (bytes([_TAKE]) + varint(len(name)) + name + varint(count) + no_key + no_highest +
+            varint(timeout_us))
     return frame(_REQUEST, varint(request_id) + bytes([_CHANGE_CALL]) + call)
 
 
@@ -157,7 +155,7 @@ class Pump:
             buffer += data
             for kind, payload in _frames_of(buffer):
                 if not welcome:
-                    if kind == _REFUSED:
+                    if kind == REFUSED:
                         return
                     welcome = True
                     continue

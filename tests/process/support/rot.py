@@ -65,11 +65,11 @@ def damage_stopped(node, silently=True):
 
 
 def hide_change(node):
-    """Updates the seal. It records the change time of data.mdb, which a disk would not move."""
-    seal = node.directory / "data.seal"
-    inode, _, _, rest = seal.read_text("ascii").split(" ", 3)
-    changed = (node.directory / "data.mdb").stat().st_ctime_ns
-    seal.write_text(f"{inode} {changed} {changed} {rest}", "ascii")
+    """Updates the seal. It records the inode and the change time of data.mdb, which a failing disk
+    would not change."""
+    seal, file = node.directory / "data.seal", (node.directory / "data.mdb").stat()
+    rest = seal.read_text("ascii").split(" ", 3)[3]
+    seal.write_text(f"{file.st_ino} {file.st_ctime_ns} {file.st_ctime_ns} {rest}", "ascii")
 
 
 @contextlib.contextmanager

@@ -24,8 +24,8 @@ def post_batch(node, series):
 
 
 class Takes:
-    """Takes numbers of the period 26 of "invoices" at each node in turn, and repeats a take until
-    it succeeds. The reference of the nth take is n, so it must get the number n."""
+    """Takes numbers of the series "load" at each node in turn, and repeats a take until it
+    succeeds. The reference of the nth take is n, so it must get the number n."""
 
     def __init__(self, nodes):
         self.nodes, self.count, self.errors = itertools.cycle(nodes), 0, Counter()
@@ -44,14 +44,13 @@ class Takes:
     def _take_until(self, ended):
         while not ended.is_set():
             response = wait_until(self._try_take, "a number")
-            assert response.text == f"I-26-{self.count + 1}", response
+            assert response.text == str(self.count + 1), response
             self.count += 1
 
     def _try_take(self):
         try:
             with Connection(next(self.nodes).http_endpoint) as connection:
-                response = connection.request(
-                    "PUT", f"/series/invoices/refs/{self.count + 1}?period=26")
+                response = connection.request("PUT", f"/series/load/refs/{self.count + 1}")
         except (NotConnected, NoAnswer) as error:
             self.errors[type(error).__name__] += 1
             return None

@@ -60,6 +60,10 @@ class Clock(Shim):
         self.control.monotonic[:3] = [time.monotonic_ns()] * 2 + [int(speed * 1_000_000)]
         self.headers = []  # for a node that requires a token
 
+    def stop(self):
+        """Stops a clock that has run at real speed."""
+        self.control.monotonic[:3] = [time.monotonic_ns()] * 2 + [1]  # a rate of 0 means unset
+
     def jump(self, seconds):
         self.control.monotonic[1] += int(seconds * 1e9)
 
