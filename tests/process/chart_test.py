@@ -4,6 +4,7 @@
 import base64
 import os
 import re
+import shlex
 import shutil
 import subprocess
 import tempfile
@@ -36,6 +37,15 @@ def helm(*arguments):
     with tempfile.TemporaryDirectory() as cache:
         return subprocess.run(["helm", *arguments], cwd=ROOT, capture_output=True, text=True,
                               check=False, env={**os.environ, "KUBECACHEDIR": cache})
+
+
+def chart_values():
+    return set(yaml.safe_load((ROOT / CHART / "values.yaml").read_text("utf-8")))
+
+
+def documented_values():
+    return {name.partition(".")[0] for names, _ in markdown.rows("docs/kubernetes.md", "## Values")
+            for name in markdown.names(names)}
 
 
 @unittest.skipIf(MISSING, MISSING)
@@ -187,12 +197,17 @@ class Chart(ProcessTest):
             curl("-u", f"{user}:{files[f'token-{user}'].decode()}", url + "metrics").status
             for user in ("monitoring", "app")])
 
+    def test_the_commands_and_values_of_the_manual_work(self):
+        pages = "".join(page.read_text("utf-8") for page in ROOT.glob("docs/**/*.md"))
+        commands = re.findall(r"(?m)^    helm (?:install|upgrade) (?:.*\\\n)*.*", pages)
+        self.assertGreater(len(commands), 5)
+        for command in commands:
+            self.assertIn(f" {CHART} ", command)
+            self.render(*shlex.split(" ".join(re.findall(r"--set\S* \S+", command))))
+        self.assertLessEqual(documented_values(), chart_values())
+
     def test_the_docs_name_every_value(self):
-        values = yaml.safe_load((ROOT / CHART / "values.yaml").read_text("utf-8"))
-        documented = {name.partition(".")[0]
-                      for names, _ in markdown.rows("docs/kubernetes.md", "## Values")
-                      for name in markdown.names(names)}
-        self.assertEqual(set(values), documented)
+        self.assertLessEqual(chart_values(), documented_values())
 
 
 if __name__ == "__main__":

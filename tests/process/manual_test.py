@@ -13,6 +13,7 @@ from pathlib import Path
 
 from support import isolation
 from support.harness import ProcessTest, main
+from support.manual import OTHER_TESTS, case_name
 from support.node import ROOT, TICKETD
 from support.packages import require
 from support.tiers import tier
@@ -26,23 +27,10 @@ PAGES_IN_THE_CLONE = ("README.md", "docs/examples.md")
 EMPTY_NODE = Step("ticketd start --id 1 -P practice --redis-port 7000 --pid-file node.pid -d")
 PACKAGES = {"http": "httpie", "jq": "jq", "node": "nodejs", "php": "php-redis",
             "sqlite3": "sqlite3"}
-# For each test: its page, the part that it reads, and the types of the blocks that it runs there.
-OTHER_TESTS = [
-    # claims_test.py
-    ("docs/claims.md", r"\A.*?\n## Tryton", "shell-session"),
-    # django_library_test.py
-    ("docs/django.md", r".*", "shell-session|pycon"),
-    # django_test.py
-    ("docs/examples.md", r"### (Running|Using) it\n.*?\n(?=###? )", "shell-session"),
-    # invoices_commands_test.py
-    ("docs/examples.md", r"## An invoicing program\n.*?\n## ", "shell-session"),
-    # proxies_test.py
-    ("docs/proxies.md", r"To test any proxy.*?\n```\n", "shell-session"),
-]
 
 
 def commands_without_a_test(name, text):
-    for page, part, types in OTHER_TESTS:
+    for page, _, part, types in OTHER_TESTS:
         if page == name:
             for found in re.finditer(part, text, re.DOTALL):
                 text = text.replace(found[0], re.sub(f"```({types})", "```console", found[0]))
@@ -107,7 +95,8 @@ class Transcripts(unittest.TestCase):
     def test_any_other_difference_is_found(self):
         for shown, printed in (("1", "2"), ("", "error"), ("a", ""), ("a", "a b"), ("a b", "ab"),
                                ("a ... c", "a b d"), ("2026-03-31", "2026-03-30"),
-                               ("31.03.2026", "30.03.2026"), ("127.0.0.1", "127.0.0.2")):
+                               ("31.03.2026", "30.03.2026"), ("127.0.0.1", "127.0.0.2"),
+                               ("See a.md", "See b.md")):
             self.assertFalse(matches(Step("curl", [shown]), [printed]), shown)
 
     def test_the_status_may_have_another_leader_but_not_other_voters(self):
@@ -235,8 +224,7 @@ def case_for(text, is_in_clone):
 
 for path, page_text in PAGES.items():
     if steps(page_text):
-        setattr(Pages, "test_" + re.sub(r"\W", "_", path.removesuffix(".md").lower()),
-                case_for(page_text, path in PAGES_IN_THE_CLONE))
+        setattr(Pages, case_name(path), case_for(page_text, path in PAGES_IN_THE_CLONE))
 
 if __name__ == "__main__":
     main()

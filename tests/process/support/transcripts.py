@@ -19,6 +19,8 @@ END_OF_OUTPUT = "--- end of output ---"
 QUESTION = " [y/N] "
 CONSOLE_BLOCK = re.compile(r"^( *)```console\n(.*?)^\1```$", re.MULTILINE | re.DOTALL)
 SILENCE_MAX_S = 60
+# Set for the manual of a release, whose pages may have moved since.
+HAVE_PAGES_MOVED = bool(os.environ.get("TICKETD_TEST_MOVED_PAGES"))
 
 
 @dataclass
@@ -75,6 +77,8 @@ def shape(command, line):
     line = re.sub(r"(?<=ticketd[ /])\d+\.\d+\.\d+(\+\w+(\.\w+)*)?", "<version>", line)
     line = re.sub(r"\b[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\b", "<uuid>", line)
     line = re.sub(r"\b([0-9a-f]{16}|[0-9a-f]{64})\b", "<hash>", line)
+    if HAVE_PAGES_MOVED:  # the address of a refusal is a field of JSON, so it must last
+        line = re.sub(r"(?<![\w/-])(?!docs/errors\.md#)[\w/-]+\.md\b(#[\w-]+)?", "<page>", line)
     if command.startswith("ticketd status") and "--check" not in command:
         # Also replace a lone dash, which the output shows for a number that is not known yet.
         line = re.sub(r"\b\d+(\.\d+)?( s| ms)?\b|(?<= )-(?= |$)", "<number>", line)
