@@ -9,7 +9,6 @@ import os
 import signal
 import socket
 import sys
-import tempfile
 from pathlib import Path
 
 from support.pace import wait_until
@@ -48,29 +47,23 @@ def has_ipv6():
 
 class Ports:
     """Reserves ports, so that no other process takes them while a node restarts. The ports are
-    below the kernel's ephemeral range, and a lock file holds them until this process exits."""
+    below the kernel's ephemeral range, and a socket's name holds them until this process exits."""
 
     BLOCK = 256
     FIRST = 10240
 
     def __init__(self):
-        directory = Path(tempfile.gettempdir()) / f"ticketd-test-ports-{_outer_user(os.getuid())}"
-        directory.mkdir(exist_ok=True)
         outgoing = Path("/proc/sys/net/ipv4/ip_local_port_range").read_text("ascii").split()
         end = max(int(outgoing[0]), self.FIRST + self.BLOCK)
         self._name = socket.socket(socket.AF_UNIX)
         for first in range(self.FIRST, end - self.BLOCK + 1, self.BLOCK):
-            self._lock = open(directory / str(first), "w", encoding="ascii")
             try:
-                fcntl.flock(self._lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
-                # Other users do not see the file, and the tests of releases know only the file.
                 self._name.bind(f"\0ticketd-test-ports-{first}")
             except OSError:
-                self._lock.close()
                 continue
             self._next = itertools.cycle(range(first, first + self.BLOCK))
             return
-        raise RuntimeError(f"all blocks of test ports are taken: see {directory}")
+        raise RuntimeError("all blocks of test ports are taken: see ss -xa | grep test-ports")
 
     def take(self):
         for _ in range(self.BLOCK):
