@@ -60,7 +60,8 @@ bool read_json_batch(const Work& work, std::string_view json, Reply& reply) {
 Outcome outcome_of_http(const Work& work, const client::HttpAnswer& answer, Reply& reply) {
   if (answer.status >= 400) {
     if (answer.status == 504) return Outcome::kUnknown;
-    return answer.status_line == "503 Leader unavailable" ? Outcome::kNoLeader : Outcome::kRefused;
+    const bool has_no_leader = answer.status == 503 && answer.reason == "Leader unavailable";
+    return has_no_leader ? Outcome::kNoLeader : Outcome::kRefused;
   }
   if (answer.status >= 300) {
     constexpr std::array kRedirects{301U, 302U, 307U, 308U};
@@ -80,11 +81,32 @@ Outcome outcome_of_http(const Work& work, const client::HttpAnswer& answer, Repl
                     take_tickets(work, tickets->first, tickets->last, reply));
 }
 
+/// Like take_http_answer(). Successive tickets usually have the same head, so it is parsed once.
+Parsed take_repeated_answer(std::string_view& input, client::HttpAnswer& answer) {
+  thread_local std::string head;
+  thread_local std::size_t bytes = 0;  // of that head and its body
+  if (!head.empty() && input.size() >= bytes && input.starts_with(head)) {
+    answer.status = 200;
+    answer.body = input.substr(head.size(), bytes - head.size());
+    input.remove_prefix(bytes);
+    return Parsed::kWhole;
+  }
+  const std::string_view all = input;
+  const Parsed parsed = take_http_answer(input, answer);
+  if (parsed == Parsed::kWhole && answer.status == 200 && !answer.is_chunked && !answer.close &&
+      !answer.is_replayed) {
+    bytes = all.size() - input.size();
+    head = all.substr(0, bytes - answer.body.size());
+  }
+  return parsed;
+}
+
 Parsed take_http(const Work& work, std::string_view& input, Reply& reply) {
   client::HttpAnswer answer;
-  const Parsed parsed = take_http_answer(input, answer);
+  const Parsed parsed = take_repeated_answer(input, answer);
   if (parsed == Parsed::kWhole) {
     reply.body = answer.body;
+    reply.joined = answer.joined;
     reply.close = answer.close;
     reply.outcome = outcome_of_http(work, answer, reply);
   }

@@ -4,6 +4,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -48,6 +49,8 @@ struct Reply {
   std::string_view text{};
   /// The body of an HTTP response, a whole Redis reply, or the content of a ZooKeeper frame.
   std::string_view body{};
+  /// Holds `body` if it has arrived in several chunks.
+  std::shared_ptr<std::string> joined{};
   /// True if the server closes the connection after this reply.
   bool close = false;
   /// Length of the reply.

@@ -1,14 +1,16 @@
 #include "cli/protocol_clients/http.h"
 
-#include <algorithm>
+#include <llhttp.h>
+
 #include <cstddef>
 
 namespace ticketd::client {
 
 namespace {
 
-constexpr std::string_view kLineEnd = "\r\n", kVersion = "HTTP/1.1 ";
-constexpr unsigned kNoContent = 204, kNotModified = 304;
+constexpr std::string_view kLineEnd = "\r\n";
+/// Tells llhttp to stop with an error.
+constexpr int kStop = -1;
 
 /// Returns HOST:PORT of a URL, or an empty string if the URL has no host.
 std::string_view host_of(std::string_view url) {
@@ -20,65 +22,73 @@ std::string_view host_of(std::string_view url) {
   return {};
 }
 
-using Length = std::optional<std::uint64_t>;
+/// The state of llhttp's callbacks. llhttp gets all input at once, so it splits no text.
+struct AnswerReader {
+  static AnswerReader& of(llhttp_t* parser) { return *static_cast<AnswerReader*>(parser->data); }
 
-bool read_header(std::string_view line, HttpAnswer& answer, Length& body_bytes) {
-  const std::size_t colon = line.find(':');
-  if (colon == std::string_view::npos) return false;
-  const std::string_view name = line.substr(0, colon);
-  std::string_view value = line.substr(colon + 1);
-  value.remove_prefix(std::min(value.size(), value.find_first_not_of(' ')));
-  if (equals_ignoring_case(name, "Content-Length")) {
-    if (body_bytes) return false;
-    body_bytes = whole_number<std::uint64_t>(value);
-    return body_bytes && *body_bytes <= kTextBytesMax;
+  void on_header(std::string_view value) {
+    if (equals_ignoring_case(header, "Location")) {
+      answer.redirect = host_of(value);
+    } else if (equals_ignoring_case(header, "Idempotency-Replayed")) {
+      answer.is_replayed = value == "true";
+    }
   }
-  if (equals_ignoring_case(name, "Transfer-Encoding")) {
-    answer.is_chunked = equals_ignoring_case(value, "chunked");
-    return answer.is_chunked;
-  }
-  if (equals_ignoring_case(name, "Location")) {
-    answer.redirect = host_of(value);
-  } else if (equals_ignoring_case(name, "Connection")) {
-    answer.close = equals_ignoring_case(value, "close");
-  } else if (equals_ignoring_case(name, "Idempotency-Replayed")) {
-    answer.is_replayed = value == "true";
-  }
-  return true;
-}
 
-/// Parses the status line and the headers, each with its CRLF.
-bool read_head(std::string_view text, HttpAnswer& answer, Length& body_bytes) {
-  std::size_t end = text.find(kLineEnd);
-  answer.status_line = text.substr(kVersion.size(), end - kVersion.size());
-  answer.status = whole_number<unsigned>(answer.status_line.substr(0, 3)).value_or(0);
-  for (text.remove_prefix(end + kLineEnd.size()); !text.empty();
-       text.remove_prefix(end + kLineEnd.size())) {
-    end = text.find(kLineEnd);
-    if (!read_header(text.substr(0, end), answer, body_bytes)) return false;
+  bool on_head(const llhttp_t& parser) {
+    answer.status = parser.status_code;
+    answer.is_chunked = (parser.flags & F_CHUNKED) != 0;
+    answer.close = llhttp_should_keep_alive(&parser) == 0;
+    return parser.http_major == 1 && parser.http_minor == 1 && answer.status >= 200 &&
+           llhttp_message_needs_eof(&parser) == 0 && has_room(parser.content_length);
   }
-  const bool has_end = body_bytes || answer.is_chunked || answer.status == kNoContent ||
-                       answer.status == kNotModified;
-  return answer.status >= 200 && has_end;
-}
 
-/// Determines the number of bytes that a chunked body takes up in `input`, including the empty line
-/// at its end.
-Parsed measure_chunks(std::string_view input, std::uint64_t& bytes) {
-  std::string_view rest = input;
-  while (true) {
-    const std::size_t end = rest.find(kLineEnd);
-    if (end == std::string_view::npos) return Parsed::kNeedMore;
-    const std::string_view digits = rest.substr(0, std::min(end, rest.find(';')));
-    const auto size = whole_number<std::uint64_t, 16>(digits);
-    if (!size || *size > kTextBytesMax) return Parsed::kMalformed;
-    const std::size_t step = end + kLineEnd.size() + static_cast<std::size_t>(*size);
-    if (rest.size() < step + kLineEnd.size()) return Parsed::kNeedMore;
-    if (rest.substr(step, kLineEnd.size()) != kLineEnd) return Parsed::kMalformed;
-    rest.remove_prefix(step + kLineEnd.size());
-    bytes = input.size() - rest.size();
-    if (*size == 0) return Parsed::kWhole;
+  bool on_body(std::string_view data) {
+    if (answer.body.empty()) {
+      answer.body = data;
+    } else {
+      if (!answer.joined) answer.joined = std::make_shared<std::string>(answer.body);
+      answer.body = answer.joined->append(data);
+    }
+    // llhttp 8 accepts any two bytes after a chunk.
+    const auto end = static_cast<std::size_t>(data.data() - input.data()) + data.size();
+    return !answer.is_chunked || kLineEnd.starts_with(input.substr(end, kLineEnd.size()));
   }
+
+  bool has_room(std::uint64_t bytes) const { return bytes <= kTextBytesMax - answer.body.size(); }
+
+  std::string_view input;
+  HttpAnswer& answer;
+  /// Name of the header whose value comes next.
+  std::string_view header{};
+};
+
+llhttp_settings_t answer_callbacks() {
+  llhttp_settings_t settings;
+  llhttp_settings_init(&settings);
+  settings.on_status = [](llhttp_t* parser, const char* at, std::size_t length) {
+    AnswerReader::of(parser).answer.reason = {at, length};
+    return 0;
+  };
+  settings.on_header_field = [](llhttp_t* parser, const char* at, std::size_t length) {
+    AnswerReader::of(parser).header = {at, length};
+    return 0;
+  };
+  settings.on_header_value = [](llhttp_t* parser, const char* at, std::size_t length) {
+    AnswerReader::of(parser).on_header({at, length});
+    return 0;
+  };
+  settings.on_headers_complete = [](llhttp_t* parser) {
+    return AnswerReader::of(parser).on_head(*parser) ? 0 : kStop;
+  };
+  settings.on_chunk_header = [](llhttp_t* parser) {
+    return AnswerReader::of(parser).has_room(parser->content_length) ? 0 : kStop;
+  };
+  settings.on_body = [](llhttp_t* parser, const char* at, std::size_t length) {
+    return AnswerReader::of(parser).on_body({at, length}) ? 0 : kStop;
+  };
+  // Pausing keeps llhttp from running into the next response.
+  settings.on_message_complete = [](llhttp_t*) { return static_cast<int>(HPE_PAUSED); };
+  return settings;
 }
 
 }  // namespace
@@ -96,24 +106,15 @@ std::string to_string(const HttpRequest& request) {
 }
 
 Parsed take_http_answer(std::string_view& input, HttpAnswer& answer) {
-  const std::string_view begin = input.substr(0, kVersion.size());
-  if (begin != kVersion.substr(0, begin.size())) return Parsed::kMalformed;
-  const std::size_t blank = input.find("\r\n\r\n");
-  if (blank == std::string_view::npos) return Parsed::kNeedMore;
+  static const llhttp_settings_t callbacks = answer_callbacks();
   answer = {};
-  Length length;
-  if (!read_head(input.substr(0, blank + kLineEnd.size()), answer, length)) {
-    return Parsed::kMalformed;
-  }
-  const std::string_view rest = input.substr(blank + 2 * kLineEnd.size());
-  std::uint64_t body_bytes = length.value_or(0);
-  if (answer.is_chunked) {
-    const Parsed measured = measure_chunks(rest, body_bytes);
-    if (measured != Parsed::kWhole) return measured;
-  }
-  if (rest.size() < body_bytes) return Parsed::kNeedMore;
-  answer.body = rest.substr(0, static_cast<std::size_t>(body_bytes));
-  input = rest.substr(answer.body.size());
+  AnswerReader reader{input, answer};
+  llhttp_t parser;
+  llhttp_init(&parser, HTTP_RESPONSE, &callbacks);
+  parser.data = &reader;
+  const llhttp_errno_t outcome = llhttp_execute(&parser, input.data(), input.size());
+  if (outcome != HPE_PAUSED) return outcome == HPE_OK ? Parsed::kNeedMore : Parsed::kMalformed;
+  input.remove_prefix(static_cast<std::size_t>(llhttp_get_error_pos(&parser) - input.data()));
   return Parsed::kWhole;
 }
 

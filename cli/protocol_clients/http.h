@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -24,21 +25,23 @@ struct HttpRequest {
 };
 std::string to_string(const HttpRequest& request);
 
-/// A parsed response. Its views point into the bytes that were parsed.
+/// A parsed response. Its views point into the bytes that were parsed, or into `joined`.
 struct HttpAnswer {
   unsigned status = 0;
-  /// The status line without the HTTP version, such as "404 Not Found".
-  std::string_view status_line{};
+  /// The text after the status, such as "Not Found".
+  std::string_view reason{};
   /// HOST:PORT from the URL in the Location header. Empty if there is none.
   std::string_view redirect{};
-  /// The body as it was received. If is_chunked is set, it still contains the chunk headers.
   std::string_view body{};
+  /// Holds a body that has arrived in several chunks. Otherwise null.
+  std::shared_ptr<std::string> joined{};
   bool is_chunked = false;
   /// True if the server closes the connection after this answer.
   bool close = false;
   /// True if an earlier request has already had this effect (Idempotency-Replayed).
   bool is_replayed = false;
 };
+/// Accepts only final responses of HTTP/1.1 whose end does not depend on closing the connection.
 Parsed take_http_answer(std::string_view& input, HttpAnswer& answer);
 
 /// The body of an answer with tickets: "42", or "40-42" if the request had a count.

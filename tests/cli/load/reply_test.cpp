@@ -129,6 +129,13 @@ TEST_CASE("a ticket is parsed from an HTTP response, wherever the response is sp
   check_tickets(whole(http(), "HTTP/1.1 200 OK\r\nCONTENT-LENGTH:1\r\n\r\n0"), 0, 0);
 }
 
+TEST_CASE("HTTP responses with the same head have their own tickets") {
+  for (const std::uint64_t ticket : {41U, 42U, 100U, 101U, 43U}) {
+    check_tickets(whole(http(), answer("200 OK", std::to_string(ticket))), ticket, ticket);
+  }
+  CHECK(whole(http(), answer("200 OK", "44", "Connection: close\r\n")).close);
+}
+
 TEST_CASE("the number of a series may have any format") {
   Work over_http = http(), over_redis = redis();
   over_http.series = over_redis.series = "s";
@@ -177,6 +184,9 @@ TEST_CASE("a custom HTTP request succeeds if its response contains the expected 
   const std::string chunked = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n";
   CHECK(whole(target("abc"), chunked + "3\r\nabc\r\nA;x=y\r\n0123456789\r\n0\r\n\r\n").outcome ==
         Outcome::kDone);
+  const Reply split = whole(http(), chunked + "1\r\n4\r\n1\r\n2\r\n0\r\nTrailer: x\r\n\r\n");
+  check_tickets(split, 42, 42);
+  CHECK(split.body == "42");
 }
 
 TEST_CASE("a reply that exceeds the size limit is malformed") {

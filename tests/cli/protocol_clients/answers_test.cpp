@@ -42,7 +42,7 @@ TEST_CASE("an HTTP response is parsed as soon as it is complete") {
       "HTTP/1.1 301 Moved Permanently\r\nServer: ticketd/0.1.0\r\nLOCATION: http://a:1/b?c\r\n"
       "Connection: Close\r\nContent-Length:5\r\n\r\nhello");
   CHECK(answer.status == 301);
-  CHECK(answer.status_line == "301 Moved Permanently");
+  CHECK(answer.reason == "Moved Permanently");
   CHECK(answer.redirect == "a:1");
   CHECK(answer.body == "hello");
   CHECK(answer.close);
@@ -52,7 +52,7 @@ TEST_CASE("an HTTP response is parsed as soon as it is complete") {
             "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n3\r\nabc\r\nA;x=y\r\n0123456789"
             "\r\n0\r\n\r\n");
   CHECK(chunked.is_chunked);
-  CHECK(chunked.body.starts_with("3\r\nabc\r\n"));
+  CHECK(chunked.body == "abc0123456789");
 }
 
 TEST_CASE("malformed HTTP responses are refused") {
@@ -65,7 +65,8 @@ TEST_CASE("malformed HTTP responses are refused") {
         good + "Content-Length: 1\r\nContent-Length: 1\r\n\r\na",
         good + "Content-Length: -1\r\n\r\n", good + "Content-Length: 99999999999\r\n\r\n",
         good + "Transfer-Encoding: gzip\r\n\r\n", good + "no colon\r\n\r\n", chunked + "x\r\n",
-        chunked + "1\r\nabc"}) {
+        chunked + "1\r\nabc", chunked + "1\r\na\r\n100000\r\n",
+        good + "Content-Length: 1\r\nTransfer-Encoding: chunked\r\n\r\n"}) {
     check_malformed(take_http_answer, text);
   }
 }
