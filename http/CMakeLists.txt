@@ -7,9 +7,9 @@ ticketd_library(http
           server.cpp target.cpp
           parser/accept.cpp parser/cross_site.cpp parser/line_scanner.cpp parser/parser.cpp
           parser/parser_head.cpp parser/text.cpp
-          routes/ignored_names.cpp routes/json_fields.cpp routes/lock_parameters.cpp
-          routes/locks.cpp routes/monitor.cpp routes/series.cpp routes/series_batch.cpp
-          routes/series_csv.cpp routes/series_responses.cpp routes/strict_parameters.cpp
+          routes/ignored_names.cpp routes/json_fields.cpp routes/locks.cpp routes/mentions.cpp
+          routes/monitor.cpp routes/parameters.cpp routes/series.cpp routes/series_batch.cpp
+          routes/series_csv.cpp routes/series_responses.cpp
           routes/ticket_answers.cpp routes/ticket_requests.cpp routes/tickets.cpp
           ${CMAKE_CURRENT_BINARY_DIR}/openapi.cpp
   LINKS access base metrics serve services ticket lock series Asio::Asio llhttp::llhttp)

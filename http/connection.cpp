@@ -90,9 +90,7 @@ Connection::Connection(serve::Connection& connection, Server& owner)
       owner_(owner),
       principal_(*owner.options().guard, connection.client().address().to_string()),
       share_(owner.options().budget),
-      parser_(owner.options().message,
-              [&owner](const Request& request) { return wants_body(owner.routes(), request); },
-              std::bind_front(&Connection::admit_large, this)) {}
+      parser_(owner.options().message, std::bind_front(&Connection::admit_large, this)) {}
 
 void Connection::take(std::string_view& input) {
   Parsed parsed = parser_.next(input);

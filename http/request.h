@@ -47,7 +47,6 @@ struct Request {
   std::string_view authorization{};
   /// See CrossSiteCheck::origin().
   std::string_view origin{};
-  /// Empty if the parser discarded the body.
   std::string_view body{};
 
   void set_target(std::string_view text) {

@@ -106,9 +106,4 @@ std::variant<const Route*, Response> find_route(std::span<const Route> routes,
   return {};
 }
 
-bool wants_body(std::span<const Route> routes, const Request& request) {
-  const Route* route = route_of(routes, request.method, request.path());
-  return route != nullptr && route->takes_body;
-}
-
 }  // namespace ticketd::http

@@ -27,8 +27,6 @@ struct Route {
   Method method = Method::kPost;
   /// Answers a request, immediately or later.
   std::function<void(Exchange&)> answer;
-  /// If true, the parser keeps the bodies of requests to this route.
-  bool takes_body = false;
   /// If true, a client with the permission `needs` may send MessageLimits::batch_bytes.
   bool takes_batch = false;
   /// The permission that is checked before `answer` parses anything. It applies to the name at the
@@ -63,8 +61,5 @@ std::variant<const Route*, Response> find_route(std::span<const Route> routes,
 /// Returns the segment at the route's first parameter, or after skipping `skipped` of them. The
 /// segment is as sent, or empty if there is no such parameter. `path` must match the route.
 std::string_view key_segment(const Route& route, std::string_view path, int skipped = 0);
-
-/// Returns true if the request's route needs the body.
-bool wants_body(std::span<const Route> routes, const Request& request);
 
 }  // namespace ticketd::http

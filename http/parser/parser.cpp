@@ -19,8 +19,8 @@ int to_llhttp(bool accepted) { return accepted ? 0 : kStop; }
 
 }  // namespace
 
-Parser::Parser(const MessageLimits& limits, WantsBody wants_body, AdmitsLarge admits_large)
-    : limits_(limits), wants_body_(std::move(wants_body)), admits_large_(std::move(admits_large)) {
+Parser::Parser(const MessageLimits& limits, AdmitsLarge admits_large)
+    : limits_(limits), admits_large_(std::move(admits_large)) {
   llhttp_init(&llhttp_, HTTP_REQUEST, &callbacks());
   llhttp_.data = this;
 }
@@ -127,7 +127,6 @@ Parsed Parser::read_head(std::string_view head, std::string_view& input) {
 
 Parsed Parser::begin_body(std::string_view& input) {
   keep_views();
-  fields_.keeps_body = wants_body_ != nullptr && wants_body_(fields_.request);
   phase_ = Phase::kBody;
   lines_.reset();
   framing_bytes_ = 0;
@@ -238,9 +237,7 @@ bool Parser::on_chunk_header() {
 }
 
 bool Parser::on_body(std::string_view data) {
-  if (fields_.keeps_body) {
-    body_.append(data);
-  }
+  body_.append(data);
   if (!fields_.chunked) {
     return true;
   }

@@ -25,23 +25,18 @@ struct ExpectsContinue {};
 
 using Parsed = std::variant<NeedMore, ExpectsContinue, Request, RequestError>;
 
-/// Parses the requests of one connection, in pieces of any size. Keeps a request's body only if
-/// `wants_body` returns true for it.
+/// Parses the requests of one connection, in pieces of any size.
 ///
 /// Debian's llhttp 8 tolerates bad line ends, spaces in header names, and protocols other than
 /// HTTP. Later releases behave differently. So this class collects and checks the complete head
 /// before passing it to llhttp. This class also checks the framing of chunked bodies itself.
 class Parser {
  public:
-  /// Called once the head has been parsed. The request has no body yet.
-  using WantsBody = std::function<bool(const Request&)>;
   /// Called whenever the body is announced to reach `bytes`, if that exceeds the limit. Returns
   /// true to accept it anyway. The request has no body yet.
   using AdmitsLarge = std::function<bool(const Request&, std::uint64_t bytes)>;
 
-  /// If `wants_body` is null, no bodies are kept.
-  explicit Parser(const MessageLimits& limits, WantsBody wants_body = nullptr,
-                  AdmitsLarge admits_large = nullptr);
+  explicit Parser(const MessageLimits& limits, AdmitsLarge admits_large = nullptr);
   Parser(const Parser&) = delete;
   Parser& operator=(const Parser&) = delete;
 
@@ -69,7 +64,6 @@ class Parser {
     /// header (RFC 9112, 3.2.2).
     std::string_view authority;
     CrossSiteCheck cross_site;
-    bool keeps_body = false;
     std::size_t hosts = 0;
     std::size_t transfer_codings = 0;
     bool has_body = false;
@@ -115,7 +109,6 @@ class Parser {
   bool check_framing(const char* end);
 
   const MessageLimits limits_;
-  const WantsBody wants_body_;
   const AdmitsLarge admits_large_;
   llhttp_t llhttp_;
   Phase phase_ = Phase::kHead;
@@ -132,7 +125,7 @@ class Parser {
   std::string idempotency_key_;
   std::string authorization_;
   std::string origin_;
-  /// The part of the body that was received and is kept.
+  /// The part of the body that was received.
   std::string body_;
   Fields fields_;
   bool refused_ = false;

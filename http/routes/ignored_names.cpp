@@ -4,8 +4,8 @@
 
 #include "base/log/log_event.h"
 #include "base/log/logger.h"
+#include "base/text/percent.h"
 #include "http/router.h"
-#include "http/target.h"
 
 namespace ticketd::http {
 
@@ -16,27 +16,20 @@ void IgnoredNames::add(std::string_view name) {
   if (std::ranges::find(names_, name) == names_.end()) names_.emplace_back(name);
 }
 
-void IgnoredNames::add_unknown(std::string_view form, std::span<const std::string_view> known) {
-  while (const auto parameter = take_parameter(form)) {
-    if (std::ranges::find(known, parameter->name) != known.end()) continue;
-    const Result<std::string> decoded = percent_decoded(parameter->name, Plus::kSpace);
-    const std::string_view name = decoded ? *decoded : parameter->name;
-    if (std::ranges::find(known, name) == known.end()) add(name);
-  }
-}
-
 std::string IgnoredNames::text() const {
   std::string text;
   for (const std::string& name : names_) text += (text.empty() ? "" : ", ") + query_encoded(name);
   return text;
 }
 
-[[gnu::noinline]] void IgnoredLog::add(const std::string& names, Clock::time_point now) {
-  if (now < next_) return;
+[[gnu::noinline]] std::string IgnoredLog::add(std::string names) {
+  const auto now = std::chrono::steady_clock::now();
+  if (now < next_) return names;
   next_ = now + std::chrono::minutes(1);
   const std::string route = std::string(method_name(method_)).append(" ").append(path_);
   const LogEvent event("ignored_parameters", {{"route", route}, {"names", names}});
   logger::warn("ignored parameters of {}: {}. /openapi.json lists the valid ones", route, names);
+  return names;
 }
 
 }  // namespace ticketd::http

@@ -1,9 +1,8 @@
-// Reports the parameters that sequences and locks accept, but do not use.
+// Reports the unknown parameters of requests to sequences and locks.
 #pragma once
 
 #include <chrono>
 #include <cstddef>
-#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,8 +18,7 @@ class IgnoredNames {
   static constexpr std::size_t kNamesMax = 8, kNameBytesMax = 32;
 
   void add(std::string_view name);
-  /// Adds the parameters of a query or a form that are not in `known`.
-  void add_unknown(std::string_view form, std::span<const std::string_view> known);
+  bool empty() const { return names_.empty(); }
   /// Returns the names, percent-encoded and separated by commas.
   std::string text() const;
 
@@ -31,18 +29,18 @@ class IgnoredNames {
 /// Logs the ignored parameters of one route, at most once a minute. Owned by the route's handler.
 class IgnoredLog {
  public:
-  using Clock = std::chrono::steady_clock;
-
   /// `path` must be a literal.
   IgnoredLog(Method method, std::string_view path) : method_(method), path_(path) {}
 
-  /// Requires an IgnoredNames::text() that is not empty.
-  void add(const std::string& names, Clock::time_point now = Clock::now());
+  /// Logs the names if there are any, and returns their text() for the response.
+  std::string report(const IgnoredNames& names) { return names.empty() ? "" : add(names.text()); }
 
  private:
+  std::string add(std::string names);
+
   Method method_;
   std::string_view path_;
-  Clock::time_point next_;
+  std::chrono::steady_clock::time_point next_;
 };
 
 }  // namespace ticketd::http

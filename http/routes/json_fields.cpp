@@ -2,41 +2,12 @@
 
 #include <simdjson.h>
 
-#include <charconv>
 #include <cstddef>
-#include <cstdint>
-#include <system_error>
 
 namespace ticketd::http {
 namespace {
 
 namespace dom = simdjson::dom;
-
-template <class Integer>
-bool overflows(std::string_view token) {
-  Integer value = 0;
-  const char* const end = token.data() + token.size();
-  return std::from_chars(token.data(), end, value) ==
-         std::from_chars_result{end, std::errc::result_out_of_range};
-}
-
-/// simdjson refuses the whole body for an integer beyond 64 bits, although that is valid JSON.
-/// Appends ".0" to each such integer, so that only its field is refused, by name.
-std::string with_huge_integers_as_floats(std::string_view body) {
-  std::string rewritten;
-  for (bool is_quoted = false; !body.empty();) {
-    std::size_t length = is_quoted ? 0 : body.find_first_not_of("0123456789+-.eE");
-    if (length == 0) length = body.front() == '\\' ? 2 : 1;
-    const std::string_view token = body.substr(0, length);
-    body.remove_prefix(token.size());
-    if (token == "\"") is_quoted = !is_quoted;
-    rewritten += token;
-    if (token.front() == '-' ? overflows<std::int64_t>(token) : overflows<std::uint64_t>(token)) {
-      rewritten += ".0";
-    }
-  }
-  return rewritten;
-}
 
 std::optional<std::string> text_of(dom::element value) {
   if (value.is_string()) return std::string(value.get_string().value());
@@ -47,18 +18,19 @@ std::optional<std::string> text_of(dom::element value) {
 
 }  // namespace
 
-std::optional<std::vector<JsonField>> read_json_fields(std::string_view body) {
-  body = body.substr(0, body.find('\0'));
+Result<std::vector<JsonField>> read_json_fields(std::string_view body) {
+  if (!body.starts_with('{') && !body.starts_with('[')) return Error{"expected an object"};
+  while (body.ends_with('\0')) body.remove_suffix(1);
   dom::parser parser;
+  dom::element root;
   const std::size_t depth_max = body.size() / 2 + 1;
-  if (parser.allocate(body.size(), depth_max) != simdjson::SUCCESS) return std::nullopt;
-  dom::object object;
-  const auto parses = [&](std::string_view text) {
-    return parser.parse(text.data(), text.size()).get(object) == simdjson::SUCCESS;
-  };
-  if (!parses(body) && !parses(with_huge_integers_as_floats(body))) return std::nullopt;
+  simdjson::error_code error = parser.allocate(body.size(), depth_max);
+  if (error == simdjson::SUCCESS) error = parser.parse(body.data(), body.size()).get(root);
+  if (error != simdjson::SUCCESS) return Error{simdjson::error_message(error)};
 
   std::vector<JsonField> fields;
+  dom::object object;
+  if (root.get(object) != simdjson::SUCCESS) return fields;
   fields.reserve(object.size());
   for (const dom::key_value_pair field : object) {
     fields.push_back({std::string(field.key), text_of(field.value), field.value.is_null()});

@@ -6,7 +6,11 @@
 #include <string_view>
 #include <vector>
 
+#include "base/result.h"
+
 namespace ticketd::http {
+
+inline constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
 
 struct JsonField {
   std::string name;
@@ -15,8 +19,8 @@ struct JsonField {
   bool is_null = false;
 };
 
-/// Returns the fields in their order, including repeated ones, or nullopt if the body is not a JSON
-/// object. A zero byte ends the body, because C programs may send the terminator of a string.
-std::optional<std::vector<JsonField>> read_json_fields(std::string_view body);
+/// Returns the fields of an object in their order, including repeated ones. An array has no fields.
+/// Zero bytes may follow, because C programs may send the terminator of a string.
+Result<std::vector<JsonField>> read_json_fields(std::string_view body);
 
 }  // namespace ticketd::http

@@ -5,14 +5,15 @@
 #include <string>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "base/text/escaped.h"
 #include "base/text/json.h"
 #include "base/text/times.h"
 #include "http/answers.h"
 #include "http/exchange.h"
-#include "http/routes/lock_parameters.h"
-#include "http/target.h"
+#include "http/routes/parameters.h"
+#include "services/lock/encoding.h"
 #include "services/lock/locks.h"
 
 namespace ticketd::http {
@@ -31,12 +32,28 @@ constexpr std::size_t kViewBytes = lock::kTextBytesMax * 3 * 6 + 256;
 
 // --- Requests ------------------------------------------------------------------------------------
 
-/// One request. Its handler reads the parameters, and then calls refuse() once.
-struct LockExchange : LockParameters {
-  LockExchange(const Exchange& of, IgnoredLog& route_log)
-      : LockParameters(of.request()), exchange(of), log(route_log) {}
+constexpr std::string_view kLockNames[] = {"owner", "number", "ttl_ms", "wait_ms", "poll",
+                                           "text",  "prefix", "after",  "limit"};
 
-  std::string lock_name() { return name(exchange.key()); }
+/// One request. Its handler reads the parameters, and then calls refuse() once.
+struct LockExchange : Parameters {
+  LockExchange(const Exchange& of, Names names, IgnoredLog& log)
+      : Parameters(of.request(), {.names = names, .related = kLockNames, .reads_body = true}),
+        exchange(of),
+        ignored_names(log.report(ignored())) {}
+
+  std::string lock_name() {
+    std::string name = segment(exchange.key(), "the name of the lock");
+    require(lock::check_name(name));
+    return name;
+  }
+  /// Returns an empty string if the parameter is missing.
+  std::string string(std::string_view name) { return short_text(name, lock::kTextBytesMax); }
+  std::string owner() {
+    std::string id = string("owner");
+    if (id.empty()) fail("owner is missing: add owner=ID, with an ID that no other client uses");
+    return id;
+  }
   std::uint64_t wait_ms() { return number("wait_ms", 0, lock::kWaitMsMax).value_or(0); }
   /// `request` is a Take or a Renew.
   void read_ttl(auto& request) {
@@ -46,9 +63,7 @@ struct LockExchange : LockParameters {
   }
 
   /// If the request is invalid, sends an error response and returns true.
-  bool refuse(const Operation* counted) {
-    ignored_names = ignored();
-    if (!ignored_names.empty()) log.add(ignored_names);
+  bool refuse(const Operation* counted) const {
     if (!refusal()) return false;
     Response response = *refusal();
     response.ignored = ignored_names;
@@ -57,9 +72,7 @@ struct LockExchange : LockParameters {
   }
 
   const Exchange& exchange;
-  IgnoredLog& log;
-  /// Set by refuse().
-  std::string ignored_names;
+  const std::string ignored_names;
 };
 
 // --- Responses -----------------------------------------------------------------------------------
@@ -217,7 +230,7 @@ void take_lock(LockExchange& given, lock::Locks& locks) {
   given.read_ttl(take);
   take.wait_ms = given.wait_ms();
   take.poll = given.number("poll", 1, kFencingNumberMax).value_or(0);
-  take.text = given.text("text");
+  take.text = given.string("text");
   const Operation* counted = take.wait_ms == 0 ? &lock::kChangeOperation : &lock::kWaitOperation;
   if (given.refuse(counted)) return;
   if (take.wait_ms != 0 && !given.exchange.begin_waiting()) {
@@ -251,11 +264,9 @@ void release_lock(LockExchange& given, lock::Locks& locks) {
 void show_lock(LockExchange& given, lock::Locks& locks) {
   const std::string name = given.lock_name();
   const auto number = given.number("number", 0, kFencingNumberMax);
-  std::uint64_t wait_ms = given.wait_ms();
+  const std::uint64_t wait_ms = given.wait_ms();
   if (wait_ms != 0 && !number) {
-    wait_ms = 0;
-    given.reject(
-        "wait_ms",
+    given.fail(
         "wait_ms requires number=N, where N is the lock's last known fencing number (0 for a free "
         "lock)");
   }
@@ -270,13 +281,13 @@ void show_lock(LockExchange& given, lock::Locks& locks) {
 }
 
 void list_locks(LockExchange& given, lock::Locks& locks) {
-  const lock::List list{given.text("prefix"), given.text("after"),
+  const lock::List list{given.string("prefix"), given.string("after"),
                         given.number("limit", 1, lock::kPageMax).value_or(kListedDefault)};
   if (given.refuse(&lock::kReadOperation)) return;
   if (const auto refusal = given.exchange.refuse(access::Permission::kLock, {list.prefix, true})) {
     return given.exchange.answer(*refusal, &lock::kReadOperation);
   }
-  const bool has_after = has_parameter(given.exchange.request().query(), "after");
+  const bool has_after = given.text("after").has_value();
   locks.ask(list, Responder(given, &lock::kReadOperation, has_after ? later_page : first_page,
                             list.limit));
 }
@@ -284,10 +295,11 @@ void list_locks(LockExchange& given, lock::Locks& locks) {
 }  // namespace
 
 std::vector<Route> lock_routes(lock::Locks& locks) {
-  const auto route = [&locks](std::string_view path, Method method, auto handler) {
-    const auto answer = [&locks, handler,
+  const auto route = [&locks](std::string_view path, Method method, auto handler,
+                              std::vector<std::string_view> names) {
+    const auto answer = [&locks, handler, names = std::move(names),
                          log = IgnoredLog(method, path)](const Exchange& exchange) mutable {
-      LockExchange given(exchange, log);
+      LockExchange given(exchange, names, log);
       handler(given, locks);
     };
     // Holders must be able to renew and release even at the limit of connections.
@@ -295,17 +307,18 @@ std::vector<Route> lock_routes(lock::Locks& locks) {
         .path = path,
         .method = method,
         .answer = answer,
-        .takes_body = true,
         .needs = access::Permission::kLock,
         .has_names_in_parameters = path == "/lock",
         .counted = method == Method::kGet ? &lock::kReadOperation : &lock::kChangeOperation,
         .is_essential = method == Method::kPut || method == Method::kDelete,
         .operations = {&lock::kChangeOperation, &lock::kReadOperation, &lock::kWaitOperation}};
   };
-  return {route("/lock/{key}", Method::kPost, take_lock),
-          route("/lock/{key}", Method::kPut, renew_lock),
-          route("/lock/{key}", Method::kDelete, release_lock),
-          route("/lock/{key}", Method::kGet, show_lock), route("/lock", Method::kGet, list_locks)};
+  return {route("/lock/{key}", Method::kPost, take_lock,
+                {"owner", "ttl_ms", "wait_ms", "poll", "text"}),
+          route("/lock/{key}", Method::kPut, renew_lock, {"owner", "number", "ttl_ms"}),
+          route("/lock/{key}", Method::kDelete, release_lock, {"owner", "number"}),
+          route("/lock/{key}", Method::kGet, show_lock, {"number", "wait_ms"}),
+          route("/lock", Method::kGet, list_locks, {"prefix", "after", "limit"})};
 }
 
 }  // namespace ticketd::http

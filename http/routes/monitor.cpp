@@ -2,18 +2,24 @@
 
 #include <algorithm>
 #include <utility>
-#include <variant>
 
 #include "http/exchange.h"
 #include "http/openapi.h"
+#include "http/routes/parameters.h"
 #include "http/routes/ticket_requests.h"
-#include "http/target.h"
 
 namespace ticketd::http {
 
 namespace {
 
-bool is_verbose(std::string_view query) { return has_parameter(query, "verbose"); }
+constexpr std::string_view kProbeNames[] = {"verbose"};
+constexpr std::string_view kStatusNames[] = {"prefix", "after", "limit", "series", "document"};
+
+/// Answers a health check with the result of `check`, which takes the parameter `verbose`.
+void answer_probe(const Exchange& exchange, const auto& check) {
+  const Parameters given(exchange.request(), {.names = kProbeNames});
+  exchange.answer(given.refusal() ? *given.refusal() : check(given.text("verbose").has_value()));
+}
 
 std::string line_of(const Check& check) {
   return check.fault.empty() ? "ok " + std::string(check.name) + "\n"
@@ -35,9 +41,11 @@ Response ready(const std::vector<Check>& checks, bool verbose) {
 
 /// Sends an HTML page to browsers, and JSON to other clients.
 void show_status(const Exchange& exchange, Monitor& monitor) {
-  auto listing = read_listing(exchange.request().query());
-  if (const auto* refused = std::get_if<Response>(&listing)) return exchange.answer(*refused);
-  auto& sequences = std::get<ticket::Listing>(listing);
+  Parameters given(exchange.request(), {.names = kStatusNames});
+  ticket::Listing sequences = read_listing(given);
+  // The section about series reads these two, but cannot refuse the request.
+  for (const char* name : {"series", "document"}) given.short_text(name, ticket::kMaxNameBytes);
+  if (given.refusal()) return exchange.answer(*given.refusal());
   const Reply reply = exchange.later(nullptr, bytes_at_most({.what = ticket::Read{sequences}}));
   const auto done = [reply](const Response& response) { reply.send(response); };
   if (!exchange.request().accept.prefers(Media::kHtml, Media::kJson)) return monitor.status(done);
@@ -77,10 +85,12 @@ std::vector<Route> monitor_routes(Monitor& monitor) {
   Route live = get("/livez", [](Exchange& exchange) {
     // Always report success. A failed liveness check triggers a restart, which only helps if the
     // node is too stuck to respond at all.
-    exchange.answer({.body = is_verbose(exchange.request().query()) ? "ok event loop\n" : "ok\n"});
+    answer_probe(exchange, [](bool verbose) {
+      return Response{.body = verbose ? "ok event loop\n" : "ok\n"};
+    });
   });
   Route ready = get("/readyz", [&monitor](Exchange& exchange) {
-    exchange.answer(http::ready(monitor.checks(), is_verbose(exchange.request().query())));
+    answer_probe(exchange, [&](bool verbose) { return http::ready(monitor.checks(), verbose); });
   });
   Route status = get("/status", [&monitor](Exchange& exchange) { show_status(exchange, monitor); });
   metrics.needs = status.needs = access::Permission::kObserve;

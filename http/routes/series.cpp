@@ -8,10 +8,10 @@
 #include <utility>
 
 #include "http/exchange.h"
+#include "http/routes/parameters.h"
 #include "http/routes/series_batch.h"
 #include "http/routes/series_csv.h"
 #include "http/routes/series_responses.h"
-#include "http/routes/strict_parameters.h"
 #include "services/series/checks.h"
 
 namespace ticketd::http {
@@ -26,10 +26,11 @@ constexpr std::uint64_t kPageDefault = 100;
 constexpr std::size_t kBatchTakeBytes = 1 << 10;
 
 /// One request, from its parameters to the call of the service.
-class Call : public StrictParameters {
+class Call : public Parameters {
  public:
   Call(const Exchange& exchange, std::initializer_list<std::string_view> known)
-      : StrictParameters(exchange.request(), known), exchange_(exchange) {}
+      : Parameters(exchange.request(), {.names = known, .reads_body = true, .is_strict = true}),
+        exchange_(exchange) {}
 
   std::string name() { return segment(exchange_.key(), "the name of the series"); }
   std::string reference() { return segment(exchange_.key(1), "the reference"); }
@@ -127,7 +128,7 @@ void take(const Exchange& exchange, series::Series& service) {
 
 /// Unlike for a single take, a refusal is never a bare document, which would not name the take.
 void take_many(const Exchange& exchange, series::Series& service) {
-  StrictParameters path(Request{}, {});
+  Parameters path(Request{}, {});
   series::Request request =
       series::TakeMany{.series = path.segment(exchange.key(), "the name of the series"),
                        .user = exchange.principal().user_name()};
@@ -258,12 +259,10 @@ std::vector<Route> series_routes(series::Series& service) {
   namespace handlers = series_handlers;
   const auto route = [&service](Method method, std::string_view path, const series::Request& kind,
                                 auto handler) {
-    // Even a GET reads its body, so that no parameter is ignored.
     return Route{
         .path = path,
         .method = method,
         .answer = [&service, handler](const Exchange& exchange) { handler(exchange, service); },
-        .takes_body = true,
         .needs = describe(kind).permission,
         .counted = operation_of(kind),
         .operations = {&series::kTakeOperation, &series::kBatchOperation, &series::kChangeOperation,

@@ -11,6 +11,7 @@
 
 #include "base/text/escaped.h"
 #include "http/answers.h"
+#include "http/routes/json_fields.h"
 #include "http/routes/series_responses.h"
 #include "services/series/checks.h"
 #include "services/series/text/written_take.h"
@@ -21,7 +22,6 @@ namespace {
 namespace dom = simdjson::dom;
 
 constexpr std::string_view kExample = R"({"takes":[{"reference":"order-1"}]})";
-constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
 /// Maximum length of an unknown name in a message.
 constexpr std::size_t kShownFieldBytes = 60;
 

@@ -101,7 +101,7 @@ class CsvDownload : public std::enable_shared_from_this<CsvDownload> {
 
 }  // namespace
 
-char separator_in(StrictParameters& parameters) {
+char separator_in(Parameters& parameters) {
   const std::string separator = parameters.text("separator").value_or("comma");
   if (separator != "comma" && separator != "semicolon") {
     parameters.fail("separator must be comma or semicolon");

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "http/exchange.h"
-#include "http/routes/strict_parameters.h"
+#include "http/routes/parameters.h"
 #include "services/series/series.h"
 
 namespace ticketd::http {
@@ -25,7 +25,7 @@ struct CsvFile {
 };
 
 /// Reads the parameter `separator`.
-char separator_in(StrictParameters& parameters);
+char separator_in(Parameters& parameters);
 /// Answers the request. `file.numbers` must have passed series::check().
 void send_csv(const Exchange& exchange, series::Series& service, CsvFile file);
 

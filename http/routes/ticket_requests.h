@@ -8,6 +8,7 @@
 
 #include "http/request.h"
 #include "http/response.h"
+#include "http/routes/parameters.h"
 #include "services/ticket/query.h"
 #include "services/ticket/request.h"
 
@@ -42,7 +43,7 @@ struct ParsedRequest {
 /// Parses a request to a route, or returns the error response if it is invalid. `key` is the path
 /// segment at "{key}", still percent-encoded.
 using ParseRequest = std::variant<ParsedRequest, Response>(const Request& request,
-                                                           std::string_view key);
+                                                           std::string_view key, Parameters& given);
 
 ParseRequest take_numbers;
 ParseRequest advance_sequence;
@@ -52,7 +53,7 @@ ParseRequest look_up_sequences;
 ParseRequest list_sequences;
 
 /// Parses the parameters that select a page of the list.
-std::variant<ticket::Listing, Response> read_listing(std::string_view query);
+ticket::Listing read_listing(Parameters& given);
 
 /// Upper bound for the memory of the request and its response.
 std::size_t bytes_at_most(const ParsedRequest& asked);

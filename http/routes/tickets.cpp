@@ -8,7 +8,6 @@
 #include "http/exchange.h"
 #include "http/routes/ignored_names.h"
 #include "http/routes/ticket_answers.h"
-#include "http/target.h"
 #include "services/ticket/answers.h"
 
 namespace ticketd::http {
@@ -33,23 +32,6 @@ std::optional<Response> refuse(const Exchange& exchange, access::Permission perm
     if (auto refusal = exchange.refuse(permission, {name})) return refusal;
   }
   return std::nullopt;
-}
-
-[[gnu::noinline]] std::string ignored_names(const TicketRoute& route, const Request& request) {
-  IgnoredNames names;
-  names.add_unknown(request.query(), route.parameters);
-  if (route.parse == look_up_sequences && request.form) {
-    names.add_unknown(request.body, route.parameters);
-  } else if (route.parse == take_numbers && !request.body.empty()) {
-    // The body is the client's own data, so report only what looks like a misplaced parameter.
-    for (const std::string_view name : route.parameters) {
-      const std::string quoted = std::string(1, '"').append(name).append(1, '"');
-      const bool is_in_body =
-          has_parameter(request.body, name) || request.body.find(quoted) != std::string_view::npos;
-      if (is_in_body && !has_parameter(request.query(), name)) names.add(name);
-    }
-  }
-  return names.text();
 }
 
 /// Responds to one request when the service has answered.
@@ -102,13 +84,14 @@ class Handler {
         log_(route.method, route.path) {}
 
   [[gnu::flatten]] void operator()(const Exchange& exchange) {
-    auto parsed = route_.parse(exchange.request(), exchange.key());
+    Parameters given(exchange.request(), *route_.signature);
+    auto parsed = route_.parse(exchange.request(), exchange.key(), given);
     auto* asked = std::get_if<ParsedRequest>(&parsed);
     if (asked != nullptr && is_forbidden_) {
       return exchange.answer(delete_forbidden(), route_.counted);
     }
     if (asked == nullptr) {
-      std::get<Response>(parsed).ignored = report_ignored(exchange.request());
+      std::get<Response>(parsed).ignored = log_.report(given.ignored());
       return exchange.answer(std::get<Response>(parsed), route_.counted);
     }
     if (has_names_in_parameters(route_)) {
@@ -117,24 +100,12 @@ class Handler {
         return exchange.answer(*refusal, route_.counted);
       }
     }
-    ask(exchange, *asked);
+    ask(exchange, *asked, given.ignored());
   }
 
  private:
-  /// Logs the ignored parameters, and returns their names for the response.
-  std::string report_ignored(const Request& request) {
-    const std::string_view query = request.query();
-    const bool is_usual =
-        query.empty() || (route_.parse == take_numbers && query.starts_with("count=") &&
-                          query.find('&') == std::string_view::npos);
-    if (is_usual && request.body.empty()) return {};
-    std::string names = ignored_names(route_, request);
-    if (!names.empty()) log_.add(names);
-    return names;
-  }
-
   /// Moves from `asked`.
-  void ask(const Exchange& exchange, ParsedRequest& asked) {
+  void ask(const Exchange& exchange, ParsedRequest& asked, const IgnoredNames& unknown) {
     // Redirect only if this node is a follower when the request arrives. If it is the leader and
     // loses leadership later, forward the request, because a client that chose the leader may not
     // expect a redirect.
@@ -149,7 +120,7 @@ class Handler {
     auto* change = std::get_if<ticket::Request>(&asked.what);
     const bool has_key = change != nullptr && !change->key.empty();
     const Reply reply = exchange.later(waits ? nullptr : route_.counted, bytes_at_most(asked));
-    std::string ignored = report_ignored(exchange.request());
+    std::string ignored = log_.report(unknown);
     if (change != nullptr && asked.shape == Shape::kNumber && !redirects && ignored.empty()) {
       return has_key ? ask_for_number<true>(std::move(*change), reply)
                      : ask_for_number<false>(std::move(*change), reply);
@@ -188,7 +159,6 @@ std::vector<Route> ticket_routes(ticket::Api& service, const Options& options) {
     routes.push_back({.path = route.path,
                       .method = route.method,
                       .answer = Handler(route, service, options),
-                      .takes_body = route.method == Method::kPut || route.method == Method::kPost,
                       .needs = needs,
                       .has_names_in_parameters = has_names_in_parameters(route),
                       .counted = route.counted});

@@ -1,7 +1,6 @@
 // The routes of the ticket service.
 #pragma once
 
-#include <span>
 #include <string_view>
 #include <vector>
 
@@ -22,32 +21,49 @@ struct TicketRoute {
   /// The permission that is needed for all sequences in the request.
   access::Permission needs;
   const metrics::Operation* counted;
-  /// The names that `parse` reads from the query.
-  std::span<const std::string_view> parameters{};
+  const Signature* signature;
 };
 
-inline constexpr std::string_view kTakeParameters[] = {"count", "highest"};
-inline constexpr std::string_view kReadParameters[] = {"consistency", "at_least"};
-inline constexpr std::string_view kLookupParameters[] = {"key", "consistency", "numbers"};
-inline constexpr std::string_view kListParameters[] = {"prefix", "after", "limit", "consistency"};
+namespace ticket_parameters {
+
+inline constexpr std::string_view kAll[] = {"count",   "highest", "consistency", "at_least", "key",
+                                            "numbers", "prefix",  "after",       "limit"};
+inline constexpr std::string_view kHeaders[] = {"Idempotency-Key"};
+inline constexpr std::string_view kOfTake[] = {"count", "highest"};
+inline constexpr std::string_view kOfRead[] = {"consistency", "at_least"};
+inline constexpr std::string_view kOfLookup[] = {"key", "consistency", "numbers"};
+inline constexpr std::string_view kOfList[] = {"prefix", "after", "limit", "consistency"};
+
+/// Clients of other ticket servers send any body, so a take does not read it.
+inline constexpr Signature kTake{.names = kOfTake, .related = kAll, .headers = kHeaders};
+inline constexpr Signature kAdvance{.related = kAll, .headers = kHeaders};
+inline constexpr Signature kDelete{.related = kAll};
+inline constexpr Signature kRead{.names = kOfRead, .related = kAll};
+inline constexpr Signature kLookup{
+    .names = kOfLookup, .related = kAll, .repeatable = "key", .reads_body = true};
+inline constexpr Signature kList{.names = kOfList, .related = kAll};
+
+}  // namespace ticket_parameters
 
 inline constexpr TicketRoute kTicketRoutes[] = {
-    {"/", Method::kPost, take_numbers, access::Permission::kTake, &metrics::kTake, kTakeParameters},
-    {"/", Method::kPut, advance_sequence, access::Permission::kAdvance, &metrics::kAdvance},
+    {"/", Method::kPost, take_numbers, access::Permission::kTake, &metrics::kTake,
+     &ticket_parameters::kTake},
+    {"/", Method::kPut, advance_sequence, access::Permission::kAdvance, &metrics::kAdvance,
+     &ticket_parameters::kAdvance},
     {"/seq/{key}", Method::kPost, take_numbers, access::Permission::kTake, &metrics::kTake,
-     kTakeParameters},
+     &ticket_parameters::kTake},
     {"/seq/{key}", Method::kGet, read_sequence, access::Permission::kRead, &metrics::kRead,
-     kReadParameters},
-    {"/seq/{key}", Method::kPut, advance_sequence, access::Permission::kAdvance,
-     &metrics::kAdvance},
-    {"/seq/{key}", Method::kDelete, remove_sequence, access::Permission::kDelete,
-     &metrics::kDelete},
+     &ticket_parameters::kRead},
+    {"/seq/{key}", Method::kPut, advance_sequence, access::Permission::kAdvance, &metrics::kAdvance,
+     &ticket_parameters::kAdvance},
+    {"/seq/{key}", Method::kDelete, remove_sequence, access::Permission::kDelete, &metrics::kDelete,
+     &ticket_parameters::kDelete},
     {"/seq/", Method::kGet, look_up_sequences, access::Permission::kRead, &metrics::kRead,
-     kLookupParameters},
+     &ticket_parameters::kLookup},
     {"/seq/", Method::kPost, look_up_sequences, access::Permission::kRead, &metrics::kRead,
-     kLookupParameters},
+     &ticket_parameters::kLookup},
     {"/seq", Method::kGet, list_sequences, access::Permission::kRead, &metrics::kList,
-     kListParameters},
+     &ticket_parameters::kList},
 };
 
 /// Returns the routes in the order of kTicketRoutes. `service` must outlive them.

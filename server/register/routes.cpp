@@ -4,12 +4,13 @@
 #include <string>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "base/text/times.h"
 #include "http/answers.h"
+#include "http/routes/parameters.h"
 #include "http/routes/series.h"
 #include "http/routes/series_csv.h"
-#include "http/routes/strict_parameters.h"
 #include "server/register/pages.h"
 #include "services/series/checks.h"
 
@@ -96,18 +97,14 @@ struct PendingPage {
 
 /// One request, from its parameters to its page. Unknown parameters are ignored, because other
 /// programs add some to the links that people share.
-class PageRequest : public http::StrictParameters {
+class PageRequest : public http::Parameters {
  public:
-  PageRequest(const Source& source, const http::Exchange& exchange)
-      : StrictParameters(exchange.request()), source_(source), exchange_(exchange) {}
+  PageRequest(const Source& source, const http::Exchange& exchange, http::Names names)
+      : Parameters(exchange.request(), {.names = names}), source_(source), exchange_(exchange) {}
 
   const http::Exchange& exchange() const { return exchange_; }
   /// Returns an empty string if the parameter is missing.
-  std::string given(std::string_view name) {
-    std::string value = text(name).value_or("");
-    if (value.size() > series::kTextBytesMax) fail(std::string(name) + " is too long");
-    return value.substr(0, series::kTextBytesMax);
-  }
+  std::string given(std::string_view name) { return short_text(name, series::kTextBytesMax); }
   /// Reads the required parameter `series`, which the client must be allowed to read.
   std::string series() {
     series_ = given("series");
@@ -253,9 +250,11 @@ void find_document(PageRequest& request) {
 
 std::vector<http::Route> routes(const Source& source) {
   const auto get = [&source](std::string_view path,
-                             const std::function<void(PageRequest&)>& handler) {
-    const auto answer = [source, handler](const http::Exchange& exchange) {
-      PageRequest request(source, exchange);
+                             const std::function<void(PageRequest&)>& handler,
+                             std::vector<std::string_view> names) {
+    const auto answer = [source, handler,
+                         names = std::move(names)](const http::Exchange& exchange) {
+      PageRequest request(source, exchange, names);
       handler(request);
     };
     return http::Route{.path = path,
@@ -265,18 +264,20 @@ std::vector<http::Route> routes(const Source& source) {
                        .has_names_in_parameters = true};
   };
   const auto digests = std::make_shared<series::DigestScan::Cache>();
-  return {get("/register", show_all_series),
-          get("/register/series", show_series),
-          get("/register/voids", show_voids),
-          get("/register/period", std::bind_front(show_period, digests)),
-          get("/register/csv", &PageRequest::download),
-          get("/register/find", find_document)};
+  return {get("/register", show_all_series, {"name", "after", "login"}),
+          get("/register/series", show_series, {"series", "after"}),
+          get("/register/voids", show_voids, {"series", "after"}),
+          get("/register/period", std::bind_front(show_period, digests),
+              {"series", "period", "show", "from", "number", "date"}),
+          get("/register/csv", &PageRequest::download, {"series", "period", "separator"}),
+          get("/register/find", find_document, {"document", "series", "after"})};
 }
 
 /// Released versions have the parameters `series` and `document`, so they keep working.
 void write_status_section(const Source& source, const http::Exchange& exchange,
                           std::function<void(status::Html)> done) {
-  PageRequest request(source, exchange);
+  static constexpr std::string_view kNames[] = {"series", "document"};
+  PageRequest request(source, exchange, kNames);
   series::Selection selection = readable(exchange, "");
   selection.prefix = request.given("series");
   const std::string document = request.given("document");

@@ -40,7 +40,6 @@ std::vector<http::Route> routes(Counter& counter) {
           {.path = "/count",
            .method = http::Method::kPost,
            .answer = add,
-           .takes_body = true,
            .operations = {&kAddOperation}}};
 }
 

@@ -138,8 +138,8 @@ std::set<std::string> statuses_of(const Json& operation) {
 }
 
 void check_lock_operation(const Route& route, const Json& operation) {
-  std::set<std::string> expected{"200", "400", "401", "403", "503"};
-  if (route.method != Method::kGet) expected.insert({"409", "415", "504"});
+  std::set<std::string> expected{"200", "400", "401", "403", "415", "503"};
+  if (route.method != Method::kGet) expected.insert({"409", "504"});
   if (route.method == Method::kPost) expected.insert("507");
   if (route.method == Method::kGet && route.path != "/lock") expected.insert("404");
   CHECK(difference(statuses_of(operation), expected) == "");
@@ -188,7 +188,8 @@ void check_operation(const Route& route, Method method, std::set<std::string>& n
   CHECK(responses.contains("403") != is_for_all);
   CHECK(operation.contains("security") == is_for_all);
   CHECK(responses.contains("307") == asks);
-  CHECK(responses.contains("400") == (asks || shows));
+  CHECK(responses.contains("400") == (asks || operation.contains("parameters")));
+  CHECK(responses.contains("415") == (asks && tickets->signature->reads_body));
   CHECK(responses.contains("503") == (asks || shows || route.path == "/readyz"));
   CHECK(responses.contains("504") == changes);
   CHECK(responses.contains("507") == changes);
@@ -197,9 +198,8 @@ void check_operation(const Route& route, Method method, std::set<std::string>& n
   for (const Json& response : responses) {
     CHECK(resolved(response).contains("description"));
   }
-  // A request for numbers has no body. Its route reads one only to refuse a misplaced count.
-  const bool takes_numbers = asks && tickets->parse == take_numbers;
-  CHECK(operation.contains("requestBody") == (route.takes_body && !takes_numbers));
+  const bool has_body = method == Method::kPut || (method == Method::kPost && !changes);
+  CHECK(operation.contains("requestBody") == has_body);
   if (route.path.ends_with("{key}")) {
     CHECK(parameter(operation, "path", "key")["required"] == true);
   }
@@ -269,7 +269,7 @@ TEST_CASE("a route of sequences reports exactly the parameters that the OpenAPI 
         described.insert(resolved(each)["name"].get<std::string>());
     }
     if (route.parse == look_up_sequences) described.insert("key");  // a POST has it in its form
-    for (const std::string_view name : route.parameters) known.emplace(name);
+    for (const std::string_view name : route.signature->names) known.emplace(name);
     CHECK(difference(described, known) == "");
   }
 }

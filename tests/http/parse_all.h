@@ -12,12 +12,9 @@
 
 namespace ticketd::http {
 
-/// Returns true for targets that begin with "/body". The parser keeps their bodies.
-inline bool keeps_body(const Request& request) { return request.target.starts_with("/body"); }
-
 /// Describes a request, for example as "POST /x?y host=h keep". The last word is "keep" or "close",
-/// depending on whether the connection stays open. HTTP/1.0 adds "1.0". Other headers and the body
-/// are appended.
+/// depending on whether the connection stays open. HTTP/1.0 adds "1.0". Other headers are appended,
+/// and so is the body if the target begins with "/body".
 inline std::string describe(const Request& request) {
   static constexpr const char* kNames[] = {"GET",    "HEAD",    "POST", "PUT",
                                            "DELETE", "OPTIONS", "other"};
@@ -30,7 +27,9 @@ inline std::string describe(const Request& request) {
               : " " + std::to_string(request.idempotency_keys) + " keys '" +
                     std::string(request.idempotency_key) + "'") +
          (request.origin.empty() ? "" : " from " + std::string(request.origin)) +
-         (request.body.empty() ? "" : " body '" + std::string(request.body) + "'");
+         (request.body.empty() || !request.target.starts_with("/body")
+              ? ""
+              : " body '" + std::string(request.body) + "'");
 }
 
 /// Parses the bytes, and returns one string per result: a description of the request, "400 REASON"
@@ -39,7 +38,7 @@ inline std::string describe(const Request& request) {
 inline std::vector<std::string> parse_all(std::string_view bytes, std::size_t first_piece,
                                           std::size_t piece, const MessageLimits& limits = {},
                                           bool with_continue = false) {
-  Parser parser(limits, keeps_body);
+  Parser parser(limits);
   std::vector<std::string> result;
   std::size_t size = first_piece;
   while (!bytes.empty()) {

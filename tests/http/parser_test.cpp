@@ -203,14 +203,14 @@ TEST_CASE("Expect: 100-continue is reported once") {
   }
 }
 
-TEST_CASE("the parser keeps a body only if its caller wants it") {
+TEST_CASE("each request has its own body") {
   check_every_cut(
       "PUT /body1 HTTP/1.1\r\nHost: h\r\nContent-Length: 5\r\n\r\n\r\n\0 2"
-      "PUT /2 HTTP/1.1\r\nHost: h\r\nContent-Length: 2\r\n\r\nab"
+      "PUT /body2 HTTP/1.1\r\nHost: h\r\nContent-Length: 2\r\n\r\nab"
       "PUT /body3 HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n"
       "2;x=y\r\nab\r\n3\r\n\r\nc\r\n0\r\nTrailer: d\r\n\r\n"
       "DELETE /body4 HTTP/1.1\r\nHost: h\r\n\r\n"s,
-      {"PUT /body1 host=h keep body '\r\n\0 2'"s, "PUT /2 host=h keep",
+      {"PUT /body1 host=h keep body '\r\n\0 2'"s, "PUT /body2 host=h keep body 'ab'",
        "PUT /body3 host=h keep body 'ab\r\nc'", "DELETE /body4 host=h keep"});
 }
 

@@ -111,16 +111,6 @@ TEST_CASE("key_segment() returns the segment at a parameter without decoding it"
   }
 }
 
-TEST_CASE("bodies are read only for routes that use them") {
-  CHECK(wants_body(all_routes(), {.method = Method::kPut, .target = "/"}));
-  CHECK(wants_body(all_routes(), {.method = Method::kPut, .target = "/seq/a?b"}));
-  CHECK(wants_body(all_routes(), {.method = Method::kPost, .target = "/seq/?x"}));
-  CHECK(wants_body(all_routes(), {.method = Method::kPost, .target = "/"}));
-  CHECK_FALSE(wants_body(all_routes(), {.method = Method::kDelete, .target = "/seq/a"}));
-  CHECK_FALSE(wants_body(all_routes(), {.method = Method::kGet, .target = "/seq/"}));
-  CHECK_FALSE(wants_body(all_routes(), {.method = Method::kPut, .target = "/nowhere"}));
-}
-
 TEST_CASE("the redirect status depends on the method and the mode") {
   struct Case {
     Method method;

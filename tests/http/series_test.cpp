@@ -7,9 +7,8 @@
 #include <utility>
 #include <vector>
 
-#include "http/routes/lock_parameters.h"
+#include "http/routes/parameters.h"
 #include "http/routes/series_batch.h"
-#include "http/routes/strict_parameters.h"
 #include "services/series/text/register_csv.h"
 #include "services/series/text/views.h"
 #include "tests/services/series/largest.h"
@@ -19,7 +18,9 @@ namespace {
 
 /// Returns the value of `period`, or the status and the text of the refusal.
 std::string period_in(std::string_view target, std::string_view body = {}, bool is_form = true) {
-  StrictParameters given({.target = target, .form = is_form, .body = body}, {"period", "max"});
+  static constexpr std::string_view kNames[] = {"period", "max"};
+  const Parameters given({.target = target, .form = is_form, .body = body},
+                         {.names = kNames, .reads_body = true, .is_strict = true});
   if (!given.refusal()) return given.text("period").value_or("none");
   return std::to_string(static_cast<int>(given.refusal()->status)) + " " + given.refusal()->body;
 }
@@ -57,25 +58,23 @@ TEST_CASE("a JSON value that is neither a string nor an integer of 64 bits is re
   for (const std::string value : {"18446744073709551615", "-9223372036854775808"}) {
     CHECK(period_in("/", R"({"period":)" + value + "}") == value);
   }
-  for (const std::string& value : std::vector<std::string>{
-           "18446744073709551616", "-9223372036854775809", "1e2",
-           "[0.99999999999999999999,99999999999999999999e1,99999999999999999999]",
-           std::string(9'000, '[') + std::string(9'000, ']')}) {
+  for (const std::string& value :
+       std::vector<std::string>{"26.0", "1e2", "[0.99999999999999999999,99999999999999999999e1]",
+                                std::string(9'000, '[') + std::string(9'000, ']')}) {
     CHECK(period_in("/", R"({"period":)" + value + "}") ==
-          "400 period must be a string or a whole number\n");
+          "400 period must be a string, or a whole number without a point or an exponent\n");
   }
 }
 
-TEST_CASE("a huge integer in an ignored field leaves the other fields unchanged") {
-  LockParameters given(
-      {.method = Method::kPost,
-       .target = "/",
-       .body = R"({"owner":"\"99999999999999999999\\","other":99999999999999999999})"});
-  CHECK(given.text("owner") == R"("99999999999999999999\)");
+TEST_CASE("a JSON body with an integer beyond 64 bits is refused") {
+  for (const std::string value : {"18446744073709551616", "-9223372036854775809"}) {
+    CHECK(period_in("/", R"({"period":)" + value + "}").starts_with("400 the body is not valid"));
+  }
 }
 
 TEST_CASE("a JSON object may end with the terminator of a C string") {
   CHECK(period_in("/", std::string(R"({"period":"26"})") + '\0') == "26");
+  CHECK(period_in("/", std::string("{}") + '\0' + R"({"period":"26"})").starts_with("400 "));
 }
 
 /// Returns the packed takes, or the text of the refusal.
@@ -118,17 +117,6 @@ TEST_CASE("the body of a batch is one JSON object with known fields") {
            "a=b", "{}{}", "[\"\xff\"]", std::string(9'000, '[') + std::string(9'000, ']')}) {
     CHECK(batch_in(body).starts_with("the body is not valid JSON"));
   }
-}
-
-TEST_CASE("without a list of names, only the parameters that are read are checked") {
-  LockParameters given(
-      {.method = Method::kPost, .target = "/?owner=a&other=%ff&other=2&text=1", .body = "text=2"});
-  CHECK(given.text("owner") == "a");
-  CHECK(!given.refusal());
-  CHECK(given.text("text").empty());
-  CHECK(given.refusal().value().body == "text is given more than once\n");
-  const LockParameters plain({.target = "/", .form = false, .body = "owner=a"});
-  CHECK(plain.refusal().value().status == Status::kUnsupportedMediaType);
 }
 
 TEST_CASE("the largest series and the largest refusal fit into the room that a request reserves") {

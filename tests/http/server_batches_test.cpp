@@ -15,7 +15,6 @@ TEST_CASE_FIXTURE(ServerFixture, "a large body gives its memory back, however it
   server = Server::open(loop, options, monitor).value();
   server->start({{.path = "/{name}",
                   .answer = [](const Exchange& exchange) { exchange.answer({.body = "taken"}); },
-                  .takes_body = true,
                   .takes_batch = true,
                   .needs = access::Permission::kTake}});
   const std::string chunked = "Transfer-Encoding: chunked\r\n\r\n5\r\n12345\r\n";

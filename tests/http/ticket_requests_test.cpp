@@ -32,7 +32,8 @@ std::variant<ParsedRequest, Response> parse(Method method, const std::string& ta
   const auto found = find_route(all_routes(), request);
   REQUIRE(std::holds_alternative<const Route*>(found));
   const Route& route = *std::get<const Route*>(found);
-  return ticket_route(route)->parse(request, key_segment(route, request.path()));
+  Parameters given(request, *ticket_route(route)->signature);
+  return ticket_route(route)->parse(request, key_segment(route, request.path()), given);
 }
 
 std::string shape_name(Shape shape) {
@@ -119,23 +120,25 @@ std::string multipart(const std::vector<std::string>& fields) {
   return body + "--b--\r\n";
 }
 
-TEST_CASE("a body that has only a count is refused, unless that many numbers are taken") {
+TEST_CASE("a body with a count is refused, whatever the query has") {
   for (const std::string& body : std::vector<std::string>{
-           "count=10", "count=10\n", R"({"count":10})", "{\n  \"count\": \"10\"\n}", "'{count:10}'",
-           multipart({"count"})}) {
+           "count=10", "count=10\n", "item=7&count=10", R"({"count":10})",
+           "{\n  \"count\": \"10\"\n}", R"({"item":7,"count":10})", "'{count:10}'",
+           multipart({"count"}), multipart({"item", "count"})}) {
     CAPTURE(body);
     for (const char* target : {"/", "/seq/a"}) {
-      check_bad(kPost, target, "add ?count=10", {.body = body});
+      check_bad(kPost, target, "add ?count=VALUE", {.body = body});
     }
-    check_bad(kPost, "/seq/a?count=2", "change the query to have count=10", {.body = body});
-    CHECK(parsed(kPost, "/?count=10", {.body = body}) == "take '' 10 as range");
+    check_bad(kPost, "/seq/a?count=10", "remove that field", {.body = body});
   }
 }
 
 TEST_CASE("any other body of a request for numbers is ignored") {
   for (const std::string& body : std::vector<std::string>{
-           "count=1", "discount=10", "item=7&count=10", R"({"count":10,"item":7})", "count=", "10",
-           "--", multipart({"item"}), multipart({"count", "item"})}) {
+           "discount=10", "item=count", "key=a&limit=1", "order[count]=1", "10", "--", "\xff%{",
+           "item,count\n7,10", R"({"count":null})", R"({"text":"a,count=1"})",
+           R"({"order":{"count":10}})", R"([{"count":10}])", R"({"id":99999999999999999999})",
+           multipart({"item"})}) {
     CAPTURE(body);
     CHECK(parsed(kPost, "/seq/a", {.body = body}) == "take 'a' 1 as number");
   }
@@ -155,17 +158,17 @@ TEST_CASE("a sequence name in a URL must be 1 to 255 bytes long after decoding")
   check_bad(kGet, "/seq/?key=" + longest + "k", "256 bytes");
 }
 
-TEST_CASE("the Idempotency-Key header is validated for POST and PUT, and ignored otherwise") {
+TEST_CASE("the Idempotency-Key header is validated for POST and PUT, and refused for DELETE") {
   const std::string longest(64, '!');
   CHECK(parsed(kPost, "/", {.keys = {longest}}) == "take '' 1 key=" + longest + " as number");
   CHECK(parsed(kPut, "/seq/a", {.body = "5", .keys = {"k"}}) == "advance 'a' 5 key=k as number");
+  check_bad(kDelete, "/seq/a", "remove the header", {.keys = {"k"}});
   for (const std::vector<std::string>& keys :
        {std::vector<std::string>{""}, {longest + "!"}, {"a b"}, {"\xc3\xa4"}, {"a", "a"}}) {
     check_bad(kPost, "/", "Idempotency-Key", {.keys = keys});
     check_bad(kPost, "/seq/a", "Idempotency-Key", {.keys = keys});
     check_bad(kPut, "/", "Idempotency-Key", {.body = "5", .keys = keys});
     CHECK(parsed(kGet, "/seq/a", {.keys = keys}) == "look up 'a' as last");
-    CHECK(parsed(kDelete, "/seq/a", {.keys = keys}) == "remove 'a' 0 as removed");
     CHECK(parsed(kPost, "/seq/?key=a", {.keys = keys}) == "look up 'a' as object");
   }
 }
@@ -199,7 +202,7 @@ TEST_CASE("PUT moves a sequence to the number in the body") {
   CHECK(parsed(kPut, "/", {.body = "0"}) == "advance '' 0 as number");
   CHECK(parsed(kPut, "/seq/a", {.body = " \t\r\n18446744073709551615\v\f\n"}) ==
         "advance 'a' 18446744073709551615 as number");
-  CHECK(parsed(kPut, "/seq/a?count=x", {.body = "7", .json = true}) == "advance 'a' 7 as number");
+  CHECK(parsed(kPut, "/seq/a?other=x", {.body = "7", .json = true}) == "advance 'a' 7 as number");
   check_bad(kPut, "/", "empty");
   check_bad(kPut, "/", "empty", {.body = " \n"});
   check_bad(kPut, "/", "too large", {.body = "18446744073709551616"});
@@ -245,10 +248,11 @@ TEST_CASE("a lookup takes its sequence names from the query or a form, and drops
 }
 
 TEST_CASE("a lookup without keys, or with malformed ones, is refused") {
-  for (const char* target : {"/seq/", "/seq/?", "/seq/?&", "/seq/?keys=a", "/seq/?Key=a"}) {
+  for (const char* target : {"/seq/", "/seq/?", "/seq/?&", "/seq/?keys=a"}) {
     CHECK(parsed(kGet, target) == "400 Cannot query an empty list of sequences");
     CHECK(parsed(kPost, target) == "400 Cannot query an empty list of sequences");
   }
+  check_bad(kGet, "/seq/?Key=a", "write key exactly so");
   check_bad(kGet, "/seq/?key=", "empty");
   check_bad(kGet, "/seq/?key=a&key", "empty");
   check_bad(kGet, "/seq/?key=a&key=%zz", "hexadecimal");

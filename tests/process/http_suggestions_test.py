@@ -104,10 +104,12 @@ class Suggestions(ProcessTest):
 
     def test_a_count_in_the_body_moves_to_the_query(self):
         for line in ("POST /seq/a", "POST /seq/a?other=1"):
-            addition = self.suggestion(r"add (\S+) to the URL", line, "count=3")
-            self.assert_done(line + addition, "count=3")
-        query = self.suggestion(r"change the query to have (\S+)", "POST /seq/a?count=2", "count=3")
-        self.assert_done(f"POST /seq/a?{query}", "count=3")
+            addition = self.suggestion(r"add (\S+)VALUE to the URL", line, "count=3")
+            self.assertRegex(self.assert_done(f"{line}{addition}3"), r"\A\d+-\d+\Z")
+
+    def test_a_misspelled_parameter_is_named_as_the_route_takes_it(self):
+        name = self.suggestion(r"write (\S+) exactly so", "POST /lock/spelled?owner=a&ttlMs=5")
+        self.assert_done(f"POST /lock/spelled?owner=a&{name}=5")
 
     def test_a_missing_parameter_is_named_as_the_route_takes_it(self):
         self.assert_done("PUT /series/missing", "format={period}-{number}")

@@ -180,10 +180,10 @@ class OwnCluster(LockTest):
         self.assertEqual(0, cluster[2].stop())
         cluster[2].rejoin()
         cluster.lead(cluster[2])
-        for node, method in itertools.product(cluster.running, ("PUT", "POST")):
+        renewals = (("PUT", {"number": number}), ("POST", {}))
+        for node, (method, own) in itertools.product(cluster.running, renewals):
             for given in ({}, {"ttl_ms": 30_000}):
-                lock = json.loads(self.ask(method, node, *JSON, owner="bob", number=number,
-                                           **given).text)
+                lock = json.loads(self.ask(method, node, *JSON, owner="bob", **own, **given).text)
                 self.assertEqual(not given, lock["expires_in_ms"] == LONG_MS, lock)
 
     def test_a_lock_keeps_its_holder_and_waiters_across_failover_and_restart(self):

@@ -1,13 +1,159 @@
 #!/usr/bin/python3
-"""Locks read their parameters in every form. Locks and sequences name those that they ignore."""
+"""Every route obeys or refuses each of its parameters, however it is sent. The routes and their
+parameters come from /openapi.json. Locks and sequences name the unknown ones that they ignore."""
 
+import gzip
 import json
+import re
+from collections import namedtuple
 from urllib.parse import urlencode
 
 from support.harness import ProcessTest, main
 from support.http_client import Connection
 
 JSON = "Content-Type: application/json"
+FORM = "Content-Type: application/x-www-form-urlencoded"
+TYPES = ((), (FORM,), (JSON,), ("Content-Type: text/plain",),
+         ("Content-Type: multipart/form-data; boundary=b",))
+REFUSALS = (400, 415)
+# No parameter takes this value, except `verbose`. So a route that reads it must refuse it.
+INVALID = "x" * 300
+# Values for the required parameters.
+VALID = {"key": "a", "owner": "a", "number": "1", "reason": "a", "last": "1", "format": "{number}",
+         "series": "a", "document": "a"}
+# The register's pages are not in /openapi.json. Their required parameters, and the others:
+PAGES = {"/register": ("", "name after login"), "/register/series": ("series", "after"),
+         "/register/voids": ("series", "after"), "/register/csv": ("series", "period separator"),
+         "/register/period": ("series", "period show from number date"),
+         "/register/find": ("document", "series after")}
+
+# Ways to send a parameter. NAME and VALUE are replaced.
+QUERIES = ("NAME=VALUE", "a=1&NAME=VALUE&b", "?NAME=VALUE", "amp;NAME=VALUE", "a=1;NAME=VALUE",
+           "a=1?NAME=VALUE", "NAME%3DVALUE", "NAME:VALUE", "NAME[]=VALUE", "+NAME=VALUE")
+PART = '--b\r\nContent-Disposition: form-data; name="{}"\r\n\r\nVALUE\r\n'
+BODIES = (*QUERIES, "\r\nNAME=VALUE\r\n", "\ufeffNAME=VALUE", "a=1\nNAME=VALUE",
+          "a=" + "1" * 60_000 + "&NAME=VALUE",
+          '{"NAME":"VALUE"}', '{"a":[{"b":1}],"NAME":"VALUE","c":1}', ' \r\n{ "NAME" : "VALUE" }',
+          '\ufeff{"NAME":"VALUE"}', '{"NAME":"VALUE"}\0', '{}\0{"NAME":"VALUE"}',
+          '{"NAME":null,"NAME":"VALUE"}', '{"NAME":600000.0}', '{"NAME":6e5}', '{"NAME":true}',
+          '{"NAME":[1]}', '{"NAME":{}}', '{"a":99999999999999999999,"NAME":"VALUE"}',
+          '{"NAME":"VALUE"', '{"NAME":"VALUE",}', "{'NAME': 'VALUE'}", "'{a:1,NAME:VALUE}'",
+          r'"{\"NAME\":\"VALUE\"}"', "NAME: VALUE", "<a><NAME>VALUE</NAME></a>",
+          PART.format("NAME") + "--b--", PART.format("a") + PART.format("NAME") + "--b--")
+
+Route = namedtuple("Route", "method path names required headers body")
+
+
+def routes_in(document):
+    def resolved(node):
+        while "$ref" in node:
+            section, name = node["$ref"].split("/")[2:]
+            node = document["components"][section][name]
+        return node
+
+    for path, operations in document["paths"].items():
+        for method, operation in operations.items():
+            given = [resolved(each) for each in operation.get("parameters", [])]
+            names = [each["name"] for each in given if each["in"] == "query"]
+            required = [each["name"] for each in given
+                        if each["in"] == "query" and each.get("required")]
+            body = ""
+            for content in operation.get("requestBody", {}).get("content", {}).values():
+                schema = resolved(content["schema"])
+                names += schema.get("properties", {})
+                if "example" in content:
+                    body = json.dumps(content["example"]).strip('"')
+                else:
+                    required += schema.get("required", ["key"] if path == "/seq/" else [])
+            headers = [each["name"] for each in given if each["in"] == "header"]
+            yield Route(method.upper(), path, names, required, headers, body)
+    for path, (required, others) in PAGES.items():
+        yield Route("GET", path, f"{required} {others}".split(), required.split(), [], "")
+
+
+def spellings(name):
+    """Returns the other ways in which programs write a name."""
+    camel = re.sub(r"[_-](.)", lambda match: match[1].upper(), name)
+    return sorted({name.upper(), name.title(), camel, name.replace("_", "-"),
+                   name.lower().replace("-", "_")} - {name})
+
+
+def filled(template, name):
+    return template.replace("VALUE", INVALID).replace("NAME", name)
+
+
+class EveryRoute(ProcessTest):
+    def setUp(self):
+        self.connection = self.enterContext(Connection(self.new_cluster(1)[1].http_endpoint))
+        document = json.loads(self.connection.request("GET", "/openapi.json").text)
+        self.routes = list(routes_in(document))
+        self.dropped = []
+        for route in self.routes:
+            self.assertNotIn(self.ask(route).status, REFUSALS, route)
+
+    def ask(self, route, query="", body=None, headers=()):
+        """Sends a valid request with these additions."""
+        query = "&".join([f"{name}={VALID[name]}" for name in route.required] + [query])
+        target = re.sub(r"\{\w+\}", "a", route.path) + "?" + query
+        return self.connection.request(route.method, target, headers, body or route.body.encode())
+
+    def expect_refusal(self, route, name, **additions):
+        response = self.ask(route, **additions)
+        is_obeyed = name == "verbose" and (response.headers["content-length"]
+                                           != self.ask(route).headers["content-length"])
+        if response.status not in REFUSALS and not is_obeyed:
+            self.dropped.append(f"{route.method} {route.path} {additions}".replace(INVALID, "x")[:200])
+
+    def assert_none_dropped(self):
+        self.assertEqual([], self.dropped[:20], f"{len(self.dropped)} in all")
+
+    def test_no_parameter_is_dropped_from_a_query(self):
+        for route in self.routes:
+            for name in route.names + route.headers:
+                queries = [filled(each, name) for each in QUERIES]
+                queries += [f"{each}={INVALID}" for each in spellings(name)]
+                for query in [*queries, f"%{ord(name[0]):x}{name[1:]}={INVALID}"]:
+                    self.expect_refusal(route, name, query=query)
+        self.assert_none_dropped()
+
+    def test_no_parameter_is_dropped_from_a_body_of_any_type(self):
+        for route in self.routes:
+            for name in route.names + route.headers:
+                bodies = [filled(each, name).encode() for each in BODIES]
+                for template in ("NAME=VALUE", '{"NAME":"VALUE"}'):
+                    bodies += [filled(template, each).encode() for each in spellings(name)]
+                    bodies += [filled(template, name).encode(each)
+                               for each in ("utf-16", "utf-16-le", "utf-16-be")]
+                for body in bodies:
+                    for headers in TYPES:
+                        self.expect_refusal(route, name, body=body, headers=headers)
+        self.assert_none_dropped()
+
+    def test_a_repeated_parameter_is_refused(self):
+        for route in self.routes:
+            for name in set(route.names) - {"key"}:
+                once = f"{name}=1"
+                for additions in ({"query": f"{once}&{once}"}, {"body": f"{once}&{once}".encode()},
+                                  {"query": once, "body": once.encode()},
+                                  {"query": once, "body": json.dumps({name: 1}).encode()}):
+                    self.expect_refusal(route, None, **additions)
+        self.assert_none_dropped()
+
+    def test_an_invalid_header_is_refused(self):
+        for route in self.routes:
+            for name in route.headers:
+                for headers in ([f"{name.lower()}: {INVALID}"], [f"{name}:"], [f"{name}: a"] * 2):
+                    self.expect_refusal(route, name, headers=headers)
+        self.assert_none_dropped()
+
+    def test_a_parameter_of_another_route_of_the_service_is_refused(self):
+        for service in ("/$|/seq", "/lock", "/series"):
+            routes = [route for route in self.routes if re.match(service, route.path)]
+            names = {name for route in routes for name in route.names}
+            for route in routes:
+                for name in names - set(route.names):
+                    self.expect_refusal(route, name, query=f"{name}=1")
+        self.assert_none_dropped()
 
 
 class Parameters(ProcessTest):
@@ -19,7 +165,9 @@ class Parameters(ProcessTest):
         return self.connection.request(*line.split(), headers, body.encode())
 
     def test_each_request_to_a_lock_takes_a_form_or_json(self):
-        for form in ((urlencode,), (json.dumps,), (json.dumps, JSON)):
+        marked = [(lambda fields, write=write: "\ufeff\n" + write(fields),)
+                  for write in (urlencode, json.dumps)]
+        for form in ((urlencode,), (json.dumps,), (json.dumps, JSON), *marked):
             def ask(line, form=form, **fields):
                 response = self.ask(line, form[0](fields), ["Accept: application/json", *form[1:]])
                 self.assertEqual(200, response.status, response)
@@ -34,23 +182,28 @@ class Parameters(ProcessTest):
         for body in ('{"ttl_ms":1.5}', '{"ttl_ms":0}', '{"owner":"b"}', '{"text":[]}', '{"a"'):
             self.assertEqual(400, self.ask("POST /lock/a?owner=a", body, [JSON]).status, body)
 
+    def test_a_compressed_form_is_refused(self):
+        response = self.connection.request("POST", "/lock/a?owner=a", ["Content-Encoding: gzip"],
+                                           gzip.compress(b"ttl_ms=600000"))
+        self.assertEqual(415, response.status)
+
+    def test_a_take_accepts_the_clients_own_data_in_a_body_of_any_type(self):
+        bodies = ("a", "item=7&key=a&limit=1", '{"text":"count=5","order":{"count":2}}', "{",
+                  '[{"count":2}]', "item,count\n7,2", "<item>7</item>", PART.format("a") + "--b--")
+        numbers = [self.ask("POST /seq/a", body, headers).text
+                   for body in bodies for headers in TYPES]
+        self.assertEqual([str(each) for each in range(len(bodies) * len(TYPES))], numbers)
+
     def test_a_response_names_the_ignored_parameters(self):
         for status, names, line, body in (
                 (200, "ttl", "POST /lock/a", "owner=a&ttl=600&ttl=1"),
                 (200, "x", "POST /lock/a", '{"x":[{"owner":"b"},[]],"owner":"a","text":null}'),
                 (409, "wait", "POST /lock/a?owner=b&wait=5", ""),
-                (400, "Owner", "POST /lock/a?Owner=b", ""),
-                # Release 1.1.0 accepts these five.
-                (200, "owner, ttl_ms", "POST /lock/a?owner=a", '{"owner":"b","ttl_ms":"1m"}'),
-                (200, "%7B%22text%22", "POST /lock/a?owner=a", '{"text":"secret'),
-                (200, "%7Bx", "POST /lock/a", "{x&owner=a"),
-                (200, "wait_ms", "GET /lock/a", "wait_ms=5"),
-                (200, "limit", "GET /lock", "limit=0"),
+                (400, "holder", "POST /lock/a?holder=b", ""),
+                (200, "max", "GET /lock", "max=0"),
                 (200, "n", "POST /?n=5", ""),
                 (200, None, "POST /seq/a?%63ount=2&highest=", "my=data"),
-                (200, "count, highest", "POST /seq/a", "count=2&highest=99"),
-                (200, "highest", "POST /seq/a", '{"bid":1,"highest":99}'),
-                (409, "highest", "PUT /seq/a?highest=1", "0"),
+                (409, "force", "PUT /seq/a?force=1", "0"),
                 (200, "keys", "POST /seq/", "key=a&keys=b"),
                 (200, "%0D%0Ax, " + "n" * 32, "GET /seq/a?%0D%0Ax:y&" + "n" * 999, ""),
                 (200, ", ".join("abcdefgh"), "GET /seq?" + "&".join("abcdefghij"), "")):

@@ -31,7 +31,7 @@ class Behind(ProcessTest):
             self.assert_behind(post(node, f"seq/{name}?highest=7", *key))
             self.assert_exit(1, node.ticketd("next", name, "--highest", 7), "right cluster")
             for body in (("-d", "highest=7"), ("-F", "highest=7"), ("--json", '{"highest":"7"}')):
-                self.assertIn("add ?highest=7", post(node, f"seq/{name}", *body).text)
+                self.assertIn("add ?highest=", post(node, f"seq/{name}", *body).text)
             self.assertEqual("-1", curl(f"{node.url}seq/{name}").text)
             curl("-X", "PUT", "-d", "7", f"{node.url}seq/{name}")
             for highest in (7, 99):

@@ -86,8 +86,8 @@ class Sequences(ProcessTest):
     def test_a_count_in_the_body_is_refused(self):
         for node in self.both:
             for body in (("-d", "count=10"), ("-d", '{"count": 10}'), ("-F", "count=10")):
-                self.assert_refused(400, r"\?count=10", self.post(node, "", *body))
-        self.assert_answer(200, "0", self.post(self.follower, "", "-d", "item=7&count=10"))
+                self.assert_refused(400, r"\?count=", self.post(node, "", *body))
+        self.assert_answer(200, "0", self.post(self.follower, "", "-d", "item=7&discount=10"))
 
     def test_a_target_that_is_not_encoded_is_refused_with_the_cause(self):
         for name, why in (("München", "percent-encode"), ("a b", "%20"), ("a#b", "%23")):
@@ -266,8 +266,8 @@ class Options(ProcessTest):
         cluster = self.new_cluster(3, "--redirect", "307")
         leader, follower = cluster.leader(), cluster.followers()[0]
         for options in (["-X", "GET"], ["-X", "POST"], ["-X", "PUT", "-d", "7"]):
-            response = curl(*options, f"{follower.url}seq/a?count=2")
-            self.assertEqual((307, f"{leader.url}seq/a?count=2"),
+            response = curl(*options, f"{follower.url}seq/a?other=2")
+            self.assertEqual((307, f"{leader.url}seq/a?other=2"),
                              (response.status, response.headers.get("location")))
         self.assertEqual("0", curl("-L", "-X", "POST", f"{follower.url}seq/a").text)
 

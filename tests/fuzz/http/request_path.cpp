@@ -108,7 +108,8 @@ std::string describe(const Response& response) {
 
 std::string describe(const Route& route, const Request& request) {
   const TicketRoute& row = kTicketRoutes[&route - routes().data()];
-  auto parsed = row.parse(request, key_segment(route, request.path()));
+  Parameters given(request, *row.signature);
+  auto parsed = row.parse(request, key_segment(route, request.path()), given);
   if (const auto* response = std::get_if<Response>(&parsed)) {
     ENSURE(response->status == Status::kBadRequest ||
            response->status == Status::kUnsupportedMediaType);
@@ -140,7 +141,6 @@ std::string describe(const Request& request) {
   ENSURE(request.target.starts_with('/') || request.target == "*");
   ENSURE_LE(request.target.size(), kLimits.header_bytes);
   ENSURE_LE(request.body.size(), kLimits.body_bytes);
-  ENSURE(request.body.empty() || wants_body(routes(), request));
   std::string result = std::string(request.target) + " " + std::string(request.host) + " " +
                        std::string(request.idempotency_key) + " " + std::string(request.body) +
                        (request.persistent ? " keep" : "") + (request.http10 ? " 1.0 " : " ");
@@ -153,7 +153,7 @@ std::string describe(const Request& request) {
 
 /// Returns the results of parsing the bytes in pieces of `size`, or in one piece if it is 0.
 std::vector<std::string> read_in_pieces(std::string_view bytes, std::size_t size) {
-  Parser parser(kLimits, [](const Request& request) { return wants_body(routes(), request); });
+  Parser parser(kLimits);
   std::vector<std::string> result;
   while (!bytes.empty()) {
     // Copy the piece, so that AddressSanitizer detects reads past its end and dangling views.

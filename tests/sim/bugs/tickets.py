@@ -99,6 +99,7 @@ BUGS = (
                  "checks_space = !has_queued_ && requests.front().kind != Kind::kRead;"),),
         test="tests/process/degraded_cluster_test.py"),
     Bug("lookup-ignores-its-form", "a read of several sequences ignores the keys in its body", (
-        Edit("http/routes/ticket_requests.cpp", '  fields.append("&").append(request.body);\n',
-             ""),), test="tests/process/api_model_test.py"),
+        Edit("http/routes/parameters.cpp", "    read_form(body, signature);",
+             "    if (signature.repeatable.empty()) read_form(body, signature);"),),
+        test="tests/process/api_model_test.py"),
 )
