@@ -82,10 +82,10 @@ void Parameters::check_unread(const Request& request, std::string_view body,
   constexpr const char* kOrRename = ". If the field is your own data, rename it";
   for (const std::string& field : fields_of(body)) {
     if (const auto found = find_mention(field, signature.names)) {
-      const std::string name(*found);
-      return fail(name + " belongs in the query, not in the body: remove that field, and add " +
-                  (request.target == request.path() ? "?" : "&") + name + "=VALUE to the URL" +
-                  kOrRename);
+      const char* separator = request.target == request.path() ? "?" : "&";
+      return fail(std::string(*found) +
+                  " belongs in the query, not in the body: remove that field, and add " +
+                  separator + std::string(*found) + "=VALUE to the URL" + kOrRename);
     }
     if (const auto header = find_mention(field, signature.headers)) {
       return fail(std::string(*header) + " belongs in a header, not in the body" + kOrRename);

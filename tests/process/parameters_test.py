@@ -102,7 +102,8 @@ class EveryRoute(ProcessTest):
         is_obeyed = name == "verbose" and (response.headers["content-length"]
                                            != self.ask(route).headers["content-length"])
         if response.status not in REFUSALS and not is_obeyed:
-            self.dropped.append(f"{route.method} {route.path} {additions}".replace(INVALID, "x")[:200])
+            request = f"{route.method} {route.path} {additions}"
+            self.dropped.append(request.replace(INVALID, "x")[:200])
 
     def assert_none_dropped(self):
         self.assertEqual([], self.dropped[:20], f"{len(self.dropped)} in all")

@@ -134,8 +134,8 @@ class EveryRequest(ProcessTest):
 
         def ask(route, user):
             method, path = re.sub(r"{\w+}", "a", route.replace("{name}", f"of-{user}")).split()
-            of_lock = {"POST": "?owner=ann", "GET": "", "HEAD": ""}.get(method, "?owner=ann&number=1")
-            query = {"/seq/": "?key=a", "/lock/a": of_lock}.get(path, "")
+            lock = {"POST": "?owner=ann", "GET": "", "HEAD": ""}.get(method, "?owner=ann&number=1")
+            query = {"/seq/": "?key=a", "/lock/a": lock}.get(path, "")
             body = b"7" if method == "PUT" else b""
             if path.startswith("/series"):
                 body = {"void": b"reason=a", "format": b"format=A{number}", "close": b"last=9",
