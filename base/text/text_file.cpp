@@ -15,40 +15,6 @@
 #include "base/text/escaped.h"
 
 namespace ticketd {
-namespace {
-
-void append_utf8(std::string& text, std::uint32_t character) {
-  constexpr std::uint32_t kLeads[] = {0, 0xc0, 0xe0, 0xf0};
-  int more = character < 0x80 ? 0 : character < 0x800 ? 1 : character < 0x10000 ? 2 : 3;
-  text += static_cast<char>(kLeads[more] | character >> (6 * more));
-  while (more-- > 0) text += static_cast<char>(0x80 | (character >> (6 * more) & 0x3f));
-}
-
-Result<std::string> from_utf16(std::string_view bytes, bool is_big_endian) {
-  const Error invalid{"the file begins as UTF-16, but is truncated or mixed: save it as UTF-8"};
-  if (bytes.size() % 2 != 0) return invalid;
-  std::string text;
-  std::uint32_t high_surrogate = 0;
-  for (std::size_t at = 0; at < bytes.size(); at += 2) {
-    const std::uint32_t first = static_cast<unsigned char>(bytes[at]);
-    const std::uint32_t second = static_cast<unsigned char>(bytes[at + 1]);
-    const std::uint32_t unit = is_big_endian ? first << 8 | second : second << 8 | first;
-    const bool is_low_surrogate = (unit & 0xfc00) == 0xdc00;
-    if (is_low_surrogate != (high_surrogate != 0)) return invalid;
-    if (is_low_surrogate) {
-      append_utf8(text, 0x10000 + ((high_surrogate & 0x3ff) << 10 | (unit & 0x3ff)));
-      high_surrogate = 0;
-    } else if ((unit & 0xfc00) == 0xd800) {
-      high_surrogate = unit;
-    } else {
-      append_utf8(text, unit);
-    }
-  }
-  if (high_surrogate != 0) return invalid;
-  return text;
-}
-
-}  // namespace
 
 Result<TextFile> TextFile::open(const std::string& path, std::size_t bytes_max) {
   return adopt(std::fopen(path.c_str(), "re"), path, bytes_max);
@@ -109,36 +75,6 @@ Result<std::string> read_text_file(const std::string& path, std::size_t bytes_ma
 Result<std::string> read_input(const std::string& path, std::size_t bytes_max) {
   Result<TextFile> file = TextFile::open_input(path, bytes_max);
   return file ? file->read(std::string::npos) : file.error();
-}
-
-bool is_utf16(std::string_view beginning) {
-  // Without a byte order mark, UTF-16 shows in the zero byte of its first ASCII character.
-  const bool has_zero = beginning.size() >= 2 && (beginning[0] == '\0') != (beginning[1] == '\0');
-  return has_zero || beginning.starts_with("\xff\xfe") || beginning.starts_with("\xfe\xff");
-}
-
-Result<std::string> plain_text(std::string_view saved) {
-  Result<std::string> converted = std::string();
-  if (is_utf16(saved)) {
-    converted = from_utf16(saved, saved[0] == '\0' || saved.starts_with("\xfe\xff"));
-    if (!converted) return converted;
-    saved = *converted;
-  }
-  if (saved.starts_with("\xef\xbb\xbf")) saved.remove_prefix(3);
-  return with_line_feeds(saved);
-}
-
-std::string with_line_feeds(std::string_view saved) {
-  std::string text;
-  text.reserve(saved.size());
-  while (!saved.empty()) {
-    const std::size_t end = std::min(saved.find('\r'), saved.size());
-    text += saved.substr(0, end);
-    if (end < saved.size()) text += '\n';
-    saved.remove_prefix(
-        std::min(end + (saved.substr(end).starts_with("\r\n") ? 2 : 1), saved.size()));
-  }
-  return text;
 }
 
 std::string_view hidden_blank_in(std::string_view text) {

@@ -49,14 +49,6 @@ Result<std::string> read_text_file(const std::string& path, std::size_t bytes_ma
 /// Like read_text_file(), but "-" means standard input.
 Result<std::string> read_input(const std::string& path, std::size_t bytes_max);
 
-/// Normalizes text from any editor: converts UTF-16 to UTF-8, removes a byte order mark, and
-/// replaces CR LF and CR with "\n". Fails for invalid UTF-16.
-Result<std::string> plain_text(std::string_view saved);
-/// Returns true if a file that begins like this is UTF-16.
-bool is_utf16(std::string_view beginning);
-/// Replaces CR LF and CR with "\n".
-std::string with_line_feeds(std::string_view saved);
-
 /// Returns the first character of `text` that is invisible or looks like a space, such as a
 /// no-break space that was copied from a web page. Returns an empty view if there is none.
 std::string_view hidden_blank_in(std::string_view text);

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/text/json.h"
+#include "base/text/text_decoder.h"
 #include "base/text/text_file.h"
 #include "cli/commands/commands.h"
 #include "cli/console.h"

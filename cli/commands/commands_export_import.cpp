@@ -255,7 +255,7 @@ int export_numbers(const ExportCommand& command, RpcClient& rpc) {
 }
 
 int import_numbers(const ImportCommand& command, RpcClient& rpc) {
-  const Result<Numbers> numbers = read_numbers(command.file);
+  const Result<Numbers> numbers = read_numbers(command.file, command.encoding);
   if (!numbers) return fail(Error{"nothing was changed: " + numbers.error().message});
   const Result<Addresses> contacts = contacts_of(command.target);
   if (!contacts) return fail(contacts.error());

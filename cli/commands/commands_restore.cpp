@@ -162,7 +162,7 @@ Status write_node(const RestoreCommand& command, const BackupReader& backup,
 }
 
 /// Applies --forward and --floor to a plan for --forward 0.
-Status move_forward(replica::RecoveryPlan& plan, std::uint64_t forward, const std::string& floor) {
+Status move_forward(replica::RecoveryPlan& plan, std::uint64_t forward, const FloorFile& floor) {
   const Result<Numbers> floors = read_floor_file(floor);
   if (!floors) return floors.error();
   plan.forward = forward;

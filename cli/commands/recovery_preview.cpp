@@ -145,8 +145,8 @@ std::string crossed_limits(const replica::RecoveryPlan& plan) {
          ". To start one lower, first run `ticketd import --never-used FILE`.\n";
 }
 
-Result<Numbers> read_floor_file(const std::string& path) {
-  Result<Numbers> floors = path.empty() ? Numbers{} : read_floors(path);
+Result<Numbers> read_floor_file(const FloorFile& file) {
+  Result<Numbers> floors = file.path.empty() ? Numbers{} : read_floors(file.path, file.encoding);
   if (!floors) return Error{"--floor: " + floors.error().message};
   return floors;
 }

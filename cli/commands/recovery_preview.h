@@ -5,6 +5,7 @@
 
 #include "base/result.h"
 #include "cli/lists/number_list.h"
+#include "cli/options/options.h"
 #include "replica/recovery.h"
 
 namespace ticketd::cli {
@@ -27,8 +28,8 @@ std::string recovery_preview(const replica::RecoveryPlan& plan);
 /// avoid that. Includes future sequences. Returns an empty string if there are none.
 std::string crossed_limits(const replica::RecoveryPlan& plan);
 
-/// Reads the --floor file. Returns no numbers if `path` is empty.
-Result<Numbers> read_floor_file(const std::string& path);
+/// Reads the --floor file. Returns no numbers if its path is empty.
+Result<Numbers> read_floor_file(const FloorFile& file);
 
 /// Fails if a floor is outdated, that is, lower than the last number of its sequence.
 Status set_floors(replica::RecoveryPlan& plan, const Numbers& floors);

@@ -12,6 +12,7 @@
 #include "cli/lists/guesses/titles.h"
 #include "cli/lists/lines/treatment.h"
 #include "cli/lists/table/cells.h"
+#include "cli/lists/table/encoding.h"
 #include "cli/options/values.h"
 #include "services/ticket/change.h"
 
@@ -64,8 +65,8 @@ Result<std::string> parse_key(std::string_view written) {
   if (!key) return Error{key.error().message + ": write a backslash in a key as \\x5c"};
   if (has_raw_bytes(written)) {
     return Error{"the key " + in_quotes(*key) +
-                 " contains control characters or bytes that are not UTF-8: save the list as "
-                 "UTF-8. If the bytes are intended, write each of them as \\xHH"};
+                 " contains control characters: check --encoding. If they are intended, write "
+                 "each of their bytes as \\xHH"};
   }
   if (key->size() > ticket::kMaxNameBytes) {
     return Error{"the key is longer than " + std::to_string(ticket::kMaxNameBytes) + " bytes"};
@@ -349,8 +350,8 @@ class ListReader {
   NumberList list_;
 };
 
-Result<NumberList> parse_list(std::string_view saved, bool is_floors) {
-  const Result<std::string> text = table_text(saved);
+Result<NumberList> parse_list(std::string_view saved, const std::string& encoding, bool is_floors) {
+  const Result<std::string> text = table_text(saved, encoding);
   if (!text) return text.error();
   if (is_floors && !text->empty() && !text->ends_with('\n')) {
     return Error{std::string(kMayBeTruncated) + ". If the list is complete, add the newline"};
@@ -358,10 +359,11 @@ Result<NumberList> parse_list(std::string_view saved, bool is_floors) {
   return ListReader(*text, is_floors).read();
 }
 
-Result<Numbers> read_file(const std::string& path, Result<NumberList> parse(std::string_view)) {
+Result<Numbers> read_file(const std::string& path, const std::string& encoding,
+                          decltype(parse_numbers) parse) {
   const Result<std::string> text = read_input(path, kListBytesMax);
   if (!text) return text.error();
-  Result<NumberList> list = parse(*text);
+  Result<NumberList> list = parse(*text, encoding);
   const std::string in_file = "'" + path + "': ";
   if (!list) return Error{in_file + list.error().message};
   for (const std::string& warning : list->warnings) print_note(in_file + warning);
@@ -378,12 +380,20 @@ std::string shown_key(std::string_view key) {
   return key.empty() ? "(unnamed)" : "'" + escaped_with_blanks(key) + "'";
 }
 
-Result<NumberList> parse_numbers(std::string_view text) { return parse_list(text, false); }
+Result<NumberList> parse_numbers(std::string_view saved, const std::string& encoding) {
+  return parse_list(saved, encoding, false);
+}
 
-Result<NumberList> parse_floors(std::string_view text) { return parse_list(text, true); }
+Result<NumberList> parse_floors(std::string_view saved, const std::string& encoding) {
+  return parse_list(saved, encoding, true);
+}
 
-Result<Numbers> read_numbers(const std::string& path) { return read_file(path, parse_numbers); }
+Result<Numbers> read_numbers(const std::string& path, const std::string& encoding) {
+  return read_file(path, encoding, parse_numbers);
+}
 
-Result<Numbers> read_floors(const std::string& path) { return read_file(path, parse_floors); }
+Result<Numbers> read_floors(const std::string& path, const std::string& encoding) {
+  return read_file(path, encoding, parse_floors);
+}
 
 }  // namespace ticketd::cli

@@ -28,14 +28,15 @@ std::string shown_key(std::string_view key);
 /// Parses a table with two columns in any common form; docs/cli.md lists them. A list that starts
 /// with the unnamed sequence is an export, and its keys are taken literally. If a key occurs twice,
 /// uses the higher number. Fails if the list is empty or ambiguous, and names the line.
-Result<NumberList> parse_numbers(std::string_view text);
+/// `encoding` is the value of --encoding.
+Result<NumberList> parse_numbers(std::string_view saved, const std::string& encoding = "");
 
 /// Like parse_numbers(), but a missing final newline is an error, not a warning. An import can be
 /// repeated with the complete list, but a restore cannot.
-Result<NumberList> parse_floors(std::string_view text);
+Result<NumberList> parse_floors(std::string_view saved, const std::string& encoding = "");
 
 /// Reads a file, and prints the warnings. "-" means standard input.
-Result<Numbers> read_numbers(const std::string& path);
-Result<Numbers> read_floors(const std::string& path);
+Result<Numbers> read_numbers(const std::string& path, const std::string& encoding);
+Result<Numbers> read_floors(const std::string& path, const std::string& encoding);
 
 }  // namespace ticketd::cli

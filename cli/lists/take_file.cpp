@@ -4,7 +4,6 @@
 #include <iterator>
 #include <numeric>
 #include <optional>
-#include <set>
 #include <utility>
 
 #include "base/text/ascii.h"
@@ -80,7 +79,7 @@ class TakeReader {
   }
 
   std::optional<DateOrder> better_order() const {
-    if (order_ || open_dates_.empty()) return std::nullopt;
+    if (order_ || !has_open_dates_) return std::nullopt;
     return dates_.orders().front();
   }
 
@@ -200,7 +199,7 @@ class TakeReader {
   series::Date date_in(const Listed& details) {
     if (!details.readings)
       return details.date && details.date->is_set() ? *details.date : defaults_.date;
-    open_dates_.insert(*details.readings);
+    has_open_dates_ = true;
     return order_ ? details.readings->at(static_cast<std::size_t>(*order_))
                   : std::ranges::max(*details.readings);
   }
@@ -230,28 +229,12 @@ class TakeReader {
     }
     if (may_have_unknown_header() && file_.lines.size() == 1 && !looks_like_uuid(first_))
       return Error{in_quotes(first_) + " may be a header. " + kSayIfHeader};
-    if (!order_ && has_ambiguous_dates()) {
-      return Error{
-          "the dates can be read in several orders: add --date-order, or write them as YYYY-MM-DD"};
-    }
+    if (Status clear = dates_.check_order(); !clear) return clear;
     if (notes_.empty > 0)
       file_.notes.push_back("skipped empty lines: " + std::to_string(notes_.empty));
-    if (order_ && !open_dates_.empty() && dates_.needs_example(*order_))
+    if (order_ && has_open_dates_ && dates_.needs_example(*order_))
       file_.notes.push_back("the date " + dates_.example(*order_));
     return {};
-  }
-
-  /// Stricter than DateColumn, which relies on dates that are spread out. A billing run may have
-  /// only one date, such as 26-03-15.
-  bool has_ambiguous_dates() const {
-    std::set<std::vector<series::Date>> meanings;
-    for (std::size_t order = 0; order < kDateOrderWords.size(); ++order) {
-      std::vector<series::Date> dates;
-      dates.reserve(open_dates_.size());
-      for (const DateReadings& readings : open_dates_) dates.push_back(readings.at(order));
-      if (std::ranges::all_of(dates, &series::Date::is_set)) meanings.insert(std::move(dates));
-    }
-    return meanings.size() > 1;
   }
 
   bool may_have_unknown_header() const { return header_line_ == 0 && !options_.has_no_header; }
@@ -265,8 +248,8 @@ class TakeReader {
   const series::Take& defaults_;
   const std::optional<DateOrder> order_;
   DateColumn dates_;
-  /// The dates whose meaning depends on the order.
-  std::set<DateReadings> open_dates_;
+  /// True if the meaning of a date depends on the order.
+  bool has_open_dates_ = false;
   LineContext context_{.columns = ListColumns::of_takes_header("reference", {}).value()};
   ListColumns& columns_ = context_.columns;
   /// 0 without a header.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text/ascii.h"
+#include "base/text/text_decoder.h"
 #include "base/text/text_file.h"
 #include "cli/options/given.h"
 #include "cli/options/values.h"

@@ -43,7 +43,7 @@ struct ListOptions {
   /// The user's command for a shell, before and after the place of the options above.
   std::string command_head{}, command_tail{};
   std::vector<LineCondition> where{};
-  /// As the user typed it. Empty if the encoding must be detected.
+  /// As the user typed it. Empty without --encoding.
   std::string encoding{};
   /// If true, no line that may be a document is skipped or merged.
   bool is_strict = false;

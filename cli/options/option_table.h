@@ -210,7 +210,7 @@ inline constexpr OptionRow kOptions[] = {
      "how far to advance every sequence; must be far enough to skip all numbers that were already "
      "issued. auto estimates it. `restore` requires this option unless the backup has series "
      "and no sequences"},
-    {membership(only(kRecover, kRestore)), "floor", 0, "LIST", nullptr, FIELD(restore.floor),
+    {membership(only(kRecover, kRestore)), "floor", 0, "LIST", nullptr, kNoField,
      "file with the last issued numbers of some sequences, in a form that `import` reads. "
      "These sequences continue after those numbers instead of using --forward"},
     {client(only(kRemove)), "unlisted", 0, nullptr, nullptr, kNoField,
@@ -298,11 +298,11 @@ inline constexpr OptionRow kOptions[] = {
     {kOfSeries, "draft", 0, "WORD", nullptr, kManyTexts,
      "a state in FILE that means draft; may be repeated"},
     {kOfSeries, "date_order", 0, "ORDER", nullptr, kDateSpellings,
-     "dmy, mdy or ymd, if the dates in FILE do not show it"},
+     "dmy, mdy or ymd, if the dates in FILE allow several orders"},
     {kOfSeries, "where", 0, "TITLE=VALUE", nullptr, kManyTexts,
      "read only the lines with this value; may be repeated"},
-    {kOfSeries, "encoding", 0, "NAME", nullptr, kNoField,
-     "the encoding of FILE if it is not Unicode, such as windows-1250"},
+    {client(only(kImport, kSeries, kRecover, kRestore)), "encoding", 0, "NAME", nullptr, kNoField,
+     "the encoding of a list that is not UTF-8, such as windows-1250"},
     {kOfSeries, "strict", 0, nullptr, nullptr, kNoField,
      "check, resume: skip or merge no line that may be a document"},
     {kOfSeries, "all", 0, nullptr, nullptr, kNoField,

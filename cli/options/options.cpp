@@ -125,6 +125,12 @@ std::optional<std::uint64_t> exact_forward(Values& values) {
   return values.number("forward");
 }
 
+FloorFile floor_file(Values& values) {
+  if (values.given.has("encoding") && !values.given.has("floor"))
+    values.wrong("--encoding describes the file of --floor: add that option, or omit --encoding");
+  return {values.text("floor"), values.text("encoding")};
+}
+
 RestoreCommand restore_command(Values& values) {
   const Given& given = values.given;
   RestoreCommand command = values.fields.restore;
@@ -138,6 +144,7 @@ RestoreCommand restore_command(Values& values) {
   }
   command.has_forward = given.has("forward");
   command.forward = exact_forward(values);
+  command.floor = floor_file(values);
   return command;
 }
 
@@ -209,7 +216,7 @@ Command command_of(Values& values) {
     case CommandName::kDrop:
       return DropCommand{directory(values), given.flag("yes")};
     case CommandName::kRecover:
-      return RecoverCommand{directory(values), exact_forward(values), values.fields.restore.floor,
+      return RecoverCommand{directory(values), exact_forward(values), floor_file(values),
                             given.flag("yes")};
     case CommandName::kVerify:
       return VerifyCommand{values.fields.node.path};
@@ -222,7 +229,7 @@ Command command_of(Values& values) {
       return ExportCommand{target(values)};
     case CommandName::kImport:
       return ImportCommand{target(values), file_argument(values), given.flag("dry_run"),
-                           given.flag("never_used")};
+                           given.flag("never_used"), values.text("encoding")};
     case CommandName::kSeries:
       return series_command(values, target(values));
     case CommandName::kNext:

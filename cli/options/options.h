@@ -73,12 +73,16 @@ struct LeaveCommand {
   std::chrono::milliseconds timeout{};
 };
 
+/// The file of --floor. The path is empty without that option.
+struct FloorFile {
+  std::string path, encoding;
+};
+
 struct RecoverCommand {
   Directory directory;
   /// How far to move each sequence. If unset, it is estimated from the node's log.
   std::optional<std::uint64_t> forward;
-  /// Path of the --floor file, or an empty string.
-  std::string floor;
+  FloorFile floor;
   bool yes = false;
 };
 
@@ -123,8 +127,7 @@ struct RestoreCommand {
   std::optional<std::uint64_t> forward;
   /// True if --forward was given, as a number or as auto.
   bool has_forward = false;
-  /// Path of the --floor file, or an empty string.
-  std::string floor;
+  FloorFile floor;
   bool yes = false;
 };
 
@@ -138,6 +141,7 @@ struct ImportCommand {
   std::string file;
   bool dry_run = false;
   bool never_used = false;
+  std::string encoding;
 };
 
 enum class SeriesAction : std::uint8_t {

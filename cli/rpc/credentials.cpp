@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text/text_decoder.h"
 #include "base/text/text_file.h"
 #include "cli/options/option_sources.h"
 #include "net/access/token.h"

@@ -26,14 +26,16 @@ namespace {
 
 /// The leader's own advice has no format, and the default one would drop leading zeros.
 Error missing_series(const SeriesCommand& command) {
-  const std::optional<std::string> format = propose_format(command.files.front(), command.list);
+  const auto proposed = propose_format(command.files.front(), command.list);
+  const std::optional<std::string> format = proposed ? *proposed : std::nullopt;
   const std::string option = " --format " + series::shell_word(format.value_or("FORMAT"));
   return Error{"there is no series " + series::in_single_quotes(command.name) +
                ": check the name, or declare it with " +
                series::command_for("create", command.name, "", option) +
                (format ? ", which prints the numbers as the file has them"
                        : ". FORMAT must print the numbers exactly as the file has them, as "
-                         "'INV-{year}-{number:4}' prints INV-2026-0042")};
+                         "'INV-{year}-{number:4}' prints INV-2026-0042") +
+               (proposed ? "" : "\n" + proposed.error().message)};
 }
 
 /// One run of `import` or `resume`. All plans are complete before anything changes.

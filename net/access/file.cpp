@@ -10,6 +10,7 @@
 #include "base/digest.h"
 #include "base/text/ascii.h"
 #include "base/text/percent.h"
+#include "base/text/text_decoder.h"
 #include "base/text/text_file.h"
 #include "net/access/token.h"
 

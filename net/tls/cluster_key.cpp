@@ -8,7 +8,7 @@
 #include "base/check.h"
 #include "base/digest.h"
 #include "base/text/ascii.h"
-#include "base/text/text_file.h"
+#include "base/text/text_decoder.h"
 
 namespace ticketd::tls {
 

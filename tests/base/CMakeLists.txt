@@ -11,6 +11,7 @@ ticketd_test(base GROUP core
     memory_test.cpp
     random_test.cpp
     result_test.cpp
+    text_decoder_test.cpp
     times_test.cpp
   LINKS base rapidcheck::rapidcheck)
 

@@ -46,7 +46,7 @@ TEST_CASE("the restore command accepts '--forward N' and '--forward auto'") {
   CHECK(restore.id == raft::NodeId(7));
   CHECK_FALSE(restore.forward);
   CHECK(restore.node.path == "p");
-  CHECK(restore.floor == "l");
+  CHECK(restore.floor.path == "l");
   CHECK(restore.yes);
   CHECK(parsed<RestoreCommand>("restore b --id 7 --forward 0").forward == 0);
 }

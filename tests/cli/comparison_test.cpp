@@ -15,7 +15,9 @@ TEST_CASE("a list's date and fingerprint are compared with the register's, if it
   document.fingerprint = "9f2c";
   const auto report_for = [&](const std::string& columns, const std::string& cells) {
     const std::string saved = "reference,number," + columns + "\na,I-26-001," + cells + "\n";
-    const SeriesList list = parse_documents(saved, kInvoices).value().series.at("invoices");
+    const Result<DocumentList> parsed = parse_documents(saved, kInvoices);
+    if (!parsed) return parsed.error().message;
+    const SeriesList& list = parsed->series.at("invoices");
     if (list.bad_details) return list.bad_details->message;
     std::string report = "same";
     RegisterComparison(list.documents, numbering, [&](const Difference& difference) {
@@ -32,7 +34,9 @@ TEST_CASE("a list's date and fingerprint are compared with the register's, if it
            {"fingerprint", "9F2C", "has another fingerprint"},
            {"fingerprint", "", "has no fingerprint"},
            {"date", "2026-03-31 22:00:00", "same"},
-           {"date", "31.03.26", "same"},
+           {"date", "31.03.2026", "same"},
+           {"date", "3/31/26", "same"},
+           {"date", "31.03.26", "--date-order"},
            {"date", "03/04/2026", "--date-order"},
            {"date", "soon", "line 2: 'soon' is not a date"},
            {"fingerprint", "1.2E+17", "a spreadsheet has changed"},

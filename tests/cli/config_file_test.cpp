@@ -58,10 +58,10 @@ TEST_CASE("an error in a configuration file is reported with its line number") {
       {"path = a\npath = a", "f:2: path is already set on line 1"},
       {"path =\u00a0/var/lib",
        "f:1: the line contains a no-break space or another invisible blank: type it again"},
-      {"\xff\xfep", "f: the file begins as UTF-16, but is truncated or mixed: save it as UTF-8"},
+      {"\xff\xfep", "f: line 1 is not UTF-16LE: save the file as UTF-8"},
       {"path = a\x01", "f:1: unexpected control character; check that this is a text file"},
       {std::string("path = a\0b", 10),
-       "f:1: unexpected control character; check that this is a text file"},
+       "f: there is a zero byte, as in UTF-16 without a byte order mark: save the file as UTF-8"},
   };
   for (const auto& [text, message] : wrong) {
     CHECK(file_fault(text) == message);

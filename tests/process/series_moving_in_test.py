@@ -94,8 +94,8 @@ class MovingIn(SeriesTest):
         file.write_bytes((shape.above + text.getvalue() + shape.below).encode(shape.encoding))
         return file
 
-    def suggestions(self, file):
-        error = self.assert_exit(1, self.series(self.node, "import", file)).err
+    def suggestions(self, file, *options):
+        error = self.assert_exit(1, self.series(self.node, "import", file, *options)).err
         error = error.replace("date=TITLE", "date=Date#1")  # the user's choice among equals
         return [shlex.split(each) for each in re.findall(r"^  ticketd (.*)$", error, re.M)]
 
@@ -110,7 +110,9 @@ class MovingIn(SeriesTest):
             invoices = self.old_system()
             wrong_orders = {"ymd", "dmy" if "{d:%m" in shape.lines[0] else "mdy"}
             with self.noting(f"{shape.header[-80:]}, {invoices}"):
-                [command] = [each for each in self.suggestions(self.export(invoices, shape))
+                file = self.export(invoices, shape)
+                options = ["--encoding", "cp1252"] * (shape.encoding == "cp1252")
+                [command] = [each for each in self.suggestions(file, *options)
                              if wrong_orders.isdisjoint(each)]
                 said = self.assert_exit(0, ticketd(*command), "columns used").err
                 self.assertEqual([(each.text, str(each.day), each.is_void) for each in invoices],

@@ -7,7 +7,6 @@
 #include "cli/lists/guesses/advice.h"
 #include "cli/lists/guesses/questions.h"
 #include "cli/lists/lines/bad_lines.h"
-#include "cli/lists/table/encoding.h"
 #include "cli/options/values.h"
 #include "services/series/text/words.h"
 
@@ -39,9 +38,7 @@ class DocumentReader {
       describe();
       return {};
     }
-    const std::string encoding =
-        text_.is_latin1() ? "\nNote: " + std::string(kAssumedEncoding) + "." : "";
-    return Error{done.error().message + encoding + list_.advice};
+    return Error{done.error().message + list_.advice};
   }
 
  private:
@@ -297,7 +294,6 @@ class DocumentReader {
     std::vector<std::string>& notes = list_.warnings;
     if (is_verbose_ && layout_.kind == ListLayout::Kind::kPairs)
       notes.push_back(columns_.description().front());
-    if (text_.is_latin1() && is_verbose_) notes.emplace_back(kAssumedEncoding);
     context_.selection.describe(notes);
     if (is_verbose_) rows_.describe();
     if (!notes_.skipped.empty()) notes.push_back(notes_.skipped.text());
@@ -315,8 +311,8 @@ class DocumentReader {
         {"skipped lines without a number: ", notes_.unnumbered},
         {"skipped lines that repeat a document: ", notes_.repeated},
         {"numbers without a reference: ", notes_.unnamed},
-        {"reasons that were cut to 255 bytes, or read as Latin-1: ",
-         rules_.use == ListUse::kCheck ? 0 : notes_.changed_reasons}};
+        {"reasons that were cut to 255 bytes: ",
+         rules_.use == ListUse::kCheck ? 0 : notes_.cut_reasons}};
     for (const auto& [what, lines] : counts) {
       if (lines > 0) notes.push_back(what + std::to_string(lines));
     }

@@ -89,7 +89,7 @@ Status RowReader::add(const ListRow& row, series::State state, bool has_number, 
   }
   if (state == series::State::kVoid) {
     one.list.reasons.emplace(listed ? listed->name(one.numbering) : *reference,
-                             reason_in(row, columns_.is_register(), notes_.changed_reasons));
+                             reason_in(row, columns_.is_register(), notes_.cut_reasons));
   }
   return {};
 }
@@ -130,7 +130,7 @@ void RowReader::add_numbered(const ListRow& row, series::State state, Listed& li
     ++notes_.unnamed;
   if (state == series::State::kIssued && options_.describes_export() && !row.state.is_blank() &&
       issued_words_.size() <= kValuesMax)
-    issued_words_.insert(as_utf8(content_of(row.state)));
+    issued_words_.emplace(content_of(row.state));
   if (const Status read = read_details(row, columns_, dates_, listed); !read)
     reject_details(one, notes_.at_line(read.error().message));
   const std::string_view number = content_of(row.number);
@@ -195,15 +195,11 @@ void RowReader::reject_details(OneSeries& one, const std::string& why) {
 }
 
 void RowReader::finish(Treatment of_repetitions) {
-  const std::vector<DateOrder> orders = dates_.orders();
+  if (const Status clear = dates_.check_order(); !clear) notes_.errors.add(clear.error().message);
   for (auto& named : series_) {
     OneSeries& one = named.second;
-    if (orders.size() > 1)
-      reject_details(one,
-                     "the dates can be read in several orders: add --date-order, or write them "
-                     "as YYYY-MM-DD");
     if (!one.bad_details.empty()) one.list.bad_details = Error{one.bad_details.text()};
-    one.list.documents.set_date_order(orders.front());
+    one.list.documents.set_date_order(dates_.orders().front());
     one.list.documents.sort();
     doubt_expected(one.list.documents);
     if (of_repetitions == Treatment::kRead) continue;

@@ -9,6 +9,7 @@
 #include "cli/lists/guesses/titles.h"
 #include "cli/lists/lines/selection.h"
 #include "cli/lists/table/cells.h"
+#include "cli/lists/table/encoding.h"
 #include "cli/lists/table/layout.h"
 
 namespace ticketd::cli {
@@ -181,10 +182,8 @@ SampleRows rows_at_both_ends(std::string_view text, const ListColumns& columns,
 
 }  // namespace
 
-std::optional<std::string> format_of_list(std::string_view saved, const ListOptions& options) {
-  const Result<std::string> text = table_text(saved, options.encoding);
-  if (!text) return std::nullopt;
-  std::string_view rest = *text;
+std::optional<std::string> format_of_list(std::string_view text, const ListOptions& options) {
+  std::string_view rest = text;
   const std::optional<ListColumns> header = take_header(rest, options);
   LineSelection selection(options.where);
   if (!header || !selection.use_header(*header)) return std::nullopt;
@@ -194,9 +193,13 @@ std::optional<std::string> format_of_list(std::string_view saved, const ListOpti
   return column ? format_of_column(std::move(rows), *column) : std::nullopt;
 }
 
-std::optional<std::string> propose_format(const std::string& path, const ListOptions& options) {
+Result<std::optional<std::string>> propose_format(const std::string& path,
+                                                  const ListOptions& options) {
   const Result<std::string> saved = read_input(path, kDocumentListBytesMax);
-  return saved ? format_of_list(*saved, options) : std::nullopt;
+  if (!saved) return saved.error();
+  const Result<std::string> text = table_text(*saved, options.encoding);
+  if (!text) return Error{"'" + path + "': " + text.error().message};
+  return format_of_list(*text, options);
 }
 
 }  // namespace ticketd::cli

@@ -154,7 +154,7 @@ void ListProfile::add_cell(const Cell& written, bool is_issued, ColumnProfile& c
   const bool is_sampled = column.hashes.size() < kSampleRows;
   const bool has_few_values = column.values.size() <= kValuesMax;
   if (!is_sampled && !has_few_values && column.order.empty()) return;
-  const std::string cell = as_utf8(content_of(written));
+  const std::string cell(content_of(written));
   if (is_sampled) column.hashes.push_back(cell.empty() ? 0 : std::hash<std::string>()(cell));
   if (cell.empty()) return;
   if (column.example.empty()) column.example = cell;

@@ -57,7 +57,7 @@ std::string note_on_skipping(const ListLine& line, LineKind kind, const LineCont
              context.numbers.of(*line.row)->format();
   }
   return "skipped the " + std::string(treatments_of(kind).name) + " " +
-         in_quotes(as_utf8(without_padding(line.text)));
+         in_quotes(without_padding(line.text));
 }
 
 }  // namespace ticketd::cli

@@ -37,7 +37,7 @@ struct ListNotes {
   std::size_t empty = 0, unnumbered = 0, repeated = 0;
   /// Number of documents without a reference.
   std::size_t unnamed = 0;
-  std::size_t changed_reasons = 0;
+  std::size_t cut_reasons = 0;
   /// True if a number has no format of its series.
   bool has_other_formats = false;
 

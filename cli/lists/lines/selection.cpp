@@ -11,7 +11,7 @@ namespace ticketd::cli {
 namespace {
 
 std::string value_at(const std::vector<Cell>& row, std::size_t column) {
-  return column < row.size() ? as_utf8(content_of(row[column])) : "";
+  return column < row.size() ? std::string(content_of(row[column])) : "";
 }
 
 }  // namespace

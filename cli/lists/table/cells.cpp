@@ -43,11 +43,8 @@ Result<std::string> reference_in(const ListRow& row, bool is_register) {
   const auto refusal = [&reference](const std::string& why) {
     return Error{"the reference '" + escaped_with_blanks(*reference) + "' " + why};
   };
-  if (has_raw_bytes(written)) {
-    return refusal(
-        "has control characters or is not UTF-8: save the list as UTF-8 or add --encoding, and "
-        "write a control character as \\xHH");
-  }
+  if (has_raw_bytes(written))
+    return refusal("has control characters: check --encoding, or write each of them as \\xHH");
   if (doubt != nullptr) {
     return refusal(doubt + std::string(". If it is right, write the doubtful byte as \\xHH"));
   }
@@ -55,25 +52,25 @@ Result<std::string> reference_in(const ListRow& row, bool is_register) {
   return reference;
 }
 
-std::string reason_in(const ListRow& row, bool is_register, std::size_t& changed) {
+std::string reason_in(const ListRow& row, bool is_register, std::size_t& cut) {
   const std::string written = text_in(row.reason, is_register);
   if (written.empty() || (is_null(row.reason, written) && !is_register))
     return std::string(kDefaultReason);
-  std::string reason = as_utf8(written).substr(0, series::kTextBytesMax);
+  std::string reason = written.substr(0, series::kTextBytesMax);
   while (!is_utf8(reason)) reason.pop_back();
-  if (reason != written) ++changed;
+  if (reason != written) ++cut;
   return reason;
 }
 
 bool is_state(const Cell& cell, std::string_view word) {
-  const std::string text = as_utf8(content_of(cell));
+  const std::string_view text = content_of(cell);
   return equals_ignoring_case(text, word) || (word == kAnyDate && read_date(text));
 }
 
 Result<std::optional<series::State>> state_in(const ListRow& row, const ListOptions& options) {
   using series::State;
   const std::string_view written = content_of(row.state);
-  const std::string word = in_lower_case(as_utf8(written));
+  const std::string word = in_lower_case(written);
   const auto matches = [&row](const std::string& each) { return is_state(row.state, each); };
   if (std::ranges::any_of(options.void_words, matches)) return std::optional(State::kVoid);
   if (is_among(word, options.draft_words)) return std::optional<State>();
@@ -101,7 +98,7 @@ Status read_details(const ListRow& row, const ListColumns& columns, DateColumn& 
     return is_null(cell, text) && !columns.is_register() ? std::string() : text;
   };
   if (row.date) {
-    const std::string text = as_utf8(value_in(*row.date));
+    const std::string text = value_in(*row.date);
     const std::optional<DateReadings> readings = text.empty() ? DateReadings{} : read_date(text);
     if (!readings) return Error{in_quotes(text) + " is not a date: write it as YYYY-MM-DD"};
     if (!text.empty() && !dates.add(*readings, text)) {

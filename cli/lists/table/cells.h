@@ -20,8 +20,8 @@ inline constexpr std::string_view kAnyDate = "any-date";
 
 /// Returns an empty string if the row has no reference. Decodes \xHH.
 Result<std::string> reference_in(const ListRow& row, bool is_register);
-/// Returns UTF-8 that fits into a void, or a default. Counts the reasons that it had to change.
-std::string reason_in(const ListRow& row, bool is_register, std::size_t& changed);
+/// Returns text that fits into a void, or a default. Counts the reasons that it had to cut.
+std::string reason_in(const ListRow& row, bool is_register, std::size_t& cut);
 /// Returns true if the cell matches this word of --void.
 bool is_state(const Cell& cell, std::string_view word);
 /// Returns nullopt for a draft. With options about states, any other word means issued.

@@ -17,7 +17,7 @@ std::vector<std::string> titles_in(const std::vector<Cell>& header) {
   std::vector<std::string> titles;
   std::map<std::string, std::pair<std::size_t, std::size_t>> counts;
   for (const Cell& cell : header) {
-    titles.push_back(as_utf8(without_padding(cell.text)));
+    titles.emplace_back(without_padding(cell.text));
     ++counts[in_lower_case(titles.back())].first;
   }
   for (std::string& title : titles) {
@@ -59,8 +59,7 @@ std::optional<ListColumns> ListColumns::of_header(std::string_view line,
   // Many lines of an export have no number. This spares them the search.
   const auto named = options.titles.find(ColumnRole::kNumber);
   const std::string title = named == options.titles.end() ? "number" : in_lower_case(named->second);
-  if (in_lower_case(as_utf8(line)).find(title.substr(0, title.find_first_of("#'\""))) ==
-      std::string::npos)
+  if (in_lower_case(line).find(title.substr(0, title.find_first_of("#'\""))) == std::string::npos)
     return std::nullopt;
   for (const std::string_view separator : kListSeparators) {
     // The titles of an export may contain our words, between spaces.

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <charconv>
+#include <set>
+#include <utility>
 
 #include "base/text/ascii.h"
 #include "cli/lists/table/table_line.h"
@@ -85,6 +87,11 @@ series::Date reading_in(const DateReadings& readings, DateOrder order) {
   return readings.at(static_cast<std::size_t>(order));
 }
 
+/// Returns for each pair of orders whether both give the same date.
+std::array<bool, 3> agreements_of(const DateReadings& readings) {
+  return {readings[0] == readings[1], readings[0] == readings[2], readings[1] == readings[2]};
+}
+
 }  // namespace
 
 std::optional<DateReadings> read_date(std::string_view text) {
@@ -105,57 +112,72 @@ std::optional<DateReadings> read_date(std::string_view text) {
                         date_of_parts(first, second, third)};
   const auto* possible = std::ranges::find_if(readings, &series::Date::is_set);
   if (possible == readings.end() || !is_time_or_nothing(text)) return std::nullopt;
-  // Such a spelling has only one meaning, and says nothing about the rest of the column.
-  if (first.digits == 4 || first.digits == 0 || second.digits == 0)
+  if (second.digits == 0 && first.digits != 4 && third.digits != 4) {
+    // 26-Mar-05 leaves open only where the year is, and both other orders put it last.
+    readings[1] = readings[0];
+  } else if (first.digits == 4 || first.digits == 0 || second.digits == 0) {
+    // Such a spelling has only one meaning, and says nothing about the rest of the column.
     readings.fill(series::Date(*possible));
+  }
   return readings;
 }
 
 DateColumn::DateColumn(std::optional<DateOrder> given) {
   using enum DateOrder;
   for (const DateOrder order : {kDayFirst, kMonthFirst, kYearFirst}) {
-    if (!given || given == order) candidates_.push_back({order});
+    if (!given || given == order) candidates_.push_back(order);
   }
 }
 
 bool DateColumn::add(const DateReadings& readings, std::string_view text) {
-  const auto is_ruled_out = [&](const Candidate& each) {
-    return !reading_in(readings, each.order).is_set();
-  };
+  const auto is_ruled_out = [&](DateOrder order) { return !reading_in(readings, order).is_set(); };
   if (std::ranges::all_of(candidates_, is_ruled_out)) return false;
   std::erase_if(candidates_, is_ruled_out);
-  for (Candidate& each : candidates_) {
-    const unsigned year = reading_in(readings, each.order).year();
-    each.first_year = std::min(each.first_year, year);
-    each.last_year = std::max(each.last_year, year);
-  }
-  if (empty() || (readings_[0] == readings_[1] && readings[0] != readings[1])) {
-    example_ = text;
-    readings_ = readings;
-  }
+  const auto is_alike = [&](const Sample& each) {
+    return agreements_of(each.readings) == agreements_of(readings);
+  };
+  if (std::ranges::none_of(samples_, is_alike)) samples_.push_back({std::string(text), readings});
   return true;
 }
 
 std::vector<DateOrder> DateColumn::orders() const {
-  const auto years = [](const Candidate& each) { return each.last_year - each.first_year; };
   std::vector<DateOrder> orders;
-  for (const Candidate& each : candidates_) {
-    // Nearly every date such as 14.03.25 could begin with its year. That is likely only if it
-    // brings the dates closer together.
-    const bool is_rival = each.order == DateOrder::kYearFirst
-                              ? years(each) < years(candidates_.front())
-                              : readings_[0] != readings_[1];
-    if (orders.empty() || is_rival) orders.push_back(each.order);
+  for (const DateOrder order : candidates_) {
+    const auto means_the_same = [&](DateOrder other) {
+      return std::ranges::all_of(samples_, [&](const Sample& each) {
+        return reading_in(each.readings, order) == reading_in(each.readings, other);
+      });
+    };
+    if (std::ranges::none_of(orders, means_the_same)) orders.push_back(order);
   }
   return orders;
 }
 
+Status DateColumn::check_order() const {
+  const std::vector<DateOrder> possible = orders();
+  if (possible.size() == 1) return {};
+  std::string message = "the dates can be read in several orders: add ";
+  for (const DateOrder order : possible) {
+    message.append("--date-order ").append(kDateOrderWords.at(static_cast<std::size_t>(order)));
+    message.append(" if ").append(example(order)).append(", or ");
+  }
+  return Error{message + "write them as YYYY-MM-DD"};
+}
+
 bool DateColumn::needs_example(DateOrder order) const {
-  return example_ != reading_in(readings_, order).text();
+  return clearest().text != reading_in(clearest().readings, order).text();
 }
 
 std::string DateColumn::example(DateOrder order) const {
-  return in_quotes(example_) + " is " + reading_in(readings_, order).text();
+  return in_quotes(clearest().text) + " is " + reading_in(clearest().readings, order).text();
+}
+
+const DateColumn::Sample& DateColumn::clearest() const {
+  return *std::ranges::max_element(samples_, {}, [this](const Sample& each) {
+    std::set<series::Date> meanings;
+    for (const DateOrder order : candidates_) meanings.insert(reading_in(each.readings, order));
+    return std::pair(meanings.size(), -std::ranges::count(agreements_of(each.readings), true));
+  });
 }
 
 }  // namespace ticketd::cli

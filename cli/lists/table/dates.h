@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/result.h"
 #include "cli/options/list_options.h"
 #include "services/series/numbering/date.h"
 
@@ -27,22 +28,27 @@ class DateColumn {
   bool add(const DateReadings& readings, std::string_view text);
   /// Returns the possible orders. There are several only if the choice matters.
   std::vector<DateOrder> orders() const;
+  /// Fails if there are several orders(), and shows the option for each.
+  Status check_order() const;
   /// Returns text such as "'03/04/2025' is 2025-04-03". Requires a date.
   std::string example(DateOrder order) const;
   /// Returns true if the example is not already written as YYYY-MM-DD. Requires a date.
   bool needs_example(DateOrder order) const;
-  bool empty() const { return example_.empty(); }
+  bool empty() const { return samples_.empty(); }
 
  private:
-  struct Candidate {
-    DateOrder order;
-    unsigned first_year = series::Date::kYearMax, last_year = 0;
+  struct Sample {
+    std::string text;
+    DateReadings readings;
   };
 
-  std::vector<Candidate> candidates_;
-  /// The first date in which day and month could be confused, or else the first one.
-  std::string example_;
-  DateReadings readings_{};
+  /// Returns the sample that best tells the candidates apart, and then the other orders.
+  const Sample& clearest() const;
+
+  /// The orders in which all dates so far exist.
+  std::vector<DateOrder> candidates_;
+  /// The first date for each way in which the orders can agree or differ, so at most five.
+  std::vector<Sample> samples_;
 };
 
 }  // namespace ticketd::cli

@@ -1,58 +1,69 @@
 #include "cli/lists/table/encoding.h"
 
-#include <iconv.h>
-
 #include <algorithm>
-#include <array>
-#include <cerrno>
-#include <cstdint>
-#include <memory>
 
-#include "base/text/text_file.h"
-#include "base/utf8.h"
-#include "cli/options/values.h"
+#include "base/text/escaped.h"
 
 namespace ticketd::cli {
 namespace {
 
-using Converter = std::shared_ptr<void>;
-
-/// Returns null for an unknown encoding. The C library loads its tables from the system.
-Converter converter_from(const std::string& encoding) {
-  // A suffix such as //IGNORE could drop characters.
-  if (encoding.find('/') != std::string::npos) return nullptr;
-  iconv_t opened = ::iconv_open("UTF-8", encoding.c_str());
-  return reinterpret_cast<std::intptr_t>(opened) == -1 ? nullptr : Converter(opened, ::iconv_close);
-}
+constexpr const char* kAdviceWithoutMark =
+    ": save the file as UTF-8, or name its encoding with --encoding. Windows uses windows-1252 in "
+    "Western Europe and the Americas, windows-1250 in Central Europe, and utf-16le for Unicode";
+constexpr const char* kAdviceWithMark =
+    ", which the file's byte order mark names: correct the line, or export the list again. "
+    "--encoding applies only to a file without a mark";
 
 }  // namespace
 
-Result<std::string> decoded(std::string_view saved, const std::string& encoding) {
-  const Converter converter = converter_from(encoding);
-  if (!converter) {
-    return Error{"this system does not know the encoding " + in_quotes(encoding) +
-                 ": choose one from `iconv --list`, or save the file as UTF-8"};
+Result<std::string> ListDecoder::decode(std::string_view saved, bool is_last) {
+  if (!decoder_) {
+    if (Status opened = open(saved); !opened) return opened.error();
   }
-  if (is_utf16(saved) || is_utf8(saved)) return std::string(saved);
-  std::string text;
-  char* next = const_cast<char*>(saved.data());  // iconv() only reads it
-  std::size_t left = saved.size();
-  // A last call without input returns a letter that was waiting for an accent.
-  for (bool is_last = false; !is_last;) {
-    is_last = left == 0;
-    std::array<char, 4096> part{};
-    char* end = part.data();
-    std::size_t room = part.size();
-    const bool is_invalid =
-        ::iconv(converter.get(), is_last ? nullptr : &next, &left, &end, &room) == SIZE_MAX &&
-        errno != E2BIG;
-    text.append(part.data(), end);
-    if (is_invalid) {
-      return Error{"line " + std::to_string(std::ranges::count(text, '\n') + 1) +
-                   " is not in the encoding " + in_quotes(encoding) + ": correct --encoding"};
-    }
-  }
+  Result<std::string> text = decoder_->decode(saved, is_last);
+  if (!text)
+    return Error{text.error().message + (has_mark_ ? kAdviceWithMark : kAdviceWithoutMark)};
+  if (Status meant = check_option(saved, *text, is_last); !meant) return meant.error();
   return text;
+}
+
+Status ListDecoder::open(std::string_view beginning) {
+  if (beginning.starts_with("PK\x03\x04") || beginning.starts_with("\xd0\xcf\x11\xe0"))
+    return Error{"this is a workbook or an archive, not text: save the list as CSV"};
+  std::string_view encoding = marked_encoding(beginning);
+  has_mark_ = !encoding.empty();
+  if (!has_mark_) encoding = option_.empty() ? "UTF-8" : std::string_view(option_);
+  Result<TextDecoder> opened = TextDecoder::open(encoding);
+  if (!opened) {
+    return Error{opened.error().message +
+                 ": save the file as UTF-8, or give --encoding a name from `iconv --list`"};
+  }
+  decoder_ = *std::move(opened);
+  // The C library has UTF-8 built in.
+  if (!has_mark_ && !option_.empty()) utf8_ = TextDecoder::open("UTF-8").value();
+  return {};
+}
+
+Status ListDecoder::check_option(std::string_view saved, const std::string& text, bool is_last) {
+  if (!utf8_) return {};
+  const Result<std::string> other = utf8_->decode(saved, is_last);
+  if (!other) {
+    utf8_.reset();
+    return {};
+  }
+  // Some encodings, such as ISO-2022-JP, write all their letters with the bytes of ASCII.
+  differs_from_utf8_ |= *other != text && std::ranges::any_of(*other, [](unsigned char byte) {
+    return byte >= 0x80;
+  });
+  if (!is_last || !differs_from_utf8_) return {};
+  return Error{
+      "the file is valid UTF-8, and --encoding would change its letters: omit --encoding. "
+      "If the file really is in that encoding, first convert it with `iconv -f " +
+      shell_quoted(option_) + " -t UTF-8`"};
+}
+
+Result<std::string> table_text(std::string_view saved, const std::string& encoding) {
+  return ListDecoder(encoding).decode(saved, true);
 }
 
 }  // namespace ticketd::cli

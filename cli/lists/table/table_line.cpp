@@ -5,9 +5,6 @@
 #include <optional>
 
 #include "base/text/ascii.h"
-#include "base/text/text_file.h"
-#include "base/utf8.h"
-#include "cli/lists/table/encoding.h"
 
 namespace ticketd::cli {
 namespace {
@@ -57,15 +54,6 @@ std::size_t lines_split_by(std::string_view separator, std::string_view table) {
 }
 
 }  // namespace
-
-Result<std::string> table_text(std::string_view saved, const std::string& encoding) {
-  if (saved.starts_with("PK\x03\x04") || saved.starts_with("\xd0\xcf\x11\xe0")) {
-    return Error{"this is a workbook or an archive, not text: save the list as CSV"};
-  }
-  if (encoding.empty()) return plain_text(saved);
-  const Result<std::string> text = decoded(saved, encoding);
-  return text ? plain_text(*text) : text.error();
-}
 
 bool Cell::is_blank() const { return without_padding(text).empty(); }
 
@@ -167,17 +155,6 @@ std::string_view without_padding(std::string_view text) {
     }
   }
   return text;
-}
-
-std::string as_utf8(std::string_view text) {
-  if (is_utf8(text)) return std::string(text);
-  std::string converted;
-  for (const char each : text) {
-    const auto byte = static_cast<unsigned char>(each);
-    if (byte >= 0x80) converted += static_cast<char>(0xc0 | byte >> 6);
-    converted += static_cast<char>(byte >= 0x80 ? byte & 0xbf : byte);
-  }
-  return converted;
 }
 
 std::string shape_of(std::string_view text) {

@@ -9,10 +9,6 @@
 
 namespace ticketd::cli {
 
-/// Like plain_text(), but says so if the file is a workbook. With an encoding, `saved` must be the
-/// whole file.
-Result<std::string> table_text(std::string_view saved, const std::string& encoding = "");
-
 struct Cell {
   /// Without quotes. An unquoted cell keeps the blanks around it.
   std::string text;
@@ -47,9 +43,6 @@ std::string_view take_line(std::string_view& text);
 
 /// Removes spaces, no-break spaces and tabs at both ends.
 std::string_view without_padding(std::string_view text);
-
-/// Converts text that is not UTF-8 from Latin-1, which has the usual letters of Windows-1252.
-std::string as_utf8(std::string_view text);
 
 /// Replaces each run of digits with one zero.
 std::string shape_of(std::string_view text);

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "base/text/text_file.h"
-#include "base/utf8.h"
 #include "cli/lists/table/layout.h"
 
 namespace ticketd::cli {
@@ -25,7 +23,6 @@ Result<std::string_view> ListText::beginning() {
   while (!is_complete_ && std::ranges::count(text_, '\n') < kLayoutLines) {
     if (Status more = read_more(); !more) return more.error();
   }
-  is_latin1_ = !is_utf8(rest().substr(0, rest().rfind('\n')));
   return rest();
 }
 
@@ -42,7 +39,6 @@ Status ListText::read_records(const ListColumns& columns, std::size_t title_line
       continue;
     }
     consumed_ = text_.size() - below.size();
-    is_latin1_ = is_latin1_ || !is_utf8(record);
     ++notes.line_number;
     if (Status used = read(record); !used) notes.errors.add(notes.at_line(used.error().message));
     notes.line_number += static_cast<std::size_t>(std::ranges::count(record, '\n'));
@@ -52,28 +48,15 @@ Status ListText::read_records(const ListColumns& columns, std::size_t title_line
 
 Status ListText::read_more() {
   text_.erase(0, std::exchange(consumed_, 0));
-  const Result<std::string> part = read_part(std::max(kPartBytes, text_.size()));
+  const std::size_t bytes = std::max(kPartBytes, text_.size());
+  const Result<std::string> saved = source_(bytes);
+  if (!saved) return saved.error();
+  is_complete_ = saved->size() < bytes;
+  const Result<std::string> part = decoder_.decode(*saved, is_complete_);
   if (!part) return part.error();
   text_ += *part;
   if (!part->empty()) ends_with_newline_ = part->ends_with('\n');
   return {};
-}
-
-Result<std::string> ListText::read_part(std::size_t bytes) {
-  const bool is_first = !std::exchange(has_begun_, true);
-  Result<std::string> saved = source_(bytes);
-  if (!saved) return saved;
-  is_complete_ = saved->size() < bytes;
-  if (is_first && !is_complete_ && (is_utf16(*saved) || !encoding_.empty())) {
-    Result<std::string> rest = source_(std::string::npos);
-    if (!rest) return rest;
-    saved = std::move(rest->insert(0, *saved));
-    is_complete_ = true;
-  }
-  const bool continues_line_end = ends_with_carriage_return_ && saved->starts_with('\n');
-  ends_with_carriage_return_ = saved->ends_with('\r');
-  if (is_first) return table_text(*saved, encoding_);
-  return with_line_feeds(std::string_view(*saved).substr(continues_line_end ? 1 : 0));
 }
 
 }  // namespace ticketd::cli

@@ -10,10 +10,11 @@
 #include "base/result.h"
 #include "cli/lists/lines/notes.h"
 #include "cli/lists/table/columns.h"
+#include "cli/lists/table/encoding.h"
 
 namespace ticketd::cli {
 
-/// Gives the same text as table_text(). Only a file that must be converted is read as a whole.
+/// Gives the same text as table_text(), without holding the whole file.
 class ListText {
  public:
   /// Returns the next bytes of the file as it was saved, and fewer than requested only at its end.
@@ -21,7 +22,7 @@ class ListText {
 
   /// `encoding` may be empty.
   ListText(Source source, std::string encoding)
-      : source_(std::move(source)), encoding_(std::move(encoding)) {}
+      : source_(std::move(source)), decoder_(std::move(encoding)) {}
 
   /// `saved` must outlive the source.
   static Source source_of(std::string_view saved);
@@ -35,23 +36,17 @@ class ListText {
   /// Returns true from the last record on.
   bool is_at_end() const { return is_complete_ && rest().empty(); }
   bool ends_with_newline() const { return ends_with_newline_; }
-  /// Returns true if the text so far is not all UTF-8.
-  bool is_latin1() const { return is_latin1_; }
 
  private:
   std::string_view rest() const { return std::string_view(text_).substr(consumed_); }
   /// Reads as much again as rest() has, or more. So a long line is searched only a few times.
   Status read_more();
-  Result<std::string> read_part(std::size_t bytes);
 
   const Source source_;
-  const std::string encoding_;
+  ListDecoder decoder_;
   std::string text_;
   std::size_t consumed_ = 0;
-  bool is_latin1_ = false;
-  bool has_begun_ = false;
   bool is_complete_ = false;
-  bool ends_with_carriage_return_ = false;
   bool ends_with_newline_ = false;
 };
 

@@ -128,14 +128,23 @@ TEST_CASE("an import notices a voided document among many different memos") {
   CHECK(parse_documents(saved + "R600,Voided\n", rules)->questions.size() == 1);
 }
 
-TEST_CASE("a list that is not Unicode has the encoding that the user names, or else Latin-1") {
+TEST_CASE("a list has the encoding of its byte order mark, or of --encoding, or else UTF-8") {
   const std::string command = "import --void Ruš", header = "reference,number,state,reason\n";
-  const std::string czech = header + "a,R1,Ru\x9a,\xe8\n";
+  const std::string czech = header + "a,R1,Ru\x9a,\xe8\n", unicode = header + "a,R1,Ruš,č\n";
   check_outcomes(
-      {{command, czech, "/1=a unmatched-option", "read as Latin-1"},
+      {{command, czech, "refused", "line 2 is not UTF-8"},
        {command + " --encoding windows-1250", czech, "/1=a (void: č)"},
-       {command + " --encoding windows-1250", header + "a,R1,Ruš,č\n", "/1=a (void: č)"},
-       {command + " --encoding utf-8", czech, "refused", "line 2 is not in the encoding"},
+       {command + " --encoding windows-1250", "\ufeff" + unicode, "/1=a (void: č)"},
+       {command + " --encoding windows-1250", "\ufeff" + czech, "refused", "byte order mark"},
+       {command + " --encoding windows-1250", unicode, "refused", "omit --encoding"},
+       {command + " --encoding utf8", unicode, "/1=a (void: č)"},
+       {"import --encoding windows-1250", header + "a,R1,,\n", "/1=a"},
+       {"import --encoding iso-2022-jp", header + "\x1b$BI=\x1b(B,R1,,\n", "/1=表"},
+       // Only the end shows that this file is not UTF-8, which would have one letter for ÓŁ.
+       {"import --encoding windows-1250",
+        "reference,number,x\n\xd3\xa3,R1," + std::string(70'000, 'x') + "\n\xb3,R2,\n",
+        "/1=ÓŁ /2=ł"},
+       {command + " --encoding utf-8", czech, "refused", "line 2 is not utf-8"},
        {command + " --encoding czech", czech, "refused", "iconv --list"},
        {"import --column number=č", "\xe8,a,b\nR1,,\n", "refused", "--encoding"},
        // The second bytes of these letters are a backslash and a bar in ASCII.

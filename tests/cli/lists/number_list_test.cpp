@@ -65,7 +65,7 @@ TEST_CASE("a list of sequences may use any line endings, and may have a byte ord
   }
 }
 
-TEST_CASE("a list may be in UTF-16, with either byte order and with or without a mark") {
+TEST_CASE("a list in UTF-16 needs a byte order mark or --encoding") {
   for (const std::u16string text :
        {u"\ufeffa\u00e9\u20ac\U0001f3ab\t7\r\n", u"a\u00e9\u20ac\U0001f3ab\t7\n"}) {
     std::string little, big;
@@ -73,8 +73,15 @@ TEST_CASE("a list may be in UTF-16, with either byte order and with or without a
       little += {static_cast<char>(unit & 0xff), static_cast<char>(unit >> 8)};
       big += {static_cast<char>(unit >> 8), static_cast<char>(unit & 0xff)};
     }
-    CHECK(list_of(little).numbers == Numbers{{"a\u00e9\u20ac\U0001f3ab", 7}});
-    CHECK(list_of(big).numbers == list_of(little).numbers);
+    const Numbers expected{{"a\u00e9\u20ac\U0001f3ab", 7}};
+    for (const auto& [saved, encoding] : {std::pair(little, "utf-16le"), {big, "utf-16be"}}) {
+      CHECK(parse_numbers(saved, encoding).value().numbers == expected);
+      if (text.front() == 0xfeff) {
+        CHECK(list_of(saved).numbers == expected);
+      } else {
+        CHECK(parse_numbers(saved).error().message.find("--encoding") != std::string::npos);
+      }
+    }
   }
 }
 
@@ -256,14 +263,12 @@ TEST_CASE("an invalid line in a list of sequences is reported with its line numb
        Bad{"a\t1\nb\t\n", "line 2: the key 'b' has no number"},
        Bad{"a\t\x1b[2J\n", "not '\\x1b[2J'"},
        Bad{"a\\tb\t1\n", "line 1: a backslash is only allowed in \\xHH, which stands for one byte"},
-       Bad{"a\t1\nM\xfcnchen\t4711\n",
-           "line 2: the key 'M\\xfcnchen' contains control characters or bytes that are not UTF-8"},
-       Bad{"a\x01 \\x41\t1\n",
-           "line 1: the key 'a\\x01 A' contains control characters or bytes that are not"},
+       Bad{"a\t1\nM\xfcnchen\t4711\n", "line 2 is not UTF-8"},
+       Bad{"a\x01 \\x41\t1\n", "line 1: the key 'a\\x01 A' contains control characters"},
        Bad{"a\\x4\t1\n", "line 1: a backslash is only allowed"},
        Bad{"a\\x-1\t1\n", "line 1: a backslash is only allowed"},
        Bad{std::string(256, 'a') + "\t1\n", "line 1: the key is longer than 255 bytes"},
-       Bad{"\xff\xfe\x61\xd8", "the file begins as UTF-16"}}) {
+       Bad{"\xff\xfe\x61\xd8", "line 1 is not UTF-16LE"}}) {
     check_refused(bad.text, bad.message);
   }
 }

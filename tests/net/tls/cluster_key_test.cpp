@@ -45,7 +45,7 @@ TEST_CASE("an error in a key file names the line, but does not reveal the key") 
   CHECK(error_of("") == "cluster.key contains no cluster key" + how);
   CHECK(error_of(good + "\n" + good.substr(1)) ==
         "line 2 of cluster.key is not a cluster key" + how);
-  CHECK(error_of("\xff\xfek").starts_with("cluster.key: the file begins as UTF-16"));
+  CHECK(error_of("\xff\xfek").starts_with("cluster.key: line 1 is not UTF-16LE"));
   CHECK(error_of(good + "A").starts_with("line 1 of"));
   CHECK(error_of(good.substr(0, 45)).starts_with("line 1 of"));
   // The last base64 character of a key carries only four bits, so its unused bits must be 0.
