@@ -169,9 +169,7 @@ ClusterOptions cluster_options(const RunOptions& options, const Plugins& plugins
   result.permissions = {"observe"};  // for faults that watch the status
   const auto timeout_ms = options.election_timeout.count();
   result.options = {"--election-timeout", std::to_string(timeout_ms), "--heartbeat",
-                    std::to_string(std::max<long>(1, timeout_ms / 10))};
-  // Earlier releases would refuse this as an option.
-  result.environment = {"TICKETD_VERIFY_INTERVAL=1s"};
+                    std::to_string(std::max<long>(1, timeout_ms / 10)), "--verify-interval", "1s"};
   for (const auto& plugin : plugins) plugin->configure(options, result);
   if (std::ranges::any_of(options.nemeses, &Nemesis::needs_shim)) result.shim = options.shim;
   return result;

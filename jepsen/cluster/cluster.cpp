@@ -244,7 +244,6 @@ Status Cluster::run(std::uint32_t number, std::vector<std::string> arguments,
                           {"--zookeeper-port", std::to_string(here.zookeeper_port)});
   }
   launch.command.insert(launch.command.end(), options_.options.begin(), options_.options.end());
-  launch.environment = options_.environment;
   if (security_) launch.environment.push_back(security_->environment());
   if (!options_.shim.empty()) {
     if (Status made = make_shim(number); !made.ok()) return made;

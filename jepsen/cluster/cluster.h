@@ -44,8 +44,6 @@ struct ClusterOptions {
   std::vector<std::string> permissions;
   /// Options of every node, such as {"--election-timeout", "500"}.
   std::vector<std::string> options;
-  /// Environment variables of every node, as NAME=VALUE.
-  std::vector<std::string> environment;
   /// Path of libticketd-shim.so, which every node preloads unless this is empty.
   std::filesystem::path shim;
 };

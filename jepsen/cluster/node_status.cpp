@@ -53,7 +53,6 @@ std::optional<NodeStatus> parse_status(std::string_view json) {
     root.at("last_index").get_to(status.last_index);
     root.at("compacted_index").get_to(status.compacted_index);
     root.at("digest").get_to(status.digest);
-    status.log_format = root.value("log_format", status.log_format);
     status.used_percent = 100 * root.at("space").at("used_bytes").get<std::uint64_t>() /
                           root.at("space").at("map_bytes").get<std::uint64_t>();
     for (const auto& member : root.at("members")) {

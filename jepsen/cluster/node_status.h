@@ -28,8 +28,6 @@ struct NodeStatus {
   std::uint64_t compacted_index = 0;
   /// Digest of the state at applied_index.
   std::string digest;
-  /// The active log format, or 0 if the release does not report it.
-  std::uint64_t log_format = 0;
   /// Share of --db-size that is in use.
   std::uint64_t used_percent = 0;
   /// Number of the node's repairs in the last week.

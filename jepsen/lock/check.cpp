@@ -192,13 +192,6 @@ Verdict check(const StepHistory& history) {
     if (had_no_effect(step)) ++verdict.failed;
     if (step.type == EventType::kInfo) ++verdict.unknown;
   }
-  // Skip the checks only if a node answered "unsupported" and no lock was ever granted. That answer
-  // alone proves nothing, because a joining node gives it until it learns the log format.
-  verdict.is_supported =
-      std::ranges::any_of(history.steps, confirms) ||
-      std::ranges::none_of(history.steps, [](const Step& s) { return s.error == kUnsupported; });
-  if (!verdict.is_supported) return verdict;
-
   check_owners(history, verdict.findings);
   const FaultTimes clock_faults(history, FaultTimes::Filter::kClocks, 0);
   for (const auto& [name, steps] : locks) LockChecker(history, clock_faults, verdict).run(steps);
@@ -209,8 +202,6 @@ Verdict check(const StepHistory& history) {
 }
 
 std::string describe(const StepHistory& history, const Verdict& verdict) {
-  if (!verdict.is_supported)
-    return "the locks: not checked, because the cluster lacks lock support\n";
   return std::to_string(verdict.requests) + " lock requests: " + std::to_string(verdict.failed) +
          " failed, " + std::to_string(verdict.unknown) + " unknown; locks changed hands " +
          std::to_string(verdict.handovers) + " times; " + std::to_string(verdict.rejected) +

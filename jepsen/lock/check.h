@@ -19,9 +19,6 @@ struct Verdict {
   std::uint64_t handovers = 0;
   /// Number of writes that the resources rejected.
   std::uint64_t rejected = 0;
-  /// False if the cluster's ticketd version or log format does not support locks. In that case
-  /// there are no findings.
-  bool is_supported = true;
 };
 
 /// Checks the history in O(n log n). A slow machine cannot cause false findings, because clients

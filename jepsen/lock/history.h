@@ -28,7 +28,5 @@ inline constexpr std::chrono::milliseconds kTrustTime = kTtl * 9 / 10;
 /// Step::error for HTTP status 409, which means that the client does not hold the lock. Other
 /// errors say nothing about who holds it.
 inline constexpr std::string_view kRefused = "refused";
-/// Step::error if the node's ticketd version or log format does not support locks.
-inline constexpr std::string_view kUnsupported = "unsupported";
 
 }  // namespace ticketd::jepsen::lock

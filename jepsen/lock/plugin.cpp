@@ -28,13 +28,9 @@ class LockPlugin : public Plugin {
     if (!history.ok()) return history.error();
     const Verdict verdict = check(*history);
     result.summary += describe(*history, verdict);
-    if (verdict.is_supported) {
-      result.rate(kSubject, *history, verdict.findings,
-                  quantity(verdict.requests, "request") + ", " +
-                      quantity(verdict.handovers, "change") + " of holder");
-    } else {
-      result.rate(kSubject, Rating::kNotChecked, "this cluster has no locks");
-    }
+    result.rate(kSubject, *history, verdict.findings,
+                quantity(verdict.requests, "request") + ", " +
+                    quantity(verdict.handovers, "change") + " of holder");
     return {};
   }
 };

@@ -41,9 +41,6 @@ Status interpret(const client::HttpAnswer& answer, Step& step) {
   step.error = std::to_string(status) + " " + std::string(answer.body);
   if (status == 409) {
     step.error = kRefused;
-  } else if (status == 404 ||
-             (status == 503 && step.error.find("log format") != std::string::npos)) {
-    step.error = kUnsupported;
   } else if (status != 408 && status != 503 && status != 507) {
     step.type = EventType::kInfo;
     if (status == 504) return {};

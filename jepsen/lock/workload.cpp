@@ -47,14 +47,11 @@ class Workload::Client {
       const bool is_last = all_.stage_ == Stage::kEnding;
       const Step taken = ask(StepFunction::kTake, kMissing);
       if (taken.type == EventType::kOk) {
-        all_.has_granted_ = true;
         const std::int64_t previous = std::exchange(number_, taken.number);
         if (previous != kMissing && random_.chance(1, 4)) send_delayed(previous);
         hold();
         release();
         if (is_last) return;
-      } else if (is_last && taken.error == kUnsupported && !all_.has_granted_) {
-        return;
       }
       pause(20, 200);
     }

@@ -43,8 +43,6 @@ class Workload : public StepClients {
   std::vector<std::future<void>> threads_;
 
   std::atomic<Stage> stage_ = Stage::kRunning;
-  /// True once any client has got a lock.
-  std::atomic<bool> has_granted_ = false;
   std::mutex mutex_;  // guards resources_ and malformed_
   Resources resources_;
   std::vector<std::string> malformed_;

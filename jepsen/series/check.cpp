@@ -28,8 +28,6 @@ void count_batch(const Step& batch, BatchTotals& totals) {
   }
   if (batch.type == EventType::kFail) ++totals.outcomes.failed;
   if (batch.type == EventType::kInfo) ++totals.outcomes.unknown;
-  if (batch.error == kOldNode) ++totals.old_node;
-  if (batch.error == kOldFormat) ++totals.old_format;
 }
 
 class SeriesChecker {
@@ -71,9 +69,6 @@ class SeriesChecker {
     }
     if (step.error == kPaused && !evidence_.may_be_paused(step)) {
       report("the series is paused without a recovery or a restore", "", {at});
-    }
-    if (step.error == kOldNode && evidence_.precedes(evidence_.first_batch, step)) {
-      report("a batch succeeds before all nodes support batches", "", {*evidence_.first_batch, at});
     }
     if (step.error == kBehind) check_behind(at);
     for (const Document& document : documents_[at]) check_document(at, document);
@@ -239,13 +234,12 @@ class SeriesChecker {
   }
 
   /// Returns true if the request succeeded while a disaster had certainly paused its series.
-  /// Ignores clusters without `highest`, because they allow voids during the pause.
   bool is_within_pause(const Step& step) const {
     if (step.type != EventType::kOk) return false;
     return std::ranges::any_of(evidence_.disasters, [&](const Disaster& disaster) {
       const auto until = disaster.paused_until_ns.find(series_of(step.data));
-      return evidence_.highest_known_ns < disaster.begin_ns && step.invoked_ns > disaster.down_ns &&
-             until != disaster.paused_until_ns.end() && step.time_ns < until->second;
+      return step.invoked_ns > disaster.down_ns && until != disaster.paused_until_ns.end() &&
+             step.time_ns < until->second;
     });
   }
 
@@ -292,30 +286,23 @@ Result<Verdict> check(const StepHistory& history) {
   const Result<SplitHistory> all = split_all(history);
   if (!all) return all.error();
   Verdict verdict;
-  bool has_succeeded = false, lacks_series = false;
   for (const Step& step : history.steps) {
     ++verdict.requests;
     if (step.type == EventType::kFail && step.error != kHasDocument) ++verdict.failed;
     if (step.type == EventType::kInfo) ++verdict.unknown;
-    has_succeeded = has_succeeded || step.type == EventType::kOk;
-    lacks_series = lacks_series || (step.function == kDeclare && step.error == kNoSeries);
     if (step.function == kBatch) count_batch(step, verdict.batches);
   }
-  verdict.is_supported = has_succeeded || !lacks_series;
-  if (verdict.is_supported) SeriesChecker(*all, collect_evidence(history, *all), verdict).run();
+  SeriesChecker(*all, collect_evidence(history, *all), verdict).run();
   return verdict;
 }
 
 std::string describe(const BatchTotals& batches) {
   const auto& [ok, failed, unknown] = batches.outcomes;
   return std::to_string(ok) + " succeeded with " + std::to_string(batches.takes) + " takes, " +
-         std::to_string(unknown) + " unknown, " + std::to_string(failed) + " failed (" +
-         std::to_string(batches.old_node) + " at an old node, " +
-         std::to_string(batches.old_format) + " in an old log format)";
+         std::to_string(unknown) + " unknown, " + std::to_string(failed) + " failed";
 }
 
 std::string describe(const StepHistory& history, const Verdict& verdict) {
-  if (!verdict.is_supported) return "the series: not checked, because this ticketd has no series\n";
   return std::to_string(verdict.requests) + " series requests: " + std::to_string(verdict.failed) +
          " failed, " + std::to_string(verdict.unknown) + " unknown; " +
          std::to_string(verdict.numbers) + " numbers, " + std::to_string(verdict.voids) +

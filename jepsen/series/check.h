@@ -16,8 +16,6 @@ struct BatchTotals {
   Tally outcomes;
   /// Number of takes in the successful batches.
   std::uint64_t takes = 0;
-  /// Failed batches that the node's release, or the log format, did not support.
-  std::uint64_t old_node = 0, old_format = 0;
 };
 
 struct Verdict {
@@ -34,8 +32,6 @@ struct Verdict {
   BatchTotals batches;
   /// Number of recoveries and restores.
   std::uint64_t disasters = 0;
-  /// False if the cluster's ticketd version has no series. In that case there are no findings.
-  bool is_supported = true;
 };
 
 /// Checks the history in O(n log n). Returns an error if a document in it is malformed.

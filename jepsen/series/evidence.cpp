@@ -40,9 +40,7 @@ class EvidenceCollector {
         !evidence_.may_be_forgotten(step)) {
       collect_closing(at);
     }
-    if (step.expected != kMissing && step.type == EventType::kOk) {
-      if (evidence_.with_highest++ == 0) evidence_.highest_known_ns = step.time_ns;
-    }
+    if (step.expected != kMissing && step.type == EventType::kOk) ++evidence_.with_highest;
     if (step.error == kPaused) collect_pause(step);
     if (step.function == kReformat && step.type != EventType::kFail) {
       evidence_.reformat_sent_ns = std::min(evidence_.reformat_sent_ns, step.invoked_ns);
@@ -189,11 +187,6 @@ Evidence collect_evidence(const StepHistory& history, const SplitHistory& all) {
   evidence.disasters = disasters_of(history);
   EvidenceCollector collector(all, evidence);
   for (StepIndex at = 0; at < all.steps.size(); ++at) collector.collect(at);
-  for (const auto& [begin, end] : all.batches) {
-    if (all.steps[begin].type != EventType::kInfo && !evidence.first_batch) {
-      evidence.first_batch = begin;
-    }
-  }
   return evidence;
 }
 

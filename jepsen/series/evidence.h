@@ -90,8 +90,6 @@ struct Evidence {
   std::map<std::int64_t, Period> periods;
   /// The reference of each number, and the first answer that had the number.
   std::map<Place, std::pair<std::string, StepIndex>> owners;
-  /// The first batch that succeeded.
-  std::optional<StepIndex> first_batch;
   /// The first answer that shows that the series exists.
   std::optional<StepIndex> declared;
   /// The first answer that confirms the new format, and when clients first may have caused it.
@@ -99,9 +97,8 @@ struct Evidence {
   std::int64_t reformat_sent_ns = kNever;
   /// The closings by date that moved the date forward, and that no disaster can have undone.
   std::map<std::string, StepIndex> closed_until;
-  /// How many takes with `highest` succeeded, and when the first one did.
+  /// How many takes with `highest` succeeded.
   std::uint64_t with_highest = 0;
-  std::int64_t highest_known_ns = kNever;
   /// After this time, clients have only read the register.
   std::int64_t quiet_ns = 0;
 };

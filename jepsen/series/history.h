@@ -6,8 +6,8 @@
 //
 // `path` is the reference, and `data` the period of the request. `names` are the documents that the
 // answer describes. There are two series, which start at 1 and share no reference. The plain one
-// works with earlier releases. The dated one has fingerprints and ordered dates, and restarts each
-// month. Each of its requests has a month such as 190001 as `data`.
+// has numbered periods. The dated one has fingerprints and ordered dates, and restarts each month.
+// Each of its requests has a month such as 190001 as `data`.
 #pragma once
 
 #include <compare>
@@ -61,10 +61,8 @@ inline constexpr StepFunction kClose = StepFunction::kClose;
 inline constexpr std::string_view kHasDocument = "has a document";
 inline constexpr std::string_view kPaused = "paused";
 inline constexpr std::string_view kBehind = "register behind";
-/// Step::error if the series is not declared, or if the node's ticketd version has no series.
+/// Step::error if the series is not declared.
 inline constexpr std::string_view kNoSeries = "no series";
-/// Step::error of a batch if the node's release, or the active log format, has no batches.
-inline constexpr std::string_view kOldNode = "old node", kOldFormat = "old log format";
 
 /// Returns one take of a batch as a single take with the batch's outcome, but without a document.
 Step take_in(const Step& batch, const BatchTake& take);

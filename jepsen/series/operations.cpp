@@ -16,8 +16,7 @@ namespace {
 constexpr std::chrono::seconds kStepTimeout(30);
 /// The clients get at least this many numbers before, during and after the time that is lost.
 constexpr std::size_t kNumbersPerStep = 30;
-constexpr std::size_t kPausedAnswersMin = 5, kBatchAnswersMin = 4;
-constexpr std::uint64_t kFirstFormatWithBatches = 8;
+constexpr std::size_t kPausedAnswersMin = 5, kBatchesPerMix = 4;
 /// The ranges of one step exceed the shortest distance of a recovery, so only an estimate skips
 /// them.
 constexpr std::uint64_t kRangesPerStep = 2, kIdsPerRange = 600'000;
@@ -71,7 +70,7 @@ Status OperatedWorkload::upgrade() {
   install(run_.program, run_);
   for (std::uint32_t node = 1; node <= cluster_.size(); ++node) {
     // Let the clients try each mix of old and new nodes.
-    if (Status tried = wait_for_batch_answers(); !tried) return tried;
+    if (Status tried = wait_for_more_batches(); !tried) return tried;
     if (cluster_.stop(node) != Ending{}) {
       return Error{"node " + std::to_string(node) + " did not exit cleanly; see " +
                    cluster_.log(node).string()};
@@ -79,7 +78,7 @@ Status OperatedWorkload::upgrade() {
     if (Status started = cluster_.start(node); !started) return started;
     if (Status joined = cluster_.wait_all_voters(kStepTimeout); !joined) return joined;
   }
-  if (Status tried = wait_for_batch_answers(); !tried) return tried;
+  if (Status tried = wait_for_more_batches(); !tried) return tried;
   if (Status activated = command_at(1, {"upgrade"}); !activated) return activated;
   announce(std::string(kEndFault) + "upgrade", "the new log format is active");
   if (Status sent = wait_for_batches(); !sent) return sent;
@@ -237,15 +236,12 @@ std::string OperatedWorkload::lost_sequence() const {
   return "lost-" + std::to_string(disasters_begun_);
 }
 
-Status OperatedWorkload::wait_for_batch_answers() {
-  const std::size_t enough = batch_answers() + kBatchAnswersMin;
-  return wait_until("batches are answered", [&] { return batch_answers() >= enough; });
+Status OperatedWorkload::wait_for_more_batches() {
+  const std::size_t enough = batches() + kBatchesPerMix;
+  return wait_until("more batches succeed", [&] { return batches() >= enough; });
 }
 
 Status OperatedWorkload::wait_for_batches() {
-  if (has_batches()) return {};
-  const auto status = cluster_.status(1, kStepTimeout);
-  if (status && status->log_format < kFirstFormatWithBatches) return {};
   return wait_until("a batch succeeds over each protocol", [&] { return has_batches(); });
 }
 

@@ -63,9 +63,9 @@ class OperatedWorkload : public Workload {
   Status take_ids(std::uint32_t node, const std::string& sequence, std::uint64_t count);
   /// Returns the name of the sequence that begins in the time that the current disaster loses.
   std::string lost_sequence() const;
-  /// Waits until the clients have tried a few more batches, which the cluster need not support.
-  Status wait_for_batch_answers();
-  /// Waits until batches have succeeded, unless the active log format has none.
+  /// Waits until a few more batches have succeeded.
+  Status wait_for_more_batches();
+  /// Waits until a batch has succeeded over each protocol.
   Status wait_for_batches();
   /// Records an event in this history only, and prints it.
   void announce(const std::string& event, const std::string& what);

@@ -47,14 +47,9 @@ class SeriesPlugin : public Plugin {
     if (!verdict.ok()) return Error{file.string() + ":" + verdict.error().message};
     result.summary += describe(*history, *verdict);
     result.totals.emplace_back("Batches", describe(verdict->batches));
-    if (verdict->is_supported) {
-      result.rate(kSubject, *history, verdict->findings,
-                  quantity(verdict->requests, "request") + ", " +
-                      quantity(verdict->numbers, "number") + ", " +
-                      quantity(verdict->voids, "void"));
-    } else {
-      result.rate(kSubject, Rating::kNotChecked, "this cluster has no series");
-    }
+    result.rate(kSubject, *history, verdict->findings,
+                quantity(verdict->requests, "request") + ", " +
+                    quantity(verdict->numbers, "number") + ", " + quantity(verdict->voids, "void"));
     return {};
   }
 
@@ -62,7 +57,7 @@ class SeriesPlugin : public Plugin {
     if (group != OptionGroup::kRequests) return;
     run_ = &run;
     run.add_option("--upgrade-from", operations_.upgrade_from,
-                   "Start the cluster with this earlier ticketd, and upgrade it while the series "
+                   "Start the cluster with this release, and upgrade it while the series "
                    "clients run");
     run.add_option("--disasters", operations_.disasters,
                    "recover, restore or both, separated by commas: after each fault, lose the end "

@@ -115,14 +115,6 @@ bool read_conflict(std::string_view text, Step& step) {
   return conclude(step, EventType::kFail, kHasDocument);
 }
 
-/// Earlier releases refuse the declaration of the dated series, so it gets no other request. They
-/// also refuse `highest`.
-bool read_bad_request(std::string_view text, Step& step) {
-  const bool is_newer =
-      step.expected != kMissing || (step.function == kDeclare && is_dated(step.data));
-  return is_newer && conclude(step, EventType::kFail, text);
-}
-
 bool read_register(std::string_view body, Step& step) {
   std::vector<std::string> lines;
   try {
@@ -157,8 +149,6 @@ bool read_http(const client::HttpAnswer& answer, Step& step) {
   switch (answer.status) {
     case 200:
       return read_success(body, step);
-    case 400:
-      return read_bad_request(body, step);
     case 404:
       return step.function == kLookUp && mentions(body, "has no number")
                  ? conclude(step, EventType::kOk)
@@ -191,13 +181,9 @@ bool read_redis(const client::RedisReply& reply, Step& step) {
   const auto begins = [text](std::string_view begin) { return text.starts_with(begin); };
   if (begins("VOID ")) return read_voided(text, step);
   if (begins("CONFLICT ")) return read_conflict(text, step);
-  if (begins("ERR syntax error") || begins("ERR wrong number of arguments"))
-    return read_bad_request(text, step);
   if (begins("PAUSED ")) return conclude(step, EventType::kFail, kPaused);
   if (begins("UNKNOWN ")) return conclude(step, EventType::kInfo, text);
-  if (begins("NOSERIES ") || begins("ERR unknown command ")) {
-    return conclude(step, EventType::kFail, kNoSeries);
-  }
+  if (begins("NOSERIES ")) return conclude(step, EventType::kFail, kNoSeries);
   return std::ranges::any_of(kNothingDone, begins) && conclude(step, EventType::kFail, text);
 }
 
@@ -229,9 +215,6 @@ bool read_numbers(const std::vector<std::string>& numbers, Step& batch) {
 /// Lets `read` judge the error as the answer to the take that it names, or else to the first one.
 template <class Read>
 bool read_batch_error(std::string_view text, Step& batch, Read read) {
-  if (mentions(text, "needs a newer log format")) {
-    return conclude(batch, EventType::kFail, kOldFormat);
-  }
   Step take = take_in(batch, batch.takes.front());
   for (std::size_t at = 0; at < batch.takes.size(); ++at) {
     const BatchTake& each = batch.takes[at];
@@ -239,18 +222,13 @@ bool read_batch_error(std::string_view text, Step& batch, Read read) {
     take = take_in(batch, each);
     batch.path = each.path;
   }
-  // `highest` can stop a take of any period. But it never excuses a bad request, as it does for
-  // single takes, because every release with batches knows it.
-  take.expected = mentions(text, kBehindText) ? batch.expected : kMissing;
+  take.expected = batch.expected;  // `highest` can stop a take of any period
   if (!read(take) || (take.error == kHasDocument && batch.path.empty())) return false;
   batch.names = take.names;
   return conclude(batch, take.type, take.error);
 }
 
 bool read_batch(const client::HttpAnswer& answer, Step& batch) {
-  if (answer.status == 404 && !mentions(answer.body, "there is no series")) {
-    return conclude(batch, EventType::kFail, kOldNode);
-  }
   if (answer.status != 200) {
     return read_batch_error(answer.body, batch,
                             [&](Step& take) { return read_http(answer, take); });
@@ -266,10 +244,6 @@ bool read_batch(const client::HttpAnswer& answer, Step& batch) {
 bool read_batch(const client::RedisReply& reply, Step& batch) {
   std::string_view text = reply.text;
   if (reply.type == '-') {
-    // Earlier releases also allow fewer arguments than a batch may have.
-    if (text.starts_with("ERR unknown command ") || mentions(text, "invalid multibulk length")) {
-      return conclude(batch, EventType::kFail, kOldNode);
-    }
     return read_batch_error(text, batch, [&](Step& take) { return read_redis(reply, take); });
   }
   if (reply.type != '*') return false;

@@ -163,10 +163,9 @@ class Workload::Client {
   }
 
   /// Sometimes claims the next number, which the series has reached only if another take is faster.
-  /// Until the cluster supports `highest`, only a few takes try it.
   void add_highest(Step& take) {
     const std::optional<Document> last = all_.last_stored(take.data);
-    if (!last || (!all_.knows_highest_ && !random_.chance(1, 8))) return;
+    if (!last) return;
     take.expected = last->place.value().number + (random_.chance(1, 16) ? 1 : 0);
     take.version = last->has_new_format ? 1 : 0;
   }
@@ -183,7 +182,7 @@ class Workload::Client {
       step = request(kRegister, period);
     } else if (!is_dated(period)) {
       step.function = kLookUp;
-    } else if (all_.knows_highest_ && random_.chance(1, 6)) {
+    } else if (random_.chance(1, 6)) {
       const std::int64_t day = step.day;
       step = request(kClose, period);
       step.day = day;
@@ -290,11 +289,9 @@ void Workload::cut(double share) {
 }
 
 void Workload::store(const Step& step) {
-  if (step.expected != kMissing && step.type == EventType::kOk) knows_highest_ = true;
   count(step.error == kHasDocument || step.error == kBehind ? EventType::kOk : step.type);
   if (step.error == kPaused) ++paused_answers_;
-  const bool is_too_new = step.error == kOldNode || step.error == kOldFormat;
-  if (step.function == kBatch && (step.type == EventType::kOk || is_too_new)) ++batch_answers_;
+  if (step.function == kBatch && step.type == EventType::kOk) ++batches_;
   for (const Step& each : split(step)) store_documents(each);
 }
 

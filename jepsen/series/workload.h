@@ -45,8 +45,8 @@ class Workload : public StepClients {
   bool has_new_format() const { return has_new_format_; }
   /// Returns how many requests were refused because the series is paused.
   std::size_t paused_answers() const { return paused_answers_; }
-  /// Returns how many batches have succeeded, or were refused by an old node or log format.
-  std::size_t batch_answers() const { return batch_answers_; }
+  /// Returns how many batches have succeeded.
+  std::size_t batches() const { return batches_; }
   /// Returns true once a batch has succeeded over each protocol.
   bool has_batches() const { return has_http_batch_ && has_redis_batch_; }
   /// Waits until the clients have finished their current requests, and stored the answers.
@@ -72,13 +72,11 @@ class Workload : public StepClients {
 
   std::atomic<bool> is_ending_ = false;
   std::atomic<bool> is_declared_ = false, is_dated_declared_ = false, has_new_format_ = false;
-  /// True once a take with `highest` has succeeded. The cluster can then also close by date.
-  std::atomic<bool> knows_highest_ = false;
   /// Number of references that the clients have made up.
   std::atomic<std::uint64_t> references_ = 0;
   /// The index of the new reference that got a number last.
   std::atomic<std::uint64_t> last_taken_ = 0;
-  std::atomic<std::size_t> paused_answers_ = 0, batch_answers_ = 0;
+  std::atomic<std::size_t> paused_answers_ = 0, batches_ = 0;
   std::atomic<bool> has_http_batch_ = false, has_redis_batch_ = false;
   mutable std::mutex mutex_;  // guards stored_ and failures_
   std::map<Place, Document> stored_;

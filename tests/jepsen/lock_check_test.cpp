@@ -231,16 +231,6 @@ TEST_CASE("the lock checker rejects a run in which no lock changed hands") {
   CHECK(history.findings() == "no lock changed hands, so the run proves nothing");
 }
 
-TEST_CASE("the lock checker skips a run only if the cluster never supported locks") {
-  LockHistory history;
-  fail(history.take(kAlice, kMissing, 0), kUnsupported);
-  CHECK(history.findings() == "");
-  CHECK_FALSE(history.verdict().is_supported);
-  history.take(kAlice, 7, 1000);
-  history.take(kBob, 5, 5000);
-  CHECK(history.findings() == "fencing numbers do not increase");
-}
-
 // --- Answers -------------------------------------------------------------------------------------
 
 /// Interprets a response to a request with fencing number 5. Returns text such as "fail refused".
@@ -263,13 +253,8 @@ TEST_CASE("a lock client maps each HTTP status to the outcome of its request") {
   CHECK(outcome(StepFunction::kTake, 504, "late") == "unknown 504 late");
 }
 
-TEST_CASE("a lock client recognizes a server that does not support locks") {
-  CHECK(outcome(StepFunction::kTake, 404, "") == "fail unsupported");
-  CHECK(outcome(StepFunction::kTake, 503, "this feature needs a newer log format") ==
-        "fail unsupported");
-}
-
 TEST_CASE("a lock client reports answers that ticketd never gives") {
+  CHECK(outcome(StepFunction::kTake, 404, "") == "malformed");
   CHECK(outcome(StepFunction::kTake, 200, "yes") == "malformed");
   CHECK(outcome(StepFunction::kTake, 200, "0") == "malformed");
   CHECK(outcome(StepFunction::kRenew, 200, "6") == "malformed");

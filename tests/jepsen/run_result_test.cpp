@@ -61,13 +61,6 @@ TEST_CASE("a history in which nothing happened is undecided") {
   }
 }
 
-TEST_CASE("a service that the cluster lacks is not checked") {
-  CHECK(judged_by("locks", exchange_lines(1, "take", ":fail, :error \"unsupported\"")).rating ==
-        Rating::kNotChecked);
-  CHECK(judged_by("series", exchange_lines(1, "create", ":fail, :error \"no series\"")).rating ==
-        Rating::kNotChecked);
-}
-
 TEST_CASE("sequences are valid only if a request succeeded and the checker agrees") {
   const auto rating = [](const Verdict& verdict) { return judgments_of(verdict, {}).at(0).rating; };
   Histories histories;

@@ -34,9 +34,7 @@ TEST_CASE_FIXTURE(SeriesHistory, "batches with new, known and repeated reference
   batch("iaj");  // takes all
   batch("az").type = EventType::kFail;
   CHECK_EQ(findings_with(register_of("abcdefghij")), "");
-  CHECK_EQ(
-      describe(verdict()->batches),
-      "2 succeeded with 7 takes, 3 unknown, 1 failed (0 at an old node, 0 in an old log format)");
+  CHECK_EQ(describe(verdict()->batches), "2 succeeded with 7 takes, 3 unknown, 1 failed");
 }
 
 TEST_CASE_FIXTURE(SeriesHistory, "a refused batch takes nothing") {
@@ -139,14 +137,6 @@ TEST_CASE_FIXTURE(SeriesHistory, "a disaster may split only a batch of the time 
   event("restore");
   event("end-restore");
   CHECK_EQ(findings_with({"lost INV-0-1 ", kSecondB}), expected);
-}
-
-TEST_CASE_FIXTURE(SeriesHistory, "no batch succeeds while a node runs a release without batches") {
-  refused(kBatch, "", kOldNode).takes = {{"a", 0}};
-  batch("a", {1});
-  CHECK_EQ(findings_with({kFirstA}), "");
-  refused(kBatch, "", kOldNode).takes = {{"a", 0}};
-  CHECK_EQ(findings_with({kFirstA}), "a batch succeeds before all nodes support batches");
 }
 
 TEST_CASE_FIXTURE(SeriesHistory, "a successful batch with too few documents is an error") {

@@ -313,13 +313,8 @@ TEST_CASE("a disaster may forget only the voids of the time that it loses") {
 TEST_CASE("a void waits for the end of a recovery's pause") {
   SeriesHistory history = with_first_number();
   std::string expected;
-  SUBCASE("an earlier release") {}
-  SUBCASE("a repetition") {
-    history.take("a", 1).expected = 1;
-    history.unknown(kVoid, "a");
-  }
+  SUBCASE("a repetition") { history.unknown(kVoid, "a"); }
   SUBCASE("a new void") {
-    history.take("a", 1).expected = 1;
     expected = "a reference is void, although no void can have succeeded: a";
   }
   history.event("begin-recover");
@@ -379,13 +374,10 @@ TEST_CASE("no number of a series is lost without a disaster") {
 
 // --- The whole history ---------------------------------------------------------------------------
 
-TEST_CASE("a series history without numbers fails, unless ticketd has no series") {
+TEST_CASE("a series history without numbers fails") {
   SeriesHistory history;
   history.refused(kDeclare, "");
   CHECK_EQ(history.findings(), "no number was issued, so the run proves nothing");
-  history.refused(kDeclare, "", kNoSeries);
-  CHECK_FALSE(history.verdict()->is_supported);
-  CHECK_EQ(history.findings(), "");
 }
 
 TEST_CASE("a malformed document in a series history is an error") {

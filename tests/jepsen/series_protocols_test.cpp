@@ -22,7 +22,7 @@ std::string outcome_of(StepFunction function, const Answer& answer) {
   std::string text = step.type == EventType::kOk     ? "ok"
                      : step.type == EventType::kFail ? "failed"
                                                      : "unknown";
-  for (const std::string_view error : {kPaused, kNoSeries, kOldNode, kOldFormat}) {
+  for (const std::string_view error : {kPaused, kNoSeries}) {
     if (step.error == error) text += ", " + step.error;
   }
   for (const std::string& document : step.names) text += ", " + document;
@@ -62,7 +62,7 @@ TEST_CASE("a series client reads documents and refusals from Redis replies") {
   CHECK_EQ(over_redis(kTake, "-UNKNOWN outcome unknown"), "unknown");
   CHECK_EQ(over_redis(kVoid, "$"), "ok, void - a");
   CHECK_EQ(over_redis(kLookUp, "$"), "ok");
-  CHECK_EQ(over_redis(kDeclare, "-ERR unknown command 'SERIES.CREATE'"), "failed, no series");
+  CHECK_EQ(over_redis(kTake, "-NOSERIES there is no series"), "failed, no series");
 }
 
 TEST_CASE("a series client reads the answers to a batch") {
@@ -70,12 +70,8 @@ TEST_CASE("a series client reads the answers to a batch") {
   CHECK_EQ(over_http(kBatch, 200, R"({"numbers": ["INV-0-7", "INV-0-2"]})"), both);
   CHECK_EQ(over_http(kBatch, 410, "take 2 ('b'): INV-0-2 is void"), "failed, void INV-0-2 b");
   CHECK_EQ(over_http(kBatch, 404, "there is no series"), "failed, no series");
-  CHECK_EQ(over_http(kBatch, 404, "Not found"), "failed, old node");
   CHECK_EQ(over_http(kBatch, 504, ""), "unknown");
   CHECK_EQ(over_redis(kBatch, "*$7\r\nINV-0-7\r\n$7\r\nINV-0-2\r\n"), both);
-  CHECK_EQ(over_redis(kBatch, "-ERR unknown command 'SERIES.MTAKE'"), "failed, old node");
-  CHECK_EQ(over_redis(kBatch, "-ERR Protocol error: invalid multibulk length"), "failed, old node");
-  CHECK_EQ(over_redis(kBatch, "-TRYAGAIN needs a newer log format"), "failed, old log format");
 }
 
 TEST_CASE("a series client notices answers that ticketd never gives") {
@@ -89,6 +85,7 @@ TEST_CASE("a series client notices answers that ticketd never gives") {
   CHECK_EQ(over_http(kBatch, 400, ""), "malformed");
   CHECK_EQ(over_redis(kBatch, "$INV-0-7"), "malformed");
   CHECK_EQ(over_redis(kTake, "$"), "malformed");
+  CHECK_EQ(over_redis(kBatch, "-ERR unknown command 'SERIES.MTAKE'"), "malformed");
   CHECK_EQ(over_redis(kTake, ":7"), "malformed");
   CHECK_EQ(over_redis(kTake, "-MOVED 0 127.0.0.1:7000"), "malformed");
 }
