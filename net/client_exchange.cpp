@@ -67,9 +67,6 @@ Status Exchange::secure(Clock::time_point deadline) {
   while (status && !channel_->is_open()) {
     status = read(deadline);
   }
-  if (timed_out()) return status;
-  barred_ = barred_ || hung_up_;  // a node too old for TLS just closes the connection
-  declined_ = declined_ || hung_up_;
   return status;
 }
 
@@ -82,7 +79,7 @@ Status Exchange::handshake(std::optional<std::uint64_t> cluster_id, Clock::time_
   }
   if (!answer) {
     return Error{"no handshake from the node at " + name_ + ": " + answer.error().message +
-                 "; check that this is its --raft-port"};
+                 "; check that this is its --raft-port" + advice_if_hung_up()};
   }
   if (const auto* refused = std::get_if<Refused>(&*answer)) {
     barred_ = refused->reason == Refused::Reason::kUnknownMember;
@@ -100,12 +97,17 @@ Result<Probed> Exchange::probe(const Probe& message, Clock::time_point deadline)
   decoder_.expect(Expected::kProbeAnswer);
   Result<Frame> answer = say(message, deadline);
   if (!answer) {
-    return answer.error();
+    return Error{answer.error().message + advice_if_hung_up()};
   }
   if (const auto* refused = std::get_if<Refused>(&*answer)) {
     return Error{refused->message};
   }
   return std::get<Probed>(std::move(*answer));
+}
+
+/// An older release closes the connection when it reads our first frame.
+std::string Exchange::advice_if_hung_up() const {
+  return hung_up_ ? " (" + std::string(kUpgradeAdvice) + ")" : "";
 }
 
 Status Exchange::leave(Clock::time_point deadline) {
@@ -130,19 +132,12 @@ bool Exchange::timed_out() const {
 }
 
 Status Exchange::send(const Call& call, Clock::time_point deadline) {
-  if (!check(call, version_) || std::ranges::count(pending_, call, &Pending::call) > 0) return {};
+  if (std::ranges::count(pending_, call, &Pending::call) > 0) return {};
   pending_.push_back({++last_id_, call, std::nullopt});
   return write_frame(Request{last_id_, call}, deadline);
 }
 
 Result<Reply> Exchange::request(const Call& call, Clock::time_point deadline) {
-  if (!check(call, version_)) {
-    return Reply(ErrorReply{
-        services::Reason::kRefused,
-        "the node at " + name_ +
-            " runs an older ticketd that does not support this request: upgrade it first",
-        "", false});
-  }
   const Clock::duration silence =
       std::holds_alternative<BackupCall>(call) ? deadline - Clock::now() : Clock::duration(0);
   if (Status sent = send(call, deadline); !sent) return sent.error();
@@ -212,7 +207,7 @@ Result<Frame> Exchange::say(const Frame& frame, Clock::time_point deadline) {
 
 Status Exchange::write_frame(const Frame& frame, Clock::time_point deadline) {
   std::string bytes;
-  encode(frame, bytes, version_);
+  encode(frame, bytes);
   if (channel_) {
     const std::string plain = std::exchange(bytes, {});
     channel_->seal(plain, bytes);

@@ -19,12 +19,8 @@ namespace ticketd::net {
 /// then make any number of requests. Discard the object after an error. Not thread-safe.
 class Exchange {
  public:
-  Exchange(std::string name, std::uint8_t version, const Security& security, bool speaks_tls)
-      : name_(std::move(name)),
-        version_(version),
-        security_(security),
-        speaks_tls_(speaks_tls),
-        socket_(loop_) {}
+  Exchange(std::string name, const Security& security, bool speaks_tls)
+      : name_(std::move(name)), security_(security), speaks_tls_(speaks_tls), socket_(loop_) {}
 
   asio::error_code reach(const asio::ip::tcp::endpoint& endpoint, Clock::time_point deadline);
 
@@ -46,11 +42,9 @@ class Exchange {
   bool has_pending_calls() const { return !pending_.empty(); }
   const std::string& name() const { return name_; }
 
-  /// Returns true if the peer closed the connection instead of answering.
-  bool hung_up() const { return hung_up_; }
   /// Returns true if the handshake took too long for this side, or for the node.
   bool timed_out() const;
-  /// Returns true if the peer does not support TLS, or refused the handshake.
+  /// Returns true if a node has refused the TLS handshake.
   bool declined() const { return declined_; }
   /// Returns true if the peer refused our certificate.
   bool is_refused() const { return channel_ != nullptr && channel_->is_refused(); }
@@ -62,7 +56,7 @@ class Exchange {
   /// Unset if no node has answered the handshake.
   const std::optional<Welcome>& welcome() const { return welcome_; }
 
-  /// Sends the call, unless an equal one is pending, or the node is too old for it.
+  /// Sends the call, unless an equal one is pending.
   Status send(const Call& call, Clock::time_point deadline);
 
   /// Calls send(), and waits for the reply. A backup may take any time on a thin link, so its
@@ -97,10 +91,10 @@ class Exchange {
   /// Fails once the deadline has passed, and nothing has arrived for `silence`.
   Result<Frame> read_frame(Clock::time_point deadline, Clock::duration silence);
 
+  std::string advice_if_hung_up() const;
   static std::string describe(const asio::error_code& error);
 
   const std::string name_;
-  const std::uint8_t version_;
   const Security security_;
   const bool speaks_tls_;
   asio::io_context loop_;
@@ -108,6 +102,7 @@ class Exchange {
   /// Null for plain text.
   std::unique_ptr<tls::Channel> channel_;
   FrameDecoder decoder_{Expected::kHelloAnswer};
+  /// True if the peer closed the connection instead of answering.
   bool hung_up_ = false;
   bool declined_ = false;
   bool stays_here_ = false;

@@ -143,7 +143,9 @@ void Connection::take_frames(std::size_t received_bytes) {
       const std::string& reason = next.error().message;
       warnings_->warn(reason.substr(0, reason.find(':')),
                       "closed the connection with " + remote_ + ": " + reason);
-      return fail(next.error().message);
+      if (!decoder_.is_peer_outdated()) return fail(reason);
+      encode_for_any_release({Refused::Reason::kWrongMember, 0, {}, reason}, gathering_);
+      return finish(Clock::now() + kGoodbye);
     }
     if (!*next) {
       // An incomplete TLS record leaves nothing in the decoder.

@@ -45,6 +45,9 @@ class ConnectionHandler {
 class Connection final : public std::enable_shared_from_this<Connection>,
                          private serve::Socket::User {
  public:
+  /// Time for a refused peer to read the reason before the connection is closed.
+  static constexpr std::chrono::seconds kGoodbye{1};
+
   /// The connection is closed if the peer acknowledges nothing for `stall_limit` while data is
   /// outstanding.
   Connection(asio::ip::tcp::socket socket, std::shared_ptr<serve::ReadySet> ready_set,
@@ -69,18 +72,12 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   /// Also sets TCP_USER_TIMEOUT.
   void set_stall_limit(Clock::duration limit);
 
-  /// Sets the protocol version in which send() encodes messages. The default is the newest version.
-  void speak(std::uint8_t version) { version_ = version; }
-  std::uint8_t version() const { return version_; }
-  /// Makes send() use the protocol version of the peer's last frame.
-  void speak_as_heard() { speak(decoder_.version()); }
-
   /// Queues a message of any type in net/wire/codec.h. Returns false, and queues nothing, if the queue
   /// would exceed `queue_max` bytes.
   template <class Message>
   bool send(const Message& message, std::size_t queue_max) {
     const std::size_t before = gathering_.size();
-    encode(message, gathering_, version_);
+    encode(message, gathering_);
     if (unsent() > queue_max) {
       gathering_.resize(before);
       return false;
@@ -113,8 +110,7 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   std::uint64_t written() const { return written_; }
   Clock::time_point last_heard() const { return last_heard_; }
   const std::string& remote() const { return remote_; }
-  /// Returns true if the connection uses TLS, even if the TLS handshake is not complete.
-  bool uses_tls() const { return speech_ >= Speech::kHandshake; }
+  bool is_in_tls_handshake() const { return speech_ == Speech::kHandshake; }
   /// Null for plain text and during the handshake.
   const tls::Channel* channel() const { return speech_ == Speech::kTls ? channel_.get() : nullptr; }
   serve::Socket& socket() { return socket_; }
@@ -151,7 +147,6 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   std::shared_ptr<Warnings> warnings_;
   FrameDecoder decoder_;
   std::size_t read_bytes_;
-  std::uint8_t version_ = kProtocolVersion;
   Clock::time_point last_heard_;
 
   std::string gathering_;

@@ -34,33 +34,19 @@ Error handshake_timed_out(const std::string& name) {
                "network is slow, or check that a working node listens there"};
 }
 
-/// Connects and completes the handshake, in the newest protocol version that both sides support. A
-/// node closes the connection if it does not support a version, so this function tries the versions
-/// in descending order.
+/// Connects and completes the handshake, with or without TLS.
 Status open(std::optional<Exchange>& exchange, const std::string& name,
             const asio::ip::tcp::endpoint& endpoint, std::optional<std::uint64_t> cluster_id,
             Patience patience, const Security& security, bool speaks_tls) {
-  std::uint8_t oldest = speaks_tls ? kOldestVersionOverTls : kOldestProtocolVersion;
-  std::uint8_t version = kProtocolVersion;
-  while (true) {
-    exchange.emplace(name, version, security, speaks_tls);
-    if (Status connected = exchange->connect(endpoint, patience.next()); !connected) {
-      return connected;
-    }
-    if (const Status secured = exchange->secure(patience.next()); !secured) {
-      if (exchange->timed_out()) return handshake_timed_out(name);
-      return Error{"no TLS with the node at " + name + ": " + secured.error().message +
-                   (exchange->is_refused() ? "" : advice(security))};
-    }
-    const Status status = exchange->handshake(cluster_id, patience.next());
+  exchange.emplace(name, security, speaks_tls);
+  if (Status connected = exchange->connect(endpoint, patience.next()); !connected) return connected;
+  if (const Status secured = exchange->secure(patience.next()); !secured) {
     if (exchange->timed_out()) return handshake_timed_out(name);
-    if (status && version < newest_version_of(*exchange->welcome())) {
-      // Something other than the node has closed the earlier connections.
-      version = oldest = newest_version_of(*exchange->welcome());
-    } else if (status || !exchange->hung_up() || version-- == oldest) {
-      return status;
-    }
+    return Error{"no TLS with the node at " + name + ": " + secured.error().message +
+                 (exchange->is_refused() ? "" : advice(security))};
   }
+  const Status status = exchange->handshake(cluster_id, patience.next());
+  return exchange->timed_out() ? handshake_timed_out(name) : status;
 }
 
 /// Connects and completes the handshake. A caller with a token falls back to plain text if the node
@@ -94,37 +80,12 @@ Outcome request(std::shared_ptr<Exchange> connection, const Call& call,
 
 Result<Probed> probe_at(const std::string& name, const asio::ip::tcp::endpoint& endpoint,
                         Patience patience, const Security& security, const Probe& message) {
-  std::optional<Exchange> exchange;
-  const auto probe_in = [&](std::uint8_t version) -> Result<Probed> {
-    exchange.emplace(name, version, security, security.dials_tls());
-    if (const asio::error_code error = exchange->reach(endpoint, patience.next())) {
-      return Error{error.message()};
-    }
-    if (Status secured = exchange->secure(patience.next()); !secured) {
-      return secured.error();
-    }
-    return exchange->probe(message, patience.next());
-  };
-  for (std::uint8_t version = kProtocolVersion; version >= kOldestVersionOfProbes; --version) {
-    Result<Probed> probed = probe_in(version);
-    if (probed || !exchange->hung_up() || exchange->declined()) {
-      return probed;
-    }
+  Exchange exchange(name, security, security.dials_tls());
+  if (const asio::error_code error = exchange.reach(endpoint, patience.next())) {
+    return Error{error.message()};
   }
-  // The node may be too old for probes. Then it is a member of an open cluster, if it answers.
-  if (Status opened = open(exchange, name, endpoint, std::nullopt, patience, security); !opened) {
-    return opened.error();
-  }
-  const Welcome welcome = *exchange->welcome();
-  if (newest_version_of(welcome) >= kOldestVersionOfProbes) {
-    return probe_in(newest_version_of(welcome));
-  }
-  Probed probed;
-  probed.process = welcome.cluster_id ^ welcome.self.node.value;
-  probed.state = Probed::State::kOpen;
-  probed.cluster_id = welcome.cluster_id;
-  probed.member = welcome.self;
-  return probed;
+  if (Status secured = exchange.secure(patience.next()); !secured) return secured.error();
+  return exchange.probe(message, patience.next());
 }
 
 }  // namespace
@@ -167,7 +128,7 @@ Status check_live(const std::string& address, Clock::time_point deadline) {
   if (endpoints->empty())
     return Error{"the host name in " + address + " does not resolve to an address"};
   const Security none;
-  Exchange exchange(address, kProtocolVersion, none, false);
+  Exchange exchange(address, none, false);
   if (Status connected = exchange.connect(endpoints->front(), deadline); !connected)
     return connected;
   const Status left = exchange.leave(deadline);

@@ -55,8 +55,8 @@ struct ProbedAt {
 };
 
 /// Asks the node at each address of HOST:PORT to identify itself. Nodes answer even if they belong
-/// to no cluster. Fails if HOST does not resolve. Members that are too old to support Probe are
-/// reported with the state kOpen. As in ask(), each step gets the time until `handshake_by`.
+/// to no cluster. Fails if HOST does not resolve. As in ask(), each step gets the time until
+/// `handshake_by`.
 Result<std::vector<ProbedAt>> probe(const std::string& address, Clock::time_point handshake_by,
                                     const Security& security, Probe message = {});
 

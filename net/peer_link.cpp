@@ -142,13 +142,7 @@ void PeerLink::resolved(Result<Endpoints> found) {
 }
 
 void PeerLink::connect_next() {
-  ++next_;
-  version_ = kProtocolVersion;
-  connect();
-}
-
-void PeerLink::connect() {
-  const tcp::endpoint endpoint = endpoints_[next_ - 1];
+  const tcp::endpoint endpoint = endpoints_[next_++];
   state_ = State::kConnecting;
   deadline_ = Clock::now() + core_->election_timeout() + core_->margin(peer_.id);
   socket_.emplace(core_->loop());
@@ -181,7 +175,6 @@ void PeerLink::connected() {
   socket_.reset();
   state_ = State::kHandshake;
   deadline_ = Clock::now() + core_->election_timeout() + core_->margin(peer_.id);
-  connection_->speak(version_);
   if (core_->security().dials_tls()) {
     deadline_ += core_->election_timeout();  // TLS takes a round trip of its own
     connection_->dial_tls(core_->security().dial(peer_.address), core_->handshakes());
@@ -197,10 +190,6 @@ void PeerLink::welcomed(const Welcome& welcome) {
                           std::to_string(welcome.cluster_id));
   }
   lost_at_.reset();
-  speaks_newest_ = newest_version_of(welcome) == kProtocolVersion || version_ == kProtocolVersion;
-  if (version_ < newest_version_of(welcome)) {
-    return attempt_failed("connections were closed during the handshake");
-  }
   state_ = State::kReady;
   ready_before_at_ = ready_at_;
   ready_at_ = last_sent_ = Clock::now();
@@ -315,18 +304,12 @@ void PeerLink::on_frame(Frame frame) {
 }
 
 void PeerLink::on_broken(const std::string& reason) {
-  const bool by_tls = connection_->uses_tls();
+  // An older release closes the connection when it reads our Hello.
+  const std::string advice =
+      connection_->is_in_tls_handshake() ? "" : " (" + std::string(kUpgradeAdvice) + ")";
   let_go();
-  if (state_ == State::kHandshake &&
-      version_ > (by_tls ? kOldestVersionOverTls : kOldestProtocolVersion)) {
-    // An older release silently closes the connection if it does not support our protocol version,
-    // so retry with an older version. But if the peer supported the newest version last time, give
-    // that version one more try first. welcomed() notices if the version ends up too old.
-    if (!std::exchange(speaks_newest_, false)) --version_;
-    return connect();
-  }
   if (state_ != State::kReady) {
-    return attempt_failed(reason);
+    return attempt_failed(reason + advice);
   }
   tell(reason, "lost the connection to " + name() + ": " + reason);
   // The backoff keeps growing if connections break right after they are made.

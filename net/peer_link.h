@@ -35,10 +35,6 @@ class PeerLink : public ConnectionHandler, public std::enable_shared_from_this<P
   bool is_ready() const { return state_ == State::kReady; }
   /// Returns true if the link is ready, and its data seems to arrive.
   bool is_healthy() const { return is_ready() && !connection_->is_stalling(); }
-  /// Returns true if the link is ready and the peer supports the given protocol version.
-  bool speaks(std::uint8_t version) const { return is_ready() && version_ >= version; }
-  /// Returns true if the link is connected, or has messages that wait for a connection.
-  bool is_in_use() const { return is_ready() || !backlog_.empty(); }
   /// Returns true if a new message would wait behind much data.
   bool is_congested() const { return is_ready() && connection_->outstanding() > kLargeCallBytes; }
   /// Returns true if an attempt that began at `time` or later has failed.
@@ -120,7 +116,7 @@ class PeerLink : public ConnectionHandler, public std::enable_shared_from_this<P
       return connection_->send(message, queue_max);
     }
     const std::size_t before = backlog_.size();
-    encode(message, backlog_, kOldestProtocolVersion);
+    encode(message, backlog_);
     if (backlog_.size() > queue_max) {
       backlog_.resize(before);
       return false;
@@ -144,7 +140,6 @@ class PeerLink : public ConnectionHandler, public std::enable_shared_from_this<P
   void resolved(Result<Endpoints> found);
   void resolved_late(Result<Endpoints> found);
   void connect_next();
-  void connect();
   void connected();
   void welcomed(const Welcome& welcome);
   void refused(const Refused& refused);
@@ -192,14 +187,7 @@ class PeerLink : public ConnectionHandler, public std::enable_shared_from_this<P
   /// The Hello that was sent in this attempt.
   Hello hello_;
 
-  /// Protocol version of the current handshake.
-  std::uint8_t version_ = kProtocolVersion;
-  /// True if the peer supported the newest protocol version at its last Welcome. A failed handshake
-  /// is then retried once with the same version, because a proxy may have caused the failure.
-  bool speaks_newest_ = false;
-
-  /// Frames to send once the link is ready. They use the oldest protocol version, because the
-  /// peer's version is not known yet.
+  /// Frames to send once the link is ready.
   std::string backlog_;
   std::shared_ptr<Connection> connection_;
   /// Number of bytes sent on earlier connections.

@@ -71,7 +71,7 @@ void PeerLink::refuse_as_busy(PendingCalls::Done done) {
 }
 
 void PeerLink::send_call(Call call, Clock::time_point deadline, PendingCalls::Done done) {
-  if (state_ != State::kReady || pending_.size() >= kPendingCallsMax || !check(call, version_)) {
+  if (state_ != State::kReady || pending_.size() >= kPendingCallsMax || !check(call)) {
     return not_sent(std::move(done));
   }
   const std::uint64_t id = pending_.add(deadline, std::move(done));

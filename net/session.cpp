@@ -13,8 +13,6 @@ namespace {
 
 constexpr std::size_t kMemberReadBytes = 64 << 10;
 constexpr std::size_t kClientReadBytes = 4 << 10;
-/// Time for a refused peer to read the reason before the connection is closed.
-constexpr std::chrono::seconds kGoodbye{1};
 
 }  // namespace
 
@@ -35,7 +33,6 @@ Session::Session(std::shared_ptr<TransportCore> core, asio::ip::tcp::socket sock
 void Session::on_frame(Frame frame) {
   if (core_->is_open()) {
     if (stage_ == Stage::kSilent) {
-      connection_->speak_as_heard();
       const Status allowed = core_->security().check_first_frame(connection_->channel(), frame);
       if (!allowed) return refuse_unauthenticated(allowed.error().message, allowed.error().message);
     }
@@ -113,13 +110,6 @@ void Session::take(Hello hello) {
     core_->note_early(std::move(hello));
     return refuse_at_start();
   }
-  // A proxy that closes connections makes a dialer fall back to an older version. That version
-  // would hide that the dialer is fenced.
-  if (hello.cluster_id != core_->self()->cluster_id &&
-      connection_->version() < kOldestVersionOfFences &&
-      protocol_version_of(hello.newest_format) >= kOldestVersionOfFences) {
-    return refuse({Refused::Reason::kStarting, 0, {}, "connect again with the newest version"});
-  }
   const std::optional<Refused> refused = core_->events()->check_hello(hello);
   if (!connection_->is_open()) {
     return;  // check_hello() has closed the connection
@@ -175,7 +165,7 @@ void Session::take(const Probe& probe) {
   if (const std::optional<Probed> answer = core_->probed(probe)) {
     connection_->send(*answer, kUnreadBytesMax);
   }
-  connection_->finish(Clock::now() + kGoodbye);
+  connection_->finish(Clock::now() + Connection::kGoodbye);
 }
 
 void Session::refuse_at_start() {
@@ -205,18 +195,16 @@ void Session::refuse(Refused refused) {
     refused.configuration_index = self->configuration_index;
   }
   connection_->send(refused, kUnreadBytesMax);
-  connection_->finish(Clock::now() + kGoodbye);
+  connection_->finish(Clock::now() + Connection::kGoodbye);
 }
 
 void Session::refuse_unauthenticated(const std::string& reason, const std::string& told) {
   stage_ = Stage::kRefused;
   core_->warnings()->warn(reason,
                           "refused the connection from " + connection_->remote() + ": " + reason);
-  // Use the oldest version, because the peer may run any release. Do not reveal anything about the
-  // cluster.
-  connection_->speak(kOldestProtocolVersion);
+  // Do not reveal anything about the cluster.
   connection_->send(Refused{Refused::Reason::kUnknownMember, 0, {}, told}, kUnreadBytesMax);
-  connection_->finish(Clock::now() + kGoodbye);
+  connection_->finish(Clock::now() + Connection::kGoodbye);
 }
 
 // --- Messages and requests -----------------------------------------------------------------------
@@ -261,7 +249,6 @@ void Session::take(Request request) {
 }
 
 std::size_t Session::acknowledge(const raft::Message& response) {
-  if (connection_->version() < kOldestVersionOfAcknowledgments) return 0;
   const std::size_t before = connection_->unsent();
   return connection_->send(response, kUnreadBytesMax) ? connection_->unsent() - before : 0;
 }

@@ -69,8 +69,7 @@ class Session : public ConnectionHandler, public std::enable_shared_from_this<Se
     return member_ && member_->id == id && member_->lane == Lane::kControl &&
            connection_->is_open();
   }
-  /// Sends an AppendResponse to the member. Returns its size, or 0 if the member runs an older
-  /// release or if the queue is full.
+  /// Sends an AppendResponse to the member. Returns its size, or 0 if the queue is full.
   std::size_t acknowledge(const raft::Message& response);
   /// See protection_of() in net/security.h.
   std::string protection() const { return protection_of(connection_->channel()); }

@@ -82,9 +82,10 @@ class Transport {
   virtual void set_peers(std::vector<Peer> peers) = 0;
 
   virtual void send(const raft::Envelope& envelope) = 0;
+  /// A report never waits for a connection, because its times would be wrong.
   virtual void send(raft::MemberId to, const MemberStatus& status) = 0;
-  /// Returns true if the peer is connected and supports that version of the protocol.
-  virtual bool speaks(raft::MemberId peer, std::uint8_t version) const = 0;
+  /// Returns true if this node's connection to the peer is ready.
+  virtual bool is_connected(raft::MemberId peer) const = 0;
   /// Sends a request to a peer. `done` is called exactly once, and only after this function has
   /// returned.
   virtual void call(raft::MemberId to, Call call, raft::Micros timeout,

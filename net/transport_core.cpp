@@ -12,22 +12,6 @@ namespace ticketd::net {
 
 namespace {
 
-/// The first version of the protocol that accepts entries on the bulk lane.
-constexpr std::uint8_t kBulkEntriesVersion = 3;
-constexpr std::size_t kLargeEntryBytes = 256 << 10;
-
-/// Members of earlier releases count only whole messages as contact, so a large entry must not
-/// delay their heartbeats. Later appends follow it on the bulk lane, and so keep their order.
-bool takes_bulk_lane(const raft::Message& message, const PeerLink& control, const PeerLink& bulk) {
-  const auto* append = std::get_if<raft::AppendRequest>(&message);
-  if (append == nullptr) return std::holds_alternative<raft::SnapshotRequest>(message);
-  if (control.speaks(kOldestVersionOfLinkReports) || !control.speaks(kBulkEntriesVersion)) {
-    return false;
-  }
-  return bulk.is_in_use() ||
-         (append->entries.size() == 1 && append->entries[0].payload.size() > kLargeEntryBytes);
-}
-
 /// Returns true for messages without entries or snapshot data.
 bool is_small(const raft::Message& message) {
   if (const auto* append = std::get_if<raft::AppendRequest>(&message)) {
@@ -178,26 +162,25 @@ void TransportCore::send(const raft::Envelope& envelope) {
       acknowledge(links, envelope)) {
     return;
   }
-  const bool bulk = takes_bulk_lane(envelope.message, *links.control, *links.bulk);
+  const bool bulk = std::holds_alternative<raft::SnapshotRequest>(envelope.message);
   PeerLink& link = bulk ? *links.bulk : *links.control;
   link.send(envelope.message, is_small(envelope.message));
-  if (std::holds_alternative<raft::HeartbeatRequest>(envelope.message) && link.is_congested() &&
-      link.speaks(kOldestVersionOfLinkReports)) {
+  if (std::holds_alternative<raft::HeartbeatRequest>(envelope.message) && link.is_congested()) {
     links.bulk->send(envelope.message, true);  // see raft::Envelope::has_overtaken
   }
 }
 
 void TransportCore::send(raft::MemberId to, const MemberStatus& status) {
   if (PeerLink* link = control_link(to)) {
-    link->send(status, true);
+    if (link->is_ready()) link->send(status, true);
   } else {
     count_drop();
   }
 }
 
-bool TransportCore::speaks(raft::MemberId peer, std::uint8_t version) const {
+bool TransportCore::is_connected(raft::MemberId peer) const {
   const auto found = links_.find(peer);
-  return found != links_.end() && found->second.control->speaks(version);
+  return found != links_.end() && found->second.control->is_ready();
 }
 
 void TransportCore::call(raft::MemberId to, Call call, raft::Micros timeout,

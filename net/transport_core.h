@@ -56,7 +56,7 @@ class TransportCore final : public TcpTransport,
   void set_peers(std::vector<Peer> peers) override;
   void send(const raft::Envelope& envelope) override;
   void send(raft::MemberId to, const MemberStatus& status) override;
-  bool speaks(raft::MemberId peer, std::uint8_t version) const override;
+  bool is_connected(raft::MemberId peer) const override;
   void call(raft::MemberId to, Call call, raft::Micros timeout,
             std::function<void(CallResult)> done) override;
   std::string unreachable(raft::MemberId peer) const override;

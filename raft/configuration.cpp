@@ -248,22 +248,7 @@ Configuration Configuration::without(MemberId id) const {
 Configuration Configuration::in_format(LogFormat log_format) const {
   Configuration changed = *this;
   changed.log_format_ = log_format;
-  if (log_format < kAnyFrontEndSince) {
-    changed.founders_.reset();
-  }
   return changed;
-}
-
-Addresses Configuration::storable(const Addresses& addresses) const {
-  if (log_format_ >= kAnyFrontEndSince) {
-    return addresses;
-  }
-  Addresses kept;
-  kept.peer = addresses.peer;
-  for (const std::string_view name : kFirstFrontEnds) {
-    kept.set(name, addresses.of(name));
-  }
-  return kept;
 }
 
 std::string Configuration::encode() const {

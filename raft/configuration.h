@@ -84,7 +84,7 @@ class Configuration {
 
   Configuration() = default;
   /// Requires distinct ids.
-  explicit Configuration(std::vector<Member> members, LogFormat log_format = kOldestLogFormat);
+  explicit Configuration(std::vector<Member> members, LogFormat log_format = kNewestLogFormat);
 
   const std::vector<Member>& members() const;
   bool empty() const { return members_ == nullptr; }
@@ -128,10 +128,8 @@ class Configuration {
   /// configurations never have an older one.
   LogFormat log_format() const { return log_format_; }
   Configuration in_format(LogFormat log_format) const;
-  /// Returns `addresses` without the front ends that log_format() cannot store.
-  Addresses storable(const Addresses& addresses) const;
 
-  /// Requires valid and storable addresses, and at most kMaxMembers members.
+  /// Requires valid addresses, and at most kMaxMembers members.
   std::string encode() const;
   /// Fails for bytes that encode() cannot have written, and for configurations without a voter.
   static Result<Configuration> decode(std::string_view bytes);

@@ -8,14 +8,6 @@
 
 namespace ticketd::raft {
 
-namespace {
-
-/// The slowest expected link speed. Determines how long to wait before a large entry counts as
-/// lost, because members of earlier releases do not say that they are still receiving it.
-constexpr std::uint64_t kSlowestBytesPerSecond = 5'000;
-
-}  // namespace
-
 void Node::State::send_heartbeat(Progress& follower) {
   // Cap the index, because the follower's entries after match_index may differ from ours.
   const Index committed = std::min(follower.match_index, commit_index());
@@ -83,7 +75,7 @@ void Node::State::handle(MemberId from, const HeartbeatResponse& response) {
     follower->paused = false;  // the probe or its answer was lost
   }
   if (follower->state == ReplicationState::kReplicate && !follower->window.empty() &&
-      elapsed(follower->changed_at) >= answer_timeout(*follower)) {
+      elapsed(follower->changed_at) >= options.election_timeout_min + margin(from)) {
     // The follower is alive but does not answer the appends in flight.
     follower->become_probe(follower->match_index, now);
     follower->probe_empty = true;
@@ -92,14 +84,6 @@ void Node::State::handle(MemberId from, const HeartbeatResponse& response) {
     follower->round = std::max(follower->round, response.round);
     confirm_read_round();
   }
-}
-
-/// Returns how long to wait for responses to the appends in the window.
-Micros Node::State::answer_timeout(const Progress& follower) const {
-  const std::size_t bytes = follower.window.front().bytes;
-  const Micros on_the_way =
-      bytes > options.max_append_bytes ? bytes * 1'000'000 / kSlowestBytesPerSecond : 0;
-  return options.election_timeout_min + margin(follower.id) + on_the_way;
 }
 
 Time Node::State::majority_heard_at() const {

@@ -31,6 +31,15 @@ Configuration removed(const Configuration& configuration, MemberId id) {
 }  // namespace
 
 std::optional<Refusal> Node::State::change_refused() const {
+  const std::optional<Refusal> refusal = configuration_refused();
+  if (!refusal && configuration().log_format() < options.oldest_written_format) {
+    return Refusal::kNotReady;
+  }
+  return refusal;
+}
+
+/// Like change_refused(), but allows an entry that leaves an old log format.
+std::optional<Refusal> Node::State::configuration_refused() const {
   if (!leading) {
     return Refusal::kNotLeader;
   }
@@ -92,7 +101,6 @@ Answer<Node::Admitted> Node::State::add_learner(Member member, bool replace) {
   if (next.members().size() >= Configuration::kMaxMembers) {
     return Refusal::kTooManyMembers;
   }
-  member.addresses = next.storable(member.addresses);
   member.id.incarnation = Incarnation((log.last_index() + 1).value);
   member.voter = false;
   const MemberId id = member.id;
@@ -135,7 +143,6 @@ Answer<Proposed> Node::State::remove(MemberId member) {
 
 Answer<Proposed> Node::State::change_addresses(MemberId member, Addresses addresses) {
   ENSURE(addresses.is_valid());
-  addresses = configuration().storable(addresses);
   if (const std::optional<Refusal> refusal = change_refused()) {
     return *refusal;
   }
@@ -152,7 +159,7 @@ Answer<Proposed> Node::State::change_addresses(MemberId member, Addresses addres
 }
 
 Answer<Proposed> Node::State::raise_log_format(LogFormat log_format) {
-  if (const std::optional<Refusal> refusal = change_refused()) {
+  if (const std::optional<Refusal> refusal = configuration_refused()) {
     return *refusal;
   }
   if (log_format <= configuration().log_format()) {

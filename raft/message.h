@@ -57,7 +57,7 @@ struct AppendResponse {
   Term conflict_term;
 
   /// A refusal at index 0 refuses nothing. It says that the leader's bytes are still arriving, and
-  /// leaders of all releases count it as contact.
+  /// the leader counts it as contact.
   static AppendResponse still_receiving(Term term) { return {term, false, {}, {}, {}}; }
   bool operator==(const AppendResponse&) const = default;
 };

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "raft/log_format.h"
 #include "raft/types.h"
 
 namespace ticketd::raft {
@@ -43,6 +44,9 @@ struct Options {
   Micros snapshot_chunk_timeout = 20'000'000;
   /// Maximum number of reads that may wait for a round of heartbeats. Further reads are refused.
   std::size_t max_pending_reads = 10'000;
+  /// Below this format, the only configuration that a leader appends is one that raises it. Only
+  /// tests change the value.
+  LogFormat oldest_written_format = kOldestWrittenLogFormat;
 };
 
 }  // namespace ticketd::raft

@@ -275,7 +275,6 @@ struct Node::State {
   void announce_commit(Progress& follower);
   void broadcast_heartbeat();
   void receiving(MemberId from);
-  Micros answer_timeout(const Progress& follower) const;
   void handle(MemberId from, const HeartbeatRequest& request);
   void answer_heartbeat(MemberId from, const HeartbeatRequest& request);
   void handle(MemberId from, const HeartbeatResponse& response);
@@ -297,6 +296,7 @@ struct Node::State {
   Answer<Proposed> change_addresses(MemberId member, Addresses addresses);
   Answer<Proposed> raise_log_format(LogFormat log_format);
   std::optional<Refusal> change_refused() const;
+  std::optional<Refusal> configuration_refused() const;
   Answer<Proposed> change_configuration(const Configuration& next);
   bool is_live(MemberId member) const;
   bool has_live_majority(const Configuration& next) const;

@@ -25,8 +25,7 @@ Verdict verdict_in(std::string_view reply) {
   }
   if (reply.starts_with("-WRONGPASS ")) return Verdict::kWrongToken;
   if (reply.starts_with("-ERR max number of clients")) return Verdict::kTooManyConnections;
-  for (const Verdict verdict :
-       {Verdict::kNoLeader, Verdict::kBusy, Verdict::kOutcomeUnknown, Verdict::kConflict}) {
+  for (const Verdict verdict : {Verdict::kNoLeader, Verdict::kBusy, Verdict::kOutcomeUnknown}) {
     if (reply.substr(1).starts_with(row_of(verdict).redis_prefix)) return verdict;
   }
   return Verdict::kInvalidRequest;

@@ -6,7 +6,6 @@
 #include <variant>
 
 #include "base/check.h"
-#include "net/wire/protocol_version.h"
 #include "net/wire/retry_rules.h"
 #include "services/service.h"
 
@@ -29,15 +28,12 @@ void set_timeout(net::Call& call, raft::Micros timeout) {
 
 constexpr const char* kAnswerLost = "the connection to the leader broke before the reply arrived";
 constexpr const char* kLeaderChanged = "the leader changed before a reply arrived";
-constexpr const char* kOldLeader =
-    "the leader runs an older ticketd, which accepts no forwarded pipelines or transactions; "
-    "upgrade it, or connect to it directly";
 
 }  // namespace
 
 // --- Finding the leader --------------------------------------------------------------------------
 
-raft::Micros LeaderCalls::timeout() const {
+raft::Micros LeaderCalls::search_time() const {
   return std::min(context_.options.raft.election_timeout_max, context_.options.request_timeout / 2);
 }
 
@@ -197,22 +193,12 @@ void LeaderCalls::attempt(const std::shared_ptr<PendingCall>& pending) {
   const auto leader = peers_.other_leader();
   if (auto* forward = std::get_if<net::ForwardCall>(&pending->call)) {
     const raft::Term term = context_.node.current_term();
-    // If an earlier attempt may have been carried out, keep the call's id, so that the leader
-    // recognizes the duplicate.
-    if (!pending->may_be_done) forward->id = {context_.options.raft.seed, ++last_call_, term};
-    if (forward->id.term != term) {
-      return finish(*pending, unknown(kLeaderChanged));
-    }
-    const auto leader_lacks = [&](std::uint8_t version) {
-      return leader && context_.transport.speaks(leader->id, net::kOldestProtocolVersion) &&
-             !context_.transport.speaks(leader->id, version);
-    };
-    if (leader_lacks(net::kOldestVersionOfCounters) &&
-        std::ranges::any_of(forward->requests, ticket::is_for_counters, &ticket::Request::kind)) {
-      return finish(*pending, error(Reason::kBusy, std::string(services::kNeedsNewerFormat)));
-    }
-    if (leader_lacks(net::kOldestVersionOfForwardCalls)) {
-      return finish(*pending, error(Reason::kRefused, kOldLeader));
+    // A copy keeps its id, so that the same leader answers it with the lost reply.
+    if (!pending->has_lost_reply || forward->id.term != term) {
+      if (pending->may_be_done && !pending->idempotent) {
+        return finish(*pending, unknown(kLeaderChanged));
+      }
+      forward->id = {context_.options.raft.seed, ++last_call_, term};
     }
   }
   const raft::Micros left = pending->deadline - now;
@@ -268,7 +254,10 @@ void LeaderCalls::attempted(const std::shared_ptr<PendingCall>& pending, net::Re
   if (!repeats || context_.has_ended() || now >= pending->deadline || retries_.size() >= kMax) {
     return finish(*pending, std::move(reply));
   }
-  pending->may_be_done = pending->may_be_done || is_unknown;
+  if (is_unknown) {
+    pending->may_be_done = true;
+    pending->has_lost_reply = is_lost;
+  }
   if (retries_.empty()) next_attempt_ = now + kBetweenAttempts;
   retries_.push_back(pending);
   context_.host.wake();
@@ -281,8 +270,15 @@ void LeaderCalls::try_again() {
 /// Passes the reply to the caller. If the last attempt failed but an earlier one may have been
 /// carried out, reports the outcome as unknown.
 void LeaderCalls::finish(const PendingCall& pending, net::Reply reply) {
-  if (pending.may_be_done && !net::is_verdict(reply)) {
-    reply = unknown(std::get<net::ErrorReply>(reply).message);
+  const auto doubt = [](net::ErrorReply* refusal) {
+    if (refusal == nullptr || net::is_verdict(*refusal)) return;
+    *refusal = error(Reason::kUnknown, std::move(refusal->message));
+  };
+  if (pending.may_be_done) doubt(std::get_if<net::ErrorReply>(&reply));
+  // An idempotent call may have run twice. Any other one has got the answers to its only run.
+  auto* forwarded = std::get_if<net::ForwardReply>(&reply);
+  if (pending.may_be_done && pending.idempotent && forwarded != nullptr) {
+    for (auto& answer : forwarded->answers) doubt(std::get_if<net::ErrorReply>(&answer));
   }
   pending.done(std::move(reply));
 }

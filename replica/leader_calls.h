@@ -18,10 +18,10 @@
 namespace ticketd::replica {
 
 /// Finds the leader, which may be this member, and sends it the requests of front ends and
-/// services. If a leader did not carry out a request, the request is sent to the next leader, until
-/// it times out. If the outcome is unknown, the request is sent again only if it is idempotent, or
-/// if the same leader can recognize the copy (net::CallId). Owned by a Replica. Use only on the
-/// event loop's thread.
+/// services. attempted() alone decides whether a call is repeated. If a leader did not carry it
+/// out, it goes to the next leader, until it times out. If the outcome is unknown, it is sent again
+/// only if it is idempotent, or if the same leader can recognize the copy (net::CallId). Owned by a
+/// Replica. Use only on the event loop's thread.
 class LeaderCalls {
  public:
   /// Handles a call on this member when it leads.
@@ -33,8 +33,7 @@ class LeaderCalls {
   /// Calls `done` as soon as a leader is known, or with NoLeader after about an election timeout.
   void find(std::function<void(services::Leader)> done);
   /// Sends the call to the leader. Set `idempotent` if the call can safely be carried out twice.
-  /// This function assigns the id of a ForwardCall. A ForwardCall fails with kRefused if the leader
-  /// is too old to support it.
+  /// This function assigns the id of a ForwardCall.
   void ask(net::Call call, raft::Micros timeout, bool idempotent, net::Responder done);
   /// Returns the error for requests that only the leader can carry out, or nullopt if this member
   /// leads.
@@ -43,7 +42,7 @@ class LeaderCalls {
   /// names.
   net::ErrorReply refusal(raft::Refusal why, raft::NodeId node) const;
   /// Maximum duration of find() on a local network.
-  raft::Micros timeout() const;
+  raft::Micros search_time() const;
   /// Returns true if a majority of the voters was running at the last watch_majority().
   bool majority_is_present() const { return majority_present_; }
 
@@ -72,6 +71,8 @@ class LeaderCalls {
     net::Responder done;
     /// True if the outcome of an earlier attempt is unknown.
     bool may_be_done = false;
+    /// True if the last such attempt has only lost its reply, which its leader may still have.
+    bool has_lost_reply = false;
     /// The key in sent_ of the attempt whose reply counts, or 0.
     std::uint64_t awaited = 0;
   };

@@ -90,9 +90,8 @@ raft::Entries entries_of(const RecoveryPlan& plan, const raft::Configuration& al
   // would start at the raised value instead of at their own, lower floor.
   batch.operations.push_back({ticket::Kind::kRaiseBeginning, "", {plan.beginning()}, {}});
   append(raft::EntryType::kCommand, ticket::encode(batch));
-  const services::Resumed now{plan.stamp_us, now_ms(), alone.log_format()};
+  const services::Resumed now{plan.stamp_us, now_ms()};
   for (const services::StateMachine* machine : machines().all()) {
-    if (now.log_format < machine->first_log_format()) continue;
     for (std::string& command : machine->recovery(plan.records, now)) {
       append(raft::EntryType::kCommand, std::move(command));
     }
@@ -186,12 +185,6 @@ bool RecoveryPlan::uses_series() const {
   });
 }
 
-raft::LogFormat RecoveryPlan::log_format() const {
-  const raft::LogFormat old = members.log_format();
-  const bool beginning_shows_recovery = beginning() > 0;
-  return beginning_shows_recovery ? old : std::max(old, raft::kSeriesSince);
-}
-
 void RecoveryPlan::set_floors(std::map<std::string, std::uint64_t> last_numbers) {
   floors = last_numbers;
   for (const ticket::Found& found : sequences) last_numbers.erase(found.sequence);
@@ -259,8 +252,9 @@ store::Founding new_cluster(const RecoveryPlan& plan, raft::Member self, raft::T
   founding.identity.cluster_id = successor_of(plan.predecessor());
   founding.identity.contacts = plan.addresses();
   std::erase(founding.identity.contacts, self.addresses.peer);
-  founding.entries =
-      entries_of(plan, raft::Configuration({std::move(self)}, plan.log_format()), term);
+  // Activate no newer format than necessary, so that nodes of the last release can join.
+  const raft::LogFormat format = std::max(plan.members.log_format(), raft::kOldestWrittenLogFormat);
+  founding.entries = entries_of(plan, raft::Configuration({std::move(self)}, format), term);
   founding.hard_state.current_term = term;
   founding.hard_state.commit_index = founding.entries.back().index;
   return founding;

@@ -76,10 +76,6 @@ struct RecoveryPlan {
   bool uses_series() const;
   /// Returns the id of the cluster that the new one succeeds.
   std::uint64_t predecessor() const { return later_cluster_id.value_or(before.cluster_id); }
-  /// Returns the log format of the new cluster. It stays as it was, so that members with an earlier
-  /// release can join. In an old format, series learn of the recovery from the raised beginning().
-  /// If that is 0, only a log entry can tell them, which needs their format.
-  raft::LogFormat log_format() const;
   /// Call this once, before include().
   void set_floors(std::map<std::string, std::uint64_t> last_numbers);
   /// Makes this plan continue after all numbers that `other` knows. `other` describes a directory,

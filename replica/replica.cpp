@@ -113,7 +113,8 @@ void Replica::lead() {
     peers_.introduce();
     report_.send();
   }
-  const bool ready = node_.ready_to_serve() && clocks().is_settled();
+  const bool ready =
+      node_.ready_to_serve() && !upgrades_.leave_unwritten_format() && clocks().is_settled();
   const bool waits = machine_.disk().is_saving() || peers_.looks_for_old_members() ||
                      peers_.fence().delays_requests();
   for (services::Service* service : services_.all) {
@@ -393,7 +394,7 @@ void Replica::shut_down(std::function<void()> done) {
     // The voters of a candidate that vanishes would wait for an election timeout.
     const auto may_vote_for_us = [this](const raft::Member& member) {
       return member.voter && member.id != context_.self() &&
-             context_.transport.speaks(member.id, net::kOldestProtocolVersion);
+             context_.transport.is_connected(member.id);
     };
     const bool is_needed =
         leads() || (node_.role() == raft::Role::kCandidate &&

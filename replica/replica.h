@@ -88,7 +88,7 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   bool has_disk_backlog() const override { return context_.disk.has_backlog(); }
   bool is_disk_busy() const override { return context_.disk.is_busy(); }
   raft::Micros timeout() const override {
-    return options_.request_timeout - leader_calls_.timeout();
+    return options_.request_timeout - leader_calls_.search_time();
   }
   void find_leader(std::function<void(services::Leader)> done) override {
     leader_calls_.find(std::move(done));

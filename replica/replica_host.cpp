@@ -103,9 +103,7 @@ std::string Replica::why_closed() const {
 
 Result<services::LogPosition> Replica::propose(std::string command) {
   if (std::string closed = why_closed(); !closed.empty()) return Error{std::move(closed)};
-  if (std::string old = machines_.obstacle(command, log_format()); !old.empty()) {
-    return Error{std::move(old)};
-  }
+  if (std::string old = upgrades_.why_unwritable(); !old.empty()) return Error{std::move(old)};
   const raft::Time now = context_.now();
   const auto proposed = node_.propose(now, std::move(command));
   if (!proposed) return Error{to_string(proposed.refusal())};
@@ -149,7 +147,7 @@ void Replica::ask_leader(net::Call call, raft::Micros timeout, net::Responder do
   leader_calls_.ask(std::move(call), timeout, idempotent, std::move(done));
 }
 
-/// The leaders of all releases answer a read of sequences with their applied index.
+/// The leader answers a read of sequences with its applied index.
 void Replica::catch_up(raft::Micros timeout, std::function<void(bool is_current)> done) {
   const auto answered = [this, exists = lifetime_.token(), deadline = now() + timeout,
                          done = std::move(done)](const net::Reply& reply) {
@@ -179,9 +177,8 @@ void Replica::ask_leader(const services::StateMachine& machine, std::string requ
     if (error->code == Reason::kBusy) return done(services::Refusal{Reason::kBusy, error->message});
     done(services::Refusal{Reason::kNoLeader, "no leader accepted the request in time"});
   };
-  leader_calls_.ask(
-      net::ServiceCall{machine.number(), std::move(request), 0, raft::kNewestLogFormat}, timeout,
-      idempotent, answered);
+  leader_calls_.ask(net::ServiceCall{machine.number(), std::move(request)}, timeout, idempotent,
+                    answered);
 }
 
 // --- Events from the transport -------------------------------------------------------------------
@@ -286,13 +283,6 @@ void Replica::serve(const net::Call& call, net::Responder respond) {
 void Replica::answer(const net::ServiceCall& call, const net::Responder& respond) {
   if (call.service == LinkTrial::kService) machine_.trial().join();
   if (auto refusal = not_leading()) return respond(*refusal);
-  // Until its first commit, the leader of a new cluster would assume the oldest log format.
-  if (node_.commit_index() == raft::Index(0)) {
-    return confirm_read([this, call, respond](bool confirmed) {
-      if (confirmed) return answer(call, respond);
-      respond(error(Reason::kNoLeader, "the leader is not ready yet; nothing was done"));
-    });
-  }
   const auto reply = [respond](services::LeaderReply answer) {
     if (std::holds_alternative<services::Refusal>(answer)) {
       return respond(error(Reason::kNoLeader, "leadership was lost; nothing was done"));
@@ -307,7 +297,7 @@ void Replica::answer(const net::ServiceCall& call, const net::Responder& respond
   const raft::Micros timeout = std::min<raft::Micros>(call.timeout_us, this->timeout());
   for (services::Service* service : services_.all) {
     if (service->machine().number() != call.service) continue;
-    if (service->serve(call.request, {timeout, call.newest_log_format}, reply)) return;
+    if (service->serve(call.request, timeout, reply)) return;
   }
   respond(error(Reason::kRefused, "this ticketd has no service " + std::to_string(call.service) +
                                       " that accepts calls"));

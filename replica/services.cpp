@@ -26,9 +26,7 @@ void Services::describe(net::StatusReply& status) const {
   for (const services::Service* service : all) {
     std::string bytes = service->status();
     ENSURE_LE(bytes.size(), services::kMaxStatusBytes);
-    if (bytes.empty()) continue;
-    status.services.push_back(
-        {service->machine().number(), std::move(bytes), service->added_status()});
+    if (!bytes.empty()) status.services.push_back({service->machine().number(), std::move(bytes)});
   }
   const auto add_names = [&status](std::uint8_t number, const std::vector<std::string>& names) {
     if (!names.empty())

@@ -31,8 +31,7 @@ struct Services {
   Services(const Services&) = delete;
   Services& operator=(const Services&) = delete;
 
-  /// Fills in what the services report. The first three services have their own fields, which
-  /// earlier releases expect.
+  /// Fills in what the services report. The first three services have their own fields.
   void describe(net::StatusReply& status) const;
   void describe(net::MemberStatus& status) const;
   /// Counts the numbers of sequences and series that this member has applied since it started.

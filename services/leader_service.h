@@ -58,21 +58,21 @@ class LeaderService : public Proposer<Request, Outcome> {
     begin_call(std::move(changes), host().now() + host().timeout(), std::move(done));
   }
 
-  bool serve(std::string_view bytes, Caller caller, std::function<void(LeaderReply)> reply) final {
+  bool serve(std::string_view bytes, raft::Micros timeout,
+             std::function<void(LeaderReply)> reply) final {
     std::vector<Request> asked = decode_requests(bytes, requests_);
     if (asked.empty() || (asked.size() > 1 && !size_of_group(asked))) return false;
-    GroupDone done = [codec = codec_for(caller.newest_log_format), reply = std::move(reply)](
-                         const Answers& answers) { reply(encode_answers(answers, codec)); };
+    GroupDone done = [codec = outcomes_, reply = std::move(reply)](const Answers& answers) {
+      reply(encode_answers(answers, codec));
+    };
     if (auto refusal = this->closed()) {
       done(Answers(asked.size(), *refusal));
-    } else if (!adapt_all(asked)) {
-      done(Answers(asked.size(), Refusal{Reason::kBusy, std::string(kNeedsNewerFormat)}));
     } else if (is_read(effect_of(asked.front()))) {
-      serve_reads(std::move(asked), caller.timeout, std::move(done));
+      serve_reads(std::move(asked), timeout, std::move(done));
     } else if (bulk_weight(asked.front()) > 0) {
-      serve_bulk(std::move(asked), bytes.size(), caller.timeout, std::move(done));
+      serve_bulk(std::move(asked), bytes.size(), timeout, std::move(done));
     } else {
-      serve_changes(std::move(asked), bytes.size(), caller.timeout, std::move(done));
+      serve_changes(std::move(asked), bytes.size(), timeout, std::move(done));
     }
     return true;
   }
@@ -124,11 +124,6 @@ class LeaderService : public Proposer<Request, Outcome> {
   /// Answers a read from the leader's state, which has every change that was acknowledged before.
   /// Should use only records that are cached, or that needs_of() names.
   virtual Answer read(const Request& request) = 0;
-  /// Rewrites a request that the active log format does not allow, or returns false if that is not
-  /// possible. A whole group is refused then.
-  virtual bool adapt_to_log_format(Request& /*request*/) const { return true; }
-  /// Returns how to encode outcomes for a caller whose release has this log format.
-  virtual Codec<Outcome> codec_for(raft::LogFormat /*callers_format*/) const { return outcomes_; }
   /// Called before read(), and again after the keys have been loaded.
   virtual Needs needs_of(const Request& /*read*/) const { return {}; }
   /// Returns the reason if the leader must not queue this change. An override must end with full().
@@ -218,10 +213,6 @@ class LeaderService : public Proposer<Request, Outcome> {
     }
     return sum;
   }
-  bool adapt_all(std::vector<Request>& requests) const {
-    return std::ranges::all_of(requests,
-                               [this](Request& each) { return adapt_to_log_format(each); });
-  }
   raft::Micros time_left(const Call& call) const {
     const raft::Time now = host().now();
     return call.deadline > now ? call.deadline - now : 0;
@@ -233,22 +224,11 @@ class LeaderService : public Proposer<Request, Outcome> {
   static bool is_unknown(const Answer& answer) { return std::holds_alternative<Unknown>(answer); }
 
   void begin_call(std::vector<Request> requests, raft::Time deadline, GroupDone done) {
-    // Until it has applied an entry, a member does not know the log format. In that case, only the
-    // leader checks that the format allows the service. The same holds for a retry: a member that
-    // is catching up may see an old format by then, and its refusal would deny the first attempt.
-    const bool knows_format = host().state().position().index != raft::Index(0);
-    if (knows_format) {
-      const std::string old = adapt_all(requests) ? this->machine().obstacle(host().log_format())
-                                                  : std::string(kNeedsNewerFormat);
-      if (!old.empty()) return done(Answers(requests.size(), Refusal{Reason::kBusy, old}));
-    }
     const Effect effect = effect_of(requests.front());
     const auto call =
         std::make_shared<Call>(Call{std::move(requests), effect, deadline, std::move(done)});
     const std::optional<std::size_t> bytes = size_of_group(call->requests);
-    if (!bytes || !knows_format || !host().leads() || lifetime_.has_ended() || this->closed()) {
-      return attempt(call);
-    }
+    if (!bytes || !host().leads() || lifetime_.has_ended() || this->closed()) return attempt(call);
     // This member leads, so nothing needs to be encoded. The call keeps its requests for a retry.
     serve_changes(call->requests, *bytes, time_left(*call), [this, call](Answers answers) {
       if (std::ranges::any_of(answers, lacks_leader) && may_repeat(*call)) return attempt(call);

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "raft/log_format.h"
 #include "raft/types.h"
 #include "services/answer.h"
 #include "services/leader.h"
@@ -35,14 +36,6 @@ enum class Life {
 /// The encoded reply of a service at the leader. A Refusal means that no leader has carried out the
 /// request.
 using LeaderReply = Answer<std::string>;
-
-/// The member or the command that has sent a request to the leader.
-struct Caller {
-  /// How long it waits for the reply.
-  raft::Micros timeout = 0;
-  /// See net::ServiceCall::newest_log_format.
-  raft::LogFormat newest_log_format = raft::kNewestLogFormat;
-};
 
 /// The interface through which a service uses its member. Implemented by replica::Replica. Use only
 /// on the event loop's thread. Each callback is called exactly once, even during shutdown, except
@@ -79,9 +72,8 @@ class Host {
   /// Returns the replicated time to write into the next command.
   virtual std::uint64_t time_us() = 0;
   /// Appends the command to the log and returns its position. The command will be committed there
-  /// unless leadership changes. Fails if the command cannot be written, for instance because some
-  /// member runs a release without this service (StateMachine::obstacle). Call this only from
-  /// Service::propose().
+  /// unless leadership changes. Fails if the command cannot be written, for instance because
+  /// leadership is being transferred. Call this only from Service::propose().
   virtual Result<LogPosition> propose(std::string command) = 0;
   /// Notifies the other members as soon as the entry at `index` is committed. Without this call,
   /// they are notified with the next entry or heartbeat. Call this if clients of other members are
@@ -163,8 +155,8 @@ class Service {
   virtual void close() = 0;
 
   /// Handles a request that a member sent with Host::ask_leader(). Returns false if the service
-  /// does not support the request.
-  virtual bool serve(std::string_view request, Caller caller,
+  /// does not support the request. The caller waits for `timeout`.
+  virtual bool serve(std::string_view request, raft::Micros timeout,
                      std::function<void(LeaderReply)> reply) = 0;
   virtual RequestCounts request_counts() const { return {}; }
   /// Adds the metrics of this service (docs/metrics.md).
@@ -172,8 +164,6 @@ class Service {
   /// Returns the service's part of the status, in its own encoding, for its status::ServicePart. At
   /// most kMaxStatusBytes. Other releases read it too.
   virtual std::string status() const { return {}; }
-  /// Returns the bytes that follow status() for readers with peer protocol 6 or later.
-  virtual std::string added_status() const { return {}; }
   /// For tests: aborts if an invariant is broken.
   virtual void check_invariants() const {}
   /// For tests: returns true if the service counts no client and no request toward any limit.

@@ -2,19 +2,12 @@
 
 #include <algorithm>
 
-#include "base/check.h"
-
 namespace ticketd::services {
 
 void Census::add(std::string_view key, std::string_view value) {
   ++kinds_[static_cast<unsigned char>(key.front())];
   ++records_;
   digest_ += record_hash(key, value);
-}
-
-std::string StateMachine::obstacle(raft::LogFormat log_format) const {
-  if (log_format >= first_log_format()) return {};
-  return std::string(kNeedsNewerFormat);
 }
 
 void StateMachine::count(std::string_view, std::string_view, Census::Sums&) const {}
@@ -36,12 +29,6 @@ Result<std::unique_ptr<Command>> StateMachines::decode(std::string_view entry) c
                  ", which this ticketd does not know"};
   }
   return machine->decode(entry);
-}
-
-std::string StateMachines::obstacle(std::string_view entry, raft::LogFormat log_format) const {
-  const StateMachine* machine = owner_of(entry);
-  ENSURE(machine != nullptr);
-  return machine->obstacle(log_format);
 }
 
 const StateMachine* StateMachines::owner_of(std::string_view entry) const {

@@ -11,15 +11,10 @@
 #include <vector>
 
 #include "base/result.h"
-#include "raft/log_format.h"
 #include "services/position.h"
 #include "services/state_store.h"
 
 namespace ticketd::services {
-
-/// The error message for a request that the active log format does not allow.
-inline constexpr std::string_view kNeedsNewerFormat =
-    "this feature needs a newer log format: upgrade all members, then run `ticketd upgrade`";
 
 /// The content of a service's log entry.
 class Command {
@@ -71,7 +66,6 @@ struct Resumed {
   std::uint64_t time_us = 0;
   /// Milliseconds since 1970.
   std::uint64_t wall_clock_ms = 0;
-  raft::LogFormat log_format = raft::kOldestLogFormat;
 };
 
 /// Applies the log entries of one service. Has no state, so it is thread-safe.
@@ -80,12 +74,6 @@ class StateMachine {
   virtual ~StateMachine() = default;
   /// The first byte of this service's log entries. Must never change.
   virtual std::uint8_t number() const = 0;
-  /// The log format that introduced this service. Older releases, which lack the service, cannot
-  /// read this format. The value must never change once it has been released.
-  virtual raft::LogFormat first_log_format() const = 0;
-  /// Returns why the service cannot write entries in `log_format`, or an empty string if it can.
-  /// Before first_log_format() is active, some members may be unable to apply these entries.
-  std::string obstacle(raft::LogFormat log_format) const;
   /// Decodes an entry written by this release or an earlier one. On failure, the error message
   /// tells the user what to do.
   virtual Result<std::unique_ptr<Command>> decode(std::string_view entry) const = 0;
@@ -119,9 +107,6 @@ class StateMachines {
   const std::vector<const StateMachine*>& all() const { return all_; }
 
   Result<std::unique_ptr<Command>> decode(std::string_view entry) const;
-  /// Returns an empty string if `entry` can be written in `log_format`, and the reason otherwise.
-  /// The entry must belong to one of these services.
-  std::string obstacle(std::string_view entry, raft::LogFormat log_format) const;
   /// Returns true if `machine` handles the entry.
   static bool owns(const StateMachine& machine, std::string_view entry);
   bool accept(std::string_view key, std::string_view value) const;

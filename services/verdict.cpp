@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <array>
 
-#include "services/state_machine.h"
-
 namespace ticketd::services {
 namespace {
 
@@ -108,7 +106,7 @@ Verdict verdict_of(const Refusal& refusal) {
     case Reason::kUnknown:
       break;
   }
-  // This refusal may come from a released leader, which marks it only by its text.
+  // A leader marks this refusal only by its text.
   return refusal.message == kNeedsNewerFormat ? Verdict::kOldLogFormat : Verdict::kBusy;
 }
 

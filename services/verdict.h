@@ -11,7 +11,7 @@ namespace ticketd::services {
 
 /// How a request has ended. The numbers are part of the peer protocol, so add new ones at the end.
 enum class Verdict : std::uint8_t {
-  // The general verdicts of series. Release 1.0.0 knows only these.
+  // The general verdicts of series. See general().
   kDone,
   kRepeated,
   kNoSeries,
@@ -82,11 +82,15 @@ struct VerdictRow {
   bool may_retry;
 };
 
+/// The message of a Refusal for a request that the active log format does not allow.
+inline constexpr std::string_view kNeedsNewerFormat =
+    "this feature needs a newer log format: upgrade all members, then run `ticketd upgrade`";
+
 const VerdictRow& row_of(Verdict verdict);
 inline std::string_view name_of(Verdict verdict) { return row_of(verdict).name; }
 /// Omits kDone and kRepeated.
 std::span<const VerdictRow> refusal_rows();
-/// Returns the first verdict with the same status. Older releases know a verdict of series by it.
+/// Returns the first verdict with the same status. An outcome of series carries both.
 Verdict general(Verdict verdict);
 Verdict verdict_of(const Refusal& refusal);
 

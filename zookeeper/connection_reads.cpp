@@ -42,8 +42,6 @@ void Connection::start_read(const Request& request, const tree::FindNode& find) 
   const Op op = request.op;
   switch (op) {
     case Op::kPing:
-      // Echo the xid of the ping. ZooKeeper's clients always use -2, but the first release of
-      // `ticketd copy-tree` uses a different xid and expects to get it back.
       return answer(Code::kOk);
     case Op::kExists:
     case Op::kGetData:

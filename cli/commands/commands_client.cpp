@@ -102,7 +102,7 @@ int status(const StatusCommand& command, RpcClient& rpc) {
   const std::vector<status::MemberRow> members = status::merged_members(view);
   std::string warnings;
   for (const auto& notes :
-       {status::copy_notes(members), status::machine_notes(members, view.node.now_s()),
+       {status::copy_notes(members), status::machine_notes(members, view.node.time_s),
         status::sequence_notes(view), status::learner_notes(view)}) {
     for (const std::string& note : notes) warnings += "warning: " + note + "\n";
   }

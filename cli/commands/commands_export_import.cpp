@@ -259,13 +259,6 @@ int import_numbers(const ImportCommand& command, RpcClient& rpc) {
   if (!numbers) return fail(Error{"nothing was changed: " + numbers.error().message});
   const Result<Addresses> contacts = contacts_of(command.target);
   if (!contacts) return fail(contacts.error());
-  if (command.never_used) {
-    // The leader checks the format too, but not in a dry run, and not if its release is older.
-    const auto leader = expect<net::OverviewReply>(rpc.call_leader(*contacts, net::OverviewCall{}));
-    if (leader && leader->status.log_format < first_log_format(ticket::Kind::kCreate)) {
-      return fail(Error{"--never-used: " + std::string(services::kNeedsNewerFormat)});
-    }
-  }
   if (command.dry_run) return dry_run(*numbers, command, *contacts, rpc);
   const Result<LeftAlone> left_alone = move_all(*numbers, command, *contacts, rpc);
   if (!left_alone) return fail(left_alone.error());

@@ -58,7 +58,7 @@ int next(const NextCommand& command, RpcClient& rpc) {
                       "tickets are not taken twice"});
   }
   if (!taken) return fail(taken.error());
-  // A cluster ignores `highest` until its upgrade is complete.
+  // A leader of 1.3.0 ignores `highest` if it still holds an old log format.
   if (command.highest && taken->first <= *command.highest && !taken->replayed) {
     return fail(Error{ticket::behind_text(taken->first)});
   }

@@ -52,11 +52,6 @@ class MovementList {
 };
 
 std::string series_preview(const replica::RecoveryPlan& plan) {
-  if (plan.log_format() != plan.members.log_format()) {
-    return "Warning: --forward 0 activates log format " + std::to_string(plan.log_format()) +
-           ", so nodes with an earlier release cannot join.\nTo keep the old format, give "
-           "--forward 1 or more.\n";
-  }
   if (!plan.uses_series() || !plan.uses_sequences()) return "";
   return "Series do not move. They are paused until you resume them with your application's "
          "lists.\n";

@@ -15,7 +15,7 @@ constexpr std::chrono::milliseconds kBetweenRequests{50};
 constexpr std::uint64_t kReadTimeoutUs = 5'000'000;
 
 /// Number of pieces in flight. They carry 80 Mbit/s at a round trip of 300 ms, and stay within the
-/// limits of every release: Session::kUnreadBytesMax and Backups::kReadsMax.
+/// limits Session::kUnreadBytesMax and Backups::kReadsMax.
 constexpr int kPiecesAhead = 12;
 
 /// Returns the longest uptime of any member. Members share their traffic statistics, so this is

@@ -56,14 +56,7 @@ Result<series::Outcome> send_continuation(Continuation request, const std::strin
   request.period = place->period;
   request.last = place->number;
   if (const Status valid = check_new_period(*shown, request.period); !valid) return valid.error();
-  Result<series::Outcome> outcome = client.ask(request);
-  const series::Period& period = period_in(*shown, request.period);
-  const bool follows_import =
-      period.contents.imported > 0 && period.contents.imported == period.counts.documents();
-  if (outcome || !follows_import || !client.is_older_than(raft::kMovingInSince)) return outcome;
-  return Error{outcome.error().message +
-               ". Continuing after an import needs log format 8. Until then, import the last "
-               "number with the state gap"};
+  return client.ask(request);
 }
 
 }  // namespace

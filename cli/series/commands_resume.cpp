@@ -138,13 +138,6 @@ class Insertion {
       Result<Survey> survey = fetch(name, list);
       if (!survey) return Error{prefix(name) + survey.error().message};
       Plan plan = is_import_ ? plan_import(*survey, named_max) : plan_resume(*survey, named_max);
-      if (plan.goes_below_start && client_.is_older_than(raft::kMovingInSince)) {
-        plan.contradictions.push_back(
-            {"below-start",
-             "numbers below the start of the series need log format 8: upgrade all members and run "
-             "`ticketd upgrade`, or leave them out"});
-        ++plan.contradiction_count;
-      }
       if (command_.json) json_.add_plan(*survey, plan);
       if (plan.contradiction_count > 0) {
         std::string text =

@@ -166,12 +166,9 @@ int show_series(const SeriesCommand& command, SeriesClient& client) {
 int take_or_void(const SeriesCommand& command, SeriesClient& client) {
   const Result<series::Outcome> outcome = client.ask_for_verdict(*command.request);
   if (!outcome) return fail(outcome.error());
-  // A leader of 1.0.0 has only the general verdict.
-  const bool may_have_missed =
-      outcome->is_refused()
-          ? outcome->verdict == series::Verdict::kNumberAsReference ||
-                (outcome->verdict == series::Verdict::kConflict && outcome->documents.empty())
-          : !outcome->documents.front().number;
+  const bool may_have_missed = outcome->is_refused()
+                                   ? outcome->verdict == series::Verdict::kNumberAsReference
+                                   : !outcome->documents.front().number;
   const auto* voided = std::get_if<series::Void>(&*command.request);
   if (voided != nullptr && may_have_missed) note_if_number(command.name, voided->reference, client);
   if (outcome->is_refused()) return fail(client.refuse(outcome->verdict, outcome->message));

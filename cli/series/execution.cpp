@@ -39,26 +39,14 @@ Status send_additions(const Survey& survey, const Plan& plan, LineSender& sender
   return sender.flush();
 }
 
-/// Before log format 8, the leader skips known lines, so the result is checked.
-Status send_completions(const Survey& survey, const Plan& plan, LineSender& sender,
-                        SeriesClient& client) {
-  if (survey.completions.empty()) return {};
-  series::Document line;
+Status send_completions(const Survey& survey, const Plan& plan, LineSender& sender) {
   for (const Survey::Mismatch& each : survey.completions) {
     const Listed listed = survey.list.documents[each.position];
-    line = new_line(survey, plan, listed, listed.place.number);
+    series::Document line = new_line(survey, plan, listed, listed.place.number);
     line.reference = each.registered;
     if (Status sent = sender.add(line); !sent) return sent;
   }
-  if (Status sent = sender.flush(); !sent) return sent;
-  return client.find_all(
-      survey.summary().name, {line.reference}, [&](const series::Document& known) {
-        if ((line.date.is_set() && !known.date.is_set()) ||
-            (!line.fingerprint.empty() && known.fingerprint.empty()))
-          print_note(
-              "Warning: the known documents did not get their dates and fingerprints, which needs "
-              "log format 8. Run `ticketd upgrade`, and import the list again.");
-      });
+  return sender.flush();
 }
 
 }  // namespace
@@ -66,12 +54,6 @@ Status send_completions(const Survey& survey, const Plan& plan, LineSender& send
 Status carry_out(const Survey& survey, const Plan& plan, SeriesClient& client, Progress& progress) {
   const std::string& name = survey.summary().name;
   const std::uint64_t generation = generation_for(survey);
-  // An older log format has no imports, but would allow the continuations.
-  if (plan.source == series::Source::kImport && !plan.continuations.empty()) {
-    const series::Insert nothing{name,      plan.continuations.begin()->first, plan.source, {}, "",
-                                 generation};
-    if (Status allowed = client.change(nothing); !allowed) return allowed;
-  }
   for (const auto& [period, last] : plan.continuations) {
     if (Status done = client.change(series::Continue{name, period, last, "", generation}); !done)
       return done;
@@ -79,7 +61,7 @@ Status carry_out(const Survey& survey, const Plan& plan, SeriesClient& client, P
   LineSender sender(client, name, plan.source, progress, plan.documents + plan.skipped);
   sender.set_generation(generation);
   if (Status added = send_additions(survey, plan, sender); !added) return added;
-  return send_completions(survey, plan, sender, client);
+  return send_completions(survey, plan, sender);
 }
 
 Status send_voids(const Survey& survey, const Plan& plan, SeriesClient& client) {
@@ -91,7 +73,7 @@ Status send_voids(const Survey& survey, const Plan& plan, SeriesClient& client) 
     voids.emplace_back(
         series::Void{name, reference, survey.list.reason_for(reference), "", "", generation});
   }
-  // A void must repeat the register's fingerprint. An older log format has dropped the list's.
+  // A void must repeat the register's fingerprint. The list may have another one, or none.
   const auto references = std::views::keys(plan.voids);
   const Status found = client.find_all(
       name, {references.begin(), references.end()}, [&](const series::Document& known) {

@@ -9,7 +9,7 @@ namespace ticketd::cli {
 namespace {
 
 /// Leaves room for the last line, and for the rest of the request.
-constexpr std::size_t kLinesBytesMax = net::kClientBytesMax - (4 << 10);
+constexpr std::size_t kLinesBytesMax = net::kUsualRequestBytesMax - (4 << 10);
 /// Upper bound for the numbers and lengths of an encoded line, and for its users.
 constexpr std::size_t kLineFramingBytes = 64 + 2 * series::kUserBytesMax;
 

@@ -267,7 +267,6 @@ Plan plan_import(const Survey& survey, std::size_t named_max) {
     const std::uint64_t first =
         survey.first_line.contains(period) ? survey.first_line.at(period) : start;
     if (number < first) plan.before.try_emplace(period, first - 1);
-    if (number < start) plan.goes_below_start = true;
     if (listed.state == series::State::kVoid) ++plan.void_documents;
   });
   planner.count_gaps_from_before();

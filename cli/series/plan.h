@@ -37,8 +37,6 @@ struct Plan {
   std::set<std::string> late_cancellations{};
   /// Number of voids that an import leaves to `resume`, because a recovery has paused the series.
   std::uint64_t postponed_voids = 0;
-  /// True if numbers below the start of the series are added, which needs log format 8.
-  bool goes_below_start = false;
   /// Counts of the new lines. Skipped numbers become gaps in an import, and are lost otherwise.
   std::uint64_t documents = 0, void_documents = 0, skipped = 0;
   /// Why the plan ignores the columns date and fingerprint, if it does.

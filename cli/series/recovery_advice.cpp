@@ -32,10 +32,7 @@ std::string how_to_resume(const replica::RecoveryPlan& plan, const SuggestedComm
   }
   const std::string all = commands.with_options("ticketd series resume --all");
   if (lines.empty()) {
-    const bool is_old = plan.log_format() < raft::kSeriesSince;
-    return "Series are paused, although this data has none." +
-           (is_old ? " They need `" + commands.with_options("ticketd upgrade") + "` first." : "") +
-           "\nIf you had some, create them again "
+    return "Series are paused, although this data has none.\nIf you had some, create them again "
            "once the cluster runs, and run\n`" +
            commands.with_options("ticketd series resume NAME FILE") + "` for each.\nThen run `" +
            all + "`, so that new series can issue numbers.\n";

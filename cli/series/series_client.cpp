@@ -11,7 +11,6 @@
 #include "cli/options/values.h"
 #include "cli/progress.h"
 #include "cli/rpc/attempts.h"
-#include "net/wire/protocol_version.h"
 #include "net/wire/wire.h"
 #include "services/series/series.h"
 #include "services/series/text/words.h"
@@ -21,7 +20,7 @@ namespace {
 
 /// Maximum number of references in one request.
 constexpr std::size_t kReferencesMax = 400;
-static_assert((kReferencesMax + 2) * (series::kTextBytesMax + 16) < net::kClientBytesMax);
+static_assert((kReferencesMax + 2) * (series::kTextBytesMax + 16) < net::kUsualRequestBytesMax);
 
 /// Maximum number of requests in flight.
 constexpr std::size_t kRequestsAhead = 64;
@@ -35,13 +34,13 @@ std::string advice_for(const series::Request& change) {
 
 }  // namespace
 
-Result<series::Outcome> SeriesClient::ask(series::Request request) {
-  Result<series::Outcome> outcome = ask_for_verdict(std::move(request));
+Result<series::Outcome> SeriesClient::ask(const series::Request& request) {
+  Result<series::Outcome> outcome = ask_for_verdict(request);
   if (outcome && outcome->is_refused()) return Error{outcome->message};
   return outcome;
 }
 
-Result<series::Outcome> SeriesClient::ask_for_verdict(series::Request request) {
+Result<series::Outcome> SeriesClient::ask_for_verdict(const series::Request& request) {
   const bool is_batch = series::is_one_of<series::TakeMany>(request);
   // A frozen leader uses up the timeout. That must not end a long run, so a batch gets it twice.
   bool may_renew = is_batch;
@@ -69,25 +68,18 @@ Result<series::Outcome> SeriesClient::ask_for_verdict(series::Request request) {
 
 net::ServiceCall SeriesClient::call_for(const series::Request& request) const {
   const auto timeout_us = static_cast<std::uint64_t>(timeout_.count()) * 1'000;
-  return {series::kServiceNumber, encode(request), timeout_us, raft::kNewestLogFormat,
-          net::protocol_version_of(describe(request).first_log_format)};
+  return {series::kServiceNumber, encode(request), timeout_us};
 }
 
-series::Answer SeriesClient::attempt(series::Request& request) {
+series::Answer SeriesClient::attempt(const series::Request& request) {
   using services::Reason;
-  const raft::LogFormat format = describe(request).first_log_format;
   const Result<net::Reply> reply = rpc_.call_leader(contacts_, call_for(request));
   series::Answer answer = services::decode_answer(service_answer(reply), series::kOutcomeCodec);
   const auto* outcome = std::get_if<series::Outcome>(&answer);
   was_refused_ = is_forbidden(reply) || (outcome != nullptr && outcome->is_refused());
   auto* refusal = std::get_if<services::Refusal>(&answer);
   if (refusal == nullptr) return answer;
-  if (refusal->why == Reason::kRefused) {
-    // An older leader lacks this service, or this request.
-    if (rewrite_for(format - 1, request)) return attempt(request);
-    refusal->message = services::kNeedsNewerFormat;
-  } else if (refusal->why == Reason::kNoSpace ||
-             verdict_of(*refusal) == series::Verdict::kOldLogFormat) {
+  if (refusal->why == Reason::kNoSpace || verdict_of(*refusal) == series::Verdict::kOldLogFormat) {
     refusal->why = Reason::kRefused;  // do not wait for an operator
   }
   return answer;
@@ -104,14 +96,8 @@ Result<series::Outcome> SeriesClient::show(const std::string& name) {
   return all;
 }
 
-bool SeriesClient::is_older_than(raft::LogFormat format) {
-  rpc_.renew();
-  const auto status = first_answer<net::StatusReply>(rpc_, contacts_, net::StatusCall{});
-  return status && status->log_format < format;
-}
-
-Status SeriesClient::change(series::Request request) {
-  const Result<series::Outcome> outcome = ask(std::move(request));
+Status SeriesClient::change(const series::Request& request) {
+  const Result<series::Outcome> outcome = ask(request);
   return outcome ? Status() : outcome.error();
 }
 

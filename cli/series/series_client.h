@@ -24,11 +24,11 @@ class SeriesClient {
       : rpc_(rpc), contacts_(std::move(contacts)), timeout_(timeout) {}
 
   /// Repeats the request until it gets an answer, as long as that is safe. A refusal is an error.
-  Result<series::Outcome> ask(series::Request request);
+  Result<series::Outcome> ask(const series::Request& request);
   /// Like ask(), but a refusal by the series is an outcome.
-  Result<series::Outcome> ask_for_verdict(series::Request request);
+  Result<series::Outcome> ask_for_verdict(const series::Request& request);
   /// Like ask(), without the outcome.
-  Status change(series::Request request);
+  Status change(const series::Request& request);
   /// Makes independent changes that are safe to repeat, many in one round trip. Stops at the first
   /// error, when some of the later changes may already be done.
   Status change_all(const std::vector<series::Request>& requests);
@@ -45,8 +45,6 @@ class SeriesClient {
   /// Calls `on_document` for each of the references that the series knows.
   Status find_all(const std::string& name, const std::vector<std::string>& references,
                   const OnDocument& on_document);
-  /// Returns true if the status shows an older log format. The user may not be allowed to see it.
-  bool is_older_than(raft::LogFormat format);
   /// Returns true if the last request lacked a permission, or the series refused it.
   bool was_refused() const { return was_refused_; }
   /// Returns the series' refusal of the last request, or kOutcomeUnknown.
@@ -59,8 +57,7 @@ class SeriesClient {
 
  private:
   net::ServiceCall call_for(const series::Request& request) const;
-  /// May rewrite the request for a leader of release 0.1.0+1517.
-  series::Answer attempt(series::Request& request);
+  series::Answer attempt(const series::Request& request);
 
   RpcClient& rpc_;
   const std::vector<std::string> contacts_;

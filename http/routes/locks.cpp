@@ -237,7 +237,7 @@ void take_lock(LockExchange& given, lock::Locks& locks) {
     take.wait_ms = 0;  // the lock may be free, or this may be its holder's renewal
     return locks.ask(std::move(take), Responder(given, counted, taken_at_once));
   }
-  const Responder responder(given, counted, locks.keeps_place(take) ? taken_with_poll : taken);
+  const Responder responder(given, counted, take.poll != 0 ? taken_with_poll : taken);
   locks.take(std::move(take), responder.has_left(), responder);
 }
 

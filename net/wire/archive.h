@@ -130,10 +130,8 @@ class Writer : public Archive<Writer> {
     append_string(value.substr(0, kProseBytesMax));
   }
   void bytes(const char*, const raft::Payload& value) { append_string(value.view()); }
-  /// Encodes the configuration. Protocol versions below 3 get the oldest log format, because those
-  /// peers cannot read newer formats.
   void configuration(const char*, const raft::Configuration& value) {
-    append_string((since(3) ? value : value.in_format(raft::kOldestLogFormat)).encode());
+    append_string(value.encode());
   }
   void check_configuration(const char*, const raft::Payload&) {}
 

@@ -109,11 +109,8 @@ struct ServiceCall {
   std::string request;
   /// How long the caller waits for the reply, in microseconds.
   std::uint64_t timeout_us = 0;
-  /// The newest log format of the caller's release, which tells what replies it can decode. Older
-  /// releases do not send it.
-  raft::LogFormat newest_log_format = 0;
-  /// The oldest protocol version whose nodes can decode `request`. Not sent.
-  std::uint8_t oldest_version = 0;
+  /// The newest log format of the caller's release, which tells what replies it can decode.
+  raft::LogFormat newest_log_format = raft::kNewestLogFormat;
 
   bool operator==(const ServiceCall&) const = default;
 };

@@ -13,25 +13,25 @@
 
 namespace ticketd::net {
 
-/// Appends the message to `out`, as a frame in the given protocol version. Truncates human-readable
-/// text that is too long. Aborts the process if the message is invalid in any other way, that is,
-/// if decode() would reject it.
-void encode(const Hello& message, std::string& out, std::uint8_t version = kProtocolVersion);
-void encode(const ClientHello& message, std::string& out, std::uint8_t version = kProtocolVersion);
-void encode(const Welcome& message, std::string& out, std::uint8_t version = kProtocolVersion);
-void encode(const Refused& message, std::string& out, std::uint8_t version = kProtocolVersion);
-void encode(const Probe& message, std::string& out, std::uint8_t version = kProtocolVersion);
-void encode(const Probed& message, std::string& out, std::uint8_t version = kProtocolVersion);
-void encode(const raft::Message& message, std::string& out,
-            std::uint8_t version = kProtocolVersion);
-void encode(const MemberStatus& message, std::string& out, std::uint8_t version = kProtocolVersion);
-void encode(const Request& message, std::string& out, std::uint8_t version = kProtocolVersion);
-void encode(const Response& message, std::string& out, std::uint8_t version = kProtocolVersion);
-void encode(const Frame& frame, std::string& out, std::uint8_t version = kProtocolVersion);
+/// Appends the message to `out`, as a frame. Truncates human-readable text that is too long. Aborts
+/// the process if the message is invalid in any other way, that is, if decode() would reject it.
+void encode(const Hello& message, std::string& out);
+void encode(const ClientHello& message, std::string& out);
+void encode(const Welcome& message, std::string& out);
+void encode(const Refused& message, std::string& out);
+void encode(const Probe& message, std::string& out);
+void encode(const Probed& message, std::string& out);
+void encode(const raft::Message& message, std::string& out);
+void encode(const MemberStatus& message, std::string& out);
+void encode(const Request& message, std::string& out);
+void encode(const Response& message, std::string& out);
+void encode(const Frame& frame, std::string& out);
+/// Like encode(), in kFirstProtocolVersion. Use it only to tell a program that it is too old.
+void encode_for_any_release(const Refused& message, std::string& out);
 
 /// Call this before encoding a call that contains user input. Fails if the call cannot be encoded.
-/// The error names the field, or says that the version does not support the call.
-Status check(const Call& call, std::uint8_t version = kProtocolVersion);
+/// The error names the field.
+Status check(const Call& call);
 
 FrameType type_of(const Frame& frame);
 

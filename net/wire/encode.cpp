@@ -36,7 +36,8 @@ std::uint64_t number_in(const char* place, std::index_sequence<I...>) {
 
 /// Writes the payload first, because the header contains its length and checksum.
 template <class Message>
-void encode_message(const Message& message, std::uint8_t version, std::string& out) {
+void encode_message(const Message& message, std::string& out,
+                    std::uint8_t version = kProtocolVersion) {
   const std::size_t begin = out.size();
   out.append(kHeaderBytes, '\0');
   Writer writer(out, version);
@@ -59,49 +60,31 @@ void encode_message(const Message& message, std::uint8_t version, std::string& o
 
 }  // namespace
 
-void encode(const Hello& message, std::string& out, std::uint8_t version) {
-  encode_message(message, version, out);
-}
-void encode(const ClientHello& message, std::string& out, std::uint8_t version) {
-  encode_message(message, version, out);
-}
-void encode(const Welcome& message, std::string& out, std::uint8_t version) {
-  encode_message(message, version, out);
-}
-void encode(const Refused& message, std::string& out, std::uint8_t version) {
-  encode_message(message, version, out);
-}
-void encode(const Probe& message, std::string& out, std::uint8_t version) {
-  encode_message(message, version, out);
-}
-void encode(const Probed& message, std::string& out, std::uint8_t version) {
-  encode_message(message, version, out);
-}
-void encode(const MemberStatus& message, std::string& out, std::uint8_t version) {
-  encode_message(message, version, out);
-}
-void encode(const Request& message, std::string& out, std::uint8_t version) {
-  encode_message(message, version, out);
-}
-void encode(const Response& message, std::string& out, std::uint8_t version) {
-  encode_message(message, version, out);
+void encode(const Hello& message, std::string& out) { encode_message(message, out); }
+void encode(const ClientHello& message, std::string& out) { encode_message(message, out); }
+void encode(const Welcome& message, std::string& out) { encode_message(message, out); }
+void encode(const Refused& message, std::string& out) { encode_message(message, out); }
+void encode(const Probe& message, std::string& out) { encode_message(message, out); }
+void encode(const Probed& message, std::string& out) { encode_message(message, out); }
+void encode(const MemberStatus& message, std::string& out) { encode_message(message, out); }
+void encode(const Request& message, std::string& out) { encode_message(message, out); }
+void encode(const Response& message, std::string& out) { encode_message(message, out); }
+
+void encode(const raft::Message& message, std::string& out) {
+  std::visit([&out](const auto& each) { encode_message(each, out); }, message);
 }
 
-void encode(const raft::Message& message, std::string& out, std::uint8_t version) {
-  std::visit([&out, version](const auto& each) { encode_message(each, version, out); }, message);
+void encode(const Frame& frame, std::string& out) {
+  std::visit([&out](const auto& each) { encode(each, out); }, frame);
 }
 
-void encode(const Frame& frame, std::string& out, std::uint8_t version) {
-  std::visit([&out, version](const auto& each) { encode(each, out, version); }, frame);
+void encode_for_any_release(const Refused& message, std::string& out) {
+  encode_message(message, out, kFirstProtocolVersion);
 }
 
-Status check(const Call& call, std::uint8_t version) {
-  const auto* service_call = std::get_if<ServiceCall>(&call);
-  if (service_call != nullptr && version < service_call->oldest_version) {
-    return Error{"the request needs a newer protocol version"};
-  }
+Status check(const Call& call) {
   std::string bytes;
-  Writer writer(bytes, version);
+  Writer writer(bytes);
   writer.alternative("kind", call);
   if (!writer.ok()) {
     return Error{writer.fault()};

@@ -88,18 +88,8 @@ void fields(A& wire, M& m) {
 template <class A, Like<raft::Addresses> M>
 void fields(A& wire, M& m) {
   wire.text("peer", m.peer, raft::Addresses::kMaxAddressBytes);
-  if (wire.since(3)) {
-    wire.list("front_ends", m.front_ends, raft::Addresses::kMaxFrontEnds);
-    wire.require(m.is_valid(), "the list of client addresses is unsorted or has an empty field");
-    return;
-  }
-  for (const char* name : {"http", "redis"}) {
-    std::string address = m.of(name);
-    wire.text(name, address, raft::Addresses::kMaxAddressBytes);
-    if constexpr (A::kReads) {
-      m.set(name, std::move(address));
-    }
-  }
+  wire.list("front_ends", m.front_ends, raft::Addresses::kMaxFrontEnds);
+  wire.require(m.is_valid(), "the list of client addresses is unsorted or has an empty field");
 }
 
 template <class A, Like<raft::SnapshotId> M>

@@ -13,8 +13,8 @@
 //   wire.alternative("name", variant)  the index of the alternative (from 1), then its fields
 //   wire.require(condition, "why")     a condition between fields; a Reader fails if it is false
 //
-// Fields that a later protocol version has added are inside `if (wire.since(VERSION))`. Programs
-// that use an older version neither send nor expect them.
+// A field is inside `if (wire.since(VERSION))` if the last release sends its message in an earlier
+// version too.
 #pragma once
 
 #include <cstddef>
@@ -41,17 +41,13 @@ void fields(A& wire, M& m) {
   wire("addresses", m.addresses);
   wire("newest_format", m.newest_format);
   wire("configuration_index", m.configuration_index);
-  if (wire.since(3)) {
-    wire("log_format", m.log_format);
-  }
-  if (wire.since(8)) wire("activity", m.activity);
+  wire("log_format", m.log_format);
+  wire("activity", m.activity);
 }
 
 template <class A, Like<ClientHello> M>
 void fields(A& wire, M& m) {
-  if (wire.since(3)) {
-    wire.text("secret", m.token, kTokenBytesMax);
-  }
+  wire.text("secret", m.token, kTokenBytesMax);
 }
 
 template <class A, Like<Welcome> M>
@@ -73,8 +69,7 @@ void fields(A& wire, M& m) {
 
 template <class A, Like<Probe> M>
 void fields(A& wire, M& m) {
-  wire.require(wire.since(3), "the peer runs an older ticketd that lacks this message type");
-  if (wire.since(6)) wire("permits_founding", m.permits_founding);
+  wire("permits_founding", m.permits_founding);
 }
 
 template <class A, Like<Probed> M>
@@ -92,7 +87,7 @@ void fields(A& wire, M& m) {
     wire.text("founder", m.founders[i], raft::Addresses::kMaxAddressBytes);
   }
   wire.prose("waits_for", m.waits_for);
-  if (wire.since(8)) wire("activity", m.activity);
+  wire("activity", m.activity);
 }
 
 // --- Requests ------------------------------------------------------------------------------------
@@ -112,13 +107,12 @@ void change_fields(A& wire, M& m) {
   wire.text("sequence", m.sequence, ticket::kMaxNameBytes);
   wire("value", m.value);
   wire.text("key", m.key, ticket::kMaxKeyBytes);
-  if (wire.since(8)) wire("highest", m.highest);
+  wire("highest", m.highest);
   wire.require(!m.highest || m.kind == ticket::Kind::kTake, "only a take may have a highest");
   wire.require(m.key.empty() || ticket::is_key(m.key), "key is not visible ASCII");
   wire.require(m.kind != ticket::Kind::kRaiseBeginning && m.kind != ticket::Kind::kCreate,
                "only a recovery or an import may make this change");
   if (is_for_counters(m.kind)) {
-    wire.require(wire.since(5), "the peer runs an older ticketd that lacks counters");
     wire.require(!m.sequence.empty() && m.key.empty(), "a counter needs a name, and has no key");
     wire.require(m.kind != ticket::Kind::kRead || m.value == 0, "a read must not have a value");
   }
@@ -147,7 +141,6 @@ void fields(A& wire, M& m) {
 
 template <class A, Like<ForwardCall> M>
 void fields(A& wire, M& m) {
-  wire.require(wire.since(4), "the peer runs an older ticketd that lacks this message type");
   wire.list("requests", m.requests, ticket::kMaxGroup);
   wire("timeout_us", m.timeout_us);
   wire("call_id", m.id);
@@ -190,26 +183,16 @@ void fields(A& wire, M& m) {
 }
 
 template <class A, class M>
-requires Like<M, StatusCall> || Like<M, MembersCall> || Like<M, LeaveCall>
+requires Like<M, StatusCall> || Like<M, MembersCall> || Like<M, LeaveCall> ||
+    Like<M, UpgradeCall> || Like<M, OverviewCall>
 void fields(A&, M&) {}
-
-template <class A, Like<UpgradeCall> M>
-void fields(A& wire, M&) {
-  wire.require(wire.since(3), "the peer runs an older ticketd that lacks this message type");
-}
 
 template <class A, Like<ServiceCall> M>
 void fields(A& wire, M& m) {
-  wire.require(wire.since(3), "the peer runs an older ticketd that lacks this message type");
   wire("service", m.service);
   wire.text("request", m.request, services::kMaxCallBytes);
   wire("timeout_us", m.timeout_us);
-  if (wire.since(7)) wire("newest_log_format", m.newest_log_format);
-}
-
-template <class A, Like<OverviewCall> M>
-void fields(A& wire, M&) {
-  wire.require(wire.since(3), "the peer runs an older ticketd that lacks this message type");
+  wire("newest_log_format", m.newest_log_format);
 }
 
 template <class A, Like<JoinCall> M>
@@ -219,14 +202,9 @@ void fields(A& wire, M& m) {
   wire("replace", m.replace);
   wire("addresses", m.addresses);
   wire("newest_format", m.newest_format);
-  if (wire.since(3)) {
-    wire("spare_living", m.spare_living);
-    wire("learner", m.learner);
-    wire("is_member", m.is_member);
-  }
-  wire.require(!m.learner || wire.since(3),
-               "the other side runs an older ticketd, which does not support permanent learners: "
-               "upgrade it first");
+  wire("spare_living", m.spare_living);
+  wire("learner", m.learner);
+  wire("is_member", m.is_member);
 }
 
 template <class A, Like<RemoveCall> M>
@@ -242,7 +220,6 @@ void fields(A& wire, M& m) {
 
 template <class A, Like<BackupCall> M>
 void fields(A& wire, M& m) {
-  wire.require(wire.since(3), "the peer runs an older ticketd that lacks this message type");
   wire("at_least", m.at_least);
   wire("mark", m.snapshot_id);
   wire.fixed("file_id", m.file_id);
@@ -257,10 +234,8 @@ void fields(A& wire, M& m) {
   wire("first", m.first);
   wire("count", m.count);
   wire("replayed", m.replayed);
-  if (wire.since(4)) {
-    wire.varint("times", m.times, ticket::kMaxTimes);
-    wire.require(m.times > 0, "times is 0");
-  }
+  wire.varint("times", m.times, ticket::kMaxTimes);
+  wire.require(m.times > 0, "times is 0");
 }
 
 template <class A, Like<ticket::Found> M>
@@ -304,20 +279,16 @@ void fields(A& wire, M& m) {
   wire.prose("message", m.message);
   wire.text("leader_peer_address", m.leader_peer_address, raft::Addresses::kMaxAddressBytes);
   wire("replayed", m.replayed);
-  if (wire.since(3)) {
-    wire("leaderless", m.leaderless);
-  }
+  wire("leaderless", m.leaderless);
 }
 
 template <class A, Like<ServiceReply> M>
 void fields(A& wire, M& m) {
-  wire.require(wire.since(3), "the peer runs an older ticketd that lacks this message type");
   wire.text("reply", m.reply, services::kMaxCallBytes);
 }
 
 template <class A, Like<BackupReply> M>
 void fields(A& wire, M& m) {
-  wire.require(wire.since(3), "the peer runs an older ticketd that lacks this message type");
   wire("mark", m.piece.snapshot_id);
   wire.fixed("file_id", m.piece.file_id);
   wire("total_bytes", m.piece.total_bytes);
@@ -341,7 +312,6 @@ void fields(A& wire, M& m) {
 
 template <class A, Like<ForwardReply> M>
 void fields(A& wire, M& m) {
-  wire.require(wire.since(4), "the peer runs an older ticketd that lacks this message type");
   wire.list("answers", m.answers, ticket::kMaxGroup);
 }
 

@@ -15,7 +15,18 @@ namespace {
 /// A buffer that has grown beyond this size is freed as soon as it is empty. Clients keep less,
 /// because there may be many of them.
 std::size_t kept_bytes_max(Expected expected) {
-  return expected == Expected::kRequests ? kClientBytesMax : std::size_t{1} << 20;
+  return expected == Expected::kRequests ? kUsualRequestBytesMax : std::size_t{1} << 20;
+}
+
+bool is_raft(FrameType type) {
+  return type >= FrameType::kVoteRequest && type <= FrameType::kTimeoutNowRequest;
+}
+
+/// Returns true if a program of this release or the last one may send such a frame.
+bool is_current(std::uint8_t version, FrameType type) {
+  return version == kProtocolVersion ||
+         (version == kFirstProtocolVersion &&
+          (is_raft(type) || type == FrameType::kRefused || type == FrameType::kMemberStatus));
 }
 
 bool may_come(Expected expected, FrameType type) {
@@ -28,12 +39,10 @@ bool may_come(Expected expected, FrameType type) {
     case Expected::kProbeAnswer:
       return type == FrameType::kProbed || type == FrameType::kRefused;
     case Expected::kControl:
-      return (type >= FrameType::kVoteRequest && type <= FrameType::kTimeoutNowRequest &&
-              type != FrameType::kSnapshotRequest) ||
+      return (is_raft(type) && type != FrameType::kSnapshotRequest) ||
              type == FrameType::kMemberStatus || type == FrameType::kRequest;
     case Expected::kBulk:
-      return type == FrameType::kSnapshotRequest || type == FrameType::kAppendRequest ||
-             type == FrameType::kHeartbeatRequest;
+      return type == FrameType::kSnapshotRequest || type == FrameType::kHeartbeatRequest;
     case Expected::kRequests:
       return type == FrameType::kRequest;
     case Expected::kResponses:
@@ -44,7 +53,7 @@ bool may_come(Expected expected, FrameType type) {
   UNREACHABLE("unknown value of Expected");
 }
 
-std::size_t payload_max(Expected expected, std::uint8_t version) {
+std::size_t payload_max(Expected expected) {
   switch (expected) {
     case Expected::kHello:
     case Expected::kHelloAnswer:
@@ -54,7 +63,7 @@ std::size_t payload_max(Expected expected, std::uint8_t version) {
     case Expected::kBulk:
       return kMemberBytesMax;
     case Expected::kRequests:
-      return version >= kOldestVersionOfLargeRequests ? kLargeRequestBytesMax : kClientBytesMax;
+      return kRequestBytesMax;
     case Expected::kResponses:
     case Expected::kControlResponses:
       return kResponseBytesMax;
@@ -104,20 +113,17 @@ void FrameDecoder::feed(std::string_view bytes) {
   }
 }
 
-Status FrameDecoder::check_header(std::string_view bytes) const {
+Status FrameDecoder::check_header(std::string_view bytes) {
   const std::size_t magic = std::min(bytes.size(), kMagic.size());
   if (bytes.substr(0, magic) != kMagic.substr(0, magic)) {
     return Error{"not the peer protocol: the connection starts with " +
                  check_detail::quoted(bytes.substr(0, 16))};
   }
-  if (bytes.size() > kVersionOffset) {
-    const std::uint8_t version = byte_at(bytes, kVersionOffset);
-    if (version < kOldestProtocolVersion || version > kProtocolVersion) {
-      return Error{"the other side speaks version " + std::to_string(version) +
-                   " of the peer protocol, but this ticketd speaks versions " +
-                   std::to_string(kOldestProtocolVersion) + " to " +
-                   std::to_string(kProtocolVersion) + "; upgrade the older of the two"};
-    }
+  const std::uint8_t version = bytes.size() > kVersionOffset ? byte_at(bytes, kVersionOffset) : 0;
+  if (version > kProtocolVersion) {
+    return Error{"the other side speaks version " + std::to_string(version) +
+                 " of the peer protocol, but this ticketd speaks version " +
+                 std::to_string(kProtocolVersion) + "; upgrade this one"};
   }
   if (bytes.size() < kHeaderBytes) {
     return {};
@@ -125,8 +131,13 @@ Status FrameDecoder::check_header(std::string_view bytes) const {
   const std::uint8_t type = byte_at(bytes, kTypeOffset);
   const std::uint32_t length = length_in(bytes);
   const std::uint16_t check = ByteReader(bytes.substr(kCheckOffset)).u16();
-  if (check != header_check(byte_at(bytes, kVersionOffset), type, length)) {
+  if (check != header_check(version, type, length)) {
     return Error{"a frame header is damaged"};
+  }
+  if (!is_current(version, static_cast<FrameType>(type))) {
+    is_peer_outdated_ = true;
+    return Error{"version " + std::to_string(version) +
+                 " of the peer protocol is too old: " + std::string(kUpgradeAdvice)};
   }
   const char* name = to_string(static_cast<FrameType>(type));
   if (name == nullptr) {
@@ -135,7 +146,7 @@ Status FrameDecoder::check_header(std::string_view bytes) const {
   if (!may_come(expected_, static_cast<FrameType>(type))) {
     return Error{std::string("a ") + name + " is not allowed at this point"};
   }
-  const std::size_t length_max = payload_max(expected_, byte_at(bytes, kVersionOffset));
+  const std::size_t length_max = payload_max(expected_);
   if (length > length_max) {
     return Error{std::string("a ") + name + " of " + std::to_string(length) +
                  " bytes exceeds the limit of " + std::to_string(length_max)};
@@ -145,10 +156,13 @@ Status FrameDecoder::check_header(std::string_view bytes) const {
 
 Result<std::optional<Frame>> FrameDecoder::next() {
   Result<std::optional<Frame>> frame = std::optional<Frame>();
-  if (!fault_) {
+  while (!fault_) {
+    const std::size_t before = buffered();
     if (Status status = take(*frame); !status) {
       fault_ = std::move(status).error();
     }
+    const bool was_skipped = !*frame && buffered() < before;
+    if (!was_skipped) break;
   }
   if (fault_) {
     frame = *fault_;
@@ -175,9 +189,12 @@ Status FrameDecoder::take(std::optional<Frame>& frame) {
     return Error{std::string("the checksum of a ") + to_string(type) +
                  " does not match: it was damaged in transit"};
   }
-  version_ = byte_at(bytes, kVersionOffset);
-  if (Status status = decode(type, payload, version_, frame); !status) {
-    return status;
+  // A report in the first version lacks most fields, and a complete one follows soon.
+  const std::uint8_t version = byte_at(bytes, kVersionOffset);
+  if (version != kFirstProtocolVersion || type != FrameType::kMemberStatus) {
+    if (Status status = decode(type, payload, version, frame); !status) {
+      return status;
+    }
   }
   begin_ += kHeaderBytes + payload.size();
   if (begin_ == end_) {

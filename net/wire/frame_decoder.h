@@ -24,7 +24,8 @@ enum class Expected : std::uint8_t {
   /// The listener awaits frames from a member on the control lane: MemberStatus, Request, and all
   /// Raft messages except SnapshotRequest.
   kControl,
-  /// The listener awaits frames from a member on the bulk lane: SnapshotRequest and AppendRequest.
+  /// The listener awaits frames from a member on the bulk lane: SnapshotRequest and
+  /// HeartbeatRequest.
   kBulk,
   /// The listener awaits Request from a client.
   kRequests,
@@ -55,8 +56,8 @@ class FrameDecoder {
   /// because the frame boundary is lost.
   Result<std::optional<Frame>> next();
 
-  /// The protocol version of the last frame.
-  std::uint8_t version() const { return version_; }
+  /// Returns true if next() has failed because the other side is older than the last release.
+  bool is_peer_outdated() const { return is_peer_outdated_; }
 
   /// Number of buffered bytes, and size of the buffer.
   std::size_t buffered() const { return end_ - begin_; }
@@ -65,8 +66,8 @@ class FrameDecoder {
  private:
   std::string_view unread() const { return {buffer_.get() + begin_, buffered()}; }
   /// Validates as much of the header as has arrived.
-  Status check_header(std::string_view bytes) const;
-  /// Stores the next frame in `frame`, if it is complete.
+  Status check_header(std::string_view bytes);
+  /// Consumes the next frame, if it is complete. Stores it in `frame`, unless it must be skipped.
   Status take(std::optional<Frame>& frame);
 
   std::unique_ptr<char[]> buffer_;
@@ -75,7 +76,7 @@ class FrameDecoder {
   std::size_t begin_ = 0;
   std::size_t end_ = 0;
   Expected expected_;
-  std::uint8_t version_ = 0;
+  bool is_peer_outdated_ = false;
   std::optional<Error> fault_;
 };
 

@@ -1,13 +1,11 @@
 // The first frames of a connection on the peer port.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "net/wire/protocol_version.h"
 #include "raft/configuration.h"
 #include "raft/types.h"
 
@@ -16,7 +14,7 @@ namespace ticketd::net {
 enum class Lane : std::uint8_t {
   /// Raft messages, status and requests.
   kControl = 0,
-  /// Snapshot chunks and large entries, so that they never delay a heartbeat.
+  /// Snapshot chunks, so that they never delay a heartbeat, and copies of delayed heartbeats.
   kBulk = 1,
 };
 
@@ -65,16 +63,6 @@ struct Welcome {
 
   bool operator==(const Welcome&) const = default;
 };
-
-/// Returns the newest protocol version that the listener is known to support. An older release
-/// rejects a version by closing the connection, but so does a proxy. Only the Welcome tells them
-/// apart: every release has raised both the log format and the protocol version by one.
-inline std::uint8_t newest_version_of(const Welcome& welcome) {
-  static_assert(raft::kNewestLogFormat == kProtocolVersion + 1,
-                "raise both numbers, or map each release's log format to its version here");
-  return static_cast<std::uint8_t>(
-      std::clamp(welcome.newest_format, raft::kOldestLogFormat, raft::kNewestLogFormat) - 1);
-}
 
 /// The listener's answer if it refuses the connection. The listener closes the connection
 /// afterwards.

@@ -10,9 +10,7 @@
 
 #include "base/durability.h"
 #include "base/metrics/traffic.h"
-#include "base/text/times.h"
 #include "net/tls/mode.h"
-#include "net/wire/protocol_version.h"
 #include "raft/configuration.h"
 #include "raft/role.h"
 #include "raft/types.h"
@@ -65,7 +63,7 @@ struct FenceReport {
   std::uint64_t replaced_for_us = 0;
   /// The replacement's cluster id, or 0 if it is unknown.
   std::uint64_t replacement_id = 0;
-  /// Time since the replacement last answered a member. Unset if the release does not report it.
+  /// Time since the replacement last answered a member. Unset unless the member is fenced.
   std::optional<std::uint64_t> replacement_silent_for_us{};
   /// Ids of the copies that never replace this cluster. At most kPrevailedOverMax.
   std::vector<std::uint64_t> prevailed_over{};
@@ -89,28 +87,25 @@ struct MemberStatus {
   /// Addresses of the sender. The handshake carries them too, but a member may have missed the
   /// sender's latest handshake, or received handshakes out of order.
   raft::Addresses addresses{};
-  /// Time since the sender started. Unset if the sender's release does not report it.
+  /// Time since the sender started.
   std::optional<std::uint64_t> uptime_us{};
   /// If space_low is set: true if the disk is nearly full, false if the database (--db-size) is.
-  /// Unset if the sender's release does not report this.
   std::optional<bool> disk_short{};
-  /// Version of ticketd that the sender runs. Empty if the sender's release does not report it.
+  /// Version of ticketd that the sender runs.
   std::string version{};
   /// Unix time of the last backup through any member, or 0 if it is not known. This field and
   /// peak_rate are not stored on disk, so a restarted member learns them from the other members.
   std::uint64_t last_backup_s = 0;
   /// The number of tickets in the busiest minute of the current day, and of the day before.
   ticket::PeakRate peak_rate{};
-  /// The sender's TLS settings. Unset if the sender's release does not report them.
+  /// The sender's TLS settings. Unset if its transport has no TLS, as in the simulator.
   std::optional<TlsReport> tls{};
-  /// Counts of the sender's answers to clients since it started. Zeros if the sender's release does
-  /// not report them.
+  /// Counts of the sender's answers to clients since it started.
   metrics::Answers answers{};
   /// Fingerprint of the sender's access file: 8 hexadecimal digits, or "none" without such a file.
-  /// Empty if the sender's release does not report it.
   std::string access{};
   /// Earliest expiration time of the sender's certificates, as Unix time. 0 if the sender has no
-  /// certificate, or does not report the time.
+  /// certificate.
   std::uint64_t certificate_end_s = 0;
   /// True if the sender's certificate does not match the host name that it advertises to clients.
   bool certificate_misfits = false;
@@ -118,43 +113,36 @@ struct MemberStatus {
   std::uint64_t counters_hash = 0;
   /// The name of a held lock that a Redis client of the sender probably meant as a counter.
   std::string mistaken_counter{};
-  /// Unix time at which the sender last finished verifying all of its data. 0 if it never has, or
-  /// does not report the time.
+  /// Unix time at which the sender last finished verifying all of its data. 0 if it never has.
   std::uint64_t verified_s = 0;
-  /// The sender's --verify-interval. 0 if it never verifies its data, or does not report this.
+  /// The sender's --verify-interval. 0 if it never verifies its data.
   std::uint64_t verify_interval_s = 0;
   /// Number of times that the sender's data directory has ever been repaired.
   std::uint64_t repairs = 0;
   /// Unix times of the repairs in the last week, oldest first. At most kRepairsShownMax.
   std::vector<std::uint64_t> repaired_s{};
-  /// The sender's --db-size, and how much of it is in use. 0 if it does not report them.
+  /// The sender's --db-size, and how much of it is in use.
   std::uint64_t map_bytes = 0;
   std::uint64_t used_bytes = 0;
-  /// Unix time by the sender's own clock. 0 if it does not report the time.
+  /// Unix time by the sender's own clock.
   std::uint64_t clock_ms = 0;
   /// How far that clock is from the other voters' clocks. 0 if it is close enough.
   std::uint64_t clock_error_s = 0;
   bool disk_hangs = false;
   /// True if the sender's machine often keeps it from running.
   bool is_starved = false;
-  /// The time of this report on the sender's monotonic clock. 0 if it does not measure its links.
+  /// The time of this report on the sender's monotonic clock.
   std::uint64_t sent_us = 0;
   std::vector<LinkReport> links{};
-  /// Duration of the sender's slowest recent checkpoint. Unset if its release does not report it.
+  /// Duration of the sender's slowest recent checkpoint.
   std::optional<std::uint64_t> checkpoint_us{};
   /// The trouble that has recently ended the sender's leadership.
   Trouble rests_after = Trouble::kNone;
   /// The term whose leader has failed the sender's replica::LinkTrial, or 0.
   raft::Term doubted_term{};
-  /// Unset if the sender's release cannot be fenced.
   std::optional<FenceReport> fence{};
   bool is_stopping = false;
 
-  /// Missing fields do not show the release: a report that waits for a connection has the oldest
-  /// form.
-  bool release_supports(std::uint8_t protocol_version) const {
-    return protocol_version_of(std::max(newest_format, raft::kOldestLogFormat)) >= protocol_version;
-  }
   bool is_fenced() const { return fence && !fence->replacement.empty(); }
   const LinkReport* link_with(raft::MemberId member) const {
     const auto found = std::ranges::find(links, member, &LinkReport::member);
@@ -174,13 +162,13 @@ struct MemberView {
   std::optional<std::uint64_t> last_heard_us;
   std::optional<MemberStatus> status;
   /// Why the answering node cannot connect to the member's peer address. Empty if it can connect,
-  /// has not tried, or does not report the reason.
+  /// or has not tried.
   std::string unreachable{};
   /// True if this member is missing from the answering node's --cluster list. Set only if that list
   /// contains the answering node itself.
   bool unlisted = false;
   /// Why the leader cannot rely on the member to store entries, such as "is receiving a snapshot".
-  /// Empty if the member keeps up, or if the answering node does not lead or does not report this.
+  /// Empty if the member keeps up, or if the answering node does not lead.
   std::string behind{};
 
   bool operator==(const MemberView&) const = default;
@@ -194,8 +182,7 @@ struct HeldLock {
   std::uint64_t number = 0;
   std::uint64_t since_ms = 0;
   std::uint64_t waiting = 0;
-  /// The time that is left. Unset if the lock never expires, or if the node's release does not
-  /// report the time.
+  /// The time that is left. Unset if the lock never expires.
   std::optional<std::uint64_t> expires_in_ms{};
   bool never_expires = false;
 
@@ -207,7 +194,7 @@ inline constexpr std::size_t kLocksShownMax = 20;
 struct ServiceStatus {
   std::uint8_t service = 0;
   std::string bytes;
-  /// Service::added_status(). Since protocol version 6.
+  /// The rest of `bytes`. Only release 1.3.0 splits them.
   std::string added{};
 
   bool operator==(const ServiceStatus&) const = default;
@@ -246,17 +233,16 @@ struct StatusReply {
   std::vector<MemberView> members;
   /// Log format of the committed configuration.
   raft::LogFormat log_format = raft::kOldestLogFormat;
-  /// Size of the tree that ZooKeeper clients use. Zeros if the node's release does not report it.
+  /// Size of the tree that ZooKeeper clients use.
   std::uint64_t tree_nodes = 0;
   std::uint64_t tree_sessions = 0;
   std::uint64_t tree_data_bytes = 0;
   /// Why the cluster does not issue numbers yet, for instance because founding members are missing.
   /// Empty if the cluster is open.
   std::string closed{};
-  /// Traffic of the whole cluster. Its `seconds` field is 0 if the node's release does not report
-  /// traffic.
+  /// Traffic of the whole cluster.
   metrics::Traffic last_minute{};
-  /// Numbers of held locks and of waiters. Both are 0 if the node's release has no locks.
+  /// Numbers of held locks and of waiters.
   std::uint64_t locks_held = 0;
   std::uint64_t lock_waiters = 0;
   /// Up to kLocksShownMax held locks, sorted by name.
@@ -264,14 +250,11 @@ struct StatusReply {
   /// The services that have no fields above, so that a new service does not change this message.
   std::vector<ServiceStatus> services{};
   /// True if a majority of the voters runs and has space, so that the others may be short of it.
-  /// Earlier releases stop for any voter, and do not report this.
   bool majority_has_space = false;
-  /// The cluster's time, in seconds since 1970. 0 if the node's release does not report it.
+  /// The cluster's time, in seconds since 1970. Compare the times in this reply with it.
   std::uint64_t time_s = 0;
 
-  /// Returns the time with which to compare the times in this reply.
-  std::uint64_t now_s() const { return time_s != 0 ? time_s : ticketd::now_s(); }
-  /// Returns an empty string if the service reports nothing, or if the node's release lacks it.
+  /// Returns an empty string if the service reports nothing.
   std::string status_of(std::uint8_t service) const {
     const auto found = std::ranges::find(services, service, &ServiceStatus::service);
     return found == services.end() ? "" : found->bytes + found->added;

@@ -33,12 +33,10 @@ void fields(A& wire, M& m) {
   wire("in_service_for_us", m.in_service_for_us);
   wire.text("replacement", m.replacement, raft::Addresses::kMaxAddressBytes);
   wire("replaced_for_us", m.replaced_for_us);
-  if (wire.since(9)) {
-    wire("replacement_id", m.replacement_id);
-    wire("replacement_silent_for_us", m.replacement_silent_for_us);
-    wire.list("prevailed_over", m.prevailed_over, kPrevailedOverMax);
-    wire.text("running_copy", m.running_copy, raft::Addresses::kMaxAddressBytes);
-  }
+  wire("replacement_id", m.replacement_id);
+  wire("replacement_silent_for_us", m.replacement_silent_for_us);
+  wire.list("prevailed_over", m.prevailed_over, kPrevailedOverMax);
+  wire.text("running_copy", m.running_copy, raft::Addresses::kMaxAddressBytes);
 }
 
 template <class A, Like<metrics::Answers> M>
@@ -76,7 +74,7 @@ void fields(A& wire, M& m) {
   wire("echo_age_us", m.echo_age_us);
   wire("round_trip_us", m.round_trip_us);
   wire("streamed_bytes", m.streamed_bytes);
-  if (wire.since(9)) wire("is_down", m.is_down);
+  wire("is_down", m.is_down);
 }
 
 template <class A, Like<MemberStatus> M>
@@ -89,47 +87,35 @@ void fields(A& wire, M& m) {
   wire("newest_format", m.newest_format);
   wire("durability", m.durability);
   wire("addresses", m.addresses);
-  if (wire.since(3)) {
-    wire("uptime_us", m.uptime_us);
-    wire("disk_short", m.disk_short);
-    wire.text("version", m.version, kVersionTextBytesMax);
-    wire("last_backup_s", m.last_backup_s);
-    wire("pace", m.peak_rate);
-    wire("tls", m.tls);
-    wire("answers", m.answers);
-    wire.text("access", m.access, kVersionTextBytesMax);
-    wire("certificate_end_s", m.certificate_end_s);
-  }
-  if (wire.since(4)) {
-    wire("certificate_misfits", m.certificate_misfits);
-  }
-  if (wire.since(5)) {
-    wire.fixed("counters_hash", m.counters_hash);
-    wire.text("mistaken_counter", m.mistaken_counter, ticket::kMaxNameBytes);
-  }
-  if (wire.since(6)) {
-    wire("verified_s", m.verified_s);
-    wire("verify_interval_s", m.verify_interval_s);
-    wire("repairs", m.repairs);
-    wire.list("repaired_s", m.repaired_s, kRepairsShownMax);
-    wire("map_bytes", m.map_bytes);
-    wire("used_bytes", m.used_bytes);
-  }
-  if (wire.since(7)) {
-    wire("clock_ms", m.clock_ms);
-    wire("clock_error_s", m.clock_error_s);
-    wire("disk_hangs", m.disk_hangs);
-    wire("is_starved", m.is_starved);
-  }
-  if (wire.since(8)) {
-    wire("sent_us", m.sent_us);
-    wire.list("links", m.links, raft::Configuration::kMaxMembers);
-    wire("checkpoint_us", m.checkpoint_us);
-    wire("rests_after", m.rests_after);
-    wire("doubted_term", m.doubted_term);
-  }
-  if (wire.since(8)) wire("fence", m.fence);
-  if (wire.since(9)) wire("is_stopping", m.is_stopping);
+  wire("uptime_us", m.uptime_us);
+  wire("disk_short", m.disk_short);
+  wire.text("version", m.version, kVersionTextBytesMax);
+  wire("last_backup_s", m.last_backup_s);
+  wire("pace", m.peak_rate);
+  wire("tls", m.tls);
+  wire("answers", m.answers);
+  wire.text("access", m.access, kVersionTextBytesMax);
+  wire("certificate_end_s", m.certificate_end_s);
+  wire("certificate_misfits", m.certificate_misfits);
+  wire.fixed("counters_hash", m.counters_hash);
+  wire.text("mistaken_counter", m.mistaken_counter, ticket::kMaxNameBytes);
+  wire("verified_s", m.verified_s);
+  wire("verify_interval_s", m.verify_interval_s);
+  wire("repairs", m.repairs);
+  wire.list("repaired_s", m.repaired_s, kRepairsShownMax);
+  wire("map_bytes", m.map_bytes);
+  wire("used_bytes", m.used_bytes);
+  wire("clock_ms", m.clock_ms);
+  wire("clock_error_s", m.clock_error_s);
+  wire("disk_hangs", m.disk_hangs);
+  wire("is_starved", m.is_starved);
+  wire("sent_us", m.sent_us);
+  wire.list("links", m.links, raft::Configuration::kMaxMembers);
+  wire("checkpoint_us", m.checkpoint_us);
+  wire("rests_after", m.rests_after);
+  wire("doubted_term", m.doubted_term);
+  wire("fence", m.fence);
+  wire("is_stopping", m.is_stopping);
 }
 
 template <class A, Like<MemberView> M>
@@ -138,13 +124,9 @@ void fields(A& wire, M& m) {
   wire("match_index", m.match_index);
   wire("last_heard_us", m.last_heard_us);
   wire("status", m.status);
-  if (wire.since(3)) {
-    wire.prose("unreachable", m.unreachable);
-  }
-  if (wire.since(4)) {
-    wire("unlisted", m.unlisted);
-  }
-  if (wire.since(6)) wire.prose("behind", m.behind);
+  wire.prose("unreachable", m.unreachable);
+  wire("unlisted", m.unlisted);
+  wire.prose("behind", m.behind);
 }
 
 template <class A, Like<HeldLock> M>
@@ -156,17 +138,15 @@ void fields(A& wire, M& m) {
   wire("number", m.number);
   wire("since_ms", m.since_ms);
   wire("waiting", m.waiting);
-  if (wire.since(5)) {
-    wire("expires_in_ms", m.expires_in_ms);
-    wire("never_expires", m.never_expires);
-  }
+  wire("expires_in_ms", m.expires_in_ms);
+  wire("never_expires", m.never_expires);
 }
 
 template <class A, Like<ServiceStatus> M>
 void fields(A& wire, M& m) {
   wire("service", m.service);
   wire.text("bytes", m.bytes, services::kMaxStatusBytes);
-  if (wire.since(6)) wire.text("added", m.added, services::kMaxStatusBytes);
+  wire.text("added", m.added, services::kMaxStatusBytes);
 }
 
 template <class A, Like<StatusReply> M>
@@ -197,27 +177,22 @@ void fields(A& wire, M& m) {
   wire("snapshots_installed", m.snapshots_installed);
   wire.text("version", m.version, kVersionTextBytesMax);
   wire.list("members", m.members, raft::Configuration::kMaxMembers);
-  if (wire.since(3)) {
-    wire("log_format", m.log_format);
-    wire("tree_nodes", m.tree_nodes);
-    wire("tree_sessions", m.tree_sessions);
-    wire("tree_data_bytes", m.tree_data_bytes);
-    wire.prose("closed", m.closed);
-    wire("last_minute", m.last_minute);
-  }
-  if (wire.since(4)) {
-    wire("locks_held", m.locks_held);
-    wire("lock_waiters", m.lock_waiters);
-    wire.list("locks", m.locks, kLocksShownMax);
-  }
-  if (wire.since(5)) wire.list("services", m.services, kServicesMax);
-  if (wire.since(7)) wire("majority_has_space", m.majority_has_space);
-  if (wire.since(8)) wire("time_s", m.time_s);
+  wire("log_format", m.log_format);
+  wire("tree_nodes", m.tree_nodes);
+  wire("tree_sessions", m.tree_sessions);
+  wire("tree_data_bytes", m.tree_data_bytes);
+  wire.prose("closed", m.closed);
+  wire("last_minute", m.last_minute);
+  wire("locks_held", m.locks_held);
+  wire("lock_waiters", m.lock_waiters);
+  wire.list("locks", m.locks, kLocksShownMax);
+  wire.list("services", m.services, kServicesMax);
+  wire("majority_has_space", m.majority_has_space);
+  wire("time_s", m.time_s);
 }
 
 template <class A, Like<OverviewReply> M>
 void fields(A& wire, M& m) {
-  wire.require(wire.since(3), "the peer runs an older ticketd that lacks this message type");
   wire("status", m.status);
   wire.list("steps", m.steps, metrics::TrafficHistory::kSteps);
 }

@@ -63,11 +63,10 @@ const char* to_string(FrameType type);
 
 // Maximum payload sizes, depending on the sender. Larger frames are refused before they are read.
 inline constexpr std::size_t kHandshakeBytesMax = 4 << 10;
-/// Limit for requests from clients that every release accepts.
-inline constexpr std::size_t kClientBytesMax = 128 << 10;
-/// From this protocol version on, a client may send a request as large as any ServiceCall.
-inline constexpr std::uint8_t kOldestVersionOfLargeRequests = 7;
-inline constexpr std::size_t kLargeRequestBytesMax = services::kMaxCallBytes + 64;
+/// Limit for requests from clients, which may be as large as any ServiceCall.
+inline constexpr std::size_t kRequestBytesMax = services::kMaxCallBytes + 64;
+/// Commands keep their requests below this size, except for batches of takes.
+inline constexpr std::size_t kUsualRequestBytesMax = 128 << 10;
 /// Limit for responses to clients and members.
 inline constexpr std::size_t kResponseBytesMax = 1536 << 10;
 inline constexpr std::size_t kMemberBytesMax = 8 << 20;
@@ -90,7 +89,7 @@ inline constexpr std::uint64_t kNumberEnd = std::uint64_t{1} << 63;
 /// can still increment a value that it has received.
 inline constexpr std::uint64_t kReadNumberEnd = std::uint64_t{1} << 62;
 
-static_assert(kHandshakeBytesMax < kClientBytesMax && kClientBytesMax < kResponseBytesMax &&
+static_assert(kHandshakeBytesMax < kRequestBytesMax && kRequestBytesMax < kResponseBytesMax &&
               kResponseBytesMax < kMemberBytesMax);
 static_assert(kProseBytesMax + 64 < kHandshakeBytesMax,
               "a Refused message must fit in a handshake frame");
@@ -102,7 +101,7 @@ static_assert(services::kMaxCallBytes + 64 <= kResponseBytesMax,
               "a service's reply must fit in a response frame");
 // Each name is preceded by its length, in 2 bytes. In replies, an optional number follows each
 // name.
-static_assert(ticket::kMaxLookupBytes + ticket::kMaxLookupNames * 2 + 64 <= kClientBytesMax,
+static_assert(ticket::kMaxLookupBytes + ticket::kMaxLookupNames * 2 + 64 <= kRequestBytesMax,
               "the longest lookup query must fit in a request frame");
 static_assert(ticket::kMaxLookupBytes <= kFoundBytesMax &&
                   ticket::kMaxListed <= ticket::kMaxLookupNames &&

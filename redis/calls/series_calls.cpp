@@ -107,9 +107,7 @@ void reply_batch(const series::Outcome& outcome, ReplyWriter& reply) {
 void reply_done(const series::Outcome& /*outcome*/, ReplyWriter& reply) { reply.ok(); }
 
 void reply_refused(const series::Outcome& outcome, ReplyWriter& reply) {
-  // Programs take the earliest date from the end of the reply. A leader of 1.0.0 names neither that
-  // refusal nor its date.
-  if (outcome.verdict == Verdict::kConflict) return reply.error("CONFLICT " + outcome.message);
+  // Programs take the earliest date from the end of the reply.
   const bool has_date = outcome.verdict == Verdict::kDateOutOfOrder && !outcome.details.empty();
   reply.error(error_text(outcome.verdict, outcome.message) +
               (has_date ? " " + outcome.details.front().value : ""));

@@ -6,7 +6,6 @@
 #include "base/log/log_event.h"
 #include "base/log/logger.h"
 #include "base/text/times.h"
-#include "net/wire/protocol_version.h"
 
 namespace ticketd::replica {
 namespace {
@@ -43,22 +42,15 @@ std::uint64_t Clocks::now_ms() const {
 }
 
 bool Clocks::is_settled() const {
-  if (confirmed_ || comparisons_with_leader_ >= kReportsToWait ||
-      context_.options.wall_clock_ms() == 0) {
-    return true;
-  }
-  const auto never_reports = [this](const raft::Member& member) {
-    return member.voter && context_.transport.speaks(member.id, net::kOldestProtocolVersion) &&
-           !context_.transport.speaks(member.id, net::kOldestVersionOfClocks);
-  };
-  return is_confirmed(now_ms(), std::ranges::count_if(context_.members().members(), never_reports));
+  return confirmed_ || comparisons_with_leader_ >= kReportsToWait ||
+         context_.options.wall_clock_ms() == 0 || is_confirmed(now_ms());
 }
 
-bool Clocks::is_confirmed(std::uint64_t time_ms, std::ptrdiff_t abstaining) const {
+bool Clocks::is_confirmed(std::uint64_t time_ms) const {
   const auto agreeing = std::ranges::count_if(
       sorted_clocks(context_.options.wall_clock_ms()),
       [time_ms](std::uint64_t each) { return distance(each, time_ms) <= kToleranceMs; });
-  return std::cmp_greater_equal(agreeing + abstaining, context_.members().quorum_size());
+  return std::cmp_greater_equal(agreeing, context_.members().quorum_size());
 }
 
 void Clocks::compare() {

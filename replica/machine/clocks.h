@@ -29,7 +29,7 @@ class Clocks {
   /// Returns the Unix time by this machine's clock or, if that is outvoted, by the median clock.
   std::uint64_t now_ms() const;
   /// Returns false after the start, until a majority agrees on the time, or has had a leader for
-  /// long enough to report its clocks. Does not wait for releases that report none.
+  /// long enough to report its clocks.
   bool is_settled() const;
   /// See net::MemberStatus::clock_error_s.
   std::uint64_t error_s() const { return error_s_; }
@@ -46,7 +46,7 @@ class Clocks {
   };
 
   const std::vector<std::uint64_t>& sorted_clocks(std::uint64_t own_ms) const;
-  bool is_confirmed(std::uint64_t time_ms, std::ptrdiff_t abstaining = 0) const;
+  bool is_confirmed(std::uint64_t time_ms) const;
 
   const Context& context_;
   std::map<raft::MemberId, Reading> readings_;

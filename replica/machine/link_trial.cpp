@@ -110,10 +110,8 @@ bool LinkTrial::does_majority_doubt() const {
   const auto doubts = [this](const raft::Member& member) {
     if (member.id == context_.self()) return true;
     const net::MemberStatus* status = peers_.book().status(member.id);
-    if (!member.voter || status == nullptr || !peers_.is_present(member.id)) return false;
-    // A voter of an earlier release has its say in the pre-vote.
-    return status->doubted_term == doubted_ ||
-           !status->release_supports(net::kOldestVersionOfLinkReports);
+    return member.voter && status != nullptr && peers_.is_present(member.id) &&
+           status->doubted_term == doubted_;
   };
   return std::cmp_greater_equal(std::ranges::count_if(context_.members().members(), doubts),
                                 context_.members().quorum_size());

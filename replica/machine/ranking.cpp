@@ -21,8 +21,6 @@ MaybeMicros measured_by(const Voter& from, const Voter& to) {
 
 bool hears(const Voter& one, const Voter& other) {
   if (!one.is_present || one.status == nullptr || other.status == nullptr) return false;
-  // Nobody reports the links of a release up to 1.1.0.
-  if (one.status->sent_us == 0 || other.status->sent_us == 0) return true;
   const net::LinkReport* link = one.status->link_with(other.id);
   return link != nullptr && !link->is_down;
 }

@@ -17,7 +17,8 @@ std::string any_lack_of_space(const Context& context, const Peers& peers) {
   if (!peers.book().voter_low_on_space(context.members(), raft::Time(0), 0)) return {};
   constexpr raft::Micros kFresh = 10'000'000;
   const auto voter = peers.book().voter_low_on_space(context.members(), context.now(), kFresh);
-  return voter ? lack_of_space(voter->node, peers.book().status(*voter)->disk_short) : "";
+  if (!voter) return {};
+  return lack_of_space(voter->node, peers.book().status(*voter)->disk_short.value_or(false));
 }
 
 /// All voters store the same data. So if it has filled one database, it is about to fill all

@@ -64,24 +64,17 @@ void Fence::refused(const net::Peer& peer, const net::Refused& refused) {
 
 void Fence::reported(raft::MemberId member, const net::MemberStatus& status) {
   watch_.update();
-  // A leader of an earlier release may have been in service since it started.
-  if (!status.release_supports(net::kOldestVersionOfFences) && member == peers_.leader()) {
-    note_service(member, status, watch_.ago(status.uptime_us.value_or(0)));
-  }
   if (!status.fence) return;
   const net::FenceReport& report = *status.fence;
   for (const std::uint64_t cluster_id : report.prevailed_over) prevail_over(cluster_id);
   if (report.served_for_us) note_served(watch_.ago(*report.served_for_us));
-  if (report.in_service_for_us) {
-    note_service(member, status, watch_.ago(*report.in_service_for_us));
-  }
+  if (report.in_service_for_us) note_service(member, watch_.ago(*report.in_service_for_us));
   if (status.is_fenced() && parse_address(report.replacement)) {
     note_copy(replacement_in(member, report));
   }
 }
 
 Fence::Copy Fence::replacement_in(raft::MemberId member, const net::FenceReport& report) const {
-  // Release 1.2.0 does not report the silence. It is safer to assume that the copy answers.
   const Moment claimed = watch_.ago(report.replacement_silent_for_us.value_or(0));
   const Moment report_delay = watch_.ago(0) - watch_.answered_at(member);
   return {report.replacement_id, report.replacement, watch_.ago(report.replaced_for_us),
@@ -119,10 +112,10 @@ void Fence::note_copy(const Copy& copy) {
   }
 }
 
-void Fence::note_service(raft::MemberId member, const net::MemberStatus& status, Moment since) {
-  if (replacement_ && replacement_->served_at <= since) {
-    const bool is_proven = status.release_supports(net::kOldestVersionOfProvenService);
-    if (!is_proven || !watch_.has_lapsed(replacement_->answered_at)) return;
+void Fence::note_service(raft::MemberId member, Moment since) {
+  if (replacement_ && replacement_->served_at <= since &&
+      !watch_.has_lapsed(replacement_->answered_at)) {
+    return;
   }
   if (watch_.adopt(member, since) && replacement_) lift();
 }
@@ -187,13 +180,6 @@ std::string Fence::why_fenced() const {
 }
 
 net::Activity Fence::activity() const {
-  // A voter of an earlier release ignores the fence, and the other cluster may not hear from it.
-  for (const raft::Member& member : context_.members().members()) {
-    if (member.voter && watch_.is_connected(member.id) &&
-        !context_.transport.speaks(member.id, net::kOldestVersionOfFences)) {
-      return net::Activity::kMayIssue;
-    }
-  }
   if (replacement_) return net::Activity::kFenced;
   // A copy ignores a starting node, which it expects to fence. One that has lost must pause first.
   const bool yields_to_any_copy = watch_.is_starting() && prevailed_over_.empty();

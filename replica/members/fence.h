@@ -48,7 +48,7 @@ class Fence {
 
  private:
   struct Copy {
-    /// 0 if release 1.2.0 has found the copy.
+    /// 0 if it comes from a file `fence` of version 1.
     std::uint64_t cluster_id = 0;
     std::string address{};
     Moment served_at = 0;
@@ -59,7 +59,7 @@ class Fence {
   Copy replacement_in(raft::MemberId member, const net::FenceReport& report) const;
   bool has_prevailed_over(std::uint64_t cluster_id) const;
   void note_served(Moment at);
-  void note_service(raft::MemberId member, const net::MemberStatus& status, Moment since);
+  void note_service(raft::MemberId member, Moment since);
   void note_copy(const Copy& copy);
   void prevail_over(std::uint64_t cluster_id);
   void give_way_to(const Copy& copy);

@@ -12,11 +12,41 @@ namespace ticketd::replica {
 
 using services::Reason;
 
+// --- Data of older releases ----------------------------------------------------------------------
+
+bool FormatUpgrades::has_unwritten_format() const {
+  return context_.committed_members().log_format() < context_.options.raft.oldest_written_format;
+}
+
+/// The entry that activates a format bypasses the journal and goes straight to the database. If it
+/// did not fit there, it would block all later entries. So the leader and a majority need space.
+std::string FormatUpgrades::lack_of_space() const {
+  const store::SpaceReport own = context_.disk.space();
+  return own.low || own.full ? any_lack_of_space(context_, peers_) : context_.host.lack_of_space();
+}
+
+bool FormatUpgrades::leave_unwritten_format() {
+  if (!has_unwritten_format() || !lack_of_space().empty()) return false;
+  const raft::LogFormat format = context_.options.raft.oldest_written_format;
+  if (context_.node.raise_log_format(context_.now(), format)) {
+    const LogEvent event("log_format", {{"format", std::uint64_t{format}}});
+    logger::info("activating log format {}, because this ticketd does not write format {}", format,
+                 context_.committed_members().log_format());
+  }
+  return true;
+}
+
+std::string FormatUpgrades::why_unwritable() const {
+  if (!has_unwritten_format()) return {};
+  return "the data of an older release needs space for its upgrade, but " + lack_of_space();
+}
+
+// --- The newest format ---------------------------------------------------------------------------
+
 /// Returns the reason why `format` cannot be activated now, such as a member that must be upgraded
 /// first. Returns an empty string if it can be activated.
 std::string FormatUpgrades::obstacle_to(raft::LogFormat format) const {
-  // Refuse if space is low. The entry that activates the format bypasses the journal and goes
-  // straight to the database. If it did not fit there, it would block all later entries.
+  // There is no hurry, so wait until the entry fits at every voter. See lack_of_space().
   if (std::string lack = any_lack_of_space(context_, peers_); !lack.empty()) return lack;
   for (const raft::Member& member : context_.members().members()) {
     if (member.id == context_.self()) continue;
@@ -29,9 +59,9 @@ std::string FormatUpgrades::obstacle_to(raft::LogFormat format) const {
              "the cluster, then try again";
     }
     if (status->newest_format < format) {
-      return node + " runs " + (status->version.empty() ? "an older ticketd" : status->version) +
-             ", which only reads log formats up to " + std::to_string(status->newest_format) +
-             ", not " + std::to_string(format) + ": upgrade it first";
+      return node + " runs " + status->version + ", which only reads log formats up to " +
+             std::to_string(status->newest_format) + ", not " + std::to_string(format) +
+             ": upgrade it first";
     }
   }
   return {};

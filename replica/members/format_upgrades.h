@@ -15,6 +15,9 @@ namespace ticketd::replica {
 /// then, members can be downgraded. A member that is downgraded just before the activation receives
 /// no more entries, and the others log a warning.
 ///
+/// A format that is older than the last release's is never written. The leader leaves it at once,
+/// without waiting for absent members, because any program that can connect reads the new one.
+///
 /// Owned by a Replica. Use only on the event loop's thread.
 class FormatUpgrades {
  public:
@@ -27,12 +30,19 @@ class FormatUpgrades {
         common_since_(context.began) {}
 
   void answer(const net::UpgradeCall& call, const net::Responder& respond);
+  /// Call this in each turn of a leader that is ready. Returns true while requests must wait,
+  /// because the leader is activating the oldest format that it writes.
+  bool leave_unwritten_format();
+  /// Returns why the leader cannot write commands yet, or an empty string if it can.
+  std::string why_unwritable() const;
   /// Call this a few times a second.
   void follow();
   /// Call this before Peers::reported().
   void warn_of_old_program(raft::MemberId member, const net::MemberStatus& status) const;
 
  private:
+  bool has_unwritten_format() const;
+  std::string lack_of_space() const;
   std::string obstacle_to(raft::LogFormat format) const;
 
   const Context& context_;

@@ -113,7 +113,7 @@ std::vector<net::Peer> MemberBook::peers(const raft::Configuration& newest,
 
 std::optional<raft::MemberId> MemberBook::moved(const raft::Configuration& configuration) const {
   for (const raft::Member& member : configuration.members()) {
-    if (configuration.storable(addresses(member)) != member.addresses) return member.id;
+    if (addresses(member) != member.addresses) return member.id;
   }
   return std::nullopt;
 }

@@ -37,11 +37,6 @@ std::string fault_of(const net::JoinCall& call, const raft::Configuration& confi
            std::to_string(call.newest_format) +
            "; start it with the version of ticketd that the members run";
   }
-  if (call.learner && configuration.log_format() < raft::kLearnersStaySince) {
-    return "a permanent learner requires log format " + std::to_string(raft::kLearnersStaySince) +
-           ", and this cluster uses " + std::to_string(configuration.log_format()) +
-           ": upgrade all members, then run `ticketd upgrade`";
-  }
   for (const raft::Member& member : configuration.members()) {
     if (member.addresses.peer == call.addresses.peer && member.id.node != call.node) {
       return "the peer address " + call.addresses.peer + " belongs to member " +

@@ -40,9 +40,6 @@ Moment ServiceWatch::answered_at(raft::MemberId member) const {
   const net::MemberStatus* status = peers_.book().status(member);
   if (status == nullptr) return kLongAgo;
   const std::uint64_t heard_us = peers_.book().heard_at(member)->value;
-  if (!status->release_supports(net::kOldestVersionOfLinkReports)) {
-    return static_cast<Moment>(heard_us);
-  }
   const net::LinkReport* link = status->link_with(context_.self());
   const bool echoes_this_process =
       link != nullptr && context_.began.value <= link->echo_us && link->echo_us <= heard_us;
@@ -109,8 +106,7 @@ bool ServiceWatch::is_starting() const {
 }
 
 bool ServiceWatch::is_connected(raft::MemberId member) const {
-  return member != context_.self() &&
-         context_.transport.speaks(member, net::kOldestProtocolVersion);
+  return member != context_.self() && context_.transport.is_connected(member);
 }
 
 /// Returns true if the connection and the member's last report may date from before an outage.
@@ -126,7 +122,7 @@ bool ServiceWatch::has_tried(raft::MemberId member) const {
 
 bool ServiceWatch::may_be_searching(raft::MemberId member) const {
   if (member == context_.self()) return is_searching_;
-  if (!context_.transport.speaks(member, net::kOldestVersionOfFences)) return false;
+  if (!is_connected(member)) return false;
   const net::MemberStatus* status = peers_.book().status(member);
   return status == nullptr || may_be_stale(member) || !status->fence || status->fence->is_searching;
 }

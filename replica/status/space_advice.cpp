@@ -30,14 +30,9 @@ bool fits_into(std::uint64_t used_bytes, std::uint64_t map_bytes) {
   return used_bytes <= map_bytes - map_bytes / kReservePart;
 }
 
-std::string lack_of_space(raft::NodeId voter, std::optional<bool> disk_short) {
+std::string lack_of_space(raft::NodeId voter, bool disk_short) {
   const std::string node = "node " + std::to_string(voter.value);
-  if (!disk_short) {
-    return node +
-           " is short of space: free up space on its disk or, if the disk has room, restart the "
-           "nodes with a larger --db-size";
-  }
-  if (*disk_short) {
+  if (disk_short) {
     return "the disk of " + node + " is nearly full: free some space, or check the log of " + node +
            " to see whether a smaller --db-size would help";
   }

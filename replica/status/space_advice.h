@@ -2,7 +2,6 @@
 // smaller one may help.
 #pragma once
 
-#include <optional>
 #include <string>
 
 #include "raft/types.h"
@@ -14,9 +13,8 @@ namespace ticketd::replica {
 bool fits_into(std::uint64_t used_bytes, std::uint64_t map_bytes);
 
 /// Returns the message for a client whose request is refused because `voter` is low on space.
-/// `disk_short` is true if the disk is full, false if --db-size is used up, and unset if that is
-/// unknown.
-std::string lack_of_space(raft::NodeId voter, std::optional<bool> disk_short);
+/// `disk_short` is true if the disk is full, and false if --db-size is used up.
+std::string lack_of_space(raft::NodeId voter, bool disk_short);
 
 /// Returns a warning for the node's own log, with sizes and advice. Returns an empty string if
 /// --db-size fits on the disk and free space is above the reserve.

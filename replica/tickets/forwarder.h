@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <vector>
 
-#include "base/lifetime.h"
 #include "net/wire/call.h"
 #include "replica/replica.h"
 #include "services/ticket/batching.h"
@@ -15,8 +14,8 @@ namespace ticketd::replica {
 /// Collects the changes that arrive between two turns of the event loop, and sends them to the
 /// leader in one net::ForwardCall. Identical requests are merged into a "run": one request with a
 /// repeat count (ticket::Request::times). This makes a forwarded ticket cheaper for the leader than
-/// a direct request. If the leader is too old to support ForwardCall, the changes are sent one by
-/// one.
+/// a direct request. LeaderCalls repeats a call only as a whole, so requests with and without an
+/// idempotency key never share one, unless they are a group.
 ///
 /// Owned by Tickets, which calls send() in each turn. Use only on the event loop's thread.
 class Forwarder {
@@ -40,29 +39,29 @@ class Forwarder {
     /// identical requests that were merged there.
     std::uint32_t request = 0;
     std::uint32_t offset = 0;
-    /// True if the request does not belong to a group, so that it may be sent on its own.
-    bool is_single = false;
+  };
+  /// What the requests of a batch have in common.
+  struct Terms {
+    raft::Micros timeout = 0;
+    bool has_keys = false;
+
+    bool operator==(const Terms&) const = default;
   };
   struct Batch {
     std::vector<ticket::Request> requests;
     std::vector<Caller> callers;
     /// Number of requests before merging (the sum of ticket::Request::times).
     std::size_t size = 0;
-    raft::Micros timeout = 0;
+    Terms terms;
     raft::Time deadline;
   };
 
-  bool may_be_unsupported(const ticket::Request& request) const;
-  void make_room(std::size_t size, raft::Micros timeout);
-  void append(ticket::Request request, ticket::Waiter waiter, bool is_single);
-  /// `replica` is null if the reply arrives after this object was destroyed.
-  static void answer(Replica* replica, const Batch& batch, const net::Reply& reply);
-  static void on_error(Replica* replica, const ticket::Request& request, const Caller& caller,
-                       const net::ErrorReply& error);
+  void make_room(std::size_t size, Terms terms);
+  void append(ticket::Request request, ticket::Waiter waiter);
+  static void answer(const Batch& batch, const net::Reply& reply);
 
   Replica& replica_;
   Batch batch_;
-  Lifetime lifetime_;
 };
 
 }  // namespace ticketd::replica

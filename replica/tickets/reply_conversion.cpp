@@ -71,7 +71,8 @@ std::vector<ticket::Answer> to_answers(const net::Reply& reply, std::size_t coun
   std::vector<ticket::Answer> answers;
   const auto* all = std::get_if<net::ForwardReply>(&reply);
   if (all == nullptr || all->answers.size() != count) {
-    answers.assign(count, services::Unknown{kUnexpected});
+    const bool is_error = std::holds_alternative<net::ErrorReply>(reply);
+    answers.assign(count, is_error ? to_answer(reply) : services::Unknown{kUnexpected});
     return answers;
   }
   answers.reserve(count);

@@ -19,7 +19,7 @@ net::Reply to_reply(const ticket::QueryAnswer& answer);
 /// Converts the leader's reply for a local front end. An unexpected reply means that the outcome is
 /// unknown.
 ticket::Answer to_answer(const net::Reply& reply);
-/// Returns the answers to a ForwardCall with `count` requests.
+/// Returns the answers to a ForwardCall with `count` requests. An error applies to all of them.
 std::vector<ticket::Answer> to_answers(const net::Reply& reply, std::size_t count);
 /// For a ticket::Lookup, `names` is the number of sequences that the reply must contain.
 ticket::QueryAnswer to_query_answer(const net::Reply& reply, std::optional<std::size_t> names = {});

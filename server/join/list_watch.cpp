@@ -37,7 +37,7 @@ net::Probed probe_reply(const store::Opened& opened, const replica::Replica* rep
   self.activity = replica->peers().fence().activity();
   const raft::Configuration& newest = replica->node().configuration().configuration;
   self.state = replica::state_of(newest, self.member, opened.identity->is_founder());
-  // Older versions of the protocol lack `activity`. Empty nodes also prefer a cluster that is open.
+  // Empty nodes prefer a cluster that is open.
   if (self.activity == net::Activity::kFenced) self.state = State::kFull;
   if (!newest.empty()) self.founders = newest.founders();
   return self;

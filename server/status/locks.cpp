@@ -15,10 +15,9 @@ namespace {
 /// Size limit for the table of locks on the status page. Names, owners and texts may be long.
 constexpr std::size_t kLockRowsBytes = 8'000;
 
-/// Returns "in 25 s" or "never". Returns "-" if the node runs a release that does not report it.
+/// Returns "in 25 s" or "never".
 std::string expiry_text(const net::HeldLock& lock) {
-  if (lock.never_expires) return "never";
-  return lock.expires_in_ms ? "in " + span((*lock.expires_in_ms + 999) / 1'000) : "-";
+  return lock.expires_in_ms ? "in " + span((*lock.expires_in_ms + 999) / 1'000) : "never";
 }
 
 Html lock_row(const net::HeldLock& lock, std::uint64_t now_s) {
@@ -60,7 +59,7 @@ Json locks_json(const net::StatusReply& node) {
     Json json{
         {"name", lock.name}, {"number", number(lock.number)},       {"owner", lock.owner},
         {"text", lock.text}, {"since", utc(lock.since_ms / 1'000)}, {"waiting", lock.waiting}};
-    if (lock.never_expires || lock.expires_in_ms) json.add("expires_in_ms", lock.expires_in_ms);
+    json.add("expires_in_ms", lock.expires_in_ms);
     first.push_back(json);
   }
   return {{"held", node.locks_held}, {"waiting", node.lock_waiters}, {"first", std::move(first)}};

@@ -43,25 +43,13 @@ void Monitor::probe_all(const PageDone& done) {
     return done(std::move(*page));
   }
   const auto answered = [page, done](const net::CallResult& result) {
-    if (const auto* reply = std::get_if<net::Reply>(&result)) {
-      if (const auto* overview = std::get_if<net::OverviewReply>(reply)) {
-        page->view.leader = overview->status;
-        page->steps = overview->steps;
-      } else if (const auto* status = std::get_if<net::StatusReply>(reply)) {
-        page->view.leader = *status;
-      }
+    if (const auto* overview = replica::reply_in<net::OverviewReply>(result)) {
+      page->view.leader = overview->status;
+      page->steps = overview->steps;
     }
     done(std::move(*page));
   };
-  const auto answered_or_too_old = [&replica, answered](const net::CallResult& result) {
-    // Leaders of earlier releases only support StatusCall.
-    const auto* failure = std::get_if<net::CallFailure>(&result);
-    const bool sent = failure == nullptr || *failure != net::CallFailure::kNotSent;
-    if (sent || !replica.peers().call_leader(net::StatusCall{}, kLeaderTimeout, answered)) {
-      answered(result);
-    }
-  };
-  if (!replica.peers().call_leader(net::OverviewCall{}, kLeaderTimeout, answered_or_too_old)) {
+  if (!replica.peers().call_leader(net::OverviewCall{}, kLeaderTimeout, answered)) {
     done(std::move(*page));
   }
 }
@@ -95,7 +83,7 @@ void Monitor::status(std::function<void(http::Response)> done) {
 void Monitor::status_page(const http::Exchange& exchange, ticket::Listing sequences,
                           std::function<void(http::Response)> done) {
   const auto show = [done = std::move(done)](status::Page page) {
-    page.now_s = page.view.node.now_s();
+    page.now_s = page.view.node.time_s;
     done({.body = status::html_of(page),
           .type = http::ContentType::kHtml,
           .policy = status::page_policy()});

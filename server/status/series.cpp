@@ -76,7 +76,7 @@ std::optional<Forecast> forecast(const net::StatusReply& node, std::uint64_t now
   if (bytes_per_second <= 0) return std::nullopt;
   std::pair fullest(room_for_series(node, totals), node.self.node);
   for (const net::MemberView& view : node.members) {
-    if (!view.status || view.status->map_bytes == 0) continue;
+    if (!view.status) continue;
     fullest = std::min(fullest, {room_for_series(*view.status, totals), view.member.id.node});
   }
   const double left_s = fullest.first / bytes_per_second;
@@ -86,7 +86,7 @@ std::optional<Forecast> forecast(const net::StatusReply& node, std::uint64_t now
 
 Json series_json(const net::StatusReply& node) {
   const series::Totals totals = series_totals(node);
-  const std::optional<Forecast> first = forecast(node, node.now_s());
+  const std::optional<Forecast> first = forecast(node, node.time_s);
   Json json{{"declared", totals.series},
             {"paused", totals.paused_series},
             {"issued", totals.counts.issued},
@@ -105,7 +105,7 @@ std::string series_summary(const net::StatusReply& node) {
   std::string text = number(totals.series) + " declared, " + text_of(totals.counts);
   for (const std::string& note :
        {behind_note(node), shut_note(node), pause_note(node), open_pause_note(node),
-        range_note(node), growth_note(node, node.now_s())}) {
+        range_note(node), growth_note(node, node.time_s)}) {
     if (!note.empty()) text += "; " + note;
   }
   return text;
@@ -144,9 +144,7 @@ std::string shut_note(const net::StatusReply& node) {
   if (names.empty()) return "";
   return "series " + series::some_names({names.begin(), names.end()}) +
          " may refuse takes in the current or a coming period, because a later one was continued "
-         "or imported: " +
-         (node.log_format == raft::kMovingInSince ? "run `ticketd upgrade`, and " : "") +
-         "see \"Shut periods\" in docs/register.md";
+         "or imported: see \"Shut periods\" in docs/register.md";
 }
 
 std::string range_note(const net::StatusReply& node) {

@@ -28,14 +28,7 @@ const net::MemberView* find_member(const net::StatusReply& reply, raft::MemberId
 void fill(MemberRow& row, const net::MemberView& view) {
   if (!row.match_index) row.match_index = view.match_index;
   if (!row.last_heard_us) row.last_heard_us = view.last_heard_us;
-  if (!row.status) {
-    row.status = view.status;
-  } else if (view.status && !row.status->uptime_us) {  // older leaders leave out these fields
-    row.status->uptime_us = view.status->uptime_us;
-    row.status->version = view.status->version;
-    row.status->tls = view.status->tls;
-  }
-  if (view.status && row.status->links.empty()) row.status->links = view.status->links;
+  if (!row.status) row.status = view.status;
 }
 
 }  // namespace

@@ -152,8 +152,7 @@ Status check_name(std::string_view name) {
 }
 
 std::string encode(const Batch& batch) {
-  return services::encoded_entry(kServiceNumber, batch.stores_ttl ? kVersion : kOldestVersion,
-                                 batch);
+  return services::encoded_entry(kServiceNumber, kVersion, batch);
 }
 
 std::string encode(const Request& request) { return encoded(request); }

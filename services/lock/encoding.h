@@ -24,8 +24,8 @@ struct Batch {
   std::uint64_t wall_clock_ms = 0;
   /// Contains only changes (see is_change()), because reads need no log entry.
   std::vector<Request> requests;
-  /// True in version 2, whose takes set Holder::ttl_ms.
-  bool stores_ttl = false;
+  /// False in version 1, whose takes do not set Holder::ttl_ms.
+  bool stores_ttl = true;
 };
 
 /// Fails if `name` cannot be the name of a lock. The message is for users.

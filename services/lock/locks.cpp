@@ -71,20 +71,6 @@ services::Effect effect_of(const Request& request) {
 
 services::Effect Locks::effect_of(const Request& request) const { return lock::effect_of(request); }
 
-void Locks::ask(Request request, Done done) {
-  adapt_to_log_format(request);
-  LeaderService::ask(std::move(request), std::move(done));
-}
-
-bool Locks::adapt_to_log_format(Request& request) const {
-  if (host().log_format() >= raft::kNewestWaitSince) return true;
-  if (auto* take = std::get_if<Take>(&request)) take->poll = 0;
-  if (host().log_format() >= raft::kStoredTtlSince) return true;
-  if (auto* take = std::get_if<Take>(&request)) take->is_ttl_exact = false;
-  if (auto* renew = std::get_if<Renew>(&request)) renew->is_ttl_exact = false;
-  return true;
-}
-
 bool Locks::is_complete(const Request& request, const Outcome& outcome) const {
   return !outcome.locks.empty() || (std::holds_alternative<List>(request) && !outcome.more);
 }
@@ -129,13 +115,9 @@ void Locks::attempt(std::function<bool(Draft&)> run, const Outcome& refused, raf
 
 // --- Long polls ----------------------------------------------------------------------------------
 
-bool Locks::keeps_place(const Take& take) const {
-  return take.poll != 0 && host().log_format() >= raft::kNewestWaitSince;
-}
-
 void Locks::take(Take take, HasLeft has_left, Done done) {
   if (take.wait_ms == 0) return ask(std::move(take), std::move(done));
-  const bool is_brief = keeps_place(take);
+  const bool is_brief = take.poll != 0;
   const raft::Time until = host().now() + take.wait_ms * 1'000 / (is_brief ? 2 : 1);
   Wait wait{take.name, take.owner, 0, 0, until, std::move(has_left), std::move(done), is_brief};
   begin_wait(std::move(take), std::move(wait), [](const Wait& /*wait*/, const Outcome& outcome) {

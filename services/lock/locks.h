@@ -51,14 +51,9 @@ class Locks final : public services::LeaderService<Request, Outcome> {
   explicit Locks(Options options);
 
   // --- For clients -------------------------------------------------------------------------------
-  /// Like LeaderService::ask(), but also adapts the request while this member does not know the
-  /// log format, because the leader may run an older release.
-  void ask(Request request, Done done);
   /// Takes the lock, and waits in its queue for up to Take::wait_ms. The verdict is kRefused if the
   /// lock was not taken in that time.
   void take(Take take, HasLeft has_left, Done done);
-  /// True if the take has a Take::poll, and the log format allows that.
-  bool keeps_place(const Take& take) const;
   /// Waits until the lock's fencing number differs from `number`, but for at most `wait_ms`. Then
   /// answers like Show.
   void watch(std::string name, std::uint64_t number, std::uint64_t wait_ms, HasLeft has_left,
@@ -91,7 +86,6 @@ class Locks final : public services::LeaderService<Request, Outcome> {
  private:
   // Defined in locks.cpp.
   services::Effect effect_of(const Request& request) const override;
-  bool adapt_to_log_format(Request& request) const override;
   bool is_complete(const Request& request, const Outcome& outcome) const override;
   bool hides_first_attempt(const Request& change, const Outcome& outcome) const override;
   void on_applied(services::LogPosition place, const services::Command& command) override;

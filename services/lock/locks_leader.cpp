@@ -59,8 +59,7 @@ void Locks::propose() {
 }
 
 Locks::Entry Locks::make_entry(Group& group, std::uint64_t time_us) {
-  Batch batch{time_us, options_.wall_clock_ms(), std::move(group.requests),
-              host().log_format() >= raft::kStoredTtlSince};
+  Batch batch{time_us, options_.wall_clock_ms(), std::move(group.requests)};
   return {encode(batch), std::make_unique<BatchCommand>(std::move(batch))};
 }
 

@@ -21,7 +21,7 @@ inline constexpr std::size_t kTextBytesMax = 255;
 inline constexpr std::uint64_t kTtlMsMax = 2'592'000'000;
 /// The time to live in a request whose client has named none. It renews a lock for the time that
 /// the lock was taken with, if that is longer. A client that means exactly this time sets
-/// `is_ttl_exact`. Older log formats drop that flag, which never shortens a lock.
+/// `is_ttl_exact`.
 inline constexpr std::uint64_t kTtlMsDefault = 30'000;
 /// Maximum time for which one request waits: an hour.
 inline constexpr std::uint64_t kWaitMsMax = 3'600'000;

@@ -2,7 +2,6 @@
 #pragma once
 
 #include "base/permission.h"
-#include "raft/log_format.h"
 #include "services/series/request.h"
 
 namespace ticketd::series {
@@ -15,7 +14,6 @@ enum class Returns { kNothing, kDocument, kSeries, kListOfSeries };
 struct Description {
   /// Applies to the name of the series.
   access::Permission permission;
-  raft::LogFormat first_log_format;
   /// Tells members, clients and the command line whether they may repeat the request.
   services::Effect effect;
   IfFull if_full;

@@ -13,8 +13,6 @@ namespace ticketd::series {
 
 namespace {
 
-/// The newest LogEntry::version. The version is stored in the second byte of a log entry.
-constexpr std::uint8_t kVersion = 4;
 /// Ample for a message with several escaped texts.
 constexpr std::size_t kMessageBytesMax = 8 << 10;
 constexpr std::size_t kDetailsMax = 16;
@@ -52,15 +50,6 @@ bool is_applicable(const Request& request) {
             (insert->source == Source::kRegister && insert->documents.size() == 1));
   };
   return are_distinct(insert->documents) && std::ranges::all_of(insert->documents, fits_state);
-}
-
-/// Returns the LegacyInsert that does the same in a series of release 0.1.0+1517, which has neither
-/// dates nor fingerprints.
-LegacyInsert as_legacy(const Insert& insert) {
-  LegacyInsert add{insert.series, insert.period, {}, insert.user};
-  for (const Document& line : insert.documents)
-    add.numbers.push_back({*line.number, line.reference});
-  return add;
 }
 
 }  // namespace
@@ -313,16 +302,6 @@ void fields(auto& io, Typed& outcome) {
   }
 }
 
-bool rewrite_for(raft::LogFormat format, Request& request) {
-  if (describe(request).first_log_format <= format) return true;
-  if (auto* declare = std::get_if<Declare>(&request)) declare->omitted = {};
-  if (auto* close = std::get_if<CloseUntil>(&request)) close->may_wait = false;
-  if (const auto* show = std::get_if<ShowPause>(&request)) request = Show{show->series, "", 1};
-  const auto* insert = std::get_if<Insert>(&request);
-  if (insert != nullptr && insert->source == Source::kList) request = as_legacy(*insert);
-  return describe(request).first_log_format <= format;
-}
-
 std::string encode(const LogEntry& entry) {
   return services::encoded_entry(kServiceNumber, entry.version, entry);
 }
@@ -330,27 +309,15 @@ std::string encode(const LogEntry& entry) {
 std::string encode(const Request& request) { return encoded(request); }
 std::string encode(const Outcome& outcome) { return encoded(outcome); }
 
-std::string encode_for_older_caller(const Outcome& outcome) {
-  Outcome known = outcome;
-  known.verdict = general(outcome.verdict);
-  known.details.clear();
-  for (Summary& summary : known.series) summary.closed_until = {};
-  return encode(known);
-}
-
 Result<LogEntry> decode_entry(std::string_view bytes) {
   const auto version = static_cast<std::uint8_t>(bytes.size() > 1 ? bytes[1] : 0);
-  if (version > kVersion) {
+  if (version > kEntryVersion) {
     return Error{"a series command that a newer ticketd has written: upgrade this node"};
   }
   auto entry =
       version > 0 ? decoded<LogEntry>(bytes.substr(2), LogEntry{.requests = {}, .version = version})
                   : std::nullopt;
-  const auto fits = [version](const Request& each) {
-    const Description rules = describe(each);
-    return !is_read(rules.effect) && version_in(rules.first_log_format) <= version &&
-           is_applicable(each);
-  };
+  const auto fits = [](const Request& each) { return is_change(each) && is_applicable(each); };
   if (!entry || !std::ranges::all_of(entry->requests, fits)) {
     return Error{"a malformed series command"};
   }

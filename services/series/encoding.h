@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "base/result.h"
-#include "raft/log_format.h"
 #include "services/call_encoding.h"
 #include "services/records.h"
 #include "services/series/description.h"
@@ -24,6 +23,9 @@ namespace ticketd::series {
 /// The first byte of the service's log entries.
 inline constexpr std::uint8_t kServiceNumber = 's';
 
+/// The LogEntry::version that leaders write. It is the second byte of a log entry.
+inline constexpr std::uint8_t kEntryVersion = 4;
+
 /// The content of a log entry.
 struct LogEntry {
   std::uint64_t time_us = 0;
@@ -37,26 +39,15 @@ struct LogEntry {
   /// lets imports and continuations come in any order, and can drop an unused format.
   /// Version 4 shuts only the periods that another system may have used, can replace an
   /// import, and accepts a CloseUntil during a recovery's pause.
-  std::uint8_t version = 4;
+  std::uint8_t version = kEntryVersion;
   /// The periods of the requests that are not in Unicode's form NFC, sorted. The leader decides
   /// that, because members may know different versions of Unicode.
   std::vector<std::string> uncomposed_periods{};
 };
 
-/// Returns the newest LogEntry::version that the log format allows.
-inline std::uint8_t version_in(raft::LogFormat format) {
-  if (format >= raft::kOpenPeriodsSince) return 4;
-  return format < raft::kSeriesDatesSince ? 1 : format < raft::kMovingInSince ? 2 : 3;
-}
-/// Rewrites the request into the one that a release with this log format would have sent. Returns
-/// false if there is none.
-bool rewrite_for(raft::LogFormat format, Request& request);
-
 std::string encode(const LogEntry& entry);
 std::string encode(const Request& request);
 std::string encode(const Outcome& outcome);
-/// Leaves out what releases before raft::kNamedRefusalsSince cannot decode.
-std::string encode_for_older_caller(const Outcome& outcome);
 std::string encode(const Totals& totals);
 std::string encode(const StoredSeries& series);
 std::string encode(const StoredPeriod& period);

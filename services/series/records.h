@@ -66,7 +66,7 @@ struct Totals {
   std::uint64_t series_paused_by_operator = 0;
   /// Number of series whose StoredSeries::nearly_full is not empty.
   std::uint64_t nearly_full_series = 0;
-  /// The previous value of `older`, which tells a burst from steady growth. Needs log format 7.
+  /// The previous value of `older`, which tells a burst from steady growth.
   Sample oldest{};
   /// Number of series with a Past::waiting_closing.
   std::uint64_t waiting_closings = 0;

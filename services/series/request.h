@@ -149,7 +149,7 @@ struct Used {
   std::string reference{};
 };
 
-/// The form of an Insert from Source::kList that release 0.1.0+1517 knows.
+/// The form of an Insert from Source::kList in entries of version 1.
 struct LegacyInsert {
   std::string series;
   std::string period;
@@ -201,7 +201,7 @@ struct CloseUntil {
   Date date{};
   std::string user{};
   /// If true, a recovery's pause does not refuse the closing, but delays it until the series'
-  /// EndRecoveryPause. Clients of release 1.1.0 would take the periods for sealed.
+  /// EndRecoveryPause.
   bool may_wait = false;
 };
 

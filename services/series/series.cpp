@@ -105,15 +105,6 @@ std::size_t Series::bulk_weight(const Request& change) const {
   return batch->takes.bytes().size() + options_.take_weight * batch->takes.size();
 }
 
-bool Series::adapt_to_log_format(Request& request) const {
-  return rewrite_for(host().log_format(), request);
-}
-
-services::Codec<Outcome> Series::codec_for(raft::LogFormat callers_format) const {
-  if (callers_format >= raft::kNamedRefusalsSince) return kOutcomeCodec;
-  return {encode_for_older_caller, decode_outcome};
-}
-
 bool Series::is_complete(const Request& request, const Outcome& outcome) const {
   return has_promised_parts(request, outcome);
 }
@@ -155,8 +146,7 @@ Answer Series::read(const Request& request) {
 }
 
 Series::Entry Series::make_entry(Group& group, std::uint64_t time_us) {
-  LogEntry entry{time_us, options_.wall_clock_ms() / 1'000, std::move(group.requests),
-                 version_in(host().log_format())};
+  LogEntry entry{time_us, options_.wall_clock_ms() / 1'000, std::move(group.requests)};
   entry.uncomposed_periods = uncomposed_periods(entry.requests);
   return {encode(entry), std::make_unique<EntryCommand>(std::move(entry))};
 }
@@ -208,18 +198,7 @@ void Series::write_metrics(metrics::Page& page) const {
 }
 
 std::string Series::status() const {
-  Totals shown = totals_;
-  // Release 0.1.0+1517 cannot read these.
-  shown.paused_s = shown.series_paused_by_operator = shown.nearly_full_series = 0;
-  shown.oldest = {};
-  shown.waiting_closings = 0;
-  return shown.series == 0 && !shown.is_paused ? "" : encode(shown);
-}
-
-std::string Series::added_status() const {
-  Totals shown = totals_;
-  shown.waiting_closings = 0;  // release 1.1.0 cannot read it
-  return encode(shown).substr(status().size());
+  return totals_.series == 0 && !totals_.is_paused ? "" : encode(totals_);
 }
 
 bool has_promised_parts(const Request& request, const Outcome& outcome) {

@@ -47,7 +47,7 @@ class Series final : public services::LeaderService<Request, Outcome> {
   /// Returns the series that were behind their application in the last hour.
   std::vector<std::string> names_behind() const;
   /// Returns the series in which the current period or a coming one is shut.
-  std::vector<std::string> names_shut() const { return shut_.names(host().log_format()); }
+  std::vector<std::string> names_shut() const { return shut_.names(); }
 
   /// Runs the scan on this member's state, which may be old, and asks it to end after `time_max`.
   /// All scans take turns, so other work never waits for more than one step. `done` gets an empty
@@ -61,7 +61,6 @@ class Series final : public services::LeaderService<Request, Outcome> {
   void write_metrics(metrics::Page& page) const override;
   /// Returns the encoded Totals, or nothing if there is neither a series nor a pause.
   std::string status() const override;
-  std::string added_status() const override;
 
  private:
   struct RunningScan {
@@ -73,8 +72,6 @@ class Series final : public services::LeaderService<Request, Outcome> {
   services::Effect effect_of(const Request& request) const override;
   std::optional<std::size_t> size_in_group(const Request& request) const override;
   std::size_t bulk_weight(const Request& change) const override;
-  bool adapt_to_log_format(Request& request) const override;
-  services::Codec<Outcome> codec_for(raft::LogFormat callers_format) const override;
   bool is_complete(const Request& request, const Outcome& outcome) const override;
   bool hides_first_attempt(const Request& change, const Outcome& outcome) const override;
   std::optional<services::Refusal> refuse(const Request& change) const override;

@@ -33,22 +33,26 @@ class ShutWatch::PeriodScan final : public Scan {
   std::optional<Finding> finding(Date today) {
     if (lacks_series() || !series().numbering.restarts() || series().stored.closed) return {};
     const StoredSeries& stored = series().stored;
-    const auto first_open = [&](raft::LogFormat format, Date day) -> std::string {
-      return completed_past(stored, periods_, version_in(format), day).first_open();
+    // The later a Past is completed, the more it shuts. The next take may be a late invoice.
+    const auto first_open = [&](std::uint8_t version, Date day) -> std::string {
+      return completed_past(stored, periods_, version, day).first_open();
     };
-    const std::string end = first_open(raft::kMovingInSince, today);
+    const std::string end = first_open(kVersionThatShutsAll, today);
     const Restart restart = stored.definition.restart;
     for (auto label = period_of(today, restart); label < end;
          label = period_after(label, restart)) {
       if (has_record(label) || stored.past.is_continued_empty(label)) continue;
-      // The later a Past is completed, the more it shuts. The next take may be a late invoice.
       const Date latest = first_day_of(end);
-      return Finding{stored, latest, label < first_open(raft::kOpenPeriodsSince, latest)};
+      if (label >= first_open(kEntryVersion, latest)) break;
+      return Finding{stored, latest};
     }
     return {};
   }
 
  private:
+  /// Entries of this version shut all older periods, so no version shuts more.
+  static constexpr std::uint8_t kVersionThatShutsAll = 3;
+
   services::Range begin() override {
     return {period_key(series().stored.id, ""), "", kRecordsPerStep};
   }
@@ -116,12 +120,11 @@ void ShutWatch::examine(const std::string& name) {
   });
 }
 
-std::vector<std::string> ShutWatch::names(raft::LogFormat format) const {
+std::vector<std::string> ShutWatch::names() const {
   std::vector<std::string> found;
   for (const auto& [name, finding] : findings_) {
     if (found.size() == services::BehindWatch::kNamesMax) break;
-    if (today() < finding.end && (finding.outlasts_upgrade || format == raft::kMovingInSince))
-      found.push_back(name);
+    if (today() < finding.end) found.push_back(name);
   }
   return found;
 }

@@ -36,15 +36,13 @@ class ShutWatch {
   void proceed();
 
   /// Returns the first BehindWatch::kNamesMax names.
-  std::vector<std::string> names(raft::LogFormat format) const;
+  std::vector<std::string> names() const;
 
  private:
   struct Finding {
     StoredSeries series;
     /// The finding is outdated from this day on.
     Date end;
-    /// False if only log format 8 shuts the period.
-    bool outlasts_upgrade = false;
   };
   class SuspectSearch;
   class PeriodScan;

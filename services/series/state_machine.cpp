@@ -41,8 +41,7 @@ bool StateMachine::accepts(std::string_view key, std::string_view value) const {
 
 std::vector<std::string> StateMachine::recovery(const std::vector<services::Record>& /*records*/,
                                                 const services::Resumed& at) const {
-  return {encode(LogEntry{
-      at.time_us, at.wall_clock_ms / 1'000, {BeginRecoveryPause{}}, version_in(at.log_format)})};
+  return {encode(LogEntry{at.time_us, at.wall_clock_ms / 1'000, {BeginRecoveryPause{}}})};
 }
 
 }  // namespace ticketd::series

@@ -39,7 +39,6 @@ class EntryCommand final : public services::Command {
 class StateMachine final : public services::StateMachine {
  public:
   std::uint8_t number() const override { return kServiceNumber; }
-  raft::LogFormat first_log_format() const override { return raft::kSeriesSince; }
   Result<std::unique_ptr<services::Command>> decode(std::string_view entry) const override;
   bool accepts(std::string_view key, std::string_view value) const override;
   /// The definitions, so that `recover` and `restore` can name the series to resume.

@@ -6,7 +6,6 @@
 #include <string_view>
 
 #include "base/result.h"
-#include "raft/log_format.h"
 
 namespace ticketd::ticket {
 
@@ -45,11 +44,6 @@ enum class Kind : std::uint8_t {
 
 constexpr bool takes_numbers(Kind kind) { return kind == Kind::kTake || kind == Kind::kIncrement; }
 constexpr bool is_for_counters(Kind kind) { return kind >= Kind::kIncrement; }
-
-/// Returns the first log format that allows this kind.
-constexpr raft::LogFormat first_log_format(Kind kind) {
-  return kind >= Kind::kCreate ? raft::kCountersSince : raft::kOldestLogFormat;
-}
 
 /// Fails unless the name consists of 1 to kMaxNameBytes bytes of valid UTF-8. The error is a
 /// message for the client.

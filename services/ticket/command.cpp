@@ -12,8 +12,7 @@ namespace ticketd::ticket {
 
 namespace {
 
-/// Version of the entry layout. A newer version may be written only if the active log format allows
-/// it (raft/log_format.h). This version must remain readable forever.
+/// Versions of the entry layout. Both must remain readable forever.
 constexpr std::uint8_t kVersion = 3;
 constexpr std::uint8_t kVersionWithHighest = 4;
 constexpr std::uint8_t kKeyed = 0x80;

@@ -10,7 +10,7 @@ namespace {
 
 /// Version of the request and reply formats.
 constexpr std::uint8_t kImportVersion = 1;
-/// Replaces the version in a request for Kind::kCreate, so that earlier releases refuse it.
+/// Replaces the version in a request for Kind::kCreate.
 constexpr std::uint8_t kCreateVersion = 2;
 constexpr std::size_t kFaultBytesMax = 1 << 10;
 

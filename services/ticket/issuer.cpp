@@ -70,11 +70,6 @@ std::optional<Refusal> Issuer::refusal_of(std::span<const Request> requests) {
                      "deleting is disabled, because a deleted sequence starts over and repeats its "
                      "numbers; to allow it, start the nodes with --allow-delete"};
     }
-    if (request.kind != Kind::kTake && host().log_format() < first_log_format(request.kind)) {
-      // A client of a counter may retry: a new leader may not know yet that the format is active.
-      return Refusal{is_for_counters(request.kind) ? Reason::kBusy : Reason::kForbidden,
-                     std::string(services::kNeedsNewerFormat)};
-    }
     const std::uint32_t times = request.times;
     ENSURE(times == 1 || (times > 1 && takes_numbers(request.kind) && request.key.empty()));
     ENSURE_LE(times, kMaxTimes);
@@ -94,9 +89,6 @@ void Issuer::hold_back() {
 }
 
 Issuer::Entry Issuer::make_entry(Group& group, std::uint64_t time_us) {
-  if (host().log_format() < raft::kHighestSince) {
-    for (Request& request : group.requests) request.highest.reset();
-  }
   Batch& batch = builder_.build(group, time_us, options_.key_limits);
   batch.wall_clock_s = batch.has_highest() ? wall_clock_s() : 0;
   Entry entry{encode(batch), nullptr};
@@ -184,14 +176,14 @@ void Issuer::tick(raft::Time now) {
 
 /// Handles an import request. A sequence that is already past the requested number is left
 /// unchanged, without an error.
-bool Issuer::serve(std::string_view request, services::Caller caller,
+bool Issuer::serve(std::string_view request, raft::Micros timeout,
                    std::function<void(services::LeaderReply)> reply) {
   Result<std::vector<Request>> moves = decode_import(request);
   if (!moves) {
     reply(encode(Imported{0, moves.error().message}));
     return true;
   }
-  change(host().now(), *std::move(moves), caller.timeout,
+  change(host().now(), *std::move(moves), timeout,
          [reply = std::move(reply)](const GroupAnswer& all) { reply(encode(imported(all))); });
   return true;
 }

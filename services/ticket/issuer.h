@@ -71,8 +71,8 @@ class Issuer final : public Proposer {
   void stop() override { queries_->refuse_awaiting(); }
   void close() override;
   /// Handles only imports (services/ticket/import.h). All other ticket requests have their own
-  /// message types, for compatibility with existing releases.
-  bool serve(std::string_view request, services::Caller caller,
+  /// message types.
+  bool serve(std::string_view request, raft::Micros timeout,
              std::function<void(services::LeaderReply)> reply) override;
   void write_metrics(metrics::Page& page) const override;
   /// Returns the encoded Troubles.

@@ -55,7 +55,6 @@ class BatchCommand final : public services::Command {
 class StateMachine final : public services::StateMachine {
  public:
   std::uint8_t number() const override;
-  raft::LogFormat first_log_format() const override { return raft::kOldestLogFormat; }
   Result<std::unique_ptr<services::Command>> decode(std::string_view entry) const override;
   bool accepts(std::string_view key, std::string_view value) const override;
   Status matches(const services::Census& census, const services::Position& position) const override;

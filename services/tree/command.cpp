@@ -11,7 +11,7 @@ namespace ticketd::tree {
 
 namespace {
 
-/// A batch is written as version 2 if Batch::large_sessions is set, and as version 1 otherwise.
+/// See Batch::large_sessions for version 1.
 constexpr std::uint8_t kVersion = 2;
 /// Maximum length of a session password that a client may send.
 constexpr std::size_t kPasswordBytesMax = 64;
@@ -131,10 +131,10 @@ Result<Operation> decode_operation(std::string_view bytes) {
 }
 
 std::string encode_batch(std::uint64_t time_us, std::uint64_t time_ms,
-                         const std::vector<std::string>& operations, bool large_sessions) {
+                         const std::vector<std::string>& operations) {
   ByteWriter out;
   out.u8(kMachineNumber);
-  out.u8(large_sessions ? kVersion : 1);
+  out.u8(kVersion);
   out.varint(time_us);
   out.varint(time_ms);
   for (const std::string& operation : operations) out.string(operation);

@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "base/result.h"
-#include "raft/log_format.h"
 #include "services/tree/acl.h"
 #include "services/tree/records.h"
 
@@ -158,8 +157,9 @@ struct Batch {
   /// Milliseconds since 1970, from the leader's clock.
   std::uint64_t time_ms = 0;
   std::vector<Operation> operations;
-  /// See raft::kLargeSessionsSince.
-  bool large_sessions = false;
+  /// False in version 1, which allows a session fewer ephemeral nodes, and deletes all of them in
+  /// one entry.
+  bool large_sessions = true;
 
   bool operator==(const Batch&) const = default;
 };
@@ -173,7 +173,7 @@ Result<Operation> decode_operation(std::string_view bytes);
 /// Encodes a batch from operations that are already encoded, because members send them to the
 /// leader in that form.
 std::string encode_batch(std::uint64_t time_us, std::uint64_t time_ms,
-                         const std::vector<std::string>& operations, bool large_sessions = false);
+                         const std::vector<std::string>& operations);
 Result<Batch> decode_batch(std::string_view entry);
 
 }  // namespace ticketd::tree

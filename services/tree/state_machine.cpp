@@ -51,8 +51,7 @@ std::vector<std::string> StateMachine::recovery(const std::vector<services::Reco
   // the tree.
   std::vector<std::string> operations{encode(Skip{})};
   const auto write = [&] {
-    entries.push_back(encode_batch(at.time_us, at.wall_clock_ms, std::exchange(operations, {}),
-                                   at.log_format >= raft::kLargeSessionsSince));
+    entries.push_back(encode_batch(at.time_us, at.wall_clock_ms, std::exchange(operations, {})));
   };
   for (const services::Record& session : records) {
     if (!session.key.starts_with(kSessionsPrefix)) continue;

@@ -45,7 +45,6 @@ class BatchCommand final : public services::Command {
 class StateMachine final : public services::StateMachine {
  public:
   std::uint8_t number() const override { return kMachineNumber; }
-  raft::LogFormat first_log_format() const override { return raft::kTreeSince; }
   Result<std::unique_ptr<services::Command>> decode(std::string_view entry) const override;
   bool accepts(std::string_view key, std::string_view value) const override {
     return is_record(key, value);

@@ -98,9 +98,6 @@ void Tree::enter(std::string token, const Operation& operation, Client& client, 
   if (const std::string closed = host_->why_closed(); !closed.empty()) {
     return client.on_lost(closed);
   }
-  if (const std::string old = machine_.obstacle(host_->log_format()); !old.empty()) {
-    return client.on_lost(old);
-  }
   token_by_client_[client.number()] = token;
   Opening& opening = openings_[std::move(token)];
   opening.client = &client;

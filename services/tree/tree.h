@@ -121,7 +121,7 @@ class Tree final : public services::Service {
   void write_metrics(metrics::Page& page) const override;
   void check_invariants() const override;
   bool holds_nothing() const override;
-  bool serve(std::string_view request, services::Caller caller,
+  bool serve(std::string_view request, raft::Micros timeout,
              std::function<void(services::LeaderReply)> reply) override;
 
  private:

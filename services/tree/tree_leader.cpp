@@ -36,8 +36,7 @@ bool grows(const Write& write) {
   });
 }
 
-/// Returns the entry that creates the tree. It has no effect if the tree exists, and every release
-/// can apply it.
+/// Returns the entry that creates the tree. It has no effect if the tree exists.
 ///
 /// Execution::found() derives the first zxid from the entry's wall-clock time. This entry gives
 /// that time in seconds instead of milliseconds, so that zxids stay below 2^53 and are exact in
@@ -51,7 +50,7 @@ std::string first_entry(std::uint64_t time_us, std::uint64_t time_ms) {
 
 // --- From members to the log ---------------------------------------------------------------------
 
-bool Tree::serve(std::string_view request, services::Caller /*caller*/,
+bool Tree::serve(std::string_view request, raft::Micros /*timeout*/,
                  std::function<void(services::LeaderReply)> reply) {
   if (request.empty()) return false;
   const std::string_view rest = request.substr(1);
@@ -76,7 +75,6 @@ bool Tree::serve(std::string_view request, services::Caller /*caller*/,
 bool Tree::take(std::vector<std::string> operations, Origin origin) {
   if (!host_->leads() || host_->life() >= services::Life::kStopping) return false;
   if (queued_bytes_ > kQueueBytesMax || !host_->why_closed().empty()) return false;
-  if (!machine_.obstacle(host_->log_format()).empty()) return false;
   const bool is_full = !host_->lack_of_space().empty();
   // Check that the operations can be decoded, because the sender may run a different release, and
   // every member must be able to read the log. Check all of them before queuing any, because the
@@ -116,8 +114,7 @@ void Tree::propose() {
       operations.push_back(std::move(queue_.front()));
       queue_.pop_front();
     }
-    std::string entry = encode_batch(host_->time_us(), options_.wall_clock_ms(), operations,
-                                     host_->log_format() >= raft::kLargeSessionsSince);
+    std::string entry = encode_batch(host_->time_us(), options_.wall_clock_ms(), operations);
     const auto place = host_->propose(entry);
     if (!place) {
       // The entry was not written, so put its operations back into the queue.

@@ -18,7 +18,7 @@ TEST_CASE("lines of any length are sent in requests that a node accepts") {
                                    const net::Call& call) override {
       std::string frame;
       net::encode(net::Request{1, call}, frame);
-      CHECK(frame.size() <= net::kClientBytesMax);
+      CHECK(frame.size() <= net::kUsualRequestBytesMax);
       const auto request = series::decode_request(std::get<net::ServiceCall>(call).request);
       lines += std::get<series::Insert>(request.value()).documents.size();
       return net::Reply(net::ServiceReply{services::kOutcomeTag + encode(series::Outcome{})});

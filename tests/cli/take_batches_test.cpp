@@ -70,9 +70,10 @@ TEST_CASE("a batch that is refused after a lost reply has an unknown outcome") {
   CHECK(contains(leader.take().err, "outcome unknown"));
 }
 
-TEST_CASE("a cluster that is too old for batches gets the advice to upgrade") {
-  const Answer answer = BatchLeader({refusal(services::Reason::kRefused, "")}).take();
-  CHECK(contains(answer.err, std::string(services::kNeedsNewerFormat)));
+TEST_CASE("a cluster that holds an old log format is not asked again") {
+  const std::string advice(services::kNeedsNewerFormat);
+  const Answer answer = BatchLeader({net::ServiceReply{services::kBusyTag + advice}}).take();
+  CHECK(contains(answer.err, advice));
   CHECK(answer.out.empty());
 }
 

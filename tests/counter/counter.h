@@ -52,7 +52,6 @@ class Add final : public services::Command {
 class StateMachine final : public services::StateMachine {
  public:
   std::uint8_t number() const override { return kServiceNumber; }
-  raft::LogFormat first_log_format() const override { return 5; }
   Result<std::unique_ptr<services::Command>> decode(std::string_view entry) const override;
   bool accepts(std::string_view key, std::string_view value) const override;
 };

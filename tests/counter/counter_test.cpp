@@ -42,15 +42,6 @@ struct Counting : replica::testing::Cluster {
   std::map<std::uint64_t, std::unique_ptr<Counter>> counters;
 };
 
-TEST_CASE("a new service refuses changes until all members support it, without affecting tickets") {
-  Counting cluster;
-  const std::uint64_t leader = cluster.await_leader();
-  CHECK_FALSE(cluster.add(leader, 5));
-  CHECK(std::get<ticket::Done>(cluster.take(leader)).first == 1);
-  REQUIRE(cluster.upgrade());
-  CHECK(cluster.add(cluster.await_leader(), 5) == 5);
-}
-
 TEST_CASE("a refusal by the leader reaches the member that forwarded the request") {
   const services::Codec<std::uint64_t> codec{encode_number, decode_number};
   using services::Reason;
@@ -94,7 +85,7 @@ TEST_CASE(
   Counter counter;
   counter.start(host);
   std::optional<services::LeaderReply> answer;
-  counter.serve(encode_number(5), {host.timeout()}, [&](auto given) { answer = std::move(given); });
+  counter.serve(encode_number(5), host.timeout(), [&](auto given) { answer = std::move(given); });
   host.time = raft::Time(host.timeout());
   host.turn(counter);
   REQUIRE(answer);
@@ -104,7 +95,6 @@ TEST_CASE(
 
 TEST_CASE("an added service works on every member, alongside the ticket service") {
   Counting cluster;
-  REQUIRE(cluster.upgrade());
   const std::uint64_t leader = cluster.await_leader();
   CHECK(cluster.add(leader, 5) == 5);
   CHECK(std::get<ticket::Done>(cluster.take(leader)).first == 1);
@@ -119,7 +109,6 @@ TEST_CASE("an added service works on every member, alongside the ticket service"
 
 TEST_CASE("the state of an added service survives a failover and a restart from a snapshot") {
   Counting cluster;
-  REQUIRE(cluster.upgrade());
   const std::uint64_t first = cluster.await_leader();
   CHECK(cluster.add(first, 40) == 40);
   cluster.crash(first);
@@ -166,22 +155,22 @@ TEST_CASE("the HTTP routes of a service work on every node, and their requests a
   const std::uint64_t leader = cluster.await_leader();
   Web at_leader(cluster, leader);
   CHECK(at_leader.counted(kAddOperation, metrics::Outcome::kDone) == 0);
-  CHECK(at_leader.ask("POST /count", "5").starts_with("503 "));
-  REQUIRE(cluster.upgrade());
   Web at_follower(cluster, leader % 3 + 1);
   CHECK(at_leader.ask("POST /count", "5") == "200 5");
   CHECK(at_follower.ask("POST /count", "5") == "200 10");
   CHECK(at_follower.ask("POST /count", "five").starts_with("400 "));
   CHECK(at_follower.ask("GET /count") == "200 10");
-  CHECK(at_leader.counted(kAddOperation, metrics::Outcome::kNotDone) == 1);
   CHECK(at_follower.counted(kAddOperation, metrics::Outcome::kDone) == 1);
   CHECK(at_follower.counted(kAddOperation, metrics::Outcome::kRefused) == 1);
   CHECK(at_follower.counted(kReadOperation, metrics::Outcome::kDone) == 1);
+  for (auto& [id, node] : cluster.nodes) node.disk->space_report().low = true;
+  cluster.world.run_for(1'000'000);
+  CHECK(at_leader.ask("POST /count", "5").starts_with("507 "));
+  CHECK(at_leader.counted(kAddOperation, metrics::Outcome::kNotDone) == 1);
 }
 
 TEST_CASE("the HTTP routes of a service need their permissions") {
   Counting cluster;
-  REQUIRE(cluster.upgrade());
   const std::string token = access::new_token();
   const std::string line = access::line_for("web", token);
   http::Options options;
@@ -197,7 +186,6 @@ TEST_CASE("the HTTP routes of a service need their permissions") {
 
 TEST_CASE("a service appears in the metrics, the status and the status page") {
   Counting cluster;
-  REQUIRE(cluster.upgrade());
   const std::uint64_t leader = cluster.await_leader();
   REQUIRE(cluster.add(leader, 42) == 42);
   metrics::Page exported;

@@ -21,7 +21,7 @@ ticketd_test(net GROUP net
 
 # Uses threads to resolve names, and to run the nodes that the client calls.
 ticketd_test(net_client GROUP net
-  SOURCES client_test.cpp client_tls_test.cpp client_versions_test.cpp names_test.cpp network.cpp samples.cpp
+  SOURCES client_test.cpp client_tls_test.cpp names_test.cpp network.cpp samples.cpp
           tls_test.cpp
           ${PROJECT_SOURCE_DIR}/tests/net/tls/authority.cpp
   LINKS net tls

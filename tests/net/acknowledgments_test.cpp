@@ -26,13 +26,12 @@ struct Follower {
     REQUIRE(from_follower);
     REQUIRE(run_until(loop, [&] { return node.ready(); }));
   }
-  BareSocket dial(std::uint8_t version = kProtocolVersion, Lane lane = Lane::kControl) {
+  BareSocket dial(Lane lane = Lane::kControl) {
     Hello hello = node.hello();
     hello.from = member(2);
     hello.to = node.id();
     hello.lane = lane;
     BareSocket socket = BareSocket::dial(loop, node.port());
-    socket.speak(version);
     socket.write(hello);
     REQUIRE(run_until(loop, [&] { return socket.next().has_value(); }));
     socket.expect(Expected::kControlResponses);
@@ -59,15 +58,8 @@ TEST_CASE_FIXTURE(Follower, "only an AppendResponse takes the connection that th
   CHECK(arrives_on(*from_follower, raft::VoteResponse{raft::Term(3), false, true}));
 }
 
-TEST_CASE_FIXTURE(Follower, "a leader of an older release gets AppendResponses as a listener") {
-  for (std::uint8_t version = kOldestProtocolVersion; version <= 4; ++version) {
-    const BareSocket to_follower = dial(version);
-    CHECK(arrives_on(*from_follower, acknowledgment()));
-  }
-}
-
 TEST_CASE_FIXTURE(Follower, "AppendResponses follow the leader's newest control connection") {
-  const BareSocket bulk = dial(kProtocolVersion, Lane::kBulk);
+  const BareSocket bulk = dial(Lane::kBulk);
   CHECK(arrives_on(*from_follower, acknowledgment()));
   BareSocket older = dial();
   CHECK(arrives_on(older, acknowledgment()));

@@ -45,10 +45,9 @@ TEST_CASE("a member may forward requests, and a client may not") {
   TestNode a(loop, 1);
   TestNode b(loop, 2);
   a.connect_to(b);
-  CHECK_FALSE(a.transport().speaks(b.id(), kOldestProtocolVersion));
+  CHECK_FALSE(a.transport().is_connected(b.id()));
   REQUIRE(run_until(loop, [&] { return a.ready(); }));
-  CHECK(a.transport().speaks(b.id(), kProtocolVersion));
-  CHECK_FALSE(a.transport().speaks(b.id(), kProtocolVersion + 1));
+  CHECK(a.transport().is_connected(b.id()));
   const ForwardCall change{{{.sequence = "orders"}}, kLong, {0xa5, 12, raft::Term(7)}};
   a.transport().call(b.id(), change, kLong, [](const CallResult&) {});
   REQUIRE(run_until(loop, [&] { return b.requests.size() == 1; }));

@@ -175,10 +175,10 @@ TEST_CASE_FIXTURE(TokenClients, "the token is not sent to a node with an untrust
   CHECK(contains(error, "add --tls-ca to this command"));
 }
 
-TEST_CASE("closing the connection during the TLS handshake counts as a refusal") {
+TEST_CASE("a connection that ends during the TLS handshake is no refusal of the key") {
   asio::io_context loop;
   BareListener listener(loop);
-  std::thread released([&] {
+  std::thread proxy([&] {
     std::optional<BareSocket> dialer;
     run_until(loop, [&] { return dialer || (dialer = listener.accept()); });
     run_until(loop, [&] {
@@ -189,8 +189,8 @@ TEST_CASE("closing the connection during the TLS handshake counts as a refusal")
   const Clock::time_point by = Clock::now() + kTime;
   const Outcome outcome = ask(address_of(listener.port()), StatusCall{}, std::nullopt, by, by,
                               keyed(Mode::kRequire, tls::new_cluster_key()));
-  released.join();
-  CHECK(outcome.barred);
+  proxy.join();
+  CHECK_FALSE(outcome.barred);
 }
 
 }  // namespace

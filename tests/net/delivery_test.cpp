@@ -64,6 +64,7 @@ TEST_CASE("Raft messages of every type, and status messages, arrive unchanged") 
     // There is no connection yet, so the messages wait for the first connection attempt.
     a.send(b.id(), message);
   }
+  REQUIRE(run_until(loop, [&] { return a.ready(); }));
   const MemberStatus status{raft::Index(5), 1, 2, 3, true, 4};
   a.transport().send(b.id(), status);
   REQUIRE(run_until(loop, [&] { return b.statuses.size() == 1; }));

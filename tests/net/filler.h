@@ -123,7 +123,7 @@ class Filler : public Archive<Filler> {
     for (std::uint64_t members = random_.between(1, 4); members > 0; --members) {
       raft::Member member;
       fields(*this, member);
-      member.addresses = some.storable(member.addresses);
+      if (some.log_format() < raft::kAnyFrontEndSince) member.addresses.front_ends.clear();
       member.voter = member.voter || some.empty();
       some = some.with(std::move(member));
     }

@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include <set>
+
 #include "net/wire/codec.h"
 #include "net/wire/protocol_version.h"
 #include "tests/net/samples.h"
@@ -57,7 +59,7 @@ TEST_CASE("each state of a connection accepts only certain messages") {
       {Expected::kHelloAnswer, {"Welcome", "Refused"}},
       {Expected::kProbeAnswer, {"Refused", "Probed"}},
       {Expected::kControl, control},
-      {Expected::kBulk, {"SnapshotRequest", "AppendRequest", "HeartbeatRequest"}},
+      {Expected::kBulk, {"SnapshotRequest", "HeartbeatRequest"}},
       {Expected::kRequests, requests},
       {Expected::kResponses, responses},
       {Expected::kControlResponses, control_responses}};
@@ -89,12 +91,33 @@ TEST_CASE("a different protocol is recognized by its first bytes") {
         "not the peer protocol: the connection starts with \"GET / HTTP/1.1\\x0d\\x0a\"");
   CHECK(fault_after(Expected::kHello, "\x16").find("not the peer protocol") != std::string::npos);
   CHECK(fault_after(Expected::kHello, "tk") == "");
-  for (const int version : {kOldestProtocolVersion - 1, kProtocolVersion + 1}) {
-    const std::string fault =
-        fault_after(Expected::kHello, "tktd" + std::string(1, static_cast<char>(version)));
-    CHECK(fault.find("speaks version " + std::to_string(version) + " of the peer protocol") !=
-          std::string::npos);
+  const std::string newer = "tktd" + std::string(1, static_cast<char>(kProtocolVersion + 1));
+  CHECK(fault_after(Expected::kHello, newer).find("upgrade this one") != std::string::npos);
+}
+
+TEST_CASE("an older version is refused, unless the last release sends that message in it") {
+  const std::set<std::string> sent_by_last_release{
+      "Refused",         "MemberStatus",     "VoteRequest",      "VoteResponse",
+      "AppendRequest",   "AppendResponse",   "HeartbeatRequest", "HeartbeatResponse",
+      "SnapshotRequest", "SnapshotResponse", "TimeoutNowRequest"};
+  for (std::uint8_t version = 0; version < kProtocolVersion; ++version) {
+    for (const Sample& each : samples()) {
+      CAPTURE(each.name);
+      FrameDecoder decoder(Expected::kControl);
+      decoder.feed(header(static_cast<std::uint8_t>(type_of(each.frame)), 5, version));
+      const auto next = decoder.next();
+      const bool is_outdated =
+          version != kFirstProtocolVersion || !sent_by_last_release.contains(each.name);
+      CHECK(decoder.is_peer_outdated() == is_outdated);
+      CHECK((!next && next.error().message.ends_with(kUpgradeAdvice)) == is_outdated);
+    }
   }
+}
+
+TEST_CASE("a damaged version is not taken for an older release") {
+  std::string damaged = encoded(sample("HeartbeatRequest"));
+  --damaged[kVersionOffset];
+  CHECK(fault_after(Expected::kControl, damaged) == "a frame header is damaged");
 }
 
 TEST_CASE("unknown types and damaged headers are refused before the payload arrives") {
@@ -110,20 +133,18 @@ TEST_CASE("a frame above the size limit is refused as soon as its header arrives
     Expected expected;
     FrameType type;
     std::size_t max;
-    std::uint8_t version = kProtocolVersion;
   };
   for (const Bound& bound :
        {Bound{Expected::kHello, FrameType::kHello, kHandshakeBytesMax},
         Bound{Expected::kHelloAnswer, FrameType::kRefused, kHandshakeBytesMax},
-        Bound{Expected::kRequests, FrameType::kRequest, kClientBytesMax, 6},
-        Bound{Expected::kRequests, FrameType::kRequest, kLargeRequestBytesMax},
+        Bound{Expected::kRequests, FrameType::kRequest, kRequestBytesMax},
         Bound{Expected::kResponses, FrameType::kResponse, kResponseBytesMax},
         Bound{Expected::kControl, FrameType::kAppendRequest, kMemberBytesMax},
         Bound{Expected::kBulk, FrameType::kSnapshotRequest, kMemberBytesMax}}) {
     const auto type = static_cast<std::uint8_t>(bound.type);
     const auto max = static_cast<std::uint32_t>(bound.max);
-    CHECK(fault_after(bound.expected, header(type, max, bound.version)) == "");
-    CHECK(fault_after(bound.expected, header(type, max + 1, bound.version))
+    CHECK(fault_after(bound.expected, header(type, max)) == "");
+    CHECK(fault_after(bound.expected, header(type, max + 1))
               .find("exceeds the limit of") != std::string::npos);
     CHECK(fault_after(bound.expected, header(type, 0xffffffff)).find("exceeds the limit of") !=
           std::string::npos);
@@ -172,7 +193,7 @@ TEST_CASE("the decoder's buffer stays small, and shrinks again after a large fra
 }
 
 TEST_CASE("a client may send the largest service call, and keeps no buffer of that size") {
-  for (const std::size_t bytes : {kClientBytesMax, services::kMaxCallBytes}) {
+  for (const std::size_t bytes : {kUsualRequestBytesMax, services::kMaxCallBytes}) {
     FrameDecoder decoder(Expected::kRequests);
     decoder.feed(encoded(Request{~0ull, ServiceCall{'s', std::string(bytes, 'x'), ~0ull, 8}}));
     CHECK(decoder.next()->has_value());

@@ -115,7 +115,6 @@ TEST_CASE("an invalid change is refused by both the sender and the receiver") {
   for (const Kind kind : {Kind::kIncrement, Kind::kExceed, Kind::kInitialize, Kind::kRead}) {
     const std::uint64_t value = kind == Kind::kRead ? 0 : 1;
     CHECK(check(ChangeCall{kind, "a", value, "", 0}).ok());
-    CHECK_FALSE(check(ChangeCall{kind, "a", value, "", 0}, kOldestVersionOfCounters - 1).ok());
     refused({kind, "", value, "", 0}, "a counter needs a name");
     refused({kind, "a", value, "k", 0}, "has no key");
   }
@@ -219,13 +218,6 @@ TEST_CASE("an overlong name is refused, but an overlong error message is truncat
         std::string(kProseBytesMax, 'x'));
 }
 
-TEST_CASE("a permanent learner cannot join through a member with an older protocol version") {
-  JoinCall join;
-  join.learner = true;
-  CHECK(check(join).ok());
-  CHECK(check(join, 2).error().message.find("older ticketd") != std::string::npos);
-}
-
 TEST_CASE("the longest messages fit into their frames") {
   const std::string address(raft::Addresses::kMaxAddressBytes, 'x');
   raft::Addresses addresses{address, {}};
@@ -260,7 +252,7 @@ QueryReply answer_of(std::size_t names, std::size_t bytes) {
 
 TEST_CASE("the longest query and the longest answer each fit into a frame") {
   const ticket::Lookup lookup{std::vector<std::string>(ticket::kMaxLookupNames, "abcd")};
-  CHECK(payload_of(Request{~0ull, QueryCall{lookup, true, ~0ull}}).size() <= kClientBytesMax);
+  CHECK(payload_of(Request{~0ull, QueryCall{lookup, true, ~0ull}}).size() <= kUsualRequestBytesMax);
   const std::size_t looked_up =
       payload_of(Response{~0ull, answer_of(ticket::kMaxLookupNames, 4)}).size();
   CHECK(looked_up > 128 << 10);

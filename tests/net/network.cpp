@@ -92,7 +92,7 @@ Hello TestNode::hello() const {
   hello.cluster_id = kCluster;
   hello.from = id_;
   hello.addresses.peer = address_of(transport_->port());
-  hello.newest_format = 3;
+  hello.newest_format = raft::kNewestLogFormat;
   hello.configuration_index = raft::Index(17);
   return hello;
 }
@@ -157,7 +157,7 @@ void BareSocket::write(std::string_view bytes) {
 
 void BareSocket::write(const Frame& frame) {
   std::string bytes;
-  encode(frame, bytes, version_);
+  encode(frame, bytes);
   write(bytes);
 }
 

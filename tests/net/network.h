@@ -109,9 +109,6 @@ class BareSocket {
   void write(std::string_view bytes);
   void write(const Frame& frame);
   void expect(Expected expected) { decoder_.expect(expected); }
-  /// Sets the protocol version for writing. The default is the newest one.
-  void speak(std::uint8_t version) { version_ = version; }
-  std::uint8_t heard_version() const { return decoder_.version(); }
   /// Reads the available data, up to `max` bytes. Never blocks.
   void read(std::size_t max = 1 << 20);
   /// Returns the next received frame, if any.
@@ -123,7 +120,6 @@ class BareSocket {
  private:
   asio::ip::tcp::socket socket_;
   FrameDecoder decoder_;
-  std::uint8_t version_ = kProtocolVersion;
   bool closed_ = false;
   std::size_t bytes_read_ = 0;
 };

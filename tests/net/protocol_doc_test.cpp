@@ -112,9 +112,8 @@ TEST_CASE("the example in docs/internals/protocol.md matches the encoded message
   CHECK(bytes == hex(encoded(sample("Hello"))));
 }
 
-TEST_CASE("docs/internals/protocol.md names the supported protocol versions") {
-  const std::string said = "Version " + std::to_string(kProtocolVersion) + "; versions from " +
-                           std::to_string(kOldestProtocolVersion) + " on";
+TEST_CASE("docs/internals/protocol.md names the protocol version") {
+  const std::string said = "Version " + std::to_string(kProtocolVersion) + ".";
   CHECK_MESSAGE(page().find("\n" + said) != std::string::npos,
                 "docs/internals/protocol.md has no line that begins with: ", said);
 }

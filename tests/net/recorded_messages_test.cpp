@@ -1,6 +1,6 @@
 // Checks that the layout of a published protocol version never changes, because nodes with
-// different releases must understand each other. tests/fuzz/codec/corpus has every message in every
-// version.
+// different releases must understand each other. tests/fuzz/codec/corpus has every message that
+// this release or the last one sends.
 #include <doctest/doctest.h>
 
 #include <algorithm>
@@ -35,9 +35,9 @@ std::string file_name(std::string name) {
 }
 
 /// Encodes the frame as in a recorded file: version, type and payload.
-std::string recorded_form(const Frame& frame, std::uint8_t version) {
+std::string recorded_form(const Frame& frame) {
   std::string bytes;
-  encode(frame, bytes, version);
+  encode(frame, bytes);
   return bytes.substr(kVersionOffset, 2) + bytes.substr(kHeaderBytes);
 }
 
@@ -62,21 +62,31 @@ TEST_CASE("there is a sample of every message") {
 }
 
 TEST_CASE("the encoding of a message never changes within a protocol version") {
-  for (std::uint8_t version = kOldestProtocolVersion; version <= kProtocolVersion; ++version) {
-    REQUIRE((version == kProtocolVersion || std::filesystem::exists(folder_of(version))));
-    for (const Sample& each : samples()) {
-      const path file = folder_of(version) / file_name(each.name);
-      if (!std::filesystem::exists(file)) continue;
-      const bool same = read(file) == recorded_form(each.frame, version);
-      CHECK_MESSAGE(
-          same, "the layout of ", each.name, " in version ", int{version},
-          " of the peer protocol is not what it was: nodes of different builds would "
-          "close their connections. Raise kProtocolVersion in net/wire/protocol_version.h and "
-          "show a new field only `if (wire.since(",
-          version + 1,
-          "))`. CONTRIBUTING.md has the steps, and what to do when no release "
-          "speaks this version yet.");
+  for (const Sample& each : samples()) {
+    const path file = folder_of(kProtocolVersion) / file_name(each.name);
+    if (!std::filesystem::exists(file)) continue;
+    CHECK_MESSAGE(read(file) == recorded_form(each.frame), "the layout of ", each.name,
+                  " is not what it was: nodes of different builds would close their connections. "
+                  "CONTRIBUTING.md says how to add a field to a peer message.");
+  }
+}
+
+TEST_CASE("the frames that the last release sends in the first version are decoded") {
+  for (Sample each : samples()) {
+    auto* message = std::get_if<raft::Message>(&each.frame);
+    auto* refused = std::get_if<Refused>(&each.frame);
+    if (message == nullptr && refused == nullptr) continue;
+    CAPTURE(each.name);
+    if (refused != nullptr) {
+      refused->served_for_us.reset();
+    } else if (auto* response = std::get_if<raft::SnapshotResponse>(message)) {
+      response->window_bytes = 0;
+    } else if (auto* request = std::get_if<raft::TimeoutNowRequest>(message)) {
+      request->by_operator = false;
     }
+    const std::string recorded = read(folder_of(kFirstProtocolVersion) / file_name(each.name));
+    const auto decoded = decode(type_of(each.frame), recorded.substr(2), kFirstProtocolVersion);
+    CHECK((decoded && *decoded == each.frame));
   }
 }
 
@@ -89,7 +99,7 @@ TEST_CASE("every message type has a recorded sample for the current protocol ver
     missing += (missing.empty() ? "" : ", ") + each.name;
     if (std::getenv("TICKETD_RECORD_MESSAGES") != nullptr) {
       std::filesystem::create_directories(folder);
-      std::ofstream(file, std::ios::binary) << recorded_form(each.frame, kProtocolVersion);
+      std::ofstream(file, std::ios::binary) << recorded_form(each.frame);
     }
   }
   CHECK_MESSAGE(

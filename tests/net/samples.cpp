@@ -28,7 +28,9 @@ raft::AppendRequest append_request() {
       {Index(302), Term(7), raft::EntryType::kNoop, {}},
       {Index(303), Term(7), raft::EntryType::kConfiguration,
        raft::Payload(
-           raft::Configuration({{id_of(1, 1), true, false, {}, 0, {"a:1", {}}}}).encode())}};
+           raft::Configuration({{id_of(1, 1), true, false, {}, 0, {"a:1", {}}}},
+                               raft::kOldestLogFormat)
+               .encode())}};
   return m;
 }
 
@@ -204,7 +206,8 @@ void add_replies(std::vector<Sample>& all) {
 raft::Configuration sample_configuration() {
   return raft::Configuration({{id_of(1, 1), true, false, {}, 0xaa, kAddresses},
                               {id_of(2, 40), true, false, {}, 0xbb, kAddresses},
-                              {id_of(2, 90), false, true, id_of(2, 40), 0xcc, kAddresses}});
+                              {id_of(2, 90), false, true, id_of(2, 40), 0xcc, kAddresses}},
+                             raft::kOldestLogFormat);
 }
 
 const std::vector<Sample>& samples() {

@@ -99,7 +99,7 @@ TEST_CASE("a configuration in the oldest log format has the same bytes as in the
   one.id = member(1);
   one.voter = true;
   one.addresses = {"a:1", {{"http", "b:2"}}};
-  CHECK(Configuration({one}).encode() ==
+  CHECK(Configuration({one}, kOldestLogFormat).encode() ==
         std::string("\x01\x01\x01\x01\x01\0\0\0\0\0\0\0\0\x03" "a:1\x03" "b:2\0", 22));
 }
 

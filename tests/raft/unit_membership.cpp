@@ -408,8 +408,14 @@ TEST_CASE("change_addresses() appends a configuration only if the addresses diff
   CHECK(again->index == Index(0));
 }
 
+Start with_old_data() {
+  Start start;
+  start.configuration = start.configuration.in_format(kOldestLogFormat);
+  return start;
+}
+
 TEST_CASE("raise_log_format() appends a configuration only if the format is newer") {
-  Stage stage;
+  Stage stage(with_old_data());
   stage.lead({2, 3});
   REQUIRE(stage.node().configuration().configuration.log_format() == kOldestLogFormat);
   const auto raised = stage.node().raise_log_format(stage.now(), kNewestLogFormat);
@@ -427,23 +433,19 @@ TEST_CASE("raise_log_format() appends a configuration only if the format is newe
   CHECK(stage.node().configuration().configuration.log_format() == kNewestLogFormat);
 }
 
-TEST_CASE("an address that needs a newer log format is stored only once that format is active") {
-  Stage stage;
+TEST_CASE("no member changes while the log has a format that is not written") {
+  Stage stage(with_old_data());
   stage.lead({2, 3});
+  Node& node = stage.node();
   const Addresses addresses{"a:1", {{"http", "b:2"}, {"tree", "c:3"}}};
-  REQUIRE(stage.node().change_addresses(stage.now(), member(2), addresses));
-  const auto in_log = [&stage] {
-    return stage.node().configuration().configuration.find(member(2))->addresses;
-  };
-  CHECK(in_log() == Addresses{"a:1", {{"http", "b:2"}}});
+  CHECK(node.change_addresses(stage.now(), member(2), addresses).refusal() == Refusal::kNotReady);
+  CHECK(node.remove(stage.now(), member(3)).refusal() == Refusal::kNotReady);
+  CHECK(node.add_learner(stage.now(), joiner(4, 7), false).refusal() == Refusal::kNotReady);
+  REQUIRE(node.raise_log_format(stage.now(), kOldestWrittenLogFormat));
   stage.carry_out();
   stage.acknowledge({2, 3});
-  CHECK(stage.node().change_addresses(stage.now(), member(2), addresses)->index == Index(0));
-  REQUIRE(stage.node().raise_log_format(stage.now(), kNewestLogFormat));
-  stage.carry_out();
-  stage.acknowledge({2, 3});
-  REQUIRE(stage.node().change_addresses(stage.now(), member(2), addresses));
-  CHECK(in_log() == addresses);
+  REQUIRE(node.change_addresses(stage.now(), member(2), addresses));
+  CHECK(node.configuration().configuration.find(member(2))->addresses == addresses);
 }
 
 TEST_CASE("the number of members is limited") {

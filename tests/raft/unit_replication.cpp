@@ -100,14 +100,17 @@ TEST_CASE("when entries are split over several appends, none is skipped or repea
   }
 }
 
-TEST_CASE("the timeout for a large entry is long enough for a slow link") {
+TEST_CASE("a large entry counts as lost only once the follower stops receiving it") {
   Stage stage;
   stage.lead({2, 3});
   propose(stage, std::string(1 << 20, 'x'));
   CHECK(stage.take<AppendRequest>(2).size() == 1);
-  stage.pass_heard_by(100'000'000, {2, 3});  // 1 MiB takes about 100 s at 10 KB/s
+  for (int round = 0; round < 1'000; ++round) {
+    stage.pass_heard_by(100'000, {2, 3});
+    stage.receive(2, AppendResponse::still_receiving(stage.node().current_term()));
+  }
   CHECK(stage.take<AppendRequest>(2).empty());
-  stage.pass_heard_by(150'000'000, {2, 3});
+  stage.pass_heard_by(500'000, {2, 3});
   CHECK(status(stage, 2).state == ReplicationState::kProbe);
 }
 

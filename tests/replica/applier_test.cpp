@@ -30,7 +30,6 @@ struct NeedyCommand : services::Command {
 
 struct NeedyMachine : services::StateMachine {
   std::uint8_t number() const override { return 'n'; }
-  raft::LogFormat first_log_format() const override { return raft::kOldestLogFormat; }
   Result<std::unique_ptr<services::Command>> decode(std::string_view entry) const override {
     return std::unique_ptr<services::Command>(std::make_unique<NeedyCommand>(entry.substr(1)));
   }

@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
 #include <set>
 #include <utility>
 
@@ -20,6 +21,7 @@ void Cluster::make(Node& node) {
   options.raft.self = {node.durable->identity.node, node.durable->identity.incarnation};
   options.raft.seed = node.durable->identity.node.value * 7919 + world.now().value;
   options.raft.snapshot_chunk_bytes = 64;
+  options.raft.oldest_written_format = oldest_written_format;
   options.cluster_id = node.durable->identity.cluster_id;
   options.addresses = {node.address, {{"http", "http-" + node.address}}};
   options.newest_format = reads_up_to(node.durable->identity.node.value);
@@ -85,9 +87,8 @@ void Cluster::bootstrap(std::uint64_t id, raft::LogFormat format) {
   self.addresses = {node.address, {{"http", "http-" + node.address}}};
   node.durable->hard_state.current_term = raft::Term(1);
   raft::Configuration configuration({self}, format);
-  if (!founders.empty()) {
-    configuration = configuration.in_format(raft::kNewestLogFormat).closed_for(founders);
-  }
+  if (!founders.empty()) configuration = configuration.closed_for(founders);
+  oldest_written_format = std::min(oldest_written_format, format);
   node.durable->log.push_back({raft::Index(1), raft::Term(1), raft::EntryType::kConfiguration,
                                raft::Payload(configuration.encode())});
   make(node);
@@ -118,15 +119,6 @@ bool Cluster::join(std::uint64_t id, bool replace, bool learner) {
       raft::NodeId(id), joined->self.incarnation, joined->cluster_id, 1, false, learner, {}};
   make(node);
   return world.run_until([&] { return learner ? node.learning : node.voting; });
-}
-
-bool Cluster::upgrade() {
-  for (int attempt = 0; attempt < 100; ++attempt) {
-    const net::Reply reply = ask(await_leader(), net::UpgradeCall{});
-    if (std::holds_alternative<net::DoneReply>(reply)) return true;
-    world.run_for(100'000);
-  }
-  return false;
 }
 
 void Cluster::crash(std::uint64_t id) {
@@ -196,8 +188,8 @@ ticket::QueryAnswer Cluster::read(std::uint64_t id, ticket::Query query) {
 
 // --- Three ---------------------------------------------------------------------------------------
 
-Three::Three() {
-  bootstrap(1);
+Three::Three(raft::LogFormat format) {
+  bootstrap(1, format);
   REQUIRE(join(2));
   REQUIRE(join(3));
 }
@@ -216,11 +208,6 @@ void Three::settle() {
 
 net::MemberStatus Three::own_report(std::uint64_t id) {
   return at(id).replica->report().status().members[id - 1].status.value();
-}
-
-net::MemberStatus in_oldest_protocol(const net::MemberStatus& report) {
-  return {report.applied_index, report.digest,        report.sequences,  report.free_bytes,
-          report.space_low,     report.newest_format, report.durability, report.addresses};
 }
 
 bool is_unavailable(const ticket::Answer& answer) {

@@ -12,6 +12,9 @@
 
 namespace ticketd::replica::testing {
 
+/// Tests of the step to the newest log format begin with this one.
+inline constexpr raft::LogFormat kPreviousFormat = raft::kNewestLogFormat - 1;
+
 class Cluster {
  public:
   struct Node {
@@ -38,12 +41,10 @@ class Cluster {
 
   Cluster();
   /// Starts the first member of a new cluster.
-  void bootstrap(std::uint64_t id, raft::LogFormat format = raft::kOldestLogFormat);
+  void bootstrap(std::uint64_t id, raft::LogFormat format = raft::kNewestLogFormat);
   /// Asks the leader to add the node, starts the node, and waits until it is a voter or, as a
   /// permanent learner, has caught up. Returns false if the leader refuses.
   bool join(std::uint64_t id, bool replace = false, bool learner = false);
-  /// Activates the newest log format as soon as all members have reported that they can read it.
-  bool upgrade();
   void crash(std::uint64_t id);
   void restart(std::uint64_t id);
   void freeze(std::uint64_t id);
@@ -74,6 +75,8 @@ class Cluster {
   /// Maps a node id to the newest log format that the node can read. The default is
   /// kNewestLogFormat.
   std::map<std::uint64_t, raft::LogFormat> reads;
+  /// For nodes that are started from now on. bootstrap() lowers it to the cluster's first format.
+  raft::LogFormat oldest_written_format = raft::kOldestWrittenLogFormat;
   std::optional<raft::Micros> upgrade_after;
   raft::Micros verify_interval = 0;
   raft::Micros search_time = 0;
@@ -91,16 +94,13 @@ class Cluster {
 
 /// A cluster of three voters.
 struct Three : Cluster {
-  Three();
+  explicit Three(raft::LogFormat format = raft::kNewestLogFormat);
   /// Returns a node that does not lead.
   std::uint64_t follower() { return await_leader() == 1 ? 2 : 1; }
   /// Waits until all running nodes have the same applied index and digest.
   void settle();
   net::MemberStatus own_report(std::uint64_t id);
 };
-
-/// Returns what arrives of a report that has waited for a connection.
-net::MemberStatus in_oldest_protocol(const net::MemberStatus& report);
 
 /// Returns true if the request was refused because there was no leader.
 bool is_unavailable(const ticket::Answer& answer);

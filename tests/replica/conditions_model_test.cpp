@@ -36,7 +36,6 @@ class TwoMembersAffected : Cluster {
   explicit TwoMembersAffected(VoterCondition condition) : condition_(std::move(condition)) {
     cluster_id = successor_of(kEarlierCluster);
     bootstrap(1);
-    REQUIRE(upgrade());
     for (std::uint64_t id = 2; id <= kLearner; ++id) REQUIRE(join(id, false, id == kLearner));
   }
 
@@ -124,9 +123,9 @@ void check_upgrade(Random& random, const std::map<std::uint64_t, Obstacle>& obst
   Cluster cluster;
   const bool is_automatic = random.chance(1, 2);
   if (is_automatic) cluster.upgrade_after = 3 * kSecond;
-  cluster.bootstrap(1);
+  cluster.bootstrap(1, kPreviousFormat);
   for (const auto& [id, obstacle] : obstacles) {
-    if (obstacle == Obstacle::kOldRelease) cluster.reads[id] = raft::kNewestLogFormat - 1;
+    if (obstacle == Obstacle::kOldRelease) cluster.reads[id] = kPreviousFormat;
   }
   for (std::uint64_t id = 2; id <= 5; ++id) REQUIRE(cluster.join(id));
   cluster.world.run_for(kSecond / 2);

@@ -231,10 +231,9 @@ TEST_CASE_FIXTURE(Sites, "a few split messages do not keep a distance from risin
   CHECK(reported_ms(2, 3) == 100);
 }
 
-TEST_CASE_FIXTURE(Sites, "under load, a restart renews a distance, but a new connection does not") {
+TEST_CASE_FIXTURE(Sites, "under load, only a restart renews a distance") {
   place({0, 0, 100});
   stream(1, 2, 1);
-  at(2).replica->on_status(node(3).self(), in_oldest_protocol(own_report(3)));
   stream(1, 2, 2);
   CHECK(reported_ms(2, 3) == 0);
   crash(3);

@@ -222,8 +222,6 @@ class FakeNetwork {
   std::size_t unsent_calls = 0;
   /// How many of the next calls to services are carried out, but lose their replies.
   std::size_t lost_replies = 0;
-  /// Protocol version of all connections.
-  std::uint8_t version = net::kProtocolVersion;
   /// Drops all replies from services.
   bool silent = false;
 
@@ -244,9 +242,7 @@ class FakeTransport : public net::Transport {
   void set_peers(std::vector<net::Peer> peers) override { peers_ = std::move(peers); }
   void send(const raft::Envelope& envelope) override;
   void send(raft::MemberId to, const net::MemberStatus& status) override;
-  bool speaks(raft::MemberId /*peer*/, std::uint8_t version) const override {
-    return version <= network_.version;
-  }
+  bool is_connected(raft::MemberId /*peer*/) const override { return true; }
   void call(raft::MemberId to, net::Call call, raft::Micros timeout,
             std::function<void(net::CallResult)> done) override;
   void close() override {}

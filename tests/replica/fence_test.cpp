@@ -21,7 +21,7 @@ struct TwoSites : Cluster {
   TwoSites() {
     search_time = 2 * kSecond;
     bootstrap(1);
-    REQUIRE((join(2) && join(3) && upgrade() && join(4, false, true)));
+    REQUIRE((join(2) && join(3) && join(4, false, true)));
     learner = at(4).replica->node().self();
     crash(4);
     separate();
@@ -215,38 +215,13 @@ TEST_CASE_FIXTURE(TwoSites, "a leader that wakes up does not lift the fence of t
   CHECK(fenced() == 3);
 }
 
-TEST_CASE_FIXTURE(TwoSites,
-                  "a leader's report in the oldest form lifts no fence, whatever its release") {
-  refuse(1, cluster_id);
-  REQUIRE(fenced() == 3);
-  reboot_old_site();
-  const std::uint64_t leader = old_leader();
-  for (const raft::LogFormat format : {raft::kNewestLogFormat, raft::kOldestLogFormat}) {
-    const std::uint64_t follower = leader % 3 + 1;
-    world.run_for(kSecond);
-    at(follower).replica->on_status(at(leader).replica->node().self(),
-                                    {.applied_index = {}, .newest_format = format});
-    CHECK_FALSE(fence(follower).why_fenced().empty());
-  }
-}
-
-TEST_CASE_FIXTURE(TwoSites,
-                  "a report in the oldest form neither ends a search nor begins a service") {
+TEST_CASE_FIXTURE(TwoSites, "a leader waits for the reports of connected members") {
   network.hides_reports = true;
   reboot_old_site();
   const std::uint64_t leader = old_leader();
-  const std::uint64_t follower = leader % 3 + 1;
-  const net::MemberStatus oldest_form{.applied_index = {}, .newest_format = raft::kNewestLogFormat};
-  world.run_for(kSecond / 10);
-  for (const raft::Member& member :
-       at(leader).replica->node().configuration().configuration.members()) {
-    for (const std::uint64_t id : {leader, follower}) {
-      if (member.id.node.value != id) at(id).replica->on_status(member.id, oldest_form);
-    }
-  }
-  world.run_for(kSecond / 10);
+  world.run_for(kSecond / 5);
   CHECK(fence(leader).delays_requests());
-  CHECK_FALSE(fence(follower).report().in_service_for_us);
+  CHECK_FALSE(fence(leader % 3 + 1).report().in_service_for_us);
 }
 
 TEST_CASE_FIXTURE(TwoSites, "missing reports end the proof of service, but delay no request") {
@@ -351,16 +326,6 @@ TEST_CASE_FIXTURE(TwoSites,
     CHECK(issues(leader));
     CHECK((world.now() - asked < kSecond / 10) == ends);
   }
-}
-
-TEST_CASE_FIXTURE(TwoSites,
-                  "a fenced node still pauses its replacement if another voter is too old") {
-  REQUIRE(issues(kNew));
-  network.version = net::kOldestVersionOfFences - 1;
-  reboot_old_site();
-  network.heal();
-  CHECK(fenced() == 3);
-  CHECK_FALSE(issues(kNew));
 }
 
 TEST_CASE_FIXTURE(TwoSites, "a stored fence of another cluster is ignored") {

@@ -53,7 +53,7 @@ struct ForwardedChanges : Three {
   ticket::GroupAnswer group;
 };
 
-TEST_CASE("a follower sends all waiting changes in one call, and each gets its own answer") {
+TEST_CASE("waiting changes share a call unless only some have keys, and each gets its answer") {
   ForwardedChanges cluster;
   cluster.add({.sequence = "a"});
   cluster.add({.sequence = "a", .times = 3});
@@ -65,7 +65,7 @@ TEST_CASE("a follower sends all waiting changes in one call, and each gets its o
   cluster.add({.sequence = "b", .key = "k"});
   cluster.add({.kind = Kind::kAdvance, .sequence = "a", .value = 2});
   cluster.wait();
-  CHECK(cluster.network.service_calls == 1);
+  CHECK(cluster.network.service_calls == 3);
   std::vector<std::uint64_t> firsts(8);
   for (std::size_t i = 0; i < firsts.size(); ++i) firsts[i] = cluster.done(i).first;
   CHECK(firsts == std::vector<std::uint64_t>{0, 1, 4, 5, 15, 0, 10, 10});
@@ -101,7 +101,6 @@ std::string text_of(const ticket::Answer& answer) {
 TEST_CASE("changes that arrive together get the same answers as one by one at the leader") {
   ForwardedChanges together;
   Three alone;
-  REQUIRE((together.upgrade() && alone.upgrade()));
   Random random(1);
   for (int burst = 0; burst < 200; ++burst) {
     const std::string name = std::to_string(burst);
@@ -152,13 +151,13 @@ TEST_CASE("a forbidden deletion does not fail the changes that are forwarded wit
   CHECK(cluster.done(2).first == 1);
 }
 
-TEST_CASE("a new leader gets a retry only for an ungrouped request with an idempotency key") {
+TEST_CASE("a new leader gets a retry only for requests that all have an idempotency key") {
   ForwardedChanges cluster;
   cluster.network.lost_replies = 1'000;
   cluster.add({.sequence = "a"});
   cluster.add({.sequence = "a", .key = "single"});
   cluster.add_group({{.sequence = "a", .key = "grouped"}, {.sequence = "a"}});
-  REQUIRE(cluster.world.run_until([&] { return cluster.network.lost_replies < 990; }));
+  REQUIRE(cluster.world.run_until([&] { return cluster.network.lost_replies < 970; }));
   cluster.at(cluster.await_leader()).replica->on_request(net::TransferCall{}, [](const auto&) {});
   REQUIRE(cluster.world.run_until([&] { return cluster.pending <= 1; }));
   cluster.network.lost_replies = 0;
@@ -169,19 +168,27 @@ TEST_CASE("a new leader gets a retry only for an ungrouped request with an idemp
   CHECK(std::holds_alternative<services::Unknown>(cluster.group));
 }
 
-TEST_CASE("a leader with an older release is sent single changes, but no groups of changes") {
+TEST_CASE("a refusal of a repeated request with a key does not deny its first attempt") {
   ForwardedChanges cluster;
-  cluster.network.version = net::kOldestVersionOfForwardCalls - 1;
-  cluster.add({.sequence = "a"});
-  cluster.add({.sequence = "a", .times = 2});
-  cluster.add({.sequence = "a"});
-  cluster.add_group({{.sequence = "a"}, {.sequence = "b"}});
+  const std::uint64_t former = cluster.await_leader();
+  cluster.network.lost_replies = 1'000;
+  cluster.add({.sequence = "a", .key = "k", .highest = 7});
+  REQUIRE(cluster.world.run_until([&] { return cluster.network.lost_replies < 1'000; }));
+  cluster.at(former).replica->on_request(net::TransferCall{}, [](const auto&) {});
+  REQUIRE(cluster.world.run_until([&] { return !cluster.at(former).replica->leads(); }));
+  cluster.network.lost_replies = 0;
+  cluster.wait();
+  CHECK(std::get<services::Unknown>(cluster.answers.at(0)).message.find("highest") !=
+        std::string::npos);
+}
+
+TEST_CASE("a request with a key whose reply was lost gets that reply from the same leader") {
+  ForwardedChanges cluster;
+  cluster.network.lost_replies = 1;
+  cluster.add({.sequence = "a", .key = "k"});
   cluster.wait();
   CHECK(cluster.network.service_calls == 2);
-  CHECK(cluster.done(0).first == 0);
-  CHECK(cluster.why(1) == Reason::kBusy);
-  CHECK(cluster.done(2).first == 1);
-  CHECK(std::get<Refusal>(cluster.group).message.starts_with("the leader runs an older ticketd"));
+  CHECK_FALSE(cluster.done(0).replayed);
 }
 
 TEST_CASE("changes that were not forwarded yet are refused when the member closes") {

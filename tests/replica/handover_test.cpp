@@ -27,7 +27,7 @@ enum class Flaw : std::uint8_t {
 struct Handovers : Cluster {
   explicit Handovers(bool is_second_a_learner = false) {
     bootstrap(1);
-    REQUIRE((upgrade() && join(2, false, is_second_a_learner) && join(3) && join(4) && join(5)));
+    REQUIRE((join(2, false, is_second_a_learner) && join(3) && join(4) && join(5)));
     world.run_for(kSecond);
   }
   void afflict(std::uint64_t id, Flaw flaw) {

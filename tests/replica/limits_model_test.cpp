@@ -26,7 +26,6 @@ class LimitedLocks : Cluster {
     bootstrap(1);
     REQUIRE(join(2));
     REQUIRE(join(3));
-    REQUIRE(upgrade());
     world.run_for(kSecond);
   }
   ~LimitedLocks() {

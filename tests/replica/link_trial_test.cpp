@@ -79,28 +79,12 @@ TEST_CASE_FIXTURE(Trials, "a leader stays if no majority has much faster links")
     };
   }
   SUBCASE("the other follower is down, and a learner is not") {
-    REQUIRE((upgrade() && join(4, false, true)));
+    REQUIRE(join(4, false, true));
     crash(2);
     slow_down_node(1);
   }
   CHECK_FALSE(elects([this] { CHECK(at(3).replica->node().leader()); }));
   CHECK(network.paddings > 0);
-}
-
-TEST_CASE_FIXTURE(Trials, "a delayed report in the oldest protocol does not depose the leader") {
-  make_one_follower_doubt();
-  for (const std::uint64_t id : {1U, 2U}) {
-    at(3).replica->on_status(at(id).replica->node().self(), in_oldest_protocol(own_report(id)));
-    CHECK(at(3).replica->node().leader());
-  }
-}
-
-TEST_CASE_FIXTURE(Trials, "a voter whose release knows no trials counts as a doubt") {
-  make_one_follower_doubt();
-  net::MemberStatus report = in_oldest_protocol(own_report(2));
-  report.newest_format = raft::kOldestLogFormat;
-  at(3).replica->on_status(at(2).replica->node().self(), report);
-  CHECK_FALSE(at(3).replica->node().leader());
 }
 
 TEST_CASE_FIXTURE(Trials, "a lasting majority of doubts waits longer, but not forever") {

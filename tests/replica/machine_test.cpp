@@ -115,7 +115,7 @@ TEST_CASE_FIXTURE(ThreeWithClocks, "a clock that is off by a few seconds is used
 }
 
 TEST_CASE_FIXTURE(ThreeWithClocks, "learners cannot outvote the clocks of the voters") {
-  for (std::uint64_t id = 4; id <= 5; ++id) REQUIRE((upgrade() && join(id, false, true)));
+  for (std::uint64_t id = 4; id <= 5; ++id) REQUIRE(join(id, false, true));
   for (std::uint64_t id = 3; id <= 5; ++id) set_error_s(id, 3'600);
   world.run_for(2 * kSecond);
   for (const auto& [id, node] : nodes) CHECK(used_error_s(id) == 0);
@@ -129,18 +129,6 @@ TEST_CASE_FIXTURE(ThreeWithClocks, "a restarted member compares its clock before
   for (std::uint64_t id = 1; id <= 2; ++id) restart(id);
   REQUIRE(world.run_until([this] { return at(3).replica->clocks().is_settled(); }));
   CHECK(used_error_s(3) == 0);
-}
-
-TEST_CASE_FIXTURE(Three, "an upgraded member does not wait for the clocks of older releases") {
-  for (std::uint8_t version = net::kOldestProtocolVersion; version <= net::kProtocolVersion;
-       ++version) {
-    CAPTURE(version);
-    crash(1);
-    network.version = version;
-    at(1).clock_origin_ms = kRightClockMs;
-    restart(1);
-    CHECK(at(1).replica->clocks().is_settled() == (version < net::kOldestVersionOfClocks));
-  }
 }
 
 TEST_CASE_FIXTURE(ThreeWithClocks, "a clock stays outvoted when one of the other two is gone") {
@@ -182,7 +170,7 @@ TEST_CASE_FIXTURE(Three, "a leader hands over for lack of space only if that hel
 }
 
 TEST_CASE_FIXTURE(Three, "only the voters that are present and have room make up for a full one") {
-  REQUIRE((upgrade() && join(4, false, true)));
+  REQUIRE(join(4, false, true));
   at(3).disk->space_report() = {500, 550, 500};
   at(3).disk->space_report().low = true;
   const auto has_space = [this] {

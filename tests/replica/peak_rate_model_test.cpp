@@ -90,7 +90,6 @@ TEST_CASE("every member reports the busiest minute, however its numbers were req
   cluster.bootstrap(1);
   REQUIRE(cluster.join(2));
   REQUIRE(cluster.join(3));
-  REQUIRE(cluster.upgrade());
   Random random(test_seed());
   MinuteCounts model;
   for (std::uint64_t step = 1; step <= 60; ++step) {

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "replica/services.h"
 #include "tests/store/fixture.h"
 
 namespace ticketd::replica::testing {
@@ -24,6 +25,7 @@ constexpr std::uint64_t kMax = std::numeric_limits<std::uint64_t>::max();
 class Survivor {
  public:
   explicit Survivor(std::vector<ticket::Operation> operations) {
+    options_.machines = &machines();
     TestReplica replica(options_);
     store::Identity identity;
     identity.node = raft::NodeId(1);
@@ -163,13 +165,10 @@ TEST_CASE("a recovery with --forward 0 advances no sequence") {
   CHECK(after.sequences == std::vector<ticket::Found>{{"", 0}, {"known", 4}});
 }
 
-TEST_CASE("a recovery keeps an old log format, unless series could not learn of it otherwise") {
-  for (const std::uint64_t forward : {0U, 1U}) {
-    Survivor node({{Kind::kTake, "known", {5}, ""}});
-    CHECK(node.recover(forward).members.log_format() == raft::kOldestLogFormat);
-    CHECK(node.plan(0)->members.log_format() ==
-          (forward == 0 ? raft::kSeriesSince : raft::kOldestLogFormat));
-  }
+TEST_CASE("a recovery of old data writes the log format of the last release") {
+  Survivor node({{Kind::kTake, "known", {5}, ""}});
+  CHECK(node.recover(1).members.log_format() == raft::kOldestLogFormat);
+  CHECK(node.plan(0)->members.log_format() == raft::kOldestWrittenLogFormat);
 }
 
 TEST_CASE("recovery advances all sequences, even if they do not fit into one entry") {

@@ -23,7 +23,7 @@ struct Batches : Cluster {
   Batches() {
     series_options.take_weight = services::BulkGate::kAdmittedWeightMax / 2;
     bootstrap(1);
-    REQUIRE((join(2) && join(3) && upgrade()));
+    REQUIRE((join(2) && join(3)));
     world.run_for(kSecond);
     send(1, "", series::Declare{"s"});
     await(1);

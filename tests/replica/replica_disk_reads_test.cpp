@@ -39,7 +39,6 @@ TEST_CASE("every member reads uncached records before it applies the entry that 
 
 TEST_CASE("no request of a series makes the event loop of a member wait for the disk") {
   Sequences cluster;
-  REQUIRE(cluster.upgrade());
   cluster.settle();
   const series::Document imported{.reference = "old", .number = 1, .text = "25-1"};
   // Only the labels of the periods show that the new format cannot print an issued number.
@@ -70,7 +69,6 @@ TEST_CASE("no request of a series makes the event loop of a member wait for the 
 
 TEST_CASE("every member loads the periods of all series that one entry goes through") {
   Sequences cluster;
-  REQUIRE(cluster.upgrade());
   cluster.settle();
   auto& leader = cluster.at(cluster.await_leader());
   const std::vector<std::string> names{"a", "b", "c", "d"};
@@ -221,7 +219,6 @@ TEST_CASE("a leader hands over leadership if disk reads hang, even if its client
 TEST_CASE("a leader keeps leading while all disks read slowly but in time, whatever it applies") {
   for (const raft::Micros read_time : {2 * kSecond, 9 * kSecond / 2}) {
     Sequences cluster;
-    REQUIRE(cluster.upgrade());
     Cluster::Node& leader = cluster.at(cluster.await_leader());
     const raft::Term term = leader.replica->node().current_term();
     for (auto& [id, node] : cluster.nodes) node.disk->prefetch_time = read_time;

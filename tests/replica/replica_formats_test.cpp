@@ -1,4 +1,4 @@
-// Upgrades: when a cluster with nodes of two releases activates the newer log format.
+// Upgrades: when a cluster activates a newer log format.
 #include <doctest/doctest.h>
 #include <spdlog/details/null_mutex.h>
 #include <spdlog/sinks/base_sink.h>
@@ -27,7 +27,7 @@ struct LoggedActivations : spdlog::sinks::base_sink<spdlog::details::null_mutex>
 
 /// Three voters. Node 3 runs an earlier release.
 struct MixedReleases : Three {
-  MixedReleases() { restart_with(3, raft::kOldestLogFormat); }
+  MixedReleases() : Three(kPreviousFormat) { restart_with(3, kPreviousFormat); }
 
   /// Restarts the node with a release that reads log formats up to `format`.
   void restart_with(std::uint64_t id, raft::LogFormat format) {
@@ -57,7 +57,7 @@ bool contains(const std::string& text, const std::string& part) {
 TEST_CASE("a new cluster has its log format before its first entry is committed") {
   for (const ticket::Kind kind : {ticket::Kind::kCreate, ticket::Kind::kIncrement}) {
     Cluster cluster;
-    cluster.bootstrap(1, raft::kNewestLogFormat);
+    cluster.bootstrap(1);
     const services::Host& host = *cluster.at(1).replica;
     CHECK(host.log_format() == raft::kNewestLogFormat);
     REQUIRE(cluster.world.run_until([&host] { return host.leads(); }));
@@ -67,12 +67,93 @@ TEST_CASE("a new cluster has its log format before its first entry is committed"
   }
 }
 
+/// Three stopped voters with the data of an older release.
+struct OldData : Three {
+  explicit OldData(raft::LogFormat format = raft::kOldestLogFormat) : Three(format) {
+    take(await_leader());
+    settle();
+    for (const std::uint64_t id : {1U, 2U, 3U}) crash(id);
+    oldest_written_format = raft::kOldestWrittenLogFormat;
+  }
+  void start(std::uint64_t id, bool is_low_on_space = false) {
+    restart(id);
+    at(id).disk->space_report().low = is_low_on_space;
+  }
+  raft::LogFormat log_format(std::uint64_t id) { return at(id).replica->log_format(); }
+  /// Waits until a node leads, and no longer.
+  std::uint64_t elected() {
+    std::uint64_t leader = 0;
+    REQUIRE(world.run_until([&] {
+      for (auto& [id, node] : nodes) {
+        if (node.replica != nullptr && node.replica->leads()) leader = id;
+      }
+      return leader != 0;
+    }));
+    return leader;
+  }
+};
+
+TEST_CASE("a leader on old data activates the last release's format first, without all members") {
+  for (auto format = raft::kOldestLogFormat; format < raft::kOldestWrittenLogFormat; ++format) {
+    CAPTURE(format);
+    OldData cluster(format);
+    for (const std::uint64_t id : {1U, 2U}) cluster.start(id);
+    const std::uint64_t leader = cluster.elected();
+    REQUIRE(cluster.log_format(leader) == format);
+    CHECK(std::get<ticket::Done>(cluster.take(leader)).first == 2);
+    CHECK(cluster.log_format(leader) == raft::kOldestWrittenLogFormat);
+    CHECK(cluster.at(leader).replica->node().configuration().index + 1 ==
+          cluster.at(leader).replica->position().index);
+    cluster.start(3);
+    CHECK(cluster.world.run_until(
+        [&] { return cluster.log_format(3) == raft::kOldestWrittenLogFormat; }));
+  }
+}
+
+TEST_CASE("without space, old data stays as it is, and changes are refused with advice") {
+  OldData cluster;
+  for (const std::uint64_t id : {1U, 2U, 3U}) cluster.start(id, true);
+  cluster.world.run_for(2 * kSecond);
+  const std::uint64_t leader = cluster.await_leader();
+  const raft::Index last_index = cluster.at(leader).replica->node().last_index();
+  CHECK(std::get<services::Refusal>(cluster.take(leader)).why == Reason::kNoSpace);
+  // A release of a lock needs no space, but it does need the log.
+  std::optional<lock::Answer> released;
+  cluster.at(leader).services->locks.ask(lock::Release{"a", "ann", 1},
+                                         [&](lock::Answer answer) { released = answer; });
+  REQUIRE(cluster.world.run_until([&] { return released.has_value(); }));
+  CHECK(contains(std::get<services::Refusal>(*released).message, "--db-size"));
+  const net::Reply removed = cluster.ask(leader, net::RemoveCall{raft::NodeId(leader % 3 + 1), {}});
+  CHECK(std::holds_alternative<net::ErrorReply>(removed));
+  CHECK(std::get<ticket::QueryResult>(cluster.read(leader, ticket::Lookup{{""}})).found[0].last ==
+        1);
+  CHECK(cluster.at(leader).replica->node().last_index() == last_index);
+  for (auto& [id, node] : cluster.nodes) node.disk->space_report().low = false;
+  cluster.world.run_for(kSecond);
+  CHECK(std::get<ticket::Done>(cluster.take(cluster.await_leader())).first == 2);
+}
+
+TEST_CASE("one voter without space does not keep old data from being upgraded") {
+  for (const std::uint64_t full : {1U, 2U, 3U}) {
+    OldData cluster;
+    for (const std::uint64_t id : {1U, 2U, 3U}) cluster.start(id, id == full);
+    REQUIRE(cluster.world.run_until([&] {
+      return cluster.at(cluster.elected())
+                 .replica->node()
+                 .configuration()
+                 .configuration.log_format() == raft::kOldestWrittenLogFormat;
+    }));
+    CHECK(cluster.elected() != full);
+    CHECK(std::get<ticket::Done>(cluster.take(cluster.await_leader())).first == 2);
+  }
+}
+
 TEST_CASE("an upgrade activates the newer log format only if every member can read it") {
   MixedReleases cluster;
-  // Node 3 must not lead, because an earlier release does not support upgrades.
-  if (cluster.await_leader() == 3) cluster.restart_with(3, raft::kOldestLogFormat);
+  // A leader can activate only what it reads itself.
+  if (cluster.await_leader() == 3) cluster.restart_with(3, kPreviousFormat);
   CHECK(contains(cluster.refusal(), "node 3 "));
-  CHECK(cluster.log_format(1) == raft::kOldestLogFormat);
+  CHECK(cluster.log_format(1) == kPreviousFormat);
   cluster.restart_with(3, raft::kNewestLogFormat);
   CHECK(cluster.refusal().empty());
   cluster.world.run_for(kSecond);
@@ -82,7 +163,7 @@ TEST_CASE("an upgrade activates the newer log format only if every member can re
 }
 
 TEST_CASE("an upgrade is refused while a member is down, because its release is not certain") {
-  Three cluster;
+  Three cluster(kPreviousFormat);
   const std::uint64_t silent = cluster.follower();
   cluster.crash(silent);
   cluster.world.run_for(2 * kSecond);
@@ -97,10 +178,10 @@ TEST_CASE("a newer log format is activated once all members have supported it fo
   cluster.upgrade_after = 60 * kSecond;
   for (const std::uint64_t id : {1U, 2U}) cluster.restart_with(id, raft::kNewestLogFormat);
   cluster.world.run_for(90 * kSecond);
-  CHECK(cluster.log_format(1) == raft::kOldestLogFormat);
+  CHECK(cluster.log_format(1) == kPreviousFormat);
   cluster.restart_with(3, raft::kNewestLogFormat);
   cluster.world.run_for(50 * kSecond);
-  CHECK(cluster.log_format(1) == raft::kOldestLogFormat);
+  CHECK(cluster.log_format(1) == kPreviousFormat);
   const auto usual_logger = spdlog::default_logger();
   const auto activations = std::make_shared<LoggedActivations>();
   spdlog::set_default_logger(std::make_shared<spdlog::logger>("test", activations));
@@ -111,14 +192,14 @@ TEST_CASE("a newer log format is activated once all members have supported it fo
 }
 
 TEST_CASE("a node that is downgraded after an upgrade stops with an explanation") {
-  Three cluster;
+  Three cluster(kPreviousFormat);
   cluster.world.run_for(2 * kSecond);
   REQUIRE(std::holds_alternative<net::DoneReply>(
       cluster.ask(cluster.await_leader(), net::UpgradeCall{})));
   cluster.world.run_for(kSecond);
   const std::uint64_t late = cluster.follower();
   cluster.crash(late);
-  cluster.reads[late] = raft::kOldestLogFormat;
+  cluster.reads[late] = kPreviousFormat;
   cluster.restart(late);
   REQUIRE(cluster.world.run_until([&] { return cluster.at(late).ended.has_value(); }));
   CHECK(*cluster.at(late).ended == End::kOutdated);
@@ -126,8 +207,8 @@ TEST_CASE("a node that is downgraded after an upgrade stops with an explanation"
 }
 
 TEST_CASE("a joining node must support the active log format, but need not support newer ones") {
-  Three cluster;
-  cluster.reads[4] = cluster.reads[5] = raft::kOldestLogFormat;
+  Three cluster(kPreviousFormat);
+  cluster.reads[4] = cluster.reads[5] = kPreviousFormat;
   CHECK(cluster.join(4));
   cluster.crash(4);
   cluster.reads.erase(4);

@@ -195,25 +195,6 @@ TEST_CASE("a leader refuses a change that was sent to the leader of a different 
   CHECK(cluster.ticket(1) == 0);
 }
 
-TEST_CASE("a request is not repeated if the leader's version cannot detect duplicates") {
-  LeaderRequests cluster;
-  cluster.network.version = net::kOldestVersionOfForwardCalls - 1;
-  const std::uint64_t follower = cluster.follower();
-  cluster.world.run_for(1'000'000);
-  cluster.network.lost_replies = 1;
-  const raft::Time asked = cluster.world.now();
-  cluster.take(follower);
-  REQUIRE(cluster.wait_answered());
-  CHECK(cluster.world.now() - asked < 100'000);
-  REQUIRE(cluster.others.size() == 1);
-  REQUIRE(std::holds_alternative<Unknown>(cluster.others[0]));
-  CHECK(std::get<Unknown>(cluster.others[0]).message ==
-        "the connection to the leader broke before the reply arrived");
-  cluster.take(follower);
-  REQUIRE(cluster.wait_answered());
-  CHECK(cluster.numbers == std::set<std::uint64_t>{2});
-}
-
 TEST_CASE("a read, or a request with an idempotency key, is repeated if its reply is lost") {
   LeaderRequests cluster;
   const std::uint64_t follower = cluster.follower();

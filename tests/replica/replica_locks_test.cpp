@@ -41,7 +41,6 @@ struct LockCluster : Cluster {
     bootstrap(1);
     REQUIRE(join(2));
     REQUIRE(join(3));
-    REQUIRE(upgrade());
     world.run_for(200'000);
   }
   lock::Locks& service(std::uint64_t id) { return at(id).services->locks; }
@@ -92,15 +91,6 @@ struct LockCluster : Cluster {
 
   std::deque<LockCall> all;
 };
-
-TEST_CASE(
-    "with an old log format, lock requests are refused with advice to run `ticketd upgrade`") {
-  Three cluster;
-  LockCall asked;
-  cluster.at(cluster.follower()).services->locks.ask(lock::Show{"a"}, asked.done());
-  CHECK(std::get<Refusal>(asked.answer.value()).message.find("ticketd upgrade") !=
-        std::string::npos);
-}
 
 TEST_CASE("a lock expires on time without any further request") {
   LockCluster cluster;

@@ -29,7 +29,6 @@ TEST_CASE("a node can join with an id that is in use only if it replaces the old
 /// Three voters, and node 4 as a permanent learner.
 struct WithLearner : Three {
   WithLearner() {
-    REQUIRE(upgrade());
     REQUIRE(join(4, false, true));
   }
   const raft::Member* learner() {
@@ -80,13 +79,6 @@ TEST_CASE("a permanent learner does not count toward the majority") {
   }
   cluster.world.run_for(5'000'000);
   CHECK_FALSE(std::holds_alternative<Done>(cluster.take(next)));
-}
-
-TEST_CASE(
-    "a permanent learner cannot join until every member supports the log format that it needs") {
-  Three cluster;
-  CHECK_FALSE(cluster.join(4, false, true));
-  CHECK(cluster.join(4));
 }
 
 TEST_CASE("a removed node stops, and the cluster continues") {
@@ -187,11 +179,7 @@ TEST_CASE("a leader that shuts down at the moment of its election transfers lead
 
 TEST_CASE("a single-node cluster answers a pending upgrade request before it stops") {
   Cluster cluster;
-  cluster.reads[1] = raft::kOldestLogFormat;
-  cluster.bootstrap(1);
-  cluster.crash(1);
-  cluster.reads.clear();
-  cluster.restart(1);
+  cluster.bootstrap(1, kPreviousFormat);
   cluster.await_leader();
   std::optional<net::Reply> reply;
   cluster.at(1).replica->on_request(net::UpgradeCall{}, [&](net::Reply answer) { reply = answer; });

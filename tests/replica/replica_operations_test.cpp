@@ -81,7 +81,6 @@ TEST_CASE("adding a voter fails after the request timeout if the node does not c
 
 TEST_CASE("a permanent learner becomes a voter if an operator adds it as one") {
   Two cluster;
-  REQUIRE(cluster.upgrade());
   REQUIRE(cluster.join(3, false, true));
   CHECK(std::holds_alternative<net::DoneReply>(cluster.await_voter(1, 3, cluster.at(3).address)));
   CHECK(cluster.world.run_until([&] { return cluster.at(3).voting; }));

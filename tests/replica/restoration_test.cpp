@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "replica/services.h"
 #include "store/files/durable.h"
 #include "store/files/layout.h"
 #include "tests/store/fixture.h"
@@ -27,6 +28,7 @@ constexpr std::uint64_t kLargest = std::numeric_limits<std::uint64_t>::max();
 store::DiskOptions roomy_options(const std::string& path) {
   store::DiskOptions options = store::testing::small_options(path);
   options.map_bytes = 256 << 20;
+  options.machines = &machines();
   return options;
 }
 

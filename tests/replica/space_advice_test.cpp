@@ -54,8 +54,6 @@ TEST_CASE(
   CHECK(contains(lack_of_space(raft::NodeId(3), true), "the disk of node 3 "));
   CHECK_FALSE(contains(lack_of_space(raft::NodeId(3), true), "larger"));
   CHECK(contains(lack_of_space(raft::NodeId(3), false), "a larger --db-size"));
-  // A node that runs an older version does not report whether its disk or its database is full.
-  CHECK(contains(lack_of_space(raft::NodeId(3), std::nullopt), "if the disk has room"));
 }
 
 TEST_CASE(

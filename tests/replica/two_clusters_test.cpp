@@ -19,7 +19,7 @@ class TwoClusters : Cluster {
   TwoClusters() {
     search_time = 2 * kSecond;
     bootstrap(1);
-    REQUIRE((join(2) && join(3) && upgrade() && join(kLearner, false, true)));
+    REQUIRE((join(2) && join(3) && join(kLearner, false, true)));
     for (auto& [id, node] : nodes) node.clock_origin_ms = kClockOriginMs;
     // Like a real cluster, this one has served for longer than a short outage lasts.
     world.run_for(30 * kSecond);

@@ -46,7 +46,6 @@ class WaitingHistory : Cluster {
     bootstrap(1);
     REQUIRE(join(2));
     REQUIRE(join(3));
-    REQUIRE(upgrade());
     REQUIRE(join(4, false, true));
   }
 

@@ -16,7 +16,6 @@ namespace {
 struct LeaderAndLearner : replica::testing::Cluster {
   LeaderAndLearner() {
     bootstrap(1);
-    REQUIRE(upgrade());
     REQUIRE(join(2, false, true));
   }
 

@@ -14,7 +14,6 @@ class Lettered final : public StateMachine {
  public:
   Lettered(std::uint8_t number, char letter) : number_(number), letter_(letter) {}
   std::uint8_t number() const override { return number_; }
-  raft::LogFormat first_log_format() const override { return number_ + 3U; }
   Result<std::unique_ptr<Command>> decode(std::string_view) const override {
     return Error{std::string("decoded by ") + letter_};
   }
@@ -47,15 +46,6 @@ TEST_CASE_FIXTURE(Fixture, "the first byte of a command identifies its service")
   CHECK(machines.decode("\x03").error().message ==
         "a command for service 3, which this ticketd does not know");
   CHECK(machines.decode("").error().message == "an empty command");
-}
-
-TEST_CASE_FIXTURE(Fixture,
-                  "a service cannot write commands until the log format that it needs is active") {
-  CHECK(machines.obstacle("\x01", 3) ==
-        "this feature needs a newer log format: upgrade all members, then run `ticketd upgrade`");
-  CHECK(machines.obstacle("\x01", 4).empty());
-  CHECK_FALSE(machines.obstacle("\x02", 4).empty());
-  CHECK(machines.obstacle("\x02", 6).empty());
 }
 
 TEST_CASE_FIXTURE(Fixture, "a record is rejected if no service accepts its key") {

@@ -180,9 +180,16 @@ void draw_times(const Plan& plan, Knobs& knobs) {
     knobs.upgrade_after = log_uniform(upgrades, 1'000'000, 60'000'000);
   }
   if (plan.faults.has(Fault::kUpgrades)) {
-    knobs.first_log_format = upgrades.chance(1, 3) ? raft::kSeriesSince : raft::kOldestLogFormat;
-    if (upgrades.chance(1, 4)) knobs.first_log_format = raft::kSeriesDatesSince;
-    if (upgrades.chance(1, 4)) knobs.first_log_format = raft::kMovingInSince;
+    // The last release's format is the oldest written one. While that is also the newest, the
+    // format before it stands in, so that the step to a new format is always simulated.
+    if (upgrades.chance(3, 4)) raft.oldest_written_format = raft::kNewestLogFormat - 1;
+    const bool has_old_data =
+        raft.oldest_written_format == raft::kNewestLogFormat || upgrades.chance(1, 3);
+    knobs.first_log_format = raft.oldest_written_format;
+    if (has_old_data) {
+      knobs.first_log_format -= static_cast<raft::LogFormat>(
+          upgrades.between(1, raft.oldest_written_format - raft::kOldestLogFormat));
+    }
   }
 }
 

@@ -55,7 +55,7 @@ enum class Fault : unsigned {
   kBitRot,      // bits flip in the journal of a stopped node
   kPowerCuts,   // nodes have medium or low durability, and power cuts lose unflushed data
   kUsurpers,    // each new leader is isolated, while its predecessor returns
-  kUpgrades,    // some nodes run an earlier release; they are upgraded, and sometimes downgraded
+  kUpgrades,    // the data is old, or some nodes run the last release, and may go back to it
   kDataRot,     // the state table or a snapshot file is damaged, also while its node runs
   kDistances,   // machines are at sites that are up to 300 ms apart
   kThinLinks,   // links have a bandwidth, and at times one machine has very little
@@ -221,7 +221,7 @@ struct Knobs {
   bool restarts_crashed = true;
   /// Delay before the leader activates a new log format. If unset, operators activate it.
   std::optional<Micros> upgrade_after;
-  /// The cluster's first log format. With Fault::kUpgrades, also the earlier release's newest one.
+  /// The log format of the data with which the cluster starts.
   raft::LogFormat first_log_format = raft::kNewestLogFormat;
 };
 

@@ -157,11 +157,11 @@ raft::HardState hard_state_of(std::uint64_t term) {
 
 namespace {
 
-void apply_entry(const raft::Entry& entry, services::StateStore& state_store,
-                 AppliedState& applied) {
+void apply_entry(const services::StateMachines& all, const raft::Entry& entry,
+                 services::StateStore& state_store, AppliedState& applied) {
   std::unique_ptr<services::Command> command;
   if (entry.type == raft::EntryType::kCommand) {
-    auto decoded = machines().decode(entry.payload.view());
+    auto decoded = all.decode(entry.payload.view());
     if (!decoded) {
       throw std::runtime_error(decoded.error().message);
     }
@@ -182,7 +182,7 @@ StateAt state_at(const raft::Entries& log, raft::Index index) {
   services::StateStore state_store(records, {});
   for (const raft::Entry& entry : log) {
     if (entry.index <= index) {
-      apply_entry(entry, state_store, result.applied);
+      apply_entry(machines(), entry, state_store, result.applied);
     }
   }
   result.records = std::move(records.records);
@@ -262,7 +262,7 @@ Result<std::unique_ptr<LmdbDisk>> open_disk(const DiskOptions& options, TestLoop
   });
 }
 
-TestReplica::TestReplica(const DiskOptions& options) {
+TestReplica::TestReplica(const DiskOptions& options) : machines_(*options.machines) {
   Result<std::unique_ptr<LmdbDisk>> disk = open_disk(options, loop_);
   if (!disk) {
     throw std::runtime_error(disk.error().message);
@@ -284,7 +284,7 @@ void TestReplica::save(raft::Save save) {
 
 void TestReplica::apply(const raft::Entries& entries) {
   for (const raft::Entry& entry : entries) {
-    apply_entry(entry, *state_store_, applied_);
+    apply_entry(machines_, entry, *state_store_, applied_);
   }
   disk_->applied(applied_);
 }

@@ -120,6 +120,7 @@ class TestReplica {
   void close() { disk_->close(); }
 
  private:
+  const services::StateMachines& machines_;
   TestLoop loop_;
   std::unique_ptr<LmdbDisk> disk_;
   std::optional<services::StateStore> state_store_;

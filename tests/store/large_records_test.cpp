@@ -28,7 +28,6 @@ constexpr std::size_t kKeys = 12;
 class Anything final : public services::StateMachine {
  public:
   std::uint8_t number() const override { return 200; }
-  raft::LogFormat first_log_format() const override { return raft::kOldestLogFormat; }
   Result<std::unique_ptr<services::Command>> decode(std::string_view) const override {
     return Error{"not in these tests"};
   }

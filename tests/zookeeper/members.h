@@ -31,7 +31,6 @@ struct Members : replica::testing::Cluster {
             .wall_clock_ms = [this] { return world.now().value / 1'000; }};
     bootstrap(1);
     for (std::uint64_t id = 2; id <= count; ++id) REQUIRE(join(id));
-    REQUIRE(upgrade());
     world.run_for(1'000'000);  // until all members know about the upgrade
     for (const auto& [id, node] : nodes) {
       Options options;

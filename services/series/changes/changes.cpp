@@ -334,9 +334,7 @@ class Execution {
   Outcome apply(const EndAllRecoveryPauses& /*resume*/) {
     // One entry cannot seal the periods of any number of series.
     if (totals_.waiting_closings > 0) {
-      return {Verdict::kListRequired,
-              "a series was closed during the pause. Repeat this command, with a command line that "
-              "is newer than 1.1.0"};
+      return {Verdict::kListRequired, "a series was closed during the pause. Repeat this command"};
     }
     totals_.paused_series = totals_.series_paused_by_operator;
     return {std::exchange(totals_.is_paused, false) ? Verdict::kDone : Verdict::kRepeated};

@@ -68,7 +68,7 @@ std::optional<Outcome> refuse_declaration(const std::optional<OpenSeries>& serie
       return differs("With that max, two numbers could print alike");
     }
   }
-  // Release 0.1.0+1517 sends kNumberMax for an omitted `max`, which must not remove the limit.
+  // Entries of version 1 have kNumberMax for an omitted `max`, which must not remove the limit.
   Definition raised = has;
   raised.max = wanted.max;
   const bool raises_max = wanted == raised && wanted.max > has.max && wanted.max != kNumberMax;
@@ -216,18 +216,10 @@ Outcome reached_max(const OpenSeries& series, std::string_view period) {
                        "a new series with another format",
                    {max}};
   }
-  // An older log format resets omitted parts. With a newer one, they could match an earlier
-  // definition.
-  const bool has_newer_format =
-      series.numbering.format().has_date() || !series.stored.earlier.empty();
-  const std::string options = has_newer_format
-                                  ? " --max N"
-                                  : " --format=" + shell_quoted(definition.format) + " --start " +
-                                        std::to_string(definition.start) + " --max N";
   return Outcome{Verdict::kMaxReached,
                  reached + ": declare the series again with a higher max" +
                      (highest == kNumberMax ? "" : " of up to " + std::to_string(highest)) +
-                     ", as in " + command_for("create", series.name, "", options),
+                     ", as in " + command_for("create", series.name, "", " --max N"),
                  {max}};
 }
 

@@ -365,9 +365,9 @@ std::optional<Outcome> answer_repetition(const services::StateStore& state, cons
   return found;
 }
 
-/// A recovery cannot write a BeginRecoveryPause if its data has an older log format, although
-/// series may have existed in the lost time. But it raises the first number of new sequences, so
-/// that pauses too.
+/// A recovery in a log format before 6 has written no BeginRecoveryPause, although series may have
+/// existed in the lost time. But it has raised the first number of new sequences, so that pauses
+/// too.
 Totals totals_of(const services::StateStore& state) {
   if (auto stored = find_record<Totals>(state, kTotalsKey)) return *stored;
   const bool was_recovered = state.position().counters[kBeginningCounter] != 0;

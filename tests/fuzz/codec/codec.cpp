@@ -2,7 +2,7 @@
 // checksum was correct.
 //
 // The first two bytes of an input are the version and the type of its frame. The corpus has every
-// message in every version, one in each file: see tests/net/recorded_messages_test.cpp.
+// message that a member may receive, one in each file: see tests/net/recorded_messages_test.cpp.
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -14,10 +14,9 @@
 namespace ticketd::net {
 namespace {
 
-/// Returns `version` if it is supported, otherwise the newest supported version.
+/// Returns `version` if it is supported, otherwise the newest version.
 std::uint8_t supported(std::uint8_t version) {
-  const bool known = version >= kOldestProtocolVersion && version <= kProtocolVersion;
-  return known ? version : kProtocolVersion;
+  return version == kFirstProtocolVersion ? version : kProtocolVersion;
 }
 
 void read(std::uint8_t version, FrameType type, std::string_view payload) {
@@ -29,13 +28,13 @@ void read(std::uint8_t version, FrameType type, std::string_view payload) {
   ENSURE(type_of(*frame) == type);
   // An accepted frame must survive a round trip through the encoder and the decoder.
   std::string written;
-  encode(*frame, written, version);
+  encode(*frame, written);
   const std::string_view bytes(written);
-  const Result<Frame> again = decode(type, bytes.substr(kHeaderBytes), version);
+  const Result<Frame> again = decode(type, bytes.substr(kHeaderBytes));
   ENSURE(again.ok());
   ENSURE(*again == *frame);
   // Each frame has only one encoding.
-  ENSURE_EQ(bytes.substr(kHeaderBytes), payload);
+  if (version == kProtocolVersion) ENSURE_EQ(bytes.substr(kHeaderBytes), payload);
 }
 
 }  // namespace

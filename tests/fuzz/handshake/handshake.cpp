@@ -20,13 +20,11 @@ namespace ticketd::net {
 namespace {
 
 /// Corrects the header and the checksum of each frame, and stops at a frame with an impossible
-/// length. Replaces unsupported versions with the oldest supported version, which the corpus uses.
+/// length. Replaces unsupported versions with the newest one.
 void correct_checksums(std::string& bytes) {
   for (std::size_t at = 0; at + kHeaderBytes <= bytes.size();) {
-    if (const auto version = static_cast<std::uint8_t>(bytes[at + kVersionOffset]);
-        version < kOldestProtocolVersion || version > kProtocolVersion) {
-      bytes[at + kVersionOffset] = static_cast<char>(kOldestProtocolVersion);
-    }
+    char& written = bytes[at + kVersionOffset];
+    if (written != kFirstProtocolVersion) written = kProtocolVersion;
     ByteReader in(std::string_view(bytes).substr(at + kVersionOffset));
     const std::uint8_t version = in.u8();
     const std::uint8_t type = in.u8();
@@ -79,8 +77,7 @@ void check_expected(Expected expected, const Frame& frame) {
              (std::holds_alternative<raft::Message>(frame) && type != FrameType::kSnapshotRequest));
       return;
     case Expected::kBulk:
-      ENSURE(type == FrameType::kSnapshotRequest || type == FrameType::kAppendRequest ||
-             type == FrameType::kHeartbeatRequest);
+      ENSURE(type == FrameType::kSnapshotRequest || type == FrameType::kHeartbeatRequest);
       return;
     case Expected::kRequests:
       ENSURE(type == FrameType::kRequest);
@@ -116,7 +113,7 @@ std::vector<std::string> receive(std::string_view bytes, std::size_t cut, bool l
       }
       check_expected(expected, **frame);
       received.emplace_back();
-      encode(**frame, received.back(), decoder.version());
+      encode(**frame, received.back());
       const auto next = after(expected, **frame);
       if (!next) {
         return received;

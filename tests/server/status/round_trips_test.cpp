@@ -29,13 +29,6 @@ TEST_CASE("a round trip is the shorter one of both members' measurements") {
   CHECK(round_trips_in(view) == R"({"1":{"2":1.5,"3":80.25},"2":{"1":1.5},"3":{"1":80.25}})");
 }
 
-TEST_CASE("round trips are shown although an older leader does not pass them on") {
-  StatusView view = testing::healthy();
-  measure(view, 3, 2, 1'500);
-  view.leader = testing::healthy().leader;
-  CHECK(round_trips_in(view) == R"({"2":{"3":1.5},"3":{"2":1.5}})");
-}
-
 TEST_CASE("round trips of replaced and removed members are left out") {
   StatusView view = testing::healthy();
   measure(view, 1, 3, 1'500);

@@ -61,11 +61,6 @@ TEST_CASE("the date follows what the fullest member really uses") {
     other.free_bytes = 20'000'000;
     CHECK(warns(" of node 3 on 2027-01-06: "));
   }
-  SUBCASE("a member of an older release does not report its size") {
-    other.map_bytes = 0;
-    other.free_bytes = 1;
-    CHECK(growth_note(node, kTodayS).empty());
-  }
 }
 
 TEST_CASE("a burst on one day, an idle series or a node without series causes no warning") {

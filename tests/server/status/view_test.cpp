@@ -105,17 +105,6 @@ TEST_CASE("the leader's data on replication progress is merged into the node's v
   CHECK_FALSE(rows[2].status);
 }
 
-TEST_CASE("fields that an older leader omits are taken from the local node") {
-  StatusView view{reply(id(2, 3), Role::kFollower), leader_reply()};
-  view.leader->members[0].status->uptime_us.reset();
-  view.node.members[0].status = net::MemberStatus();
-  view.node.members[0].status->uptime_us = 5;
-  const std::optional<net::MemberStatus> merged = merged_members(view)[0].status;
-  REQUIRE(merged);
-  CHECK(merged->applied_index == Index(97));
-  CHECK(merged->uptime_us == 5);
-}
-
 TEST_CASE("a member that is ahead of the leader's reported last index has a lag of 0") {
   StatusView view{reply(id(2, 3), Role::kFollower), leader_reply()};
   view.leader->members[1].match_index = Index(120);

@@ -23,7 +23,9 @@ struct Applied {
     return effects;
   }
   Effects apply_all(std::vector<Request> requests) {
-    return apply_entry(encode(Batch{now_us, wall_clock_ms, std::move(requests), stores_ttl}));
+    std::string entry = encode(Batch{now_us, wall_clock_ms, std::move(requests)});
+    if (!stores_ttl) entry[1] = 1;  // the version
+    return apply_entry(entry);
   }
   Outcome apply(Request request) { return apply_all({std::move(request)}).outcomes.at(0); }
   Verdict verdict(Request request) { return apply(std::move(request)).verdict; }
@@ -31,7 +33,7 @@ struct Applied {
   View after(Request request) { return apply(std::move(request)).locks.at(0); }
   void recover() {
     const auto locks = state.list({std::string(machine.recovery_prefix()), "", 1'000'000});
-    for (const std::string& entry : machine.recovery(locks, {now_us, wall_clock_ms, 5})) {
+    for (const std::string& entry : machine.recovery(locks, {now_us, wall_clock_ms})) {
       apply_entry(entry);
     }
   }

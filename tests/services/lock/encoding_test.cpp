@@ -26,7 +26,7 @@ std::vector<Request> all_changes() {
 TEST_CASE("the formats of lock entries and records do not change") {
   const std::string entry = encode(Batch{1, 2, all_changes()});
   CHECK(entry ==
-        "l\1\1\2\12"
+        "l\2\1\2\12"
         "\0\1a\3ann\254\2\2\1t"
         "\0\1a\3bob\1\2\0"
         "\1\1a\3ann\5\6"

@@ -35,12 +35,7 @@ TEST_CASE("a change that may have taken effect is never refused, whatever stops 
   const std::vector<std::function<void(Member&)>> obstacles{
       [](Member& /*member*/) {},
       [](Member& member) { member.clock = member.clock + 2 * member.timeout(); },
-      [](Member& member) { member.locks.close(); },
-      [](Member& member) {  // a new member has applied entries from before the upgrade
-        member.format = 4;
-        REQUIRE(member.propose(encode(Batch{1, 1, {Take{"other", "bob", 1'000}}})));
-        member.turn(member.locks);
-      }};
+      [](Member& member) { member.locks.close(); }};
   for (const auto& obstacle : obstacles) {
     for (const Request& request :
          std::vector<Request>{Take{"a", "ann", 1'000}, Release{"a", "ann", 1}, Leave{"a", "ann"}}) {
@@ -73,7 +68,7 @@ TEST_CASE("pending lists are limited, and leave room for other reads") {
   Locks locks{Options{}};
   locks.start(leader);
   const auto serve = [&](const Request& request) {
-    REQUIRE(locks.serve(encode(request), {1}, [](const services::LeaderReply& /*reply*/) {}));
+    REQUIRE(locks.serve(encode(request), 1, [](const services::LeaderReply& /*reply*/) {}));
   };
   for (int round = 0; round < 2; ++round) {
     for (int i = 0; i < 20'000; ++i) serve(List{});

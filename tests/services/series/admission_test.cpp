@@ -28,7 +28,7 @@ struct Admission : tree::Alone {
 
   void send(const std::string& call, std::size_t times = 1) {
     for (unanswered += times; times > 0; --times) {
-      REQUIRE(series.serve(call, {timeout()},
+      REQUIRE(series.serve(call, timeout(),
                            [this](const services::LeaderReply& /*reply*/) { --unanswered; }));
     }
   }

@@ -58,7 +58,7 @@ struct Applied {
     return text;
   }
   void recover() {
-    for (const std::string& entry : machine.recovery({}, {1, wall_clock_s * 1'000, 6})) {
+    for (const std::string& entry : machine.recovery({}, {1, wall_clock_s * 1'000})) {
       apply_entry(entry);
     }
   }

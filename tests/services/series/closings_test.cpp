@@ -83,9 +83,7 @@ TEST_CASE("a closing by date during a recovery's pause is sealed when the series
   Books books(kByMonth);
   books.issue("2026-01-05");
   books.recover();
-  Request released = CloseUntil{"s", on("2026-01-31"), "", true};
-  REQUIRE(rewrite_for(8, released));
-  CHECK(books.verdict(released) == Verdict::kPaused);
+  CHECK(books.verdict(CloseUntil{"s", on("2026-01-31")}) == Verdict::kPaused);
   books.accept(CloseUntil{"s", on("2026-01-31"), "", true});
   books.accept(CloseUntil{"s", on("2026-02-28"), "ann", true});
   CHECK(books.verdict(Void{"s", "r1", "late"}) == Verdict::kPaused);

@@ -228,17 +228,12 @@ TEST_CASE("the largest outcome and the largest refusal of a batch fit into a rep
   }
 }
 
-TEST_CASE(
-    "a caller of release 1.0.0 gets the general verdict, and no field that it does not know") {
+TEST_CASE("an outcome keeps its exact verdict and its details") {
   const Outcome exact{.verdict = Verdict::kDateClosed,
                       .message = "no",
                       .details = {{"earliest_date", "2026-01-01"}},
                       .series = {{.name = "s", .closed_until = Date::of(2025, 12, 31)}}};
   CHECK(decode_outcome(encode(exact)) == exact);
-  CHECK(encode_for_older_caller(exact) ==
-        encode(Outcome{.verdict = Verdict::kConflict, .message = "no", .series = {{"s"}}}));
-  CHECK(encode_for_older_caller({Verdict::kDateMissing, "no"}) ==
-        std::string("\3\2no\0\0\0\0\0", 9));
 }
 
 TEST_CASE("a verdict of a future release is read as its general one") {
@@ -249,28 +244,12 @@ TEST_CASE("a verdict of a future release is read as its general one") {
     CHECK(decode_outcome(bytes + varint) == Outcome{Verdict::kConflict, "no"});
 }
 
-TEST_CASE("before log format 8, no highest, closing by date or batch reaches the log") {
-  for (Request request : std::vector<Request>{Take{.series = "s", .reference = "a", .highest = "1"},
-                                              CloseUntil{"s", Date::of(2025, 12, 31)},
-                                              sim::batch_of({Take{"s", "a"}})}) {
-    for (const raft::LogFormat format :
-         {raft::kSeriesSince, raft::kSeriesDatesSince, raft::kMovingInSince}) {
-      CHECK(rewrite_for(format, request) == (format == 8));
-      CHECK(decode_entry(encode(LogEntry{1, 1, {request}, version_in(format)})).ok() ==
-            (format == 8));
-    }
-  }
-}
-
 TEST_CASE("an entry of log format 6 is applied by the rules of its time") {
   const std::vector<Request> requests{Declare{"s", {"I-{number}"}}, Take{"s", "a"},
                                       Void{"s", "I-1", "by number"}};
   CHECK(Applied<>().apply_entry(encode(LogEntry{1, 1, requests, 1})).back().verdict ==
         Verdict::kDone);
   CHECK(Applied<>().apply_all(requests).back().verdict == Verdict::kNumberAsReference);
-  LogEntry mixed = every_change_of_version_2();
-  mixed.version = 1;
-  CHECK_FALSE(decode_entry(encode(mixed)).ok());
 }
 
 TEST_CASE("a damaged entry is refused, or applied without a crash") {

@@ -38,7 +38,7 @@ struct GroupMember : tree::Alone {
   }
   /// Carries out a call from another member.
   void receive(const Sent& call) {
-    REQUIRE(series.serve(call.bytes, {timeout()}, call.reply));
+    REQUIRE(series.serve(call.bytes, timeout(), call.reply));
     turn(series);
   }
   void change(const Request& request) {
@@ -154,29 +154,9 @@ TEST_CASE_FIXTURE(TwoMembers, "without space, a group gets the numbers that it h
   CHECK(follower.answers == "no 1 no ");
 }
 
-TEST_CASE_FIXTURE(TwoMembers, "before log format 7, a date in any take refuses its whole group") {
-  leader.format = raft::kSeriesDatesSince - 1;
-  const std::vector<Request> takes{Take{"s", "a"}, Take{"s", "b", "", "", Date::of(2020, 1, 1)}};
-  leader.series.ask_together(takes, [this](const Series::Answers& all) {
-    for (const Answer& answer : all) leader.answers += GroupMember::in_short(answer) + " ";
-  });
-  leader.turn(leader.series);
-  CHECK(leader.answers == "no no ");
-}
-
-TEST_CASE_FIXTURE(TwoMembers, "the part of the status that earlier releases read has nothing new") {
+TEST_CASE_FIXTURE(TwoMembers, "the status has all totals") {
   leader.change(SetOperatorPause{"s"});
-  const std::string released = leader.series.status();
-  CHECK(released == encode(Totals{.next_id = 1, .series = 1, .paused_series = 1}));
-  const Totals whole = decode_record<Totals>(released + leader.series.added_status()).value();
-  CHECK(whole.series_paused_by_operator == 1);
-
-  leader.format = raft::kNewestLogFormat;
-  leader.change(BeginRecoveryPause{});
-  const std::string paused = leader.series.status() + leader.series.added_status();
-  leader.change(CloseUntil{"s", Date::of(1969, 12, 31), "", true});
-  REQUIRE(totals_of(leader.state()).waiting_closings == 1);
-  CHECK(leader.series.status() + leader.series.added_status() == paused);
+  CHECK(decode_record<Totals>(leader.series.status()).value().series_paused_by_operator == 1);
 }
 
 TEST_CASE_FIXTURE(TwoMembers, "closing a leader answers its queued group once") {
@@ -204,7 +184,7 @@ TEST_CASE_FIXTURE(TwoMembers, "the size of a leader's own unanswered takes is li
 TEST_CASE_FIXTURE(TwoMembers, "a group is rejected unless it is complete and has only takes") {
   const auto is_served = [this](const std::vector<Request>& group, std::size_t cut = 0) {
     const std::string bytes = services::encode_requests(group, {encode, decode_request});
-    return leader.series.serve(bytes.substr(0, bytes.size() - cut), {1},
+    return leader.series.serve(bytes.substr(0, bytes.size() - cut), 1,
                                [](const services::LeaderReply& /*reply*/) {});
   };
   const Take take{"s", "a"};

@@ -8,6 +8,7 @@
 
 #include "base/random.h"
 #include "services/series/encoding.h"
+#include "tests/services/series/first_version.h"
 #include "tests/sim/series/series_model.h"
 
 namespace ticketd::series {
@@ -44,8 +45,7 @@ class RandomRequests {
     while (true) {
       Request drawn = any_change(version);
       if (version > 3) std::visit([this](auto& typed) { this->set_generation(typed); }, drawn);
-      if (!decode_request(encode(drawn)) || version < version_in(describe(drawn).first_log_format))
-        continue;
+      if (!decode_request(encode(drawn)) || version < first_version_with(drawn)) continue;
       const bool may_end_pause =
           one_->is_being_replaced && is_one_of<Continue, EndReplacement>(drawn);
       if ((kinds >> drawn.index() & 1) != 0 || is_one_of<Declare>(drawn) || may_end_pause)

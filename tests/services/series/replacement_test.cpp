@@ -134,11 +134,7 @@ TEST_CASE("after a recovery, an interrupted replacement is resumed like an inter
   CHECK(books.take("new") == "7");
 }
 
-TEST_CASE("before log format 9, no request of a replacement reaches the log") {
-  for (Request request : MovedBooks().replacement(6)) {
-    CHECK_FALSE(rewrite_for(8, request));
-    CHECK_FALSE(decode_entry(encode(LogEntry{1, 1, {request}, version_in(8)})).ok());
-  }
+TEST_CASE("a series from before log format 9 has no generation") {
   CHECK_FALSE(MovedBooks(3).ask(Show{"s"}).detail(kGenerationDetail));
 }
 

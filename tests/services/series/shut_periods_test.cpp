@@ -169,12 +169,11 @@ struct WatchedBooks : Books {
   }
   std::vector<std::string> named() {
     while (!scans.empty()) end_scan(Outcome{});
-    return watch->names(raft::kSeriesSince + version - 1);
+    return watch->names();
   }
-  /// Tries a late take for that day, on a copy. Log format 7 shuts nothing, so the copy is
-  /// upgraded.
+  /// Tries a late take for that day, on a copy, as a leader of today would write it.
   bool will_refuse_day_of(std::uint64_t time_s) const {
-    Books copy(numbering.definition(), version == 2 ? 4 : version);
+    Books copy(numbering.definition());
     copy.records.records = records.records;
     copy.wall_clock_s = time_s + 400 * kSecondsPerDay;
     return copy.issue(Date::at(time_s).text()) == "period-before-migration";

@@ -18,7 +18,7 @@ TEST_CASE("decoding an import yields one advance request for each sequence") {
   CHECK((*requests)[1].value == ~0ull);
 }
 
-TEST_CASE("an import of names that were never used has a version that earlier releases refuse") {
+TEST_CASE("an import of names that were never used has a version of its own") {
   const std::vector<Move> moves{{"a", 0}};
   const std::string request = encode_import(moves, Kind::kCreate);
   CHECK(request.front() != encode_import(moves).front());

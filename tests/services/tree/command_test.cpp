@@ -35,7 +35,9 @@ TEST_CASE("every operation survives encoding and decoding") {
     CHECK(*decoded == operation);
   }
   for (const bool large_sessions : {false, true}) {
-    const auto batch = decode_batch(encode_batch(1, 2, encoded, large_sessions));
+    std::string entry = encode_batch(1, 2, encoded);
+    if (!large_sessions) entry[1] = 1;  // the version
+    const auto batch = decode_batch(entry);
     REQUIRE(batch.ok());
     CHECK(*batch == Batch{1, 2, kOperations, large_sessions});
   }

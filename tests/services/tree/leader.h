@@ -25,7 +25,7 @@ struct Leader {
   /// Sends operations as another member would. Returns true if they are accepted.
   bool takes(const std::vector<std::string>& operations) {
     std::string answer;
-    REQUIRE(tree.serve(Outbox::kCall + pack(operations), {0}, [&](services::LeaderReply reply) {
+    REQUIRE(tree.serve(Outbox::kCall + pack(operations), 0, [&](services::LeaderReply reply) {
       answer = std::get<std::string>(reply);
     }));
     return !answer.empty();

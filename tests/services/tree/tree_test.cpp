@@ -28,7 +28,7 @@ TEST_CASE(
     Alone host;
     Tree tree({.random = [] { return 7; }, .wall_clock_ms = [time] { return time; }});
     tree.start(host);
-    REQUIRE(tree.serve(Outbox::kCall + pack({open()}), {0}, [](const services::LeaderReply&) {}));
+    REQUIRE(tree.serve(Outbox::kCall + pack({open()}), 0, [](const services::LeaderReply&) {}));
     host.turn(tree);
     return tree.zxid();
   };
@@ -68,7 +68,6 @@ TEST_CASE("an idle leader writes the time into its log only while a node has a t
 
 TEST_CASE("the leader closes a session with many ephemeral nodes step by step") {
   Used used;
-  used.host.format = raft::kLargeSessionsSince;
   const std::uint64_t session = used.open();
   const Change lock = Create{"/lock-", "", {}, Node::Kind::kEphemeral, true, 0};
   const std::vector<Change> locks(kEphemeralsPerEntry, lock);

@@ -58,11 +58,6 @@ BUGS = (
     Bug("lock-read-unconfirmed", "a deposed leader answers reads of locks", (
         Edit("services/leader_service.h", "host().confirm_read([",
              "[](auto read) { read(true); }(["),), LOCK_CLIENTS),
-    Bug("lock-entries-before-upgrade", "locks are written in a log format of older releases", (
-        Edit("services/leader_service.h", "this->machine().obstacle(host().log_format())",
-             "std::string()"),
-        Edit("replica/replica_host.cpp", "machines_.obstacle(command, log_format())", "{}")),
-        mix("upgrades", lock_clients=4)),
     Bug("locks-never-swept", "a lock expires only when a request names it", (
         Edit("services/lock/locks_leader.cpp", "  sweep();\n", ""),), LOCK_CLIENTS),
     Bug("queue-grows-without-space", "an owner may join a queue while space is low", (

@@ -109,6 +109,12 @@ BUGS = (
         Edit("replica/members/format_upgrades.cpp",
              "    if (status == nullptr || !peers_.is_present(member.id)) {\n",
              "    if (status == nullptr) continue;\n    if (!peers_.is_present(member.id)) {\n"),)),
+    Bug("old-format-written", "a leader that cannot upgrade old data writes commands into it", (
+        Edit("replica/members/format_upgrades.cpp", "  if (!has_unwritten_format()) return {};\n",
+             "  if (context_.host.leads()) return {};\n"),), test="test_replica"),
+    Bug("members-change-in-an-old-format", "a leader on old data changes the members first", (
+        Edit("raft/membership.cpp", "if (!refusal && configuration().log_format() <",
+             "if (refusal && configuration().log_format() <"),), test="test_replica"),
     Bug("old-joiner-admitted", "a new member need not be able to read the log format", (
         Edit("replica/members/membership.cpp",
              "  if (call.newest_format < configuration.log_format()) {\n", "  if (false) {\n"),)),

@@ -17,8 +17,12 @@ BUGS = (
              "return attempted(pending, unknown(kAnswerLost), true);",
              "return finish(*pending, no_leader(\"no answer\"));"),)),
     Bug("forwarded-twice", "a forwarded request without an answer is sent again as a new one", (
-        Edit("replica/leader_calls.cpp", "if (!pending->may_be_done) forward->id = ",
-             "forward->id = "),)),
+        Edit("replica/leader_calls.cpp", "if (pending->may_be_done && !pending->idempotent) {",
+             "if (false) {"),
+        Edit("replica/leader_calls.cpp", "pending->has_lost_reply = is_lost;", ""))),
+    Bug("keyless-take-shares-a-retry", "a take without a key is repeated with one that has a key", (
+        Edit("net/wire/retry_rules.cpp", "return std::ranges::none_of(",
+             "return !std::ranges::all_of("),), test="test_replica"),
     Bug("requests-do-not-expire", "a request that waits to be appended never times out", (
         Edit("services/request_queue.h",
              "    if (!next_expiry_ || now < *next_expiry_) return expired;\n",

@@ -79,11 +79,6 @@ BUGS = (
         SERIES_CLIENTS),
     Bug("ordered-dates-ignored", "a later number gets an earlier date despite dates=ordered", (
         Edit(TAKING, "date < end.latest_date", "false"),), SERIES_CLIENTS),
-    Bug("group-checked-by-its-first-take",
-        "in log format 6, a dated take reaches the log behind an undated one", (
-            Edit("services/leader_service.h", "std::ranges::all_of(requests,\n",
-                 "std::all_of(requests.begin(), requests.begin() + 1,\n"),),
-        (*SERIES_CLIENTS, "--faults", "upgrades", "--nodes", "3", "--operations", "1000")),
     Bug("new-format-may-collide", "a new format is accepted although it can print an issued text", (
         Edit("services/series/changes/refusals.cpp", "if (!stored.highest) return",
              "if (stored.id != kNumberMax) return"),), test="test_series"),

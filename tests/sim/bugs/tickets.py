@@ -15,7 +15,7 @@ BUGS = (
         Edit("replica/tickets/tickets.cpp",
              "  if (call.id.term != replica_.node().current_term()) {",
              "  if (false) {"),
-        Edit("replica/leader_calls.cpp", "if (forward->id.term != term) {", "if (false) {"),),
+        Edit("replica/leader_calls.cpp", " || forward->id.term != term) {", ") {"),),
         test="test_replica"),
     Bug("forwarded-change-forgotten", "a leader forgets a forwarded change once it has answered", (
         Edit("replica/tickets/duplicate_filter.cpp",
@@ -25,15 +25,12 @@ BUGS = (
              "done->first + offset * done->count", "done->first"),)),
     Bug("repeated-key-not-done",
         "a request with a key is reported as failed, although its first attempt may have succeeded",
-        (Edit("replica/tickets/forwarder.cpp", "!may_be_done || net::is_verdict(reply)", "true"),)),
+        (Edit("replica/leader_calls.cpp", "if (pending.may_be_done) doubt(",
+              "if (pending.may_be_done && !pending.idempotent) doubt("),)),
     Bug("refused-repetition-counts-as-not-done",
         "a take is reported as not done because its repetition was refused", (
-            Edit("replica/tickets/forwarder.cpp",
-                 "if (!may_be_done || net::is_verdict(reply)) {",
-                 "if (!may_be_done || net::is_verdict(reply) ||\n"
-                 "    std::get<net::ErrorReply>(reply).code != Reason::kUnknown) {"),),
-        ("--faults", "give-ups,breaks,transfers,stops,tiny-limits,crashes", "--nodes", "3",
-         "--operations", "300")),
+            Edit("replica/leader_calls.cpp", "pending.idempotent && forwarded != nullptr",
+                 "!pending.idempotent && forwarded != nullptr"),), test="test_replica"),
     Bug("replay-not-said", "a forwarded request loses the mark that its answer is a replay", (
         Edit("replica/tickets/reply_conversion.cpp",
              "net::ChangeReply{done.first, done.count, done.replayed, done.times};",

@@ -115,7 +115,6 @@ void ReferenceLog::check_configuration_step(const raft::ConfigurationAt& next) c
 void ReferenceLog::apply(const raft::Entry& entry) {
   auto decoded = replica::machines().decode(entry.payload.view());
   require(decoded.ok(), "entry ", entry.index, " is committed but cannot be decoded");
-  check_log_format(entry);
   payload_ = entry.payload;
   command_ = *std::move(decoded);
   written_stamp_us_ = command_->time_us();
@@ -134,28 +133,6 @@ void ReferenceLog::recount() const {
   if (!matches) fail("the state after entry ", last(), " is wrong: ", matches.error().message);
 }
 
-void ReferenceLog::check_log_format(const raft::Entry& entry) const {
-  const raft::LogFormat log_format = configurations_.back().configuration.log_format();
-  for (const services::StateMachine* machine : replica::machines().all()) {
-    if (!services::StateMachines::owns(*machine, entry.payload.view())) continue;
-    require(log_format >= machine->first_log_format(), "entry ", entry.index,
-            " belongs to service ", unsigned{machine->number()}, ", but log format ", log_format,
-            " does not support that service");
-  }
-  if (services::StateMachines::owns(series::StateMachine(), entry.payload.view())) {
-    // A log format takes effect when its configuration is committed. Until then, the leader that
-    // appended the configuration writes the previous format.
-    const raft::Index newest = configurations_.back().index;
-    const raft::LogFormat oldest_possible =
-        entry.term == term(newest) ? configuration(newest - 1).configuration.log_format()
-                                   : log_format;
-    const std::uint8_t version = series::decode_entry(entry.payload.view())->version;
-    require(
-        version == series::version_in(log_format) || version == series::version_in(oldest_possible),
-        "entry ", entry.index, " has the wrong version for log format ", log_format);
-  }
-}
-
 /// Compares the state machine's outcomes with the model's.
 void ReferenceLog::check_tickets(const raft::Entry& entry, const ticket::BatchCommand& command) {
   const std::vector<ticket::Outcome>& outcomes = command.outcomes();
@@ -163,11 +140,6 @@ void ReferenceLog::check_tickets(const raft::Entry& entry, const ticket::BatchCo
   model_.begin_entry(entry.index, batch.stamp_us, batch.limits);
   std::size_t next = 0;
   for (const ticket::Operation& operation : batch.operations) {
-    require(configurations_.back().configuration.log_format() >= first_log_format(operation.kind),
-            "entry ", entry.index, " has a change that the log format does not allow");
-    require(operation.highest.empty() ||
-                configurations_.back().configuration.log_format() >= raft::kHighestSince,
-            "entry ", entry.index, " has a highest, which the log format does not allow");
     for (std::size_t i = 0; const std::uint64_t value : operation.values) {
       const ticket::Outcome expected = model_.apply(operation.kind, operation.sequence, value,
                                                     operation.key, highest_at(operation, i++));

@@ -94,7 +94,6 @@ class ReferenceLog {
 
   void apply(const raft::Entry& entry);
   void check_tickets(const raft::Entry& entry, const ticket::BatchCommand& command);
-  void check_log_format(const raft::Entry& entry) const;
   void check_configuration_step(const raft::ConfigurationAt& next) const;
 
   Records state_;

@@ -39,11 +39,15 @@ void RefusalChecks::check_part(const Process& process, std::string_view what, Re
         space_was_low_at_ && sent <= *space_was_low_at_ + LivenessChecks::kSpaceReportTimeout;
     return require_that(was_low, "no member has been low on space lately");
   }
-  const bool has_newest_format = simulation_.knobs.first_log_format == raft::kNewestLogFormat;
-  if (is(kBusy) && (traits.may_be_busy || !has_newest_format)) return;
+  // Old data is not written until there is space to upgrade it.
+  const Knobs& knobs = simulation_.knobs;
+  const ReferenceLog& log = simulation_.oracle.reference;
+  const bool lacks_upgrade =
+      space_was_low_at_ &&
+      log.configuration(log.last()).configuration.log_format() < knobs.raft.oldest_written_format;
+  if (is(kBusy) && (traits.may_be_busy || lacks_upgrade)) return;
   if (refusal == nullptr && traits.may_be_unknown) return;
   // At a far member, the last attempt may have less time left than a round trip.
-  const Knobs& knobs = simulation_.knobs;
   const Micros for_search = std::min(knobs.raft.election_timeout_max, knobs.request_timeout / 2);
   const Micros for_attempts = knobs.request_timeout - for_search;
   const bool is_time_up = simulation_.events.now() - sent >= for_attempts * 7 / 8;

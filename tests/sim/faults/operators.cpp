@@ -121,7 +121,7 @@ void Operators::request_join(std::uint32_t index, std::string contact) {
   const store::Identity& identity = joiner.durable().identity;
   net::JoinCall call = replica::join_call(identity, joiner.addresses());
   call.newest_format = joiner.newest_format();
-  call.spare_living = false;  // as in earlier releases, so the Raft core alone must spare a voter
+  call.spare_living = false;  // so the Raft core alone must spare a voter
   simulation_.network.client_call(
       *asked, call, kCallTimeout,
       [this, index, token = identity.join_token](const std::optional<net::Reply>& reply) {
@@ -355,7 +355,7 @@ void Operators::upgrade() {
 /// Picks a random release that can read the disk, or the newest release if the faults have ended.
 void Operators::choose_release(Process& process) {
   if (!simulation_.plan.faults.has(Fault::kUpgrades)) return;
-  const raft::LogFormat earlier = simulation_.knobs.first_log_format;
+  const raft::LogFormat earlier = simulation_.knobs.raft.oldest_written_format;
   const bool may_go_back =
       !simulation_.healed() && process.durable().newest_configuration().log_format() <= earlier;
   process.set_release(may_go_back && random_.chance(1, 3) ? earlier : raft::kNewestLogFormat);

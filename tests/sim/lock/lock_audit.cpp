@@ -38,10 +38,7 @@ void LockAudit::committed(const services::Command& command) {
   const lock::Batch decoded = lock::decode_batch(reference_.payload()).value();
   const std::vector<lock::Request>& requests = decoded.requests;
   model_.wall_clock_ms = decoded.wall_clock_ms;
-  model_.stores_ttl = decoded.stores_ttl;
-  require(!decoded.stores_ttl ||
-              reference_.configuration(index).configuration.log_format() >= raft::kStoredTtlSince,
-          "entry ", index, " has a lock command that the log format does not allow");
+  require(decoded.stores_ttl, "entry ", index, " has an old version");
   const std::vector<lock::Outcome>& outcomes = batch->effects().outcomes;
   require(outcomes.size() == requests.size(), "entry ", index, " has ", requests.size(),
           " lock requests, but ", outcomes.size(), " outcomes");
@@ -50,11 +47,6 @@ void LockAudit::committed(const services::Command& command) {
     require(outcome.index == index.value && outcome.time_us == time_us, "a lock outcome has index ",
             outcome.index, " and time ", outcome.time_us, " us, expected index ", index,
             " and time ", time_us, " us");
-    const auto* take = std::get_if<lock::Take>(&requests[i]);
-    require(
-        take == nullptr || take->poll == 0 ||
-            reference_.configuration(index).configuration.log_format() >= raft::kNewestWaitSince,
-        "entry ", index, " has a counted poll, which the log format does not allow");
     model_.apply(requests[i], outcome);
     record(requests[i], outcome);
   }

@@ -41,8 +41,7 @@ std::vector<services::Record> lock_records(const services::StateStore& state) {
 
 bool is_healthy(Simulation& simulation, const Process& process) {
   return process.up() && !simulation.minority.includes(process) && simulation.is_member(process) &&
-         simulation.is_reachable(process) &&
-         process.newest_format() >= lock::StateMachine().first_log_format();
+         simulation.is_reachable(process);
 }
 
 /// Waits for a contended lock at one member, and then releases it. The timeout is practically
@@ -169,7 +168,7 @@ void check_lock_recovery(services::StateStore& state, const LockModel& model) {
   // if the state contains a lock number. In all other runs, the clock is ahead of all lock numbers.
   const bool is_clock_wrong = state.find(lock::kNumberKey) && before.index.value % 2 == 0;
   const std::uint64_t wall_clock_ms = is_clock_wrong ? 0 : model.last_number() / 1'000 + 1;
-  const services::Resumed resumed{before.time_us, wall_clock_ms, raft::kNewestLogFormat};
+  const services::Resumed resumed{before.time_us, wall_clock_ms};
   for (const std::string& entry : lock::StateMachine().recovery(lock_records(state), resumed)) {
     apply_entry(state, entry);
   }

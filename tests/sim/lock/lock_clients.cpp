@@ -95,7 +95,7 @@ void LockClients::step(Client& client) {
 void LockClients::send(Client& client, LockCall call, Answered answered) {
   const auto& processes = simulation_.processes();
   Process& process = *processes[random_.below(processes.size())];
-  if (!process.up() || process.newest_format() < lock::StateMachine().first_log_format()) {
+  if (!process.up()) {
     answered(nullptr);
     return sleep(client, random_.below(kRetryDelayMax));
   }

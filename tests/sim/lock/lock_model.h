@@ -45,7 +45,7 @@ class LockModel {
   /// The leader's wall clock in the entry that is being applied.
   std::uint64_t wall_clock_ms = 0;
   /// See lock::Batch::stores_ttl.
-  bool stores_ttl = false;
+  bool stores_ttl = true;
 
  private:
   struct Owner {

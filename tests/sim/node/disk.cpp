@@ -356,12 +356,7 @@ void SimulatedDisk::note_durable() {
   durable_.log.resize(save.entries.front().index - (durable_.compacted.index + 1));
   std::uint64_t chain = durable_.log.empty() ? durable_.compacted_chain : durable_.log.back().chain;
   for (const raft::Entry& entry : save.entries) {
-    if (entry.type == raft::EntryType::kCommand &&
-        process_.newest_format() < raft::kNewestLogFormat) {
-      require(replica::machines().obstacle(entry.payload.view(), process_.newest_format()).empty(),
-              durable_.member(), " saves entry ", entry.index,
-              " for a service that its release does not support");
-    }
+    simulation_.upgrades.saving(process_, entry);
     chain = oracle.saving_entry(process_.index(), chain, entry);
     durable_.log.push_back({entry, chain});
   }

@@ -258,7 +258,7 @@ void SimulatedTransport::send(const raft::Envelope& envelope) {
 void SimulatedTransport::send(raft::MemberId to, const net::MemberStatus& status) {
   simulation_.oracle.observed(process_.index(), process_.replica().node());
   simulation_.oracle.check_state_digest(process_.index(), status.applied_index, status.digest);
-  send(to, Lane::kControl, status);
+  if (is_connected(to)) send(to, Lane::kControl, status);
 }
 
 template <class Message>
@@ -297,16 +297,10 @@ bool SimulatedTransport::is_stalled(Link& link) {
 
 // --- Calls ---------------------------------------------------------------------------------------
 
-/// Returns true if the peer is connected and both nodes support this protocol version. Earlier
-/// releases only support earlier versions.
-bool SimulatedTransport::speaks(raft::MemberId peer, std::uint8_t version) const {
-  const auto link = std::find_if(links_.begin(), links_.end(),
-                                 [peer](const Link& each) { return each.peer.id == peer; });
-  if (link == links_.end() || link->state != Link::State::kReady) return false;
-  const Process& listener =
-      simulation_.process(simulation_.network.session(link->session).listener);
-  const raft::LogFormat common = std::min(process_.newest_format(), listener.newest_format());
-  return version < net::kOldestVersionOfClocks || version <= net::protocol_version_of(common);
+bool SimulatedTransport::is_connected(raft::MemberId peer) const {
+  return std::ranges::any_of(links_, [peer](const Link& each) {
+    return each.peer.id == peer && each.state == Link::State::kReady;
+  });
 }
 
 void SimulatedTransport::call(raft::MemberId to, net::Call call, raft::Micros timeout,

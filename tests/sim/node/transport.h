@@ -41,7 +41,7 @@ class SimulatedTransport : public net::Transport {
   void set_peers(std::vector<net::Peer> peers) override;
   void send(const raft::Envelope& envelope) override;
   void send(raft::MemberId to, const net::MemberStatus& status) override;
-  bool speaks(raft::MemberId peer, std::uint8_t version) const override;
+  bool is_connected(raft::MemberId peer) const override;
   void call(raft::MemberId to, net::Call call, raft::Micros timeout,
             std::function<void(net::CallResult)> done) override;
   void close() override;

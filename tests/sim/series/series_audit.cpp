@@ -106,22 +106,15 @@ void SeriesAudit::check_batch(const std::vector<series::Take>& takes,
   }
 }
 
-void SeriesAudit::answered(std::uint64_t id, const series::Answer& answer,
-                           raft::LogFormat newest_format) {
+void SeriesAudit::answered(std::uint64_t id, const series::Answer& answer) {
   const Open open = std::move(open_.extract(id).mapped());
   if (!open.bytes.empty()) settle_copies(open, answer);
   const auto* outcome = std::get_if<series::Outcome>(&answer);
   if (outcome == nullptr) return;
-  const auto as_known = [newest_format](series::Outcome each) {
-    if (newest_format < raft::kNamedRefusalsSince) each.verdict = general(each.verdict);
-    return each;
-  };
-  if (std::ranges::find(open.possible, as_known(comparable(*outcome)), as_known) ==
-      open.possible.end()) {
+  if (std::ranges::find(open.possible, comparable(*outcome)) == open.possible.end()) {
     fail(text_of(open.request), " is answered with ", text_of(*outcome), ", unlike in the log: ",
-         open.possible.empty()
-             ? "it has no such request"
-             : difference(as_known(comparable(*outcome)), as_known(open.possible.back())));
+         open.possible.empty() ? "it has no such request"
+                               : difference(comparable(*outcome), open.possible.back()));
   }
   if (outcome->is_refused()) return;
   for (const series::Take& take : takes_of(open.request))

@@ -26,9 +26,7 @@ class SeriesAudit {
   /// `outcomes` come from the real state machine.
   void committed(raft::Index index, const series::LogEntry& entry,
                  const std::vector<series::Outcome>& outcomes);
-  /// `newest_format` stands for the release of the member that was asked.
-  void answered(std::uint64_t id, const series::Answer& answer,
-                raft::LogFormat newest_format = raft::kNewestLogFormat);
+  void answered(std::uint64_t id, const series::Answer& answer);
 
   const SeriesModel& model() const { return model_; }
   /// Returns the model as it was after the entry with this index.

@@ -150,7 +150,6 @@ class SeriesWorkload final : public Workload {
     add("a register", kLeader, [](Text) { return Requests{Numbers{kExample, "", 0, 3}}; });
     add("a read of a series", kLeader, [](Text) { return Requests{Show{kExample}}; });
     add("a list of series", kLeader, [](Text) { return Requests{List{"", "", 3}}; });
-    if (simulation_.knobs.first_log_format < raft::kTakeManySince) return kinds;
     add("a repeated batch", kChange, [](Text user) {
       return Requests{batch_of({{kExample, "a", "", user}, {kExample, "c"}})};
     });
@@ -184,7 +183,7 @@ class SeriesWorkload final : public Workload {
   }
 
   void ask(Process& process) {
-    if (!process.up() || process.newest_format() < raft::kSeriesSince) return;
+    if (!process.up()) return;
     ++sent_;
     const auto ignore = [](const Response& /*response*/) {};
     if (random_.chance(1, 16)) {
@@ -227,7 +226,7 @@ class SeriesWorkload final : public Workload {
       service.ask(requests.front(),
                   [reply](series::Answer one) { reply(Answers{std::move(one)}); });
     };
-    const auto answered = [=, this, &process, release = process.newest_format(),
+    const auto answered = [=, this, &process,
                            sent = simulation_.events.now()](const services::Answer<Answers>& all) {
       const auto* answers = std::get_if<Answers>(&all);
       for (std::size_t i = 0; i < requests.size(); ++i) {
@@ -235,7 +234,7 @@ class SeriesWorkload final : public Workload {
             answers != nullptr ? answers->at(i) : series::Answer(std::get<services::Unknown>(all));
         simulation_.refusals.check_part(process, sim::text_of(requests[i]), {needs[i]}, sent,
                                         response_of(answer));
-        audit_.answered(ids[i], answer, release);
+        audit_.answered(ids[i], answer);
         count(requests[i], answer);
         const auto* batch = std::get_if<series::TakeMany>(&requests[i]);
         if (batch != nullptr && std::holds_alternative<services::Unknown>(answer)) {

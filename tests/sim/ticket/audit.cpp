@@ -53,8 +53,7 @@ std::string request_text(const ticket::Request& request) {
 }
 
 /// The model judges only the `highest` in the log. This checks that it was the client's own.
-void check_highest(const ReferenceLog& reference, const SentRequest& asked,
-                   const ticket::Answer& answer) {
+void check_highest(const SentRequest& asked, const ticket::Answer& answer) {
   const std::optional<std::uint64_t>& highest = asked.request.highest;
   if (const auto* refused = std::get_if<Refusal>(&answer)) {
     require(highest || refused->why != Reason::kSequenceBehind,
@@ -62,9 +61,8 @@ void check_highest(const ReferenceLog& reference, const SentRequest& asked,
     return;
   }
   const auto& done = std::get<ticket::Done>(answer);
-  if (!highest || done.replayed || done.first > *highest) return;
-  require(reference.configuration(asked.committed).configuration.log_format() < raft::kHighestSince,
-          "a take with the highest ", *highest, " got the number ", done.first);
+  require(!highest || done.replayed || done.first > *highest, "a take with the highest ",
+          highest.value_or(0), " got the number ", done.first);
 }
 
 }  // namespace
@@ -85,7 +83,7 @@ void Audit::answered(const SentRequest& asked, const ticket::Answer& answer) {
     unknown_[fields_of(asked.request)].push_back(asked.committed);
     return;
   }
-  check_highest(reference_, asked, answer);
+  check_highest(asked, answer);
   // A request that was refused before it was applied must have no entry in the log. finish() checks
   // that.
   if (const std::optional<Outcome> outcome = applied_outcome(answer)) match(asked, *outcome);

@@ -154,7 +154,7 @@ void TreeClients::connect(std::uint32_t number) {
   Client& client = clients_[number];
   const auto& processes = simulation_.processes();
   Process& process = *processes[random_.below(processes.size())];
-  if (!process.up() || process.newest_format() < raft::kTreeSince) return;
+  if (!process.up()) return;
   client.connection = std::make_shared<Connection>(++last_connection_id_, number, process, *this,
                                                    draw_identities());
   client.connection->began = simulation_.events.now();

@@ -56,7 +56,7 @@ class TreeWorkload final : public Workload {
 
   void configure(const Process& process, std::uint64_t seed,
                  replica::ServiceOptions& options) const override {
-    options.tree.serves = has_clients_ && process.newest_format() >= raft::kTreeSince;
+    options.tree.serves = has_clients_;
     options.tree.random = [random = stream(seed, "tree")]() mutable { return random.next(); };
     options.tree.wall_clock_ms = [&process] { return process.wall_clock_ms(); };
     if (records_at_once_) options.tree.records_at_once = *records_at_once_;

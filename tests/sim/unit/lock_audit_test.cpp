@@ -50,12 +50,12 @@ TEST_CASE_FIXTURE(QueuedLock, "an expired lock must go to the first waiter, with
 }
 
 struct LockHistory {
-  explicit LockHistory(raft::LogFormat log_format = raft::kNewestLogFormat) {
+  LockHistory() {
     raft::Member member;
     member.id = {raft::NodeId(1), raft::Incarnation(1)};
     member.voter = true;
     member.addresses.peer = "10.0.0.1:9000";
-    append(raft::EntryType::kConfiguration, raft::Configuration({member}, log_format).encode());
+    append(raft::EntryType::kConfiguration, raft::Configuration({member}).encode());
   }
   void append(raft::EntryType type, std::string payload) {
     const raft::Entry entry{reference.last() + 1, raft::Term(1), type,
@@ -106,12 +106,6 @@ TEST_CASE_FIXTURE(LockHistory, "a lock read must see every entry committed befor
   CHECK_THROWS_AS(audit.answered(lock::Show{"a"}, 2, stale), Violation);
   CHECK_NOTHROW(audit.answered(lock::List{}, 2, taken));
   CHECK_THROWS_AS(audit.answered(lock::List{}, 2, {Verdict::kDone, {}, false, 2}), Violation);
-}
-
-TEST_CASE("a log in a format without locks must not contain lock entries") {
-  LockHistory history(raft::kOldestLogFormat);
-  history.audit.sent(history.take);
-  CHECK_THROWS_AS(history.commit(history.take), Violation);
 }
 
 }  // namespace
