@@ -74,30 +74,19 @@ bool lacks_leader(const Answer& answer) {
   return refused != nullptr && refused->why == services::Reason::kNoLeader;
 }
 
-/// Returns true if a search for the leader would end before a request times out.
-bool has_time_to_search(Replica& replica, raft::Time request_began) {
-  const raft::Micros longest =
-      std::min(replica.node().election_timeout(), replica.request_timeout() / 2);
-  return replica.now() + longest <= request_began + replica.request_timeout();
-}
-
 }  // namespace
 
-/// Calls `go_on(done, timeout)` once a leader is known. If the leader is another member and
+/// Calls `go_on(attempt, done)` once a leader is known. If the leader is another member and
 /// `if_follower` is kRefuse, refuses the request instead.
 template <class Answer, class GoOn>
 void Tickets::find_leader(ticket::IfFollower if_follower, std::function<void(Answer)> done,
                           GoOn go_on) {
-  const raft::Micros timeout = replica_.timeout();
-  const bool is_known = leads() && finding_leader_ == 0;
-  if (is_known && if_follower == ticket::IfFollower::kForward) {
-    return go_on(std::move(done), timeout);
-  }
   const raft::Time began = replica_.now();
-  if (is_known) return go_on(with_leader_address(if_follower, began, std::move(done)), timeout);
+  if (leads() && finding_leader_ == 0) {
+    return go_on(Attempt{if_follower, began, began, replica_.timeout()}, std::move(done));
+  }
   ++finding_leader_;
-  replica_.find_leader([this, alive = lifetime_.token(), if_follower, began, timeout,
-                        done = std::move(done),
+  replica_.find_leader([this, alive = lifetime_.token(), if_follower, began, done = std::move(done),
                         go_on = std::move(go_on)](const services::Leader& leader) mutable {
     if (alive) --finding_leader_;
     const bool is_here = std::holds_alternative<services::LeaderHere>(leader);
@@ -105,98 +94,79 @@ void Tickets::find_leader(ticket::IfFollower if_follower, std::function<void(Ans
                               if_follower == ticket::IfFollower::kForward;
     if (!alive || (!is_here && !is_forwarded)) return done(no_leader(leader));
     // Between far members, the search may take up to half of the request's time.
+    const raft::Time found = replica_.now();
     const raft::Micros whole = replica_.request_timeout();
-    const raft::Micros searched = std::min(replica_.now() - began, whole / 2);
-    go_on(with_leader_address(if_follower, began, std::move(done)),
-          std::min(whole - searched, timeout));
+    const raft::Micros left = whole - std::min(found - began, whole / 2);
+    go_on(Attempt{if_follower, began, found, std::min(left, replica_.timeout())}, std::move(done));
   });
 }
 
-/// Wraps `done` for a request that must not be forwarded. If the request fails because this member
-/// no longer leads, the wrapper looks up the new leader and names it in the refusal. It skips the
-/// lookup if too little time is left.
-template <class Answer>
-std::function<void(Answer)> Tickets::with_leader_address(ticket::IfFollower if_follower,
-                                                         raft::Time began,
-                                                         std::function<void(Answer)> done) {
-  if (if_follower == ticket::IfFollower::kForward) return done;
-  return [this, alive = lifetime_.token(), began, done = std::move(done)](Answer answer) {
-    if (!lacks_leader(answer) || !alive || !has_time_to_search(replica_, began)) {
-      return done(std::move(answer));
-    }
-    replica_.find_leader([done](const services::Leader& leader) { done(no_leader(leader)); });
-  };
-}
-
 template <class Change, class Answer>
-void Tickets::change(Change& asked, ticket::IfFollower if_follower,
-                     std::function<void(Answer)>&& done) {
-  if (leads() && finding_leader_ == 0) return change_here(asked, if_follower, std::move(done));
-  find_leader(if_follower, std::move(done),
-              [this, if_follower, asked = std::move(asked)](std::function<void(Answer)> then,
-                                                            raft::Micros timeout) mutable {
-                if (!replica_.leads())
-                  return forwarder_.add(std::move(asked), timeout, std::move(then));
-                if (if_follower == ticket::IfFollower::kForward && timeout == replica_.timeout()) {
-                  return change_here(asked, if_follower, std::move(then));
-                }
-                // find_leader() has already wrapped `then`, so that a refusal names the next
-                // leader.
-                issuer_.change(replica_.now(), std::move(asked), timeout, std::move(then));
-              });
+void Tickets::change(Change asked, ticket::IfFollower if_follower,
+                     std::function<void(Answer)> done) {
+  auto go_on = [this, asked = std::move(asked)](const Attempt& attempt,
+                                                std::function<void(Answer)> then) mutable {
+    if (replica_.leads()) return issue(std::move(asked), attempt, std::move(then));
+    forwarder_.add(std::move(asked), attempt.timeout, std::move(then));
+  };
+  find_leader(if_follower, std::move(done), std::move(go_on));
 }
 
 /// Passes a change to the local Issuer, and keeps what is needed if this member loses leadership.
 template <class Change, class Answer>
-void Tickets::change_here(Change& asked, ticket::IfFollower if_follower,
-                          std::function<void(Answer)>&& done) {
-  const raft::Time began = replica_.now();
+void Tickets::issue(Change asked, const Attempt& attempt, std::function<void(Answer)> done) {
   auto& slots = std::get<PendingSlots<Change, Answer>>(pending_);
   const std::size_t slot = slots.acquire();
   Pending<Change, Answer>& pending = slots[slot];
-  if (if_follower == ticket::IfFollower::kForward) pending.asked = asked;
+  if (attempt.if_follower == ticket::IfFollower::kForward) pending.asked = asked;
   pending.done.swap(done);
-  pending.if_follower = if_follower;
-  pending.began = began;
-  issuer_.change(began, std::move(asked), replica_.timeout(),
+  pending.attempt = attempt;
+  issuer_.change(attempt.found, std::move(asked), attempt.timeout,
                  [this, slot](Answer&& answer) { on_answer<Change>(slot, answer); });
 }
 
-/// Passes on the Issuer's answer, unless this member has lost leadership and time is left. Then
-/// forwards the change to the next leader, or names that leader in the refusal.
+/// Passes on the Issuer's answer. If this member has lost leadership, it forwards the change like
+/// any follower.
 template <class Change, class Answer>
 void Tickets::on_answer(std::size_t slot, Answer& answer) {
   auto& slots = std::get<PendingSlots<Change, Answer>>(pending_);
   Pending<Change, Answer>& pending = slots[slot];
   std::function<void(Answer)> done;
   done.swap(pending.done);
-  const raft::Time began = pending.began;
-  const bool forwards = pending.if_follower == ticket::IfFollower::kForward;
-  const bool needs_leader = lacks_leader(answer);
-  const raft::Micros waited = needs_leader ? replica_.now() - began : 0;
-  if (forwards && needs_leader && waited < replica_.timeout()) {
+  const Attempt attempt = pending.attempt;
+  if (attempt.if_follower == ticket::IfFollower::kForward && lacks_leader(answer)) {
     Change asked = std::move(pending.asked);
     slots.release(slot);
-    return forwarder_.add(std::move(asked), replica_.timeout() - waited, std::move(done));
+    const raft::Micros waited = std::min(replica_.now() - attempt.found, attempt.timeout);
+    return forwarder_.add(std::move(asked), attempt.timeout - waited, std::move(done));
   }
   // A group may be large, so do not keep its memory for the next one.
   if constexpr (!std::is_same_v<Change, ticket::Request>) pending.asked = Change();
   slots.release(slot);
-  if (forwards || !needs_leader || !has_time_to_search(replica_, began)) {
-    return done(std::move(answer));
-  }
+  answer_or_name_leader(attempt, std::move(answer), std::move(done));
+}
+
+/// If the request has failed because this member no longer leads, looks up the new leader and names
+/// it in the refusal. Skips the search if it could outlast the request's timeout.
+template <class Answer>
+void Tickets::answer_or_name_leader(const Attempt& attempt, Answer answer,
+                                    std::function<void(Answer)> done) {
+  if (!lacks_leader(answer)) return done(std::move(answer));
+  const raft::Micros whole = replica_.request_timeout();
+  const raft::Micros longest = std::min(replica_.node().election_timeout(), whole / 2);
+  if (replica_.now() + longest > attempt.began + whole) return done(std::move(answer));
   replica_.find_leader(
       [done = std::move(done)](const services::Leader& leader) { done(no_leader(leader)); });
 }
 
 void Tickets::ask(ticket::Request&& request, ticket::IfFollower if_follower,
                   ticket::AnswerDone done) {
-  change(request, if_follower, std::move(done));
+  change(std::move(request), if_follower, std::move(done));
 }
 
 void Tickets::ask(std::vector<ticket::Request> requests, ticket::IfFollower if_follower,
                   ticket::GroupDone done) {
-  change(requests, if_follower, std::move(done));
+  change(std::move(requests), if_follower, std::move(done));
 }
 
 void Tickets::ask(ticket::Read read, ticket::IfFollower if_follower, ticket::QueryDone done) {
@@ -206,14 +176,18 @@ void Tickets::ask(ticket::Read read, ticket::IfFollower if_follower, ticket::Que
 }
 
 void Tickets::read(ticket::Query query, ticket::IfFollower if_follower, ticket::QueryDone done) {
-  auto go_on = [this, if_follower, query = std::move(query)](ticket::QueryDone then,
-                                                             raft::Micros timeout) mutable {
-    if (if_follower == ticket::IfFollower::kRefuse) {
-      return issuer_.queries().read(std::move(query), timeout, std::move(then));
+  auto go_on = [this, query = std::move(query)](const Attempt& attempt,
+                                                ticket::QueryDone then) mutable {
+    if (attempt.if_follower == ticket::IfFollower::kRefuse) {
+      auto answered = [this, alive = lifetime_.token(), attempt,
+                       then = std::move(then)](ticket::QueryAnswer answer) {
+        alive ? answer_or_name_leader(attempt, std::move(answer), then) : then(std::move(answer));
+      };
+      return issuer_.queries().read(std::move(query), attempt.timeout, std::move(answered));
     }
     const auto* lookup = std::get_if<ticket::Lookup>(&query);
     const auto names = lookup != nullptr ? std::optional(lookup->sequences.size()) : std::nullopt;
-    replica_.ask_leader(net::QueryCall{std::move(query), false, 0}, timeout,
+    replica_.ask_leader(net::QueryCall{std::move(query), false, 0}, attempt.timeout,
                         [names, then = std::move(then)](const net::Reply& reply) {
                           then(to_query_answer(reply, names));
                         });

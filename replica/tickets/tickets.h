@@ -48,14 +48,21 @@ class Tickets final : public ticket::Api {
   void ask(ticket::Read read, ticket::IfFollower if_follower, ticket::QueryDone done) override;
 
  private:
+  /// A request whose leader is known.
+  struct Attempt {
+    ticket::IfFollower if_follower = ticket::IfFollower::kForward;
+    /// When the request arrived, and when its leader was found.
+    raft::Time began, found;
+    /// Counts from `found`.
+    raft::Micros timeout = 0;
+  };
   /// A change that waits for the local Issuer. `Change` is a ticket::Request, or a vector of them.
   template <class Change, class Answer>
   struct Pending {
     /// A copy, in case this member loses leadership. Only set for IfFollower::kForward.
     Change asked;
     std::function<void(Answer)> done;
-    ticket::IfFollower if_follower = ticket::IfFollower::kForward;
-    raft::Time began;
+    Attempt attempt;
   };
   template <class Change, class Answer>
   using PendingSlots = SlotPool<Pending<Change, Answer>>;
@@ -66,17 +73,15 @@ class Tickets final : public ticket::Api {
 
   template <class Answer, class GoOn>
   void find_leader(ticket::IfFollower if_follower, std::function<void(Answer)> done, GoOn go_on);
-  template <class Answer>
-  std::function<void(Answer)> with_leader_address(ticket::IfFollower if_follower, raft::Time began,
-                                                  std::function<void(Answer)> done);
-  /// Moves from `asked`.
   template <class Change, class Answer>
-  void change(Change& asked, ticket::IfFollower if_follower, std::function<void(Answer)>&& done);
+  void change(Change asked, ticket::IfFollower if_follower, std::function<void(Answer)> done);
   template <class Change, class Answer>
-  void change_here(Change& asked, ticket::IfFollower if_follower,
-                   std::function<void(Answer)>&& done);
+  void issue(Change asked, const Attempt& attempt, std::function<void(Answer)> done);
   template <class Change, class Answer>
   void on_answer(std::size_t slot, Answer& answer);
+  template <class Answer>
+  void answer_or_name_leader(const Attempt& attempt, Answer answer,
+                             std::function<void(Answer)> done);
   void read(ticket::Query query, ticket::IfFollower if_follower, ticket::QueryDone done);
   void await(ticket::Read read, ticket::QueryDone done);
 
