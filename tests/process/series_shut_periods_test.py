@@ -28,9 +28,7 @@ class ShutPeriods(SeriesTest):
         """Returns a node with such a series, which a release has recorded in the same month."""
         cluster, self.name = self.new_cluster(), "monthly"
         releases.unpack(release, "periods", cluster.directory)
-        node = self.in_march_2026(cluster.add(1, directory=cluster.directory / directory)).rejoin()
-        self.assert_exit(0, node.ticketd("upgrade"))
-        return node
+        return self.in_march_2026(cluster.add(1, directory=cluster.directory / directory)).rejoin()
 
     def assert_open(self, node, *months):
         for month in months:

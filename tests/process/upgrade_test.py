@@ -4,12 +4,14 @@ which release to go through. released_data_test.py opens the data of all release
 
 import contextlib
 import itertools
+import socket
 
 import releases
-from support import release_data
+from support import peer_client, release_data
 from support.checker import violations
+from support.faulty_proxy import read_frame
 from support.figures import report
-from support.harness import TICKETD, ProcessTest, main, scaled, wait_until
+from support.harness import SLOWDOWN, TICKETD, ProcessTest, main, scaled, wait_until
 from support.http_client import Connection, NoAnswer, NotConnected, ticket
 from support.load import Load, Repeat
 from support.node import ticketd
@@ -17,6 +19,8 @@ from support.peer_client import Pump
 from support.series_takes import Takes, put
 from support.zookeeper_requests import Mode, Op
 from support.zookeeper_wire import Closed
+
+OLDER_VERSIONS = range(2, peer_client.VERSION)
 
 
 class Turns:
@@ -128,6 +132,24 @@ class RollingUpgrade(UpgradeTest):
                 wait_served()
             self.assert_exit(0, cluster[1].ticketd("upgrade"))
 
+    def test_a_cluster_that_holds_an_older_log_format_is_upgraded_node_by_node(self):
+        cluster = self.new_cluster(0, "--hold-format", "--election-timeout", 1000)
+        expected = releases.unpack("a9af12c", "cluster", cluster.directory)
+        for node in releases.add_recorded_nodes(cluster, zookeeper=True):
+            node.program = releases.last_program()
+            node.rejoin(wait=False)
+        with self.under_load(cluster) as wait_served:
+            self.change(cluster.followers()[0], TICKETD)
+            wait_served()
+            self.assertEqual(6, cluster.leader().status()["log_format"])
+            new, = (node for node in cluster.running if node.program == TICKETD)
+            self.assert_same_answers(cluster.lead(new), expected)
+            self.assertEqual(releases.NEWEST_FORMAT, new.status()["log_format"])
+            for node in set(cluster.running) - {new}:
+                self.assert_same_answers(cluster.lead(node), expected)
+                wait_served()
+                self.change(node, TICKETD)
+
     def test_a_member_that_is_far_behind_gets_a_snapshot_from_the_other_release(self):
         # A leader opens the connection for snapshots only after it has queued the first chunk.
         # 1.3.0 writes such waiting frames in version 2 of the protocol.
@@ -190,6 +212,46 @@ class Commands(UpgradeTest):
                              cwd=node.directory.parent)
             self.assert_exit(code, answer)
             self.assertIn(printed, answer.out + answer.err, words)
+
+
+class OlderPrograms(ProcessTest):
+    def assert_refused(self, node, version, kind):
+        with socket.create_connection((node.host, node.raft_port), 15 * SLOWDOWN) as old:
+            old.sendall(peer_client.frame(kind, b"", version))  # the header decides
+            refusal = read_frame(old)
+            # Every release can read version 2, and shows the message of this type of frame.
+            self.assertEqual(bytes([2, peer_client.REFUSED]), refusal[4:6])
+            self.assertIn(b"to 1.3.0", refusal)
+            self.assertEqual(b"", old.recv(1))
+
+    def test_an_older_member_or_command_is_told_which_release_to_go_through(self):
+        node = self.new_cluster(1)[1]
+        for version, kind in itertools.product(OLDER_VERSIONS, peer_client.FIRST_FRAMES):
+            with self.subTest(version=version, kind=kind):
+                self.assert_refused(node, version, kind)
+        self.assertEqual(1, ticket(node))
+
+    def test_a_node_logs_one_warning_about_a_connection_from_an_older_program(self):
+        for version, kind in zip(OLDER_VERSIONS, itertools.cycle(peer_client.FIRST_FRAMES)):
+            node = self.new_cluster(1)[1]
+            started = len(node.log.lines)
+            self.assert_refused(node, version, kind)
+            self.assertEqual(0, node.stop())
+            warning, = (line for line in node.log.lines[started:] if " warning " in line)
+            self.assertRegex(warning, f"version {version} .* to 1.3.0")
+
+    def test_a_command_names_the_release_to_go_through_if_an_older_node_hangs_up(self):
+        with socket.create_server(("127.0.0.1", 0)) as old_node:
+            def hang_up():
+                with contextlib.suppress(OSError), old_node.accept()[0] as connection:
+                    read_frame(connection)
+            with Repeat(hang_up):
+                try:
+                    answer = ticketd("next", "--peer", f"127.0.0.1:{old_node.getsockname()[1]}",
+                                     "--request-timeout", 1000)
+                finally:
+                    old_node.shutdown(socket.SHUT_RDWR)
+        self.assertEqual(1, self.assert_exit(1, answer).err.count("to 1.3.0"), answer)
 
 
 if __name__ == "__main__":
