@@ -49,10 +49,10 @@ NOT_FOLLOWED = {
     "manual_test.py runs it": {"foreign_data": "import", "go_start_line": "start"},
     "cluster_test.py runs it": {"founding": "found"},
     "returning_site_test.py runs it": {"fence": "backup, drop"},
-    "upgrade_test.py runs it": {"membership": "upgrade", "execution": "upgrade"},
+    "it needs a log format that the last release lacks": {"verdict": "upgrade", "view": "upgrade"},
     "the tests of series run it": {
         "commands_series": "series void", "commands_continue": "series continue",
-        "doubts": "series import, series continue", "series": "upgrade",
+        "doubts": "series import, series continue",
         "commands_resume": "series create",
         "refusals": "series create, series list", "replacement": "series import"},
     "the data is damaged or lost": {
@@ -283,14 +283,10 @@ class SuggestedCommands(ProcessTest):
         self.assert_works(message, "import", node=self.node, FILE=self.file)
         self.assertEqual("8\n", self.node.ticketd("next", "rows", "--highest", 7).out)
 
-    @follows(recovery_advice="upgrade, series resume", state_machine="upgrade", view="upgrade",
-             commands_resume="upgrade", issuer="import", recovery_preview="import")
+    @follows(recovery_advice="series resume", issuer="import", recovery_preview="import")
     def test_old_data_gets_new_features(self):
         restored = self.assert_exit(0, self.restore(self.node, OLD_BACKUP))
-        self.node.rejoin("--hold-format")
-        for message in (self.refusal(self.node, "series", "create", "s"),
-                        self.node.ticketd("status").out, restored.err):
-            self.assert_works(message, "upgrade", node=self.node)
+        self.node.rejoin()
         self.assert_works(restored.err, "series resume --all")
         self.assert_exit(0, self.node.ticketd("series", "create", "s"))
         self.assertEqual("1\n", self.node.ticketd("series", "take", "s", "a").out)
