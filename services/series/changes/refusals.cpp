@@ -216,10 +216,17 @@ Outcome reached_max(const OpenSeries& series, std::string_view period) {
                        "a new series with another format",
                    {max}};
   }
+  // After a new format, the whole definition could match an earlier one.
+  const bool has_newer_format =
+      series.numbering.format().has_date() || !series.stored.earlier.empty();
+  const std::string options = has_newer_format
+                                  ? " --max N"
+                                  : " --format=" + shell_quoted(definition.format) + " --start " +
+                                        std::to_string(definition.start) + " --max N";
   return Outcome{Verdict::kMaxReached,
                  reached + ": declare the series again with a higher max" +
                      (highest == kNumberMax ? "" : " of up to " + std::to_string(highest)) +
-                     ", as in " + command_for("create", series.name, "", " --max N"),
+                     ", as in " + command_for("create", series.name, "", options),
                  {max}};
 }
 
