@@ -10,7 +10,7 @@ namespace ticketd::raft {
 /// format has added.
 using LogFormat = std::uint32_t;
 
-/// Its configurations have only a peer, an HTTP and a Redis address.
+/// In this format a member has only a peer, an HTTP and a Redis address.
 inline constexpr LogFormat kOldestLogFormat = 3;
 inline constexpr LogFormat kAnyFrontEndSince = 4;
 /// Older releases would not see the deferred changes in the database.

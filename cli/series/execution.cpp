@@ -73,7 +73,7 @@ Status send_voids(const Survey& survey, const Plan& plan, SeriesClient& client) 
     voids.emplace_back(
         series::Void{name, reference, survey.list.reason_for(reference), "", "", generation});
   }
-  // A void must repeat the register's fingerprint. The list may have another one, or none.
+  // A void must repeat the register's fingerprint. The list's may differ, or be missing.
   const auto references = std::views::keys(plan.voids);
   const Status found = client.find_all(
       name, {references.begin(), references.end()}, [&](const series::Document& known) {

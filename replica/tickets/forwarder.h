@@ -40,7 +40,7 @@ class Forwarder {
     std::uint32_t request = 0;
     std::uint32_t offset = 0;
   };
-  /// What the requests of a batch have in common.
+  /// All requests of a batch have the same terms.
   struct Terms {
     raft::Micros timeout = 0;
     bool has_keys = false;

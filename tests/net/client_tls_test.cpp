@@ -175,7 +175,7 @@ TEST_CASE_FIXTURE(TokenClients, "the token is not sent to a node with an untrust
   CHECK(contains(error, "add --tls-ca to this command"));
 }
 
-TEST_CASE("a connection that ends during the TLS handshake is no refusal of the key") {
+TEST_CASE("a connection that ends during the TLS handshake does not count as a refused key") {
   asio::io_context loop;
   BareListener listener(loop);
   std::thread proxy([&] {

@@ -180,8 +180,8 @@ void draw_times(const Plan& plan, Knobs& knobs) {
     knobs.upgrade_after = log_uniform(upgrades, 1'000'000, 60'000'000);
   }
   if (plan.faults.has(Fault::kUpgrades)) {
-    // The last release's format is the oldest written one. While that is also the newest, the
-    // format before it stands in, so that the step to a new format is always simulated.
+    // The last release's format is the oldest written one. While that is also the newest, most
+    // runs begin one format earlier, so that the step to a new format is always simulated.
     if (upgrades.chance(3, 4)) raft.oldest_written_format = raft::kNewestLogFormat - 1;
     const bool has_old_data =
         raft.oldest_written_format == raft::kNewestLogFormat || upgrades.chance(1, 3);
