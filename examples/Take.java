@@ -95,9 +95,9 @@ public class Take {
 
     /** Reads its settings from the environment. */
     public Client() {
-      this(List.of(either(System.getenv(variable("NODES")), DEFAULT_URL).split(",")),
+      this(List.of(defaultNodes().split(",")),
           System.getenv("TICKETD_TOKEN"), System.getenv("TICKETD_TLS_CA"), retryTime());
-      source = isSet(variable("NODES")) ? " (the nodes come from " + variable("NODES") + ")"
+      source = isSet("TICKETD_NODES") ? " (the nodes come from TICKETD_NODES)"
           : " (TICKETD_NODES is not set)";
     }
 
@@ -210,18 +210,21 @@ public class Take {
     return 502 <= status && status <= 504;
   }
 
+  private static String defaultNodes() {
+    if (isSet("NODES") && !isSet("TICKETD_NODES")) {
+      throw new IllegalArgumentException(
+          "NODES is ignored: set TICKETD_NODES to the URLs of ticketd's nodes");
+    }
+    return either(System.getenv("TICKETD_NODES"), DEFAULT_URL);
+  }
+
   private static Duration retryTime() {
-    String name = variable("RETRY_SECONDS");
+    String name = "TICKETD_RETRY_SECONDS";
     try {
       return Duration.ofSeconds(Long.parseLong(either(System.getenv(name), "15")));
     } catch (NumberFormatException error) {
       throw new NumberFormatException(name + " must be a number of seconds, such as 15");
     }
-  }
-
-  /** Returns the name that counts. Other programs use the short name too. */
-  private static String variable(String name) {
-    return isSet("TICKETD_" + name) ? "TICKETD_" + name : name;
   }
 
   private static boolean isSet(String variable) {

@@ -90,19 +90,21 @@ type fields = map[string]string
 func NewClient(config Config) (*Client, error) {
 	source := ""
 	if len(config.Nodes) == 0 {
-		name, text := variable("NODES")
-		source = " (the nodes come from " + name + ")"
+		text := os.Getenv("TICKETD_NODES")
+		source = " (the nodes come from TICKETD_NODES)"
 		if text == "" {
+			if os.Getenv("NODES") != "" {
+				return nil, errors.New("NODES is ignored: set TICKETD_NODES to the URLs of ticketd's nodes")
+			}
 			text, source = defaultURL, " (TICKETD_NODES is not set)"
 		}
 		config.Nodes = strings.Split(text, ",")
 	}
 	config.Token = strings.TrimSpace(either(config.Token, os.Getenv("TICKETD_TOKEN")))
 	if config.RetryFor == 0 {
-		name, text := variable("RETRY_SECONDS")
-		retryFor, err := time.ParseDuration(either(text, "15") + "s")
+		retryFor, err := time.ParseDuration(either(os.Getenv("TICKETD_RETRY_SECONDS"), "15") + "s")
 		if err != nil {
-			return nil, fmt.Errorf("%s must be a number of seconds: %w", name, err)
+			return nil, fmt.Errorf("TICKETD_RETRY_SECONDS must be a number of seconds: %w", err)
 		}
 		config.RetryFor = retryFor
 	}
@@ -267,14 +269,6 @@ func targetOf(segments []string, parameters fields) (string, error) {
 }
 
 func isRetried(status int) bool { return 502 <= status && status <= 504 }
-
-// variable returns the name that counts, and its value. Other programs use the short name too.
-func variable(name string) (string, string) {
-	if os.Getenv("TICKETD_"+name) != "" {
-		name = "TICKETD_" + name
-	}
-	return name, os.Getenv(name)
-}
 
 func either(value, fallback string) string {
 	if value == "" {

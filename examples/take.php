@@ -62,13 +62,18 @@ final class TicketdClient
         private ?float $retrySeconds = null,
     ) {
         if (!$nodes) {
-            [$name, $urls] = self::variable('NODES');
+            $urls = getenv('TICKETD_NODES');
+            if (!$urls && (string) getenv('NODES') !== '') {
+                throw new InvalidArgumentException(
+                    "NODES is ignored: set TICKETD_NODES to the URLs of ticketd's nodes");
+            }
             $this->nodes = explode(',', $urls ?: self::DEFAULT_URL);
-            $this->source = $urls ? " (the nodes come from $name)" : ' (TICKETD_NODES is not set)';
+            $this->source = $urls
+                ? ' (the nodes come from TICKETD_NODES)' : ' (TICKETD_NODES is not set)';
         }
-        [$name, $seconds] = self::variable('RETRY_SECONDS');
-        if ($retrySeconds === null && $name !== 'RETRY_SECONDS' && !is_numeric($seconds)) {
-            throw new InvalidArgumentException("$name must be a number of seconds");
+        $seconds = (string) getenv('TICKETD_RETRY_SECONDS');
+        if ($retrySeconds === null && $seconds !== '' && !is_numeric($seconds)) {
+            throw new InvalidArgumentException('TICKETD_RETRY_SECONDS must be a number of seconds');
         }
         $this->retrySeconds ??= is_numeric($seconds) ? (float) $seconds : 15;
         $headers = ['Accept: application/json, application/problem+json'];
@@ -198,13 +203,6 @@ final class TicketdClient
         }
         $path = '/series/' . implode('/', array_map('rawurlencode', $segments));
         return rtrim("$path?" . http_build_query(array_diff($parameters, ['']), '', '&'), '?');
-    }
-
-    /** Returns the name that counts, and its value. Other programs use the short name too. */
-    private static function variable(string $short): array
-    {
-        $name = (string) getenv("TICKETD_$short") === '' ? $short : "TICKETD_$short";
-        return [$name, getenv($name)];
     }
 
     private static function isDocument(array $reply, string $reference, string $state): bool

@@ -5,12 +5,10 @@ const { Cluster, DEFAULT_URL } = require("./cluster.js");
 
 function clusterOf(options) {
   const { env } = process;
-  if (env.THROWAWAY_TICKETD) return new Cluster([env.THROWAWAY_TICKETD]);
-  const [name, text] = variable("NODES");
-  const nodes = options.nodes ?? (text || DEFAULT_URL);
-  const source = text ? ` (the nodes come from ${name})` : " (TICKETD_NODES is not set)";
+  if (env.TICKETD_THROWAWAY) return new Cluster([env.TICKETD_THROWAWAY]);
+  const [nodes, source] = options.nodes == null ? defaultNodes() : [options.nodes, ""];
   return new Cluster(typeof nodes === "string" ? nodes.split(",") : nodes, {
-    source: options.nodes == null ? source : "",
+    source,
     token: options.token ?? env.TICKETD_TOKEN,
     caFile: options.caFile ?? env.TICKETD_TLS_CA,
     retrySeconds: options.retrySeconds ?? retrySeconds(),
@@ -18,17 +16,21 @@ function clusterOf(options) {
   });
 }
 
-function retrySeconds() {
-  const [name, text] = variable("RETRY_SECONDS");
-  const seconds = Number(text || 15);
-  if (seconds >= 0) return seconds;
-  throw new RangeError(`${name} must be a number of seconds, but is '${text}'`);
+/** Returns the URLs, and a note on their source for messages. */
+function defaultNodes() {
+  const { env } = process;
+  if (env.TICKETD_NODES) return [env.TICKETD_NODES, " (the nodes come from TICKETD_NODES)"];
+  if (env.NODES) { // if it is meant for us, the default may be the wrong cluster
+    throw new TypeError("NODES is ignored: set TICKETD_NODES to the URLs of ticketd's nodes");
+  }
+  return [DEFAULT_URL, " (TICKETD_NODES is not set)"];
 }
 
-/** Returns the name that counts, and its value. Other programs use the short name too. */
-function variable(short) {
-  const name = process.env[`TICKETD_${short}`] ? `TICKETD_${short}` : short;
-  return [name, process.env[name]];
+function retrySeconds() {
+  const text = process.env.TICKETD_RETRY_SECONDS;
+  const seconds = Number(text || 15);
+  if (seconds >= 0) return seconds;
+  throw new RangeError(`TICKETD_RETRY_SECONDS must be a number of seconds, but is '${text}'`);
 }
 
 module.exports = { clusterOf };

@@ -60,7 +60,7 @@ async function urlInLog(stream) {
 }
 
 function updateEnvironment() {
-  for (const name of ["TICKETD_NODES", "NODES", "THROWAWAY_TICKETD"]) {
+  for (const name of ["TICKETD_NODES", "TICKETD_THROWAWAY"]) {
     const value = urls.at(-1) ?? original[name];
     if (value === undefined) delete process.env[name];
     else process.env[name] = value;

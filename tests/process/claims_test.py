@@ -322,7 +322,7 @@ class Command(Claims):
             script = line.replace("ticketd-claims", f"{sys.executable} -m ticketd.claims")
             done = subprocess.run(
                 ["bash", "-c", script], cwd=self.cluster.directory,
-                env={**self.environment, "TICKETD_NODES": self.environment["NODES"]},
+                env=self.environment,
                 stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
             self.assertEqual(without_chance(expected), without_chance(done.stdout), line)
 
@@ -355,7 +355,7 @@ class Command(Claims):
         self.command(2, "settle", "--wait", -1, error="--wait")
         self.command(2, "--database", self.server.url("typo"), "settle", error="does not exist")
         self.cluster[1].kill()
-        with mock.patch.dict(self.environment, RETRY_SECONDS="0"):
+        with mock.patch.dict(self.environment, TICKETD_RETRY_SECONDS="0"):
             self.command(2, "settle", "--wait", 0, error="^ticketd-claims: .*refused")
         self.cluster[1].rejoin()
         answer = self.command(2, "settle", "typo", "--wait", 0, error="^typo: ")

@@ -120,7 +120,7 @@ class Manual(ProcessTest):
 
     def shell(self, command):
         return output_of("bash", "-o", "pipefail", "-c", command, cwd=self.shop, **self.variables,
-                         NODES=self.node.url, PEER=self.node.peer, PGDATABASE=self.database,
+                         TICKETD_NODES=self.node.url, PEER=self.node.peer, PGDATABASE=self.database,
                          TZ="Asia/Tokyo")
 
     def check_programs(self, command, suffix, create):

@@ -69,7 +69,7 @@ class Django(ProcessTest):
         nodes = ",".join(f"http://{node}" for node in self.nodes)
         return subprocess.Popen(
             ["setpriv", "--pdeathsig", "KILL", "bash", "-c", f"{EXPORT}; {command}"], text=True,
-            cwd=self.cluster.directory, env={**self.environment, "NODES": nodes}, **options)
+            cwd=self.cluster.directory, env={**self.environment, "TICKETD_NODES": nodes}, **options)
 
     def shell(self, command):
         with self.process(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as process:

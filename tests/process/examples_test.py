@@ -281,21 +281,21 @@ class Python(ProcessTest):  # pylint: disable=too-many-public-methods
         self.assertEqual(1, len(servers[0].requests))
 
     @unittest.skipIf(NO_PRIVATE_NETWORK, NO_PRIVATE_NETWORK)
-    def test_the_long_names_of_variables_win_and_errors_name_the_variable(self):
-        server = ScriptedServer(self, [response(503)])
-        for message, variables in {
-                "503.*from TICKETD_NODES": {"NODES": "4", "RETRY_SECONDS": "soon"},
-                "503.*from NODES": {"TICKETD_NODES": "", "NODES": f"http://{server.address}",
-                                    "TICKETD_RETRY_SECONDS": "", "RETRY_SECONDS": "0"},
-                "from NODES": {"TICKETD_NODES": "", "NODES": "no URL"},
-                "TICKETD_RETRY_SECONDS must be": {"TICKETD_RETRY_SECONDS": "soon"}}.items():
-            self.assert_exit(1, run(server, *self.command, "s", "a", seconds=0, **variables),
-                             message)
-        self.assertEqual(2, len(server.requests))
+    def test_variables_of_other_programs_have_no_effect_and_errors_name_ours(self):
+        ours, other = ScriptedServer(self, [NUMBER, response(503)]), ScriptedServer(self, [NUMBER])
+        take = functools.partial(run, ours, *self.command, "s", REFERENCE, TICKETD_TOKEN="secret",
+                                 NODES=f"http://{other.address}", RETRY_SECONDS="soon")
+        taken = take(seconds="")
+        self.assertEqual((0, "INV-00041\n", ""), (taken.code, taken.out, taken.err))
+        self.assert_exit(1, take(seconds=0), "503.*from TICKETD_NODES")
+        self.assert_exit(1, take(seconds=0, TICKETD_NODES="no URL"), "from TICKETD_NODES")
+        self.assert_exit(1, take(seconds="soon"), "TICKETD_RETRY_SECONDS must be")
+        self.assert_exit(1, take(TICKETD_NODES=""), "NODES is ignored: set TICKETD_NODES")
+        self.assertEqual((2, 0), (len(ours.requests), other.connections))
 
     @unittest.skipIf(NO_PRIVATE_NETWORK, NO_PRIVATE_NETWORK)
     def test_another_program_on_the_default_port_is_reported(self):
-        client = self.client([], seconds=0, NODES="")
+        client = self.client([], seconds=0)
         self.assert_fails(UNAVAILABLE, client.take("s", "a"), "TICKETD_NODES is not set")
         server = ScriptedServer(self, [], port=8000)
         for reply in (response(404, "<html>"), response(200, "<html>"), DENIED):

@@ -54,7 +54,7 @@ class Go(ProcessTest):
         nodes = ",".join(f"{scheme}://{each}" for each in addresses)
         program = self.enterContext(Program(
             ["setpriv", "--pdeathsig", "KILL", *self.commands.driver], encoding="utf-8",
-            env=environment(NODES=nodes, **variables), stdin=subprocess.PIPE,
+            env=environment(TICKETD_NODES=nodes, **variables), stdin=subprocess.PIPE,
             stdout=subprocess.PIPE))
         isolation.started.add(program.pid)
         self.addCleanup(program.kill)
@@ -62,7 +62,7 @@ class Go(ProcessTest):
 
     def test_the_code_of_the_page_gets_the_id_1_and_releases_its_lock(self):
         node = self.new_cluster(1)[1]
-        self.assertRegex(output_of(*self.commands.page, NODES=f"http://{node.http}"),
+        self.assertRegex(output_of(*self.commands.page, TICKETD_NODES=f"http://{node.http}"),
                          r"^1\n\d{16}\n$")
         self.assertEqual(404, curl(node.url + "lock/scheduler").status)
 

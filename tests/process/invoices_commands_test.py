@@ -42,7 +42,8 @@ class Commands(ProcessTest):
         users = Users(self.cluster.directory / "access", shop="take:invoices")
         node = self.cluster.add(1, "--tls-cert", certificate, "--tls-key", key,
                                 "--access", users.file).start()
-        self.settings.update(NODES=f"https://{node.http}", TICKETD_TLS_CA=str(authority.file))
+        self.settings.update(TICKETD_NODES=f"https://{node.http}",
+                             TICKETD_TLS_CA=str(authority.file))
         self.assert_exit(1, self.run_example("init"), "401 a token is required")
         self.settings.update(TICKETD_TOKEN=users.secrets["shop"])
         self.assert_exit(0, self.run_example("init"))
@@ -55,7 +56,7 @@ class Commands(ProcessTest):
 
     def test_a_final_refusal_fails_the_job_once_and_is_listed_until_a_person_settles_it(self):
         node = self.cluster.begin(1)[1]
-        self.settings.update(NODES=f"http://{node.http}")
+        self.settings.update(TICKETD_NODES=f"http://{node.http}")
         self.assert_exit(0, self.run_example("init"))
         use_cluster(self, self.cluster)
         sql = self.save("abandoned", "draft")
@@ -76,7 +77,7 @@ class Commands(ProcessTest):
 
     def test_a_lost_invoice_that_is_entered_again_gets_its_old_number(self):
         node = self.cluster.begin(1)[1]
-        self.settings.update(NODES=f"http://{node.http}")
+        self.settings.update(TICKETD_NODES=f"http://{node.http}")
         self.assert_exit(0, self.run_example("init"))
         lost = str(seeded_uuid())
         use_cluster(self, self.cluster)
@@ -97,7 +98,7 @@ class Commands(ProcessTest):
                 body = {"name": "void", "detail": "of another order", "document": body}
             return response(status, json.dumps(body))
         server = ScriptedServer(self, [response(200, "{}"), response(200, '{"name":"invoices"}')])
-        self.settings.update(NODES=f"http://{server.address}")
+        self.settings.update(TICKETD_NODES=f"http://{server.address}")
         self.assert_exit(0, self.run_example("init"))
         self.assertEqual(2, len(server.requests))
         sql = self.save("abandoned", "final", "abandoned", "final")
@@ -116,7 +117,7 @@ class Commands(ProcessTest):
         cluster = self.cluster
         node = cluster.add(1, directory=cluster.directory / "practice").start()
         (cluster.directory / "examples").symlink_to(EXAMPLES)
-        settings = {"NODES": f"http://{node.http}", "PYTHONDONTWRITEBYTECODE": "1",
+        settings = {"TICKETD_NODES": f"http://{node.http}", "PYTHONDONTWRITEBYTECODE": "1",
                     "PATH": f"{TICKETD.parent}:{Path(sys.executable).parent}:{os.environ['PATH']}"}
         for command, expected in session("An invoicing program"):
             done = subprocess.run(["bash", "-c", command], cwd=cluster.directory, check=False,

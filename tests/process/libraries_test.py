@@ -81,7 +81,7 @@ class Python(ProcessTest):
     def start(self, program, *arguments, **variables):
         process = self.enterContext(subprocess.Popen(  # pylint: disable=consider-using-with
             [*self.command, program, *arguments], cwd=self.directory, text=True,
-            env=environment(**{"RETRY_SECONDS": 60, **variables}), start_new_session=True,
+            env=environment(**{"TICKETD_RETRY_SECONDS": 60, **variables}), start_new_session=True,
             stdin=subprocess.PIPE, stdout=subprocess.PIPE))
         isolation.started.add(process.pid)
         self.addCleanup(process.kill)
@@ -96,12 +96,21 @@ class Python(ProcessTest):
         rows = re.findall(r'"([a-z-]+)",\s+([45]\d\d),\s+"\w*",\s+k(Retry|Final)', source)
         self.assertEqual(len(reference.refusals()), len(rows))
         server = ScriptedServer(self, [])
-        worker = self.start(self.worker, f"http://{server.address}", RETRY_SECONDS=0)
+        worker = self.start(self.worker, f"http://{server.address}", TICKETD_RETRY_SECONDS=0)
         for name, status, kind in rows:
             retry = kind == "Retry"
             server.script = [response(status, json.dumps({"name": name, "retry": retry}))]
             expected = "Refusal" if name in OUT_OF_REACH else name.title().replace("-", "")
             self.assertEqual([f"{expected} {name} {retry:d} -"], self.ask(worker, "a"))
+
+    def test_a_program_that_passes_its_nodes_ignores_the_variables_of_other_programs(self):
+        ours, other = (ScriptedServer(self, [issued("7-x")]) for _ in range(2))
+        done = subprocess.run([*self.command, self.careless, f"http://{ours.address}"],
+                              cwd=self.directory, capture_output=True, text=True, check=False,
+                              env=environment(NODES=f"http://{other.address}", RETRY_SECONDS="soon",
+                                              THROWAWAY_TICKETD=f"http://{other.address}"))
+        self.assertEqual((0, "", 1, 0),
+                         (done.returncode, done.stderr, len(ours.requests), other.connections))
 
     def test_an_uncaught_refusal_leads_to_the_manual(self):
         problem = {"name": "void", "detail": "it is void", "manual": "docs/errors.md#void"}
@@ -200,7 +209,7 @@ class Python(ProcessTest):
 
     def test_a_call_never_reports_the_refusal_of_an_earlier_one(self):
         server = ScriptedServer(self, [])
-        worker = self.start(self.worker, f"http://{server.address}", RETRY_SECONDS=0)
+        worker = self.start(self.worker, f"http://{server.address}", TICKETD_RETRY_SECONDS=0)
         for expected, *server.script in 2 * [("Paused", response(503, '{"name":"paused"}')),
                                              ("Unavailable", "")]:
             self.assertEqual(expected, self.ask(worker, "a")[0].split()[0])
@@ -293,7 +302,8 @@ class NodeJs(Python):
     def test_the_cases_in_javascript_pass(self):
         node = self.new_cluster(1)[1]
         for name in ("series", "sequences", "locks"):
-            output_of("node", Path(__file__).parent / f"node_library/{name}.mjs", NODES=node.url)
+            output_of("node", Path(__file__).parent / f"node_library/{name}.mjs",
+                      TICKETD_NODES=node.url)
 
     def test_each_error_has_a_type(self):
         classes = output_of("node", "-p", "Object.keys(require('ticketd').errors).join(' ')",

@@ -36,7 +36,7 @@ class User:
     def __init__(self, test, language, urls, action, *arguments):
         self._process = test.enterContext(subprocess.Popen(  # pylint: disable=consider-using-with
             [*COMMANDS[language], action, language, *map(str, arguments)],
-            env=environment(NODES=",".join(urls), RETRY_SECONDS=6,
+            env=environment(TICKETD_NODES=",".join(urls), TICKETD_RETRY_SECONDS=6,
                             PYTHONPATH=ROOT / "clients/python"),
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT))
         test.addCleanup(self._process.kill)

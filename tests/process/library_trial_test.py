@@ -67,7 +67,7 @@ class Worker:
         self.process = subprocess.Popen(  # pylint: disable=consider-using-with
             ["setpriv", "--pdeathsig", "KILL", *self._trial.commands[self._style],
              str(self._trial.random.randrange(1, 2**30)), str(RESERVE)],
-            env=environment(NODES=",".join(self.links.urls),
+            env=environment(TICKETD_NODES=",".join(self.links.urls),
                             PYTHONPATH=f"{ROOT / 'clients/python'}:{HERE}"),
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
         isolation.started.add(self.process.pid)

@@ -17,7 +17,7 @@ class Gevent(ProcessTest):
     def assert_distinct(self, least, case, moments, **variables):
         """Checks the ids and fencing numbers that the case prints."""
         require_gevent()
-        variables = variables or {"NODES": self.new_cluster(1)[1].url}
+        variables = variables or {"TICKETD_NODES": self.new_cluster(1)[1].url}
         for moment in moments:
             numbers = output_of(sys.executable, "-B", CASES, case, moment,
                                 PYTHONPATH=ROOT / "clients/python", **variables).split()
@@ -32,7 +32,7 @@ class Gevent(ProcessTest):
         authority = Authority(cluster.directory, "authority")
         certificate, key = authority.issue("node")
         node = cluster.add(1, "--tls-cert", certificate, "--tls-key", key).start()
-        self.assert_distinct(12, "share", ["after-import"], NODES=f"https://{node.http}",
+        self.assert_distinct(12, "share", ["after-import"], TICKETD_NODES=f"https://{node.http}",
                              TICKETD_TLS_CA=authority.file)
 
     def test_a_take_that_outlives_a_fork_gives_each_process_its_own_id(self):

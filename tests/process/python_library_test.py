@@ -194,8 +194,7 @@ class OnANode(ProcessTest):
             self.assertEqual("x-1", self.take("b"))
             with throwaway(TICKETD) as url:
                 first.close()
-                self.assertEqual(("x-1", url), (self.take("c"), os.environ["NODES"]))
-                self.assertEqual(url, os.environ["TICKETD_NODES"])
+                self.assertEqual(("x-1", url), (self.take("c"), os.environ["TICKETD_NODES"]))
         self.assertEqual(before, dict(os.environ))
         self.assertEqual("x-2", self.take("d"))
         with self.assertRaisesRegex(errors.Error, "(?s)did not start.*/missing"):

@@ -16,7 +16,7 @@ from ticketd.client import Client
 from ticketd.cluster import Cluster, Node
 from ticketd.errors import Error
 
-_VARIABLES = ("TICKETD_NODES", "NODES", "THROWAWAY_TICKETD")
+_VARIABLES = ("TICKETD_NODES", "TICKETD_THROWAWAY")
 _running: dict[str, Cluster] = {}  # by URL; they may stop in any order
 _original: dict[str, str | None] = {}  # the variables before the first of them
 

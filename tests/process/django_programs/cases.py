@@ -56,7 +56,7 @@ def rolled_back(using="default"):
         transaction.set_rollback(True, using)
 
 
-@mock.patch.dict(os.environ, THROWAWAY_TICKETD="")
+@mock.patch.dict(os.environ, TICKETD_THROWAWAY="")
 class WithoutThrowaway(TestCase):
     def test_neither_recipe_nor_the_job_talks_to_ticketd(self):
         for model in (Invoice, Receipt):
@@ -232,7 +232,7 @@ class Cases(TransactionTestCase):
             self.assertRaisesRegex(ImproperlyConfigured, "'NODE'", client)
         sender = client()
         with mock.patch.dict(os.environ), transaction.atomic():
-            del os.environ["THROWAWAY_TICKETD"]
+            del os.environ["TICKETD_THROWAWAY"]
             with self.assertRaises(transaction.TransactionManagementError):
                 Invoice.take_or_void(1, connection.alias, sender)
         for code, model, name in ((1, Invoice, "series"), (2, NoteProxy, "fingerprint"),

@@ -251,7 +251,7 @@ class Guesses(Case):
         self.assertEqual({"2023": 9}, conf.client().series("invoices").periods())
 
     def test_a_server_with_mail_in_memory_is_no_test_and_the_runner_tries_the_detection(self):
-        with mock.patch.dict(os.environ, THROWAWAY_TICKETD=""):
+        with mock.patch.dict(os.environ, TICKETD_THROWAWAY=""):
             with self.settings(ALLOWED_HOSTS=[]), mock.patch.object(utils, "_TestState", None):
                 self.assertRaises(ImproperlyConfigured, conf.client)
             utils.teardown_test_environment()

@@ -94,7 +94,7 @@ public class IdsAndLocks {
   }
 
   public static void main(String[] arguments) throws Exception {
-    var nodes = List.of(System.getenv("NODES").split(","));
+    var nodes = List.of(System.getenv("TICKETD_NODES").split(","));
     cluster = new Cluster(nodes, System.getenv("TOKEN"), SSLContext.getDefault());
     sequence = new Sequence(cluster, "ids", 0);
     boolean inTrial = arguments.length > 0;

@@ -19,7 +19,8 @@ import (
 )
 
 var (
-	cluster  = ticketd.NewCluster(strings.Split(os.Getenv("NODES"), ","), os.Getenv("TOKEN"), nil)
+	cluster = ticketd.NewCluster(strings.Split(os.Getenv("TICKETD_NODES"), ","),
+		os.Getenv("TOKEN"), nil)
 	sequence = cluster.Sequence("ids", 0)
 	lock     *ticketd.Lock
 	keeps    atomic.Bool

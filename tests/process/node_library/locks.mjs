@@ -1,4 +1,5 @@
-// What only the locks of Node.js do. libraries_test.py runs this with an empty node in NODES.
+// What only the locks of Node.js do.
+// libraries_test.py runs this with an empty node in TICKETD_NODES.
 import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
 import { test } from "node:test";

@@ -1,4 +1,5 @@
-// Sequences in the library for Node.js. libraries_test.py runs this with an empty node in NODES.
+// Sequences in the library for Node.js.
+// libraries_test.py runs this with an empty node in TICKETD_NODES.
 import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
 import { test } from "node:test";
@@ -11,7 +12,7 @@ const from = (first, length) => Array.from({ length }, (_, n) => BigInt(first + 
 
 /** Returns a sequence whose last id is `last`, and the proxy that its requests pass. */
 async function after(t, last, options) {
-  await fetch(new URL(`/seq/${encodeURIComponent(t.name)}`, process.env.NODES),
+  await fetch(new URL(`/seq/${encodeURIComponent(t.name)}`, process.env.TICKETD_NODES),
               { method: "PUT", body: `${last}` });
   const link = await proxy(t);
   return [link.client.sequence(t.name, options), link];
@@ -182,7 +183,7 @@ test("ids come from the next node after one has refused", async (t) => {
       if (url.startsWith("/seq/")) refusals++;
       reply.writeHead(status).end(JSON.stringify({ name }));
     });
-    const nodes = [refusing, process.env.NODES];
+    const nodes = [refusing, process.env.TICKETD_NODES];
     const ids = new Client({ nodes, timeoutSeconds: 60, retrySeconds: 0 }).sequence(name);
     assert.deepEqual([await ids.next(), await ids.next(), refusals], [1n, 2n, 1]);
   }
@@ -192,7 +193,7 @@ test("a follower that redirects is skipped", async (t) => {
   const Location = await serve(t, () => assert.fail("the redirect was followed"));
   for (const [index, status] of [301, 307, 308].entries()) {
     const follower = await serve(t, (_, reply) => reply.writeHead(status, { Location }).end());
-    const both = new Client({ nodes: [follower, process.env.NODES], timeoutSeconds: 60 });
+    const both = new Client({ nodes: [follower, process.env.TICKETD_NODES], timeoutSeconds: 60 });
     assert.equal(await both.sequence(t.name).next(), BigInt(index + 1));
   }
 });

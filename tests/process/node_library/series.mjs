@@ -1,4 +1,5 @@
-// What only the library for Node.js does. libraries_test.py runs this with an empty node in NODES.
+// What only the library for Node.js does.
+// libraries_test.py runs this with an empty node in TICKETD_NODES.
 import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
 import http from "node:http";
@@ -193,7 +194,6 @@ test("throwaway nodes replace the cluster, and stop in any order", async (t) => 
   const second = await throwaway();
   await first.stop();
   await first.stop();
-  assert.equal(process.env.NODES, second.url);
   assert.equal(process.env.TICKETD_NODES, second.url);
   assert.equal((await series.take("c")).text, "1");
   await second.stop();

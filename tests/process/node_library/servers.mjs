@@ -18,7 +18,7 @@ export async function proxy(t) {
   const link = { queries: [], isCut: false, beforeReply() {} };
   const nodes = await serve(t, ({ method, url, headers }, response) => {
     if (link.isCut) return response.destroy();
-    http.request(new URL(url, process.env.NODES), { method, headers }, async (reply) => {
+    http.request(new URL(url, process.env.TICKETD_NODES), { method, headers }, async (reply) => {
       link.queries.push(url.split("?")[1]);
       await link.beforeReply();
       reply.pipe(response.writeHead(reply.statusCode));

@@ -41,8 +41,8 @@ def connect(url, driver="psycopg2"):
 
 def environment_for(cluster, url=""):
     nodes = ",".join(f"http://{node.http}" for node in cluster.nodes.values())
-    return {**os.environ, "NODES": nodes, "DATABASE_URL": url, "PYTHONDONTWRITEBYTECODE": "1",
-            "PYTHONPATH": f"{LIBRARY}:{ROOT / 'tests/process'}"}
+    return {**os.environ, "TICKETD_NODES": nodes, "DATABASE_URL": url,
+            "PYTHONDONTWRITEBYTECODE": "1", "PYTHONPATH": f"{LIBRARY}:{ROOT / 'tests/process'}"}
 
 
 def command(environment, *arguments):

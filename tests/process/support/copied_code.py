@@ -1,6 +1,6 @@
 """Builds programs from copies of examples/go and examples/java, as docs/go-and-java.md says.
 
-A driver reads NODES and TOKEN from its environment. Given a seed, it is a worker like
+A driver reads TICKETD_NODES and TOKEN from its environment. Given a seed, it is a worker like
 drivers/trial_worker.py, with the commands `keep` and `share`. Otherwise it answers each of these
 lines, whose words are separated by tabs, with a result, "ok", "refused ..." or "failed ...":
 
@@ -54,7 +54,7 @@ def _project(language):
 def _code_of_page(language, getenv):
     page = (ROOT / "docs/go-and-java.md").read_text("utf-8")
     code = "".join(re.findall(f"```{language}\n(.*?)```", page, re.DOTALL))
-    code, count = re.subn(r'"http://.*?"', f'{getenv}("NODES")', code)
+    code, count = re.subn(r'"http://.*?"', f'{getenv}("TICKETD_NODES")', code)
     assert count == 1, code
     return code
 

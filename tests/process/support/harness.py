@@ -251,8 +251,8 @@ def _destroy_what_is_left():
 def main():
     if not TICKETD.exists():
         sys.exit(f"{TICKETD} does not exist: build it, or set TICKETD")
-    # The developer's own settings would win over the short names that tests use.
-    for name in ("TICKETD_NODES", "TICKETD_RETRY_SECONDS"):
+    # The developer's own settings must not reach the clients of a test.
+    for name in ("NODES", "TICKETD_NODES", "TICKETD_RETRY_SECONDS"):
         os.environ.pop(name, None)
     _end_at_the_limit()
     try:

@@ -36,7 +36,7 @@ def session(heading):
 def use_cluster(test, cluster):
     """Points the example at this cluster, here and in new processes, until the end of `test`."""
     nodes = ",".join(f"http://{node.http}" for node in cluster.nodes.values())
-    test.enterContext(mock.patch.dict(os.environ, NODES=nodes))
+    test.enterContext(mock.patch.dict(os.environ, TICKETD_NODES=nodes))
     invoices.SERIES = test.enterContext(invoices.ticketd.Client()).series("invoices")
 
 
@@ -93,7 +93,7 @@ def start(role, database, **pipes):
     """Runs the function named `role` in a new process, which retries for longer than a restore."""
     return subprocess.Popen(
         ["setpriv", "--pdeathsig", "KILL", "--", sys.executable, "-B", "-m", __name__, role,
-         database], cwd=TESTS, env={**os.environ, "RETRY_SECONDS": "200"}, **pipes)
+         database], cwd=TESTS, env={**os.environ, "TICKETD_RETRY_SECONDS": "200"}, **pipes)
 
 
 class Shop:

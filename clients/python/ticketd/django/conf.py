@@ -43,7 +43,7 @@ def is_in_test() -> bool:
 
 
 def uses_throwaway() -> bool:
-    return bool(os.environ.get("THROWAWAY_TICKETD"))
+    return bool(os.environ.get("TICKETD_THROWAWAY"))
 
 
 def check_setting(**_: Any) -> list[Any]:
