@@ -44,6 +44,8 @@ class Exchange {
 
   /// Returns true if the handshake took too long for this side, or for the node.
   bool timed_out() const;
+  /// Returns true if the peer closed the connection instead of answering.
+  bool hung_up() const { return hung_up_; }
   /// Returns true if a node has refused the TLS handshake.
   bool declined() const { return declined_; }
   /// Returns true if the peer refused our certificate.
@@ -102,7 +104,6 @@ class Exchange {
   /// Null for plain text.
   std::unique_ptr<tls::Channel> channel_;
   FrameDecoder decoder_{Expected::kHelloAnswer};
-  /// True if the peer closed the connection instead of answering.
   bool hung_up_ = false;
   bool declined_ = false;
   bool stays_here_ = false;

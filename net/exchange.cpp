@@ -17,6 +17,8 @@ namespace {
 
 /// Maximum number of addresses to probe for one name.
 constexpr std::size_t kProbesMax = 16;
+/// Maximum number of connections for one handshake.
+constexpr int kHellosMax = 3;
 
 /// Advice for the user after a failed TLS handshake.
 const char* advice(const Security& security) {
@@ -34,19 +36,25 @@ Error handshake_timed_out(const std::string& name) {
                "network is slow, or check that a working node listens there"};
 }
 
-/// Connects and completes the handshake, with or without TLS.
+/// Connects and completes the handshake, with or without TLS. Tries again if the peer hangs up on
+/// the hello, because a proxy may have dropped the connection.
 Status open(std::optional<Exchange>& exchange, const std::string& name,
             const asio::ip::tcp::endpoint& endpoint, std::optional<std::uint64_t> cluster_id,
             Patience patience, const Security& security, bool speaks_tls) {
-  exchange.emplace(name, security, speaks_tls);
-  if (Status connected = exchange->connect(endpoint, patience.next()); !connected) return connected;
-  if (const Status secured = exchange->secure(patience.next()); !secured) {
+  for (int hello = 1;; ++hello) {
+    exchange.emplace(name, security, speaks_tls);
+    if (Status connected = exchange->connect(endpoint, patience.next()); !connected) {
+      return connected;
+    }
+    if (const Status secured = exchange->secure(patience.next()); !secured) {
+      if (exchange->timed_out()) return handshake_timed_out(name);
+      return Error{"no TLS with the node at " + name + ": " + secured.error().message +
+                   (exchange->is_refused() ? "" : advice(security))};
+    }
+    const Status status = exchange->handshake(cluster_id, patience.next());
     if (exchange->timed_out()) return handshake_timed_out(name);
-    return Error{"no TLS with the node at " + name + ": " + secured.error().message +
-                 (exchange->is_refused() ? "" : advice(security))};
+    if (!exchange->hung_up() || exchange->is_refused() || hello == kHellosMax) return status;
   }
-  const Status status = exchange->handshake(cluster_id, patience.next());
-  return exchange->timed_out() ? handshake_timed_out(name) : status;
 }
 
 /// Connects and completes the handshake. A caller with a token falls back to plain text if the node

@@ -304,12 +304,11 @@ void PeerLink::on_frame(Frame frame) {
 }
 
 void PeerLink::on_broken(const std::string& reason) {
-  // An older release closes the connection when it reads our Hello.
-  const std::string advice =
-      connection_->is_in_tls_handshake() ? "" : " (" + std::string(kUpgradeAdvice) + ")";
+  // An older release closes the connection when it reads our Hello, so it has never welcomed us.
+  const bool may_be_older = ready_at_ == Clock::time_point() && !connection_->is_in_tls_handshake();
   let_go();
   if (state_ != State::kReady) {
-    return attempt_failed(reason + advice);
+    return attempt_failed(reason + (may_be_older ? " (" + std::string(kUpgradeAdvice) + ")" : ""));
   }
   tell(reason, "lost the connection to " + name() + ": " + reason);
   // The backoff keeps growing if connections break right after they are made.

@@ -2,9 +2,11 @@
 #include <doctest/doctest.h>
 
 #include <fstream>
+#include <future>
 #include <iterator>
 
 #include "base/bytes.h"
+#include "net/exchange.h"
 #include "tests/net/network.h"
 #include "tests/net/samples.h"
 
@@ -89,20 +91,54 @@ TEST_CASE("an older dialer is told to go through the last release, in a version 
   }
 }
 
+void hang_up_on_hello(asio::io_context& loop, BareListener& listener) {
+  std::optional<BareSocket> dialer;
+  REQUIRE(run_until(loop, [&] {
+    if (!dialer) dialer = listener.accept();
+    return dialer && dialer->next().has_value();
+  }));
+  dialer->close();
+}
+
 TEST_CASE("if a member hangs up on the Hello, the reason names the release to go through") {
   asio::io_context loop;
   BareListener listener(loop);
   TestNode a(loop, 1);
   a.transport().set_peers({{member(2), address_of(listener.port())}});
-  std::optional<BareSocket> older;
-  REQUIRE(run_until(loop, [&] {
-    if (!older) older = listener.accept();
-    return older && older->next().has_value();
-  }));
-  older->close();
+  hang_up_on_hello(loop, listener);
   CHECK(run_until(loop, [&] {
     return a.transport().unreachable(member(2)).find(kUpgradeAdvice) != std::string::npos;
   }));
+}
+
+TEST_CASE("a member that has once sent a Welcome is not suspected of being older") {
+  asio::io_context loop;
+  BareListener listener(loop);
+  TestNode a(loop, 1);
+  a.transport().set_peers({{member(2), address_of(listener.port())}});
+  listener.welcome(loop, kWelcome)->close();
+  // The second Hello shows that the node has noticed the first failure.
+  hang_up_on_hello(loop, listener);
+  hang_up_on_hello(loop, listener);
+  const std::string reason = a.transport().unreachable(member(2));
+  CHECK(!reason.empty());
+  CHECK(reason.find(kUpgradeAdvice) == std::string::npos);
+}
+
+TEST_CASE("a command survives dropped handshakes, and names the release if all are dropped") {
+  for (const int dropped : {1, 2, 3}) {
+    asio::io_context loop;
+    BareListener listener(loop);
+    auto called = std::async(std::launch::async, [address = address_of(listener.port())] {
+      const Clock::time_point deadline = Clock::now() + std::chrono::seconds(10);
+      return ask(address, StatusCall{}, std::nullopt, deadline, deadline, Security(), deadline);
+    });
+    for (int i = 0; i < dropped; ++i) hang_up_on_hello(loop, listener);
+    if (dropped < 3) listener.welcome(loop, kWelcome)->close();
+    const std::string reason = called.get().reply.error().message;
+    CHECK(reason.starts_with("no reply") == (dropped < 3));
+    CHECK((reason.find(kUpgradeAdvice) != std::string::npos) == (dropped == 3));
+  }
 }
 
 }  // namespace
