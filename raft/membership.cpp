@@ -33,7 +33,7 @@ Configuration removed(const Configuration& configuration, MemberId id) {
 std::optional<Refusal> Node::State::change_refused() const {
   const std::optional<Refusal> refusal = configuration_refused();
   if (!refusal && configuration().log_format() < options.oldest_written_format) {
-    return Refusal::kNotReady;
+    return Refusal::kOldFormat;
   }
   return refusal;
 }

@@ -34,6 +34,8 @@ const char* to_string(Refusal refusal) {
       return "too many uncommitted entries";
     case Refusal::kNotReady:
       return "the leader has not yet committed an entry of its own term";
+    case Refusal::kOldFormat:
+      return "the log format is too old";
     case Refusal::kChangePending:
       return "another configuration change is in progress";
     case Refusal::kNoSuchMember:

@@ -29,6 +29,8 @@ enum class Refusal : std::uint8_t {
   kBusy,
   /// The leader has not yet committed an entry of its own term.
   kNotReady,
+  /// The active log format is older than Options::oldest_written_format.
+  kOldFormat,
   /// Another configuration change is under way.
   kChangePending,
   /// There is no member with that id, or the member is not eligible for this request.

@@ -147,6 +147,10 @@ net::ErrorReply LeaderCalls::refusal(raft::Refusal why, raft::NodeId node) const
       return error(Reason::kBusy, "too many uncommitted entries; try again");
     case raft::Refusal::kNotReady:
       return error(Reason::kBusy, "the leader is not ready yet; try again");
+    case raft::Refusal::kOldFormat:
+      return error(Reason::kBusy,
+                   "the data of an older release needs space for its upgrade: raise --db-size or "
+                   "free up disk space, then try again");
     case raft::Refusal::kChangePending:
       return error(Reason::kBusy, "another membership change is in progress; try again");
     case raft::Refusal::kNoSuchMember:

@@ -438,9 +438,9 @@ TEST_CASE("no member changes while the log has a format that is not written") {
   stage.lead({2, 3});
   Node& node = stage.node();
   const Addresses addresses{"a:1", {{"http", "b:2"}, {"tree", "c:3"}}};
-  CHECK(node.change_addresses(stage.now(), member(2), addresses).refusal() == Refusal::kNotReady);
-  CHECK(node.remove(stage.now(), member(3)).refusal() == Refusal::kNotReady);
-  CHECK(node.add_learner(stage.now(), joiner(4, 7), false).refusal() == Refusal::kNotReady);
+  CHECK(node.change_addresses(stage.now(), member(2), addresses).refusal() == Refusal::kOldFormat);
+  CHECK(node.remove(stage.now(), member(3)).refusal() == Refusal::kOldFormat);
+  CHECK(node.add_learner(stage.now(), joiner(4, 7), false).refusal() == Refusal::kOldFormat);
   REQUIRE(node.raise_log_format(stage.now(), kOldestWrittenLogFormat));
   stage.carry_out();
   stage.acknowledge({2, 3});

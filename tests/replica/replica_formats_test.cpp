@@ -124,7 +124,7 @@ TEST_CASE("without space, old data stays as it is, and changes are refused with 
   REQUIRE(cluster.world.run_until([&] { return released.has_value(); }));
   CHECK(contains(std::get<services::Refusal>(*released).message, "--db-size"));
   const net::Reply removed = cluster.ask(leader, net::RemoveCall{raft::NodeId(leader % 3 + 1), {}});
-  CHECK(std::holds_alternative<net::ErrorReply>(removed));
+  CHECK(contains(std::get<net::ErrorReply>(removed).message, "--db-size"));
   CHECK(std::get<ticket::QueryResult>(cluster.read(leader, ticket::Lookup{{""}})).found[0].last ==
         1);
   CHECK(cluster.at(leader).replica->node().last_index() == last_index);
