@@ -33,7 +33,9 @@ Result<std::vector<JsonField>> read_json_fields(std::string_view body) {
   if (root.get(object) != simdjson::SUCCESS) return fields;
   fields.reserve(object.size());
   for (const dom::key_value_pair field : object) {
-    fields.push_back({std::string(field.key), text_of(field.value), field.value.is_null()});
+    const dom::element value = field.value;
+    fields.push_back({std::string(field.key), text_of(value), value.is_null(),
+                      value.is_object() || value.is_array() ? simdjson::minify(value) : ""});
   }
   return fields;
 }

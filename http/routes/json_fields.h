@@ -17,6 +17,8 @@ struct JsonField {
   /// A string, or the digits of a whole number of 64 bits. Unset for any other value.
   std::optional<std::string> text;
   bool is_null = false;
+  /// An object or an array, as JSON. Empty for any other value.
+  std::string nested;
 };
 
 /// Returns the fields of an object in their order, including repeated ones. An array has no fields.

@@ -11,8 +11,8 @@ namespace {
 
 /// A field begins after one of these characters.
 constexpr std::string_view kFieldBorders = "&?;,{<\n";
-/// One of these characters separates a name from its value.
-constexpr std::string_view kNameEnds = "=:>";
+/// One of these characters separates a name from its value, or from an index.
+constexpr std::string_view kNameEnds = "=:>[";
 
 /// Returns the ASCII letters and digits of the text, in lower case.
 std::string letters_of(std::string_view text) {

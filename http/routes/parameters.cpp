@@ -113,10 +113,10 @@ void Parameters::read_json(std::string_view body, const Signature& signature) {
   if (!fields) return fail("the body is not valid JSON: " + fields.error().message);
   has_json_field_ = !fields->empty();
   std::set<std::string_view> seen;  // including those whose value is null
-  for (const auto& [given, value, is_null] : *fields) {
+  for (const auto& [given, value, is_null, nested] : *fields) {
     const auto name = std::ranges::find(signature.names, given);
     if (name == signature.names.end()) {
-      add_unknown(given, given, signature);
+      if (!is_null || signature.is_strict) add_unknown(given, (given + ":").append(nested), signature);
     } else if (!seen.insert(*name).second) {
       fail(given + " is given more than once");
     } else if (value) {

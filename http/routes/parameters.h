@@ -72,7 +72,7 @@ class Parameters {
   void read_form(std::string_view form, const Signature& signature);
   void read_json(std::string_view body, const Signature& signature);
   void add(std::string_view name, std::string value, const Signature& signature);
-  /// `field` is the name, and what follows it in a form.
+  /// `field` is the name, and what follows it in a form or is nested in it in JSON.
   void add_unknown(std::string_view name, std::string_view field, const Signature& signature);
 
   std::vector<Decoded> decoded_;

@@ -29,7 +29,8 @@ PAGES = {"/register": ("", "name after login"), "/register/series": ("series", "
 
 # Ways to send a parameter. NAME and VALUE are replaced.
 QUERIES = ("NAME=VALUE", "a=1&NAME=VALUE&b", "?NAME=VALUE", "amp;NAME=VALUE", "a=1;NAME=VALUE",
-           "a=1?NAME=VALUE", "NAME%3DVALUE", "NAME:VALUE", "NAME[]=VALUE", "+NAME=VALUE")
+           "a=1?NAME=VALUE", "NAME%3DVALUE", "NAME:VALUE", "NAME[]=VALUE", "NAME[0]=VALUE",
+           "+NAME=VALUE")
 PART = '--b\r\nContent-Disposition: form-data; name="{}"\r\n\r\nVALUE\r\n'
 BODIES = (*QUERIES, "\r\nNAME=VALUE\r\n", "\ufeffNAME=VALUE", "a=1\nNAME=VALUE",
           "a=" + "1" * 60_000 + "&NAME=VALUE",
@@ -40,6 +41,8 @@ BODIES = (*QUERIES, "\r\nNAME=VALUE\r\n", "\ufeffNAME=VALUE", "a=1\nNAME=VALUE",
           '{"NAME":"VALUE"', '{"NAME":"VALUE",}', "{'NAME': 'VALUE'}", "'{a:1,NAME:VALUE}'",
           r'"{\"NAME\":\"VALUE\"}"', "NAME: VALUE", "<a><NAME>VALUE</NAME></a>",
           PART.format("NAME") + "--b--", PART.format("a") + PART.format("NAME") + "--b--")
+# A take accepts these as the client's own data.
+NESTED = ('{"a":{"NAME":"VALUE"}}', '{"a":[1,{"b":{"c":1,"NAME":"VALUE"}}]}', '[{"NAME":"VALUE"}]')
 
 Route = namedtuple("Route", "method path names required headers body")
 
@@ -130,6 +133,13 @@ class EveryRoute(ProcessTest):
                         self.expect_refusal(route, name, body=body, headers=headers)
         self.assert_none_dropped()
 
+    def test_no_parameter_of_a_lock_or_series_is_dropped_from_nested_json(self):
+        for route in self.routes:
+            for name in route.names if re.match("/lock|/series", route.path) else ():
+                for template in NESTED:
+                    self.expect_refusal(route, name, body=filled(template, name).encode())
+        self.assert_none_dropped()
+
     def test_a_repeated_parameter_is_refused(self):
         for route in self.routes:
             for name in set(route.names) - {"key"}:
@@ -183,6 +193,11 @@ class Parameters(ProcessTest):
         for body in ('{"ttl_ms":1.5}', '{"ttl_ms":0}', '{"owner":"b"}', '{"text":[]}', '{"a"'):
             self.assertEqual(400, self.ask("POST /lock/a?owner=a", body, [JSON]).status, body)
 
+    def test_the_deepest_json_that_fits_is_ignored_like_any_other(self):
+        body = '{"x":' + "[" * 32_000 + "]" * 32_000 + "}"
+        for line in ("POST /lock/a?owner=a", "POST /seq/a"):
+            self.assertEqual(200, self.ask(line, body).status)
+
     def test_a_compressed_form_is_refused(self):
         response = self.connection.request("POST", "/lock/a?owner=a", ["Content-Encoding: gzip"],
                                            gzip.compress(b"ttl_ms=600000"))
@@ -198,7 +213,8 @@ class Parameters(ProcessTest):
     def test_a_response_names_the_ignored_parameters(self):
         for status, names, line, body in (
                 (200, "ttl", "POST /lock/a", "owner=a&ttl=600&ttl=1"),
-                (200, "x", "POST /lock/a", '{"x":[{"owner":"b"},[]],"owner":"a","text":null}'),
+                (200, "x", "POST /lock/a", '{"x":[{"y":"b"},[]],"owner":"a","text":null}'),
+                (200, None, "POST /lock/a", '{"owner":"a","number":null,"ttlMs":null}'),
                 (409, "wait", "POST /lock/a?owner=b&wait=5", ""),
                 (400, "holder", "POST /lock/a?holder=b", ""),
                 (200, "max", "GET /lock", "max=0"),
