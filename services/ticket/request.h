@@ -37,7 +37,7 @@ struct Request {
   /// answered together. 1 to kMaxTimes. More than 1 only if it takes numbers without a key.
   std::uint32_t times = 1;
   /// A number that the caller holds. The take is refused unless its first number is larger.
-  /// Allowed only with kTake. Ignored before the log format raft::kHighestSince.
+  /// Allowed only with kTake.
   std::optional<std::uint64_t> highest{};
 
   bool operator==(const Request&) const = default;
