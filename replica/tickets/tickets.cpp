@@ -79,8 +79,8 @@ bool lacks_leader(const Answer& answer) {
 /// Calls `go_on(attempt, done)` once a leader is known. If the leader is another member and
 /// `if_follower` is kRefuse, refuses the request instead.
 template <class Answer, class GoOn>
-void Tickets::find_leader(ticket::IfFollower if_follower, std::function<void(Answer)> done,
-                          GoOn go_on) {
+void Tickets::find_leader(ticket::IfFollower if_follower, std::function<void(Answer)>&& done,
+                          GoOn& go_on) {
   const raft::Time began = replica_.now();
   if (leads() && finding_leader_ == 0) {
     return go_on(Attempt{if_follower, began, began, replica_.timeout()}, std::move(done));
@@ -102,19 +102,19 @@ void Tickets::find_leader(ticket::IfFollower if_follower, std::function<void(Ans
 }
 
 template <class Change, class Answer>
-void Tickets::change(Change asked, ticket::IfFollower if_follower,
-                     std::function<void(Answer)> done) {
+void Tickets::change(Change& asked, ticket::IfFollower if_follower,
+                     std::function<void(Answer)>&& done) {
   auto go_on = [this, asked = std::move(asked)](const Attempt& attempt,
-                                                std::function<void(Answer)> then) mutable {
-    if (replica_.leads()) return issue(std::move(asked), attempt, std::move(then));
+                                                std::function<void(Answer)>&& then) mutable {
+    if (replica_.leads()) return issue(asked, attempt, std::move(then));
     forwarder_.add(std::move(asked), attempt.timeout, std::move(then));
   };
-  find_leader(if_follower, std::move(done), std::move(go_on));
+  find_leader(if_follower, std::move(done), go_on);
 }
 
 /// Passes a change to the local Issuer, and keeps what is needed if this member loses leadership.
 template <class Change, class Answer>
-void Tickets::issue(Change asked, const Attempt& attempt, std::function<void(Answer)> done) {
+void Tickets::issue(Change& asked, const Attempt& attempt, std::function<void(Answer)>&& done) {
   auto& slots = std::get<PendingSlots<Change, Answer>>(pending_);
   const std::size_t slot = slots.acquire();
   Pending<Change, Answer>& pending = slots[slot];
@@ -161,12 +161,12 @@ void Tickets::answer_or_name_leader(const Attempt& attempt, Answer answer,
 
 void Tickets::ask(ticket::Request&& request, ticket::IfFollower if_follower,
                   ticket::AnswerDone done) {
-  change(std::move(request), if_follower, std::move(done));
+  change(request, if_follower, std::move(done));
 }
 
 void Tickets::ask(std::vector<ticket::Request> requests, ticket::IfFollower if_follower,
                   ticket::GroupDone done) {
-  change(std::move(requests), if_follower, std::move(done));
+  change(requests, if_follower, std::move(done));
 }
 
 void Tickets::ask(ticket::Read read, ticket::IfFollower if_follower, ticket::QueryDone done) {
@@ -192,7 +192,7 @@ void Tickets::read(ticket::Query query, ticket::IfFollower if_follower, ticket::
                           then(to_query_answer(reply, names));
                         });
   };
-  find_leader(if_follower, std::move(done), std::move(go_on));
+  find_leader(if_follower, std::move(done), go_on);
 }
 
 /// Waits until a sequence has reached a number. Does a normal read first. If the number has not

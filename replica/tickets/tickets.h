@@ -71,12 +71,13 @@ class Tickets final : public ticket::Api {
   void answer(const net::ForwardCall& call, net::Responder respond);
   void answer(const net::QueryCall& call, net::Responder respond);
 
+  /// find_leader(), change() and issue() move from their arguments.
   template <class Answer, class GoOn>
-  void find_leader(ticket::IfFollower if_follower, std::function<void(Answer)> done, GoOn go_on);
+  void find_leader(ticket::IfFollower if_follower, std::function<void(Answer)>&& done, GoOn& go_on);
   template <class Change, class Answer>
-  void change(Change asked, ticket::IfFollower if_follower, std::function<void(Answer)> done);
+  void change(Change& asked, ticket::IfFollower if_follower, std::function<void(Answer)>&& done);
   template <class Change, class Answer>
-  void issue(Change asked, const Attempt& attempt, std::function<void(Answer)> done);
+  void issue(Change& asked, const Attempt& attempt, std::function<void(Answer)>&& done);
   template <class Change, class Answer>
   void on_answer(std::size_t slot, Answer& answer);
   template <class Answer>
