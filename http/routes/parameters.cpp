@@ -116,7 +116,8 @@ void Parameters::read_json(std::string_view body, const Signature& signature) {
   for (const auto& [given, value, is_null, nested] : *fields) {
     const auto name = std::ranges::find(signature.names, given);
     if (name == signature.names.end()) {
-      if (!is_null || signature.is_strict) add_unknown(given, (given + ":").append(nested), signature);
+      if (!is_null || signature.is_strict)
+        add_unknown(given, (given + ":").append(nested), signature);
     } else if (!seen.insert(*name).second) {
       fail(given + " is given more than once");
     } else if (value) {

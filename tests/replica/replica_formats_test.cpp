@@ -120,7 +120,7 @@ TEST_CASE("without space, old data stays as it is, and changes are refused with 
   // A release of a lock needs no space, but it does need the log.
   std::optional<lock::Answer> released;
   cluster.at(leader).services->locks.ask(lock::Release{"a", "ann", 1},
-                                         [&](lock::Answer answer) { released = answer; });
+                                         [&](const lock::Answer& answer) { released = answer; });
   REQUIRE(cluster.world.run_until([&] { return released.has_value(); }));
   CHECK(contains(std::get<services::Refusal>(*released).message, "--db-size"));
   const net::Reply removed = cluster.ask(leader, net::RemoveCall{raft::NodeId(leader % 3 + 1), {}});

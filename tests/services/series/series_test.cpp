@@ -21,7 +21,7 @@ struct SlowDisk : tree::Alone {
   void ask_leader(const services::StateMachine& /*machine*/, std::string request,
                   raft::Micros timeout, bool /*idempotent*/,
                   std::function<void(services::LeaderReply)> done) override {
-    leader->serve(request, {timeout}, std::move(done));
+    leader->serve(request, timeout, std::move(done));
   }
 
   Series* leader = nullptr;
