@@ -14,7 +14,8 @@ namespace ticketd::cli {
 namespace {
 
 constexpr std::string_view kPrefix = "TICKETD_";
-constexpr std::string_view kLibraryVariables[] = {"TICKETD_NODES", "TICKETD_RETRY_SECONDS"};
+constexpr std::string_view kLibraryVariables[] = {"TICKETD_NODES", "TICKETD_RETRY_SECONDS",
+                                                  "TICKETD_THROWAWAY"};
 
 /// Returns true if the value looks like one that Kubernetes sets. For example, for a Service named
 /// ticketd-http, Kubernetes sets TICKETD_HTTP_PORT=tcp://10.3.1.7:8000.

@@ -377,7 +377,8 @@ TEST_CASE("unknown variables that start with TICKETD_ are ignored and reported")
 }
 
 TEST_CASE("the variables of the libraries set no option, and are not reported") {
-  const RunCommand run = run_with("", {"TICKETD_NODES=http://a", "TICKETD_RETRY_SECONDS=1"}, "");
+  const RunCommand run = run_with(
+      "", {"TICKETD_NODES=http://a", "TICKETD_RETRY_SECONDS=1", "TICKETD_THROWAWAY=http://a"}, "");
   CHECK(run.node == run_with("", {}, "").node);
   CHECK(run.ignored.empty());
 }
