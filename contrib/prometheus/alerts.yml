@@ -3,12 +3,13 @@ groups:
   - name: ticketd
     rules:
       - alert: TicketdNoLeader
+        # Also fires if there is a leader that must not serve, as in a fenced cluster.
         # The second part fires when all nodes are down: then the job had series in the last week,
         # but has none now.
-        expr: max by (job) (ticketd_has_leader) == 0 or (group by (job) (last_over_time(ticketd_has_leader[7d])) unless group by (job) (ticketd_has_leader))
+        expr: max by (job) (ticketd_ready) == 0 or (group by (job) (last_over_time(ticketd_ready[7d])) unless group by (job) (ticketd_ready))
         for: 30s
         labels: {severity: critical}
-        annotations: {summary: "No leader: the cluster issues no numbers"}
+        annotations: {summary: "No node is ready, so the cluster issues no numbers: `ticketd status` or /readyz says why"}
       - alert: TicketdOneFailureFromStopping
         expr: (sum by (job) (ticketd_is_voter) <= floor(max by (job) (ticketd_members{suffrage="voter"}) / 2) + 1 or max by (job) (ticketd_failed_voters) >= floor((max by (job) (ticketd_members{suffrage="voter"}) - 1) / 2)) and max by (job) (ticketd_members{suffrage="voter"}) > 2
         for: 5m

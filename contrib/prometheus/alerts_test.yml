@@ -10,8 +10,8 @@ tests:
       - {series: 'ticketd_is_voter{job="t",instance="b"}', values: '1x80'}
       - {series: 'ticketd_is_voter{job="t",instance="learner"}', values: '0x80'}
       - {series: 'ticketd_members{job="t",instance="a",suffrage="voter"}', values: '3x80'}
-      - {series: 'ticketd_has_leader{job="t",instance="a"}', values: '1x20 0x60'}
-      - {series: 'ticketd_has_leader{job="t",instance="b"}', values: '1x20 0x60'}
+      - {series: 'ticketd_ready{job="t",instance="a"}', values: '1x20 0x60'}
+      - {series: 'ticketd_ready{job="t",instance="b"}', values: '1x20 0x60'}
       - {series: 'ticketd_peer_last_heard_seconds{job="t",instance="a",peer="3"}', values: '0+15x80'}
       - {series: 'ticketd_peer_lag_entries{job="t",instance="a",peer="2"}', values: '0x4 20000x76'}
     alert_rule_test:
@@ -20,7 +20,7 @@ tests:
         exp_alerts: []
       - eval_time: 7m
         alertname: TicketdNoLeader
-        exp_alerts: [{exp_labels: {job: t, severity: critical}, exp_annotations: {summary: "No leader: the cluster issues no numbers"}}]
+        exp_alerts: [{exp_labels: {job: t, severity: critical}, exp_annotations: {summary: "No node is ready, so the cluster issues no numbers: `ticketd status` or /readyz says why"}}]
       - eval_time: 7m
         alertname: TicketdOneFailureFromStopping
         exp_alerts: [{exp_labels: {job: t, severity: warning}, exp_annotations: {summary: "One more failed node stops the cluster"}}]
@@ -29,19 +29,30 @@ tests:
         exp_alerts:
           - {exp_labels: {job: t, instance: a, peer: "2", severity: warning}, exp_annotations: {summary: "Node 2 is unreachable or lags far behind"}}
           - {exp_labels: {job: t, instance: a, peer: "3", severity: warning}, exp_annotations: {summary: "Node 3 is unreachable or lags far behind"}}
+  # The cluster has a leader, but it is fenced. In the job "u", one node is enough.
+  - interval: 1m
+    input_series:
+      - {series: 'ticketd_has_leader{job="t",instance="a"}', values: '1x10'}
+      - {series: 'ticketd_ready{job="t",instance="a"}', values: '0x10'}
+      - {series: 'ticketd_ready{job="u",instance="a"}', values: '0x10'}
+      - {series: 'ticketd_ready{job="u",instance="b"}', values: '1x10'}
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: TicketdNoLeader
+        exp_alerts: [{exp_labels: {job: t, severity: critical}, exp_annotations: {summary: "No node is ready, so the cluster issues no numbers: `ticketd status` or /readyz says why"}}]
   # All nodes are down, or removed from the list of targets.
   - interval: 1m
     input_series:
-      - {series: 'ticketd_has_leader{job="t",instance="a"}', values: '1x10 stale'}
-      - {series: 'ticketd_has_leader{job="t",instance="b"}', values: '1x10 stale'}
+      - {series: 'ticketd_ready{job="t",instance="a"}', values: '1x10 stale'}
+      - {series: 'ticketd_ready{job="t",instance="b"}', values: '1x10 stale'}
     alert_rule_test:
       - {eval_time: 10m, alertname: TicketdNoLeader, exp_alerts: []}
       - eval_time: 12m
         alertname: TicketdNoLeader
-        exp_alerts: [{exp_labels: {job: t, severity: critical}, exp_annotations: {summary: "No leader: the cluster issues no numbers"}}]
+        exp_alerts: [{exp_labels: {job: t, severity: critical}, exp_annotations: {summary: "No node is ready, so the cluster issues no numbers: `ticketd status` or /readyz says why"}}]
       - eval_time: 1d
         alertname: TicketdNoLeader
-        exp_alerts: [{exp_labels: {job: t, severity: critical}, exp_annotations: {summary: "No leader: the cluster issues no numbers"}}]
+        exp_alerts: [{exp_labels: {job: t, severity: critical}, exp_annotations: {summary: "No node is ready, so the cluster issues no numbers: `ticketd status` or /readyz says why"}}]
   # A healthy cluster.
   - interval: 15s
     input_series:
