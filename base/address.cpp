@@ -65,12 +65,12 @@ std::optional<std::string> name_fault(const std::string& host) {
   return std::nullopt;
 }
 
+}  // namespace
+
 std::optional<std::uint16_t> parse_port(std::string_view text) {
   const auto port = whole_number<std::uint16_t>(text);
   return port == 0 ? std::nullopt : port;
 }
-
-}  // namespace
 
 Result<Address> parse_address(std::string_view text) {
   if (is_url(text)) return wrong(text, "write only HOST:PORT, not a URL");

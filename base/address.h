@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -18,6 +19,8 @@ struct Address {
   bool operator==(const Address&) const = default;
 };
 
+/// Parses a number from 1 to 65535.
+std::optional<std::uint16_t> parse_port(std::string_view text);
 /// Parses HOST:PORT or [IPV6]:PORT.
 Result<Address> parse_address(std::string_view text);
 /// Parses a host without a port, such as the value of --host. An IPv6 address may have brackets.

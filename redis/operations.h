@@ -52,7 +52,8 @@ struct NodeView {
 /// The arguments of RAFT.ADDVOTER and RAFT.REMOVESERVER.
 struct MemberChange {
   std::uint64_t node = 0;
-  /// If not empty, the request fails unless the member has this peer address, HOST:PORT.
+  /// If not empty, the request fails unless the member has this peer address: HOST:PORT, or
+  /// :PORT for any host.
   std::string address;
   /// If not 0, the request fails unless the current configuration has this log index.
   std::uint64_t previous_index = 0;

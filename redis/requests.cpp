@@ -99,9 +99,14 @@ Result<MemberChange> parse_member_change(Arguments arguments) {
   if (!node) return refusal("the id must be a whole number from 0 to 18446744073709551615");
   change.node = *node;
   if (arguments.size() > 2) {
-    const auto address = parse_address(arguments[2]);
-    if (!address) return refusal(address.error().message);
-    change.address = to_string(*address);
+    const std::string_view text = arguments[2];
+    if (const auto port = text.starts_with(':') ? parse_port(text.substr(1)) : std::nullopt) {
+      change.address = ":" + std::to_string(*port);
+    } else if (const auto address = parse_address(text)) {
+      change.address = to_string(*address);
+    } else {
+      return refusal(address.error().message);
+    }
   }
   if (arguments.size() > 3) {
     const auto index = whole_number(arguments[3]);

@@ -19,6 +19,11 @@ constexpr std::uint64_t kUnderWayMax = 64;
 /// After a node is asked to leave, it treats its removal as expected for this long.
 constexpr raft::Micros kLeaveTimeout = 120'000'000;
 
+/// `named` is HOST:PORT, or :PORT for any host.
+bool is_named(const std::string& address, const std::string& named) {
+  return named.starts_with(':') ? address.ends_with(named) : address == named;
+}
+
 /// Returns what is wrong with the request, or an empty string.
 std::string fault_of(const net::JoinCall& call, const raft::Configuration& configuration) {
   if (!parse_address(call.addresses.peer)) return "the joiner's peer address is not HOST:PORT";
@@ -244,7 +249,7 @@ void Membership::await_voter(raft::NodeId node, const std::string& address,
   if (auto refusal = leader_.not_leading()) return respond(*refusal);
   if (waits_.refuse(respond)) return;
   const raft::Member* waiting = context_.members().find_node(node);
-  if (waiting == nullptr || peers_.book().addresses(*waiting).peer != address) {
+  if (waiting == nullptr || !is_named(peers_.book().addresses(*waiting).peer, address)) {
     return respond(error(Reason::kRefused, "no node is waiting to join at " + address +
                                                "; start it with: ticketd join " +
                                                context_.options.addresses.peer + " --id " +
@@ -284,7 +289,7 @@ void Membership::remove_server(raft::NodeId node, const std::string& address, ra
   const raft::Member* member = context_.members().find_node(node);
   if (member == nullptr) return respond(leader_.refusal(raft::Refusal::kNoSuchMember, node));
   const std::string& shown = peers_.book().addresses(*member).peer;
-  if (!address.empty() && shown != address) {
+  if (!address.empty() && !is_named(shown, address)) {
     return respond(error(Reason::kRefused, "member " + std::to_string(node.value) + " is at " +
                                                shown + ", not at " + address));
   }

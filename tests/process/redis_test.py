@@ -337,6 +337,15 @@ class RedisPy(ProcessTest):
 
 
 class Changes(ProcessTest):
+    def test_the_redis_commands_that_add_and_remove_members_accept_a_port_without_a_host(self):
+        cluster = self.new_cluster(2, redis=True)
+        leader, follower = cluster.lead(cluster[1]), cluster[2]
+        port = follower.peer.rpartition(":")[2]
+        for command in ("RAFT.ADDVOTER", "RAFT.REMOVESERVER"):
+            for wrong in (":1", f":{port[1:]}", ":", ":0", ":x", port):
+                self.assertRegex(redis_cli(leader, command, follower.id, wrong), r"\A\(error\) ERR")
+            self.assertEqual("OK", redis_cli(leader, command, follower.id, f":{port}"))
+
     def test_a_member_can_be_removed_over_the_redis_protocol(self):
         cluster = self.new_cluster(3, redis=True)
         leader = cluster.lead(cluster[1])
