@@ -1,6 +1,7 @@
 // backup: saves the state of a running cluster to a file, and verifies such files.
 #include <string>
 
+#include "base/text/hex.h"
 #include "base/text/times.h"
 #include "base/version.h"
 #include "cli/commands/backup_file.h"
@@ -10,6 +11,7 @@
 #include "cli/rpc/local_node.h"
 #include "cli/rpc/member_snapshot.h"
 #include "replica/contents.h"
+#include "replica/members/old_members.h"
 #include "replica/services.h"
 #include "server/run.h"
 #include "store/snapshot/backup_format.h"
@@ -29,6 +31,29 @@ Result<std::string> read_rest(store::SnapshotReader& snapshot) {
   }
   const services::Position& position = snapshot.header().state.position;
   return contents.text(position) + ", log index " + std::to_string(position.index.value);
+}
+
+Result<std::string> verified_contents(const BackupReader& backup) {
+  Result<store::SnapshotReader> snapshot = backup.snapshot();
+  if (!snapshot) return snapshot.error();
+  Result<std::string> contents = read_rest(*snapshot);
+  return contents ? contents : backup.unusable(contents.error());
+}
+
+/// Fails if the file is an intact backup of an unrelated cluster. Otherwise a cluster that has
+/// started over by mistake would replace the backups that can mend this.
+Status check_replaceable(const std::string& file, std::uint64_t cluster_id) {
+  if (file == "-") return {};
+  const auto old = BackupReader::open(file);
+  if (!old || replica::have_same_origin((*old)->preface().cluster_id, cluster_id) ||
+      !verified_contents(**old)) {
+    return {};
+  }
+  return Error{"no backup was made: '" + file + "' is from " + origin((*old)->preface()) +
+               ". The running cluster " + hex(cluster_id) +
+               " has another origin. If it has started over by mistake, it repeats numbers: stop "
+               "it, and restore that backup. Otherwise move the old backups to another directory, "
+               "or choose another file name"};
 }
 
 /// Writes all data from the member to the file. Parses the snapshot at the same time, to verify it.
@@ -60,6 +85,9 @@ int backup(const BackupCommand& command, RpcClient& rpc) {
   const auto member = MemberSnapshot::take(rpc, *contacts);
   if (!member) return fail(member.error());
   preface.cluster_id = (*member)->cluster_id();
+  if (Status free = check_replaceable(command.file, preface.cluster_id); !free) {
+    return fail(free.error());
+  }
   preface.busiest_minute = (*member)->busiest_minute();
   preface.counted_s = (*member)->counted_s();
   preface.program = version();
@@ -81,10 +109,8 @@ int backup(const BackupCommand& command, RpcClient& rpc) {
 int verify_backup(const VerifyBackupCommand& command) {
   const auto backup = BackupReader::open(command.file);
   if (!backup) return fail(backup.error());
-  Result<store::SnapshotReader> snapshot = (*backup)->snapshot();
-  if (!snapshot) return fail(snapshot.error());
-  const Result<std::string> contents = read_rest(*snapshot);
-  if (!contents) return fail((*backup)->unusable(contents.error()));
+  const Result<std::string> contents = verified_contents(**backup);
+  if (!contents) return fail(contents.error());
   return print("the backup '" + command.file + "' is intact: " + *contents + "\nit is from " +
                origin((*backup)->preface()) + "\n");
 }

@@ -182,6 +182,36 @@ class Backups(ProcessTest):
                          "nothing was changed: .*line 2: there is no tab")
         self.assertEqual(exported, node.ticketd("export").out)
 
+    def test_a_backup_replaces_anything_but_an_intact_backup_of_another_origin(self):
+        cluster, other = self.new_cluster(1), self.new_cluster(1)
+        path = cluster.directory / "backups" / "hour-07"
+        path.parent.mkdir()
+        ticket(cluster[1])
+        for _ in range(2):
+            self.assert_exit(0, cluster[1].ticketd("backup", path))
+        saved = path.read_bytes()
+        for old in (OLD_BACKUP.read_bytes(), saved):
+            path.write_bytes(old)
+            self.assert_exit(1, other[1].ticketd("backup", path), "move the old backups")
+            self.assertEqual([old], [each.read_bytes() for each in path.parent.iterdir()])
+        for unreadable in (b"", b"text", saved[:20], saved[:-1]):
+            path.write_bytes(unreadable)
+            self.assert_exit(0, other[1].ticketd("backup", path))
+            self.assert_exit(0, ticketd("backup", "--verify", path))
+
+    @unittest.skipIf(NO_NAMESPACES, NO_NAMESPACES)
+    def test_a_restored_cluster_replaces_the_backup_that_it_came_from(self):
+        cluster = self.new_cluster(1)
+        path = cluster.directory / "backup"
+        self.assert_exit(0, cluster[1].ticketd("backup", path))
+        saved = path.read_bytes()
+        cluster[1].kill()
+        node, answer = self.restore(cluster, path, "--forward", 1000)
+        self.assert_exit(0, answer)
+        node.rejoin()
+        self.assert_exit(0, node.ticketd("backup", path))
+        self.assertNotEqual(saved, path.read_bytes())
+
     @unittest.skipIf(NO_NAMESPACES, NO_NAMESPACES)
     def test_a_failed_backup_to_a_full_disk_keeps_the_previous_backup(self):
         cluster = self.new_cluster(1)

@@ -34,7 +34,7 @@
 {{- else if and $founds $markerNamespace (lookup "v1" "ConfigMap" $markerNamespace $marker) }}
 {{- fail (printf "%s was installed before, and its namespace is gone. To restore a backup, install with --set newCluster=false. To start at 1 again, first run: kubectl delete configmap --namespace %s %s" $name $markerNamespace $marker) }}
 {{- else if and $previous .Release.IsInstall .Values.newCluster (not $claims) }}
-{{- fail (printf "%s was installed before, and its volumes are gone. To restore a backup, install with --set newCluster=false. To start at 1 again and overwrite the backups, first run: kubectl delete configmap --namespace %s %s" $name $namespace $name) }}
+{{- fail (printf "%s was installed before, and its volumes are gone. To restore a backup, install with --set newCluster=false. To start at 1 again, first run: kubectl delete configmap --namespace %s %s" $name $namespace $name) }}
 {{- else if and $claims (ne $previous $replicas) (or .Values.maintenance (not $isRunning)) }}
 {{- fail (printf "only running nodes can change their number. Use --set replicas=%d now, and upgrade afterward" $previous) }}
 {{- else if $removedClaims }}
