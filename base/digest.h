@@ -31,6 +31,10 @@ std::string base64(std::string_view bytes);
 std::optional<std::string> from_base64(std::string_view text);
 /// Encodes in the base64 variant for file names and URLs (RFC 4648, section 5), without padding.
 std::string base64url(std::string_view bytes);
+inline bool is_of_base64url(char c) {
+  return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '-' ||
+         c == '_';
+}
 
 std::string hexadecimal(std::string_view bytes);
 /// Returns nullopt if there is an invalid digit, or an odd number of digits.

@@ -10,8 +10,8 @@ ticketd_library(cli_options COLD
   LINKS hosts socket_file access ticket lock series base)
 
 ticketd_library(cli_console COLD
-  SOURCES console.cpp log_format.cpp progress.cpp
-  LINKS cli_options base spdlog::spdlog)
+  SOURCES console.cpp log_format.cpp progress.cpp secrets.cpp
+  LINKS cli_options access tls base spdlog::spdlog)
 
 add_subdirectory(lists)
 

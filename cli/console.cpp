@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <spdlog/sinks/stdout_color_sinks.h>
 #include <spdlog/spdlog.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -12,6 +13,7 @@
 #include <memory>
 
 #include "cli/log_format.h"
+#include "cli/secrets.h"
 #include "server/run.h"
 
 namespace ticketd::cli {
@@ -44,6 +46,17 @@ Status print_result(std::string_view text) {
     return Error{std::string("cannot write to standard output: ") + std::strerror(errno)};
   }
   return {};
+}
+
+Status print_secret(std::string_view text) {
+  struct stat output {};
+  const bool is_public_file = ::fstat(STDOUT_FILENO, &output) == 0 && S_ISREG(output.st_mode) &&
+                              (output.st_mode & S_IRWXO) != 0;
+  if (is_public_file && ::fchmod(STDOUT_FILENO, output.st_mode & ~mode_t{S_IRWXO}) != 0) {
+    return Error{std::string("cannot protect the output file from other users: ") +
+                 std::strerror(errno) + ". Write to a file of your own"};
+  }
+  return print_result(text);
 }
 
 void print_error(std::string_view message) { print_note("ticketd: " + std::string(message)); }
@@ -86,7 +99,9 @@ void print_note(std::string_view message) { print_part(std::string(message) + "\
 void print_part(std::string_view message) {
   // Write each line with a single call, so that lines of several processes in one file are not
   // mixed.
-  std::fwrite(message.data(), 1, message.size(), stderr);
+  std::string text(message);
+  hide_secrets(text);
+  std::fwrite(text.data(), 1, text.size(), stderr);
 }
 
 }  // namespace ticketd::cli

@@ -21,6 +21,9 @@ void set_log_level(LogOptions::Level level);
 /// Writes a result to standard output. Check for errors: if the output is lost, the command must
 /// not exit with 0.
 Status print_result(std::string_view text);
+/// Like print_result(). If the output is a file, first removes the rights of other users. Its group
+/// keeps its rights, because a node may read the file as a member of that group.
+Status print_secret(std::string_view text);
 
 /// Prints "ticketd: MESSAGE" to standard error.
 void print_error(std::string_view message);

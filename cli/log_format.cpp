@@ -15,6 +15,7 @@
 
 #include "base/log/log_event.h"
 #include "base/text/json.h"
+#include "cli/secrets.h"
 
 namespace ticketd::cli {
 namespace {
@@ -85,20 +86,24 @@ class JsonFormatter final : public spdlog::formatter {
   std::unique_ptr<formatter> clone() const override { return std::make_unique<JsonFormatter>(); }
 };
 
-class JournalFormatter final : public spdlog::formatter {
+/// Hides secrets in the lines of another formatter. For the journal, it also adds their priority.
+class LineFormatter final : public spdlog::formatter {
  public:
-  explicit JournalFormatter(std::unique_ptr<spdlog::formatter> rest) : rest_(std::move(rest)) {}
+  LineFormatter(std::unique_ptr<spdlog::formatter> rest, bool is_for_journal)
+      : rest_(std::move(rest)), is_for_journal_(is_for_journal) {}
 
   void format(const spdlog::details::log_msg& line, spdlog::memory_buf_t& out) override {
-    append(out, priority(line.level));
+    if (is_for_journal_) append(out, priority(line.level));
     rest_->format(line, out);
+    hide_secrets({out.data(), out.size()});
   }
   std::unique_ptr<formatter> clone() const override {
-    return std::make_unique<JournalFormatter>(rest_->clone());
+    return std::make_unique<LineFormatter>(rest_->clone(), is_for_journal_);
   }
 
  private:
   const std::unique_ptr<spdlog::formatter> rest_;
+  const bool is_for_journal_;
 };
 
 }  // namespace
@@ -111,8 +116,7 @@ std::unique_ptr<spdlog::formatter> make_log_formatter(LogOptions::Format format)
   } else {
     line = std::make_unique<spdlog::pattern_formatter>(journal ? "%v" : kTextPattern);
   }
-  if (journal) line = std::make_unique<JournalFormatter>(std::move(line));
-  return line;
+  return std::make_unique<LineFormatter>(std::move(line), journal);
 }
 
 }  // namespace ticketd::cli

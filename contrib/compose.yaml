@@ -30,7 +30,7 @@ services:
     entrypoint:
       - sh
       - -ec
-      - cd /var/lib/ticketd; umask 077; test -s cluster.key || ticketd key > cluster.key
+      - cd /var/lib/ticketd; test -s cluster.key || ticketd key > cluster.key
     healthcheck: {disable: true}
     volumes: ["key:/var/lib/ticketd"]
   tickets-1:

@@ -29,10 +29,15 @@ namespace {
 /// also reads the members before and after the change.
 std::chrono::milliseconds change_time(std::chrono::milliseconds timeout) { return 2 * timeout; }
 
+int key() {
+  const Status printed = print_secret(tls::new_cluster_key() + "\n");
+  return printed ? server::kExitOk : fail(printed.error());
+}
+
 int token(const TokenCommand& command) {
   const std::string token = access::new_token();
   const std::string line = access::line_for(command.name, token);
-  if (const Status printed = print_result(token + "\n" + line + "\n"); !printed) {
+  if (const Status printed = print_secret(token + "\n" + line + "\n"); !printed) {
     return fail(printed.error());
   }
   print_note(
@@ -104,7 +109,7 @@ struct Runner {
     }
     return print(command.text);
   }
-  int operator()(const KeyCommand&) const { return print(tls::new_cluster_key() + "\n"); }
+  int operator()(const KeyCommand&) const { return key(); }
   int operator()(const VersionCommand&) const {
     return print("ticketd " + std::string(version()) + "\n");
   }

@@ -285,7 +285,7 @@ user's permissions. To give an existing user another token, add its hash to the 
 operators share the same file, and nobody else may read it. A file may contain several keys, one
 per line: the first is used, and all are accepted.
 
-  (umask 077; ticketd key > cluster.key)
+  ticketd key > cluster.key
 )"},
     {CommandName::kConfig, "config", "", "print the options of a node, and where each comes from",
      R"(Prints every node option with its value and its source: the command line, the environment

@@ -16,11 +16,6 @@ constexpr std::string_view kPrefix = "tkt_";
 constexpr std::size_t kRandomBytes = 32;
 constexpr std::size_t kTokenBytes = kPrefix.size() + (4 * kRandomBytes + 2) / 3;
 
-bool is_of_base64url(char c) {
-  return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '-' ||
-         c == '_';
-}
-
 }  // namespace
 
 std::string new_token() {

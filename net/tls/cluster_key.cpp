@@ -19,8 +19,10 @@ constexpr std::size_t kTokenBytes = 32;
 constexpr std::string_view kHow =
     ": copy the file from another member, or create a key for a new cluster with `ticketd key`";
 
-/// The inverse of base64url(). Returns nullopt if `text` is not the encoding of 32 bytes.
+/// Returns the 32 bytes of a key, or nullopt if `text` is not a key.
 std::optional<std::string> decode(std::string_view text) {
+  if (!text.starts_with(kPrefix)) return std::nullopt;
+  text.remove_prefix(kPrefix.size());
   std::string padded = std::string(text) + "=";
   std::ranges::replace(padded, '-', '+');
   std::ranges::replace(padded, '_', '/');
@@ -47,6 +49,8 @@ std::string new_cluster_key() {
   return std::string(kPrefix) + base64url(token);
 }
 
+bool is_cluster_key(std::string_view text) { return decode(text).has_value(); }
+
 Result<ClusterKeys> parse_cluster_keys(std::string_view content, const std::string& file) {
   ClusterKeys parsed{file, {}};
   const Result<std::string> plain = plain_text(content);
@@ -62,8 +66,7 @@ Result<ClusterKeys> parse_cluster_keys(std::string_view content, const std::stri
       return Error{where + ": a key file can hold at most " + std::to_string(kClusterKeysMax) +
                    " keys"};
     }
-    const auto token =
-        line.starts_with(kPrefix) ? decode(line.substr(kPrefix.size())) : std::nullopt;
+    const auto token = decode(line);
     if (!token) return Error{where + " is not a cluster key" + std::string(kHow)};
     parsed.keys.push_back({*token, identity_of(*token)});
   }

@@ -38,6 +38,7 @@ inline constexpr std::size_t kClusterKeysMax = 16;
 
 /// Returns a new random key as a line for a key file: "ck_" and 43 characters.
 std::string new_cluster_key();
+bool is_cluster_key(std::string_view text);
 
 /// Parses a key file. Skips empty lines and lines that begin with #. Errors name `file` and the
 /// line number, but never quote the line.

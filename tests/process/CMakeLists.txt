@@ -166,6 +166,7 @@ process_test(service)
 process_test(service_manager)
 process_test(signals)
 process_test(unix_socket)
+process_test(secrets)
 process_test(unset_values)
 # These exercise the event loop, the disk threads and the transport together.
 process_test(catchup threads long)
