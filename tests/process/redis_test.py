@@ -345,6 +345,7 @@ class Changes(ProcessTest):
             for wrong in (":1", f":{port[1:]}", ":", ":0", ":x", port):
                 self.assertRegex(redis_cli(leader, command, follower.id, wrong), r"\A\(error\) ERR")
             self.assertEqual("OK", redis_cli(leader, command, follower.id, f":{port}"))
+        self.assertEqual(3, follower.wait_exit())
 
     def test_a_member_can_be_removed_over_the_redis_protocol(self):
         cluster = self.new_cluster(3, redis=True)
