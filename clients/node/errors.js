@@ -19,7 +19,9 @@ class Refusal extends TicketdError {
     super(`${details.status} ${details.detail ?? ""}${see}`);
     this.code = details.name;
     this.status = details.status;
-    this.retry = (details.retry ?? TEMPORARY_STATUSES.includes(details.status)) === true;
+    // After a 504 the server warns that a retry may skip ids, which this library accepts.
+    this.retry = details.status === 504 ||
+      (details.retry ?? TEMPORARY_STATUSES.includes(details.status)) === true;
     this.details = details;
   }
 

@@ -103,6 +103,12 @@ class Python(ProcessTest):
             expected = "Refusal" if name in OUT_OF_REACH else name.title().replace("-", "")
             self.assertEqual([f"{expected} {name} {retry:d} -"], self.ask(worker, "a"))
 
+    def test_an_unknown_outcome_may_be_retried_even_if_the_request_had_no_key(self):
+        problem = json.dumps({"name": "outcome-unknown", "retry": False})
+        server = ScriptedServer(self, [response(504, problem)])
+        worker = self.start(self.worker, f"http://{server.address}", TICKETD_RETRY_SECONDS=0)
+        self.assertEqual(["OutcomeUnknown outcome-unknown 1 -"], self.ask(worker, "a"))
+
     def test_a_program_that_passes_its_nodes_ignores_the_variables_of_other_programs(self):
         ours, other = (ScriptedServer(self, [issued("7-x")]) for _ in range(2))
         done = subprocess.run([*self.command, self.careless, f"http://{ours.address}"],

@@ -27,7 +27,9 @@ class Refusal(Error):
         self.details = details
         self.status: int = details["status"]
         self.name: str | None = details.get("name")
-        self.retry = details.get("retry", self.status in _TEMPORARY_STATUSES) is True
+        # After a 504 the server warns that a retry may skip ids, which this library accepts.
+        self.retry = (self.status == 504
+                      or details.get("retry", self.status in _TEMPORARY_STATUSES) is True)
 
     @property
     def is_from_cluster(self) -> bool:
