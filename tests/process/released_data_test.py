@@ -134,6 +134,8 @@ class FullDisk(DataTest):
             for node in set(nodes) - set(exited):
                 wait_until(lambda node=node: self.is_refused_with_advice(node), "the advice")
         self.filler.unlink()
+        for node in set(nodes) - set(exited):
+            node.wait_line("enough free space again")
         for node in exited:
             self.assertEqual(1, node.wait_exit())
             node.rejoin()
@@ -155,7 +157,9 @@ class FullDisk(DataTest):
     def test_a_cluster_says_what_to_do_and_loses_nothing(self):
         for name in releases.NAMES:
             with self.noting(name):
-                cluster, expected = self.unpack_and_fill(name, "cluster", "--db-size", 64)
+                # A leader hands over if another node notices the free space first.
+                cluster, expected = self.unpack_and_fill(name, "cluster", "--db-size", 64,
+                                                         "--redirect", "proxy")
                 self.assert_advice_until_there_is_space(releases.add_recorded_nodes(cluster))
                 self.assert_goes_on(cluster.leader(), expected["contents"])
                 cluster.wait_equal()
