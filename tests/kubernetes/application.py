@@ -41,6 +41,10 @@ class Application:  # pylint: disable=too-many-instance-attributes
         wait_until(lambda: self.request("PUT", "/series/invoices?format=INV-%7Bnumber:6%7D"),
                    "the series")
 
+    def take_an_id_and_a_lock(self):
+        for path in ("/seq/orders", "/lock/job?owner=me"):
+            wait_until(lambda path=path: self.request("POST", path), path)
+
     def follow_service(self, namespace):
         while not self.has_ended.wait(1):
             self.ready = ready_addresses().get(f"tickets.{namespace}", [])

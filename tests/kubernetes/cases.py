@@ -7,7 +7,7 @@ Usage: scripts/kubernetes [CASE...]
   upgrade    from the last release's chart and program; then the nightly check, TLS, a removed user
   tenant     permissions for one namespace, a foreign ConfigMap, a tainted machine, a hung backup
   rendered   `helm template` and `kubectl apply`, with IPv6 Services and an assigned user id
-  life       other sizes, rollbacks, lost volumes and a restore
+  life       other sizes, rollbacks, lost volumes, a restore and a new start
 """
 
 import os
@@ -30,8 +30,11 @@ from life import life
 def pipeline(namespace):
     deploy = "helm upgrade --install tickets contrib/helm/ticketd --create-namespace"
     assert "newcluster" in run(f"{deploy} --set newcluster=false", fails=True)
-    assert "newCluster: false" in run(f"{deploy} --wait")
+    assert "--set newCluster=true" in run(f"{deploy} --wait", fails=True)
+    run(f"{deploy} --wait --set newCluster=true")
     await_voters(3)
+    assert "only for the first" in run(f"{deploy} --set newCluster=true", fails=True)
+    run(f"{deploy} --wait --set replicas=3")
     with Application(namespace) as application:
         run(documented("ticketd backup -"))
         application.check()
@@ -39,7 +42,8 @@ def pipeline(namespace):
         heading("A deleted namespace stops the pipeline, and spares the last backup")
         run(f"kubectl delete namespace {namespace}")
         run(documented("ticketd backup -"), fails=True)
-        assert "its namespace is gone" in run(f"{deploy} --wait", fails=True)
+        assert "restore a backup" in run(f"{deploy} --wait", fails=True)
+        assert namespace not in output_of("kubectl get namespaces")
 
         heading("With newCluster=false, the nodes wait for the restore")
         run(f"{deploy} --set newCluster=false")
@@ -48,10 +52,9 @@ def pipeline(namespace):
         repair(application, *restoring())
         application.check()
 
-    heading("If the marker is lost too, `highest` stops the new cluster")
+    heading("If somebody starts a new cluster by mistake, `highest` stops it")
     run(f"kubectl delete namespace {namespace}")
-    run(re.search("kubectl delete configmap .*", run(deploy, fails=True))[0])
-    run(f"{deploy} --wait")
+    run(f"{deploy} --wait --set newCluster=true")
     series = "kubectl exec tickets-0 -- ticketd series"
     run(f"{series} create invoices --format 'INV-{{number:6}}'")
     highest = max(application.numbers.values())
@@ -74,7 +77,7 @@ def audit(application, namespace):
     with application.lock:
         application.export()
     run(f"tar -c invoices.csv auditor.token ca.pem | {auditor} tar -x")
-    check = documented("series check").replace("billing", namespace)
+    check = documented("--token-file auditor.token").replace("billing", namespace)
     assert "differences: 0" in run(f"{auditor} {check}")
 
 
@@ -88,7 +91,9 @@ def upgrade(namespace):
     access = secret("access")
     with Application(namespace) as application:
         heading("To the new chart with only the released chart's values, and back")
-        run("helm upgrade tickets contrib/helm/ticketd --reuse-values --wait")
+        reuse = "helm upgrade tickets contrib/helm/ticketd --reuse-values --wait"
+        assert "--set newCluster=false" in run(reuse, fails=True)
+        run(f"{reuse} --set newCluster=false")
         assert secret("access") == access, "the users have changed"
         run("helm rollback tickets --wait")
         application.check()
@@ -127,7 +132,7 @@ def upgrade(namespace):
 def tenant(namespace):
     create_namespace(namespace)
     run("kubectl create rolebinding team --clusterrole edit --user team")
-    install = f"{INSTALL} --kube-as-user team --wait"
+    install = f"{INSTALL} --kube-as-user team --wait --set newCluster=true"
     heading("An application has a ConfigMap with the name of the release")
     run("kubectl create configmap tickets --from-literal database=shop")
     assert "another application" in run(install, fails=True)
@@ -160,7 +165,9 @@ def tenant(namespace):
 def rendered(namespace):
     create_namespace(namespace)
     heading("Rendered and applied, with IPv6 Services and a user id as on OpenShift")
-    run("ticketd key > cluster.key; ticketd token app > app.token; tail -n 1 app.token > access")
+    run(documented("ticketd key"))
+    run(documented("ticketd token"))
+    run(documented("> access"))
     run("kubectl create secret generic tickets --from-file cluster.key --from-file access "
         "--from-literal token-app=$(head -n 1 app.token)")
     # Adds what the API server of such a Kubernetes would add.
@@ -168,7 +175,8 @@ def rendered(namespace):
         r"s/^  selector: {app.*/&\n  ipFamilies: [IPv6]/;"
         r"s/^\( *\)runAsNonRoot.*/&\n\1runAsUser: 1000680000\n\1fsGroup: 1000680000/", "ascii")
     deploy = ("helm template tickets contrib/helm/ticketd --set existingSecret=tickets,"
-              "openShift=true,image.tag={} | sed -f platform.sed | kubectl apply -f -")
+              "newCluster=true,openShift=true,image.tag={} "
+              "| sed -f platform.sed | kubectl apply -f -")
     run(deploy.format(""))
     await_empty_nodes()
     run("kubectl exec tickets-0 -- ticketd found")
@@ -176,6 +184,7 @@ def rendered(namespace):
     assert "IPv4" not in run("kubectl get endpointslices")
     assert " 990 " not in run("kubectl exec tickets-0 -- ls -ln /var/lib/ticketd")
     with Application(namespace) as application:
+        application.take_an_id_and_a_lock()
         heading("Rendered and applied with a new image")
         run(deploy.format("next"))
         run(f"kubectl rollout status --timeout {TIMEOUT_S}s statefulset/tickets >/dev/null")

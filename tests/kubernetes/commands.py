@@ -45,9 +45,10 @@ def documented(words):
     """Returns the one command for Kubernetes in the manual that contains these words."""
     pages = "".join((ROOT / page).read_text("utf-8")
                     for page in ("docs/kubernetes.md", "docs/guides/restore.md"))
-    command, = [line.strip() for line in re.sub(r"\\\n +", "", pages).splitlines()
+    commands = [line.strip() for line in re.sub(r"\\\n +", "", pages).splitlines()
                 if line.startswith("    ") and words in line]
-    return command.replace(" -it ", " ")
+    assert len(commands) == 1, f"the manual has {len(commands)} commands with {words!r}"
+    return commands[0].replace(" -it ", " ")
 
 
 def get(name):
@@ -75,6 +76,12 @@ def await_voters(count):
     check = "kubectl exec tickets-0 -- ticketd status --check"
     wait_until(lambda: f"healthy: {count} of {count} voters" in output_of(check), f"{count} voters")
     run(check)
+
+
+def start_cluster():
+    run(f"{INSTALL} --wait --set newCluster=true")
+    run(documented("values --set newCluster=false"))
+    await_voters(3)
 
 
 def await_empty_nodes():

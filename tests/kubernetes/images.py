@@ -18,7 +18,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 # The commit of the last release, from which the test upgrades.
 RELEASE = (ROOT / "tests/process/released/commits").read_text("ascii").split()[-1]
-TOOLS = ("cat", "date", "ls", "rm", "sh", "sleep", "tar")
+TOOLS = ("cat", "date", "ls", "mktemp", "mv", "rm", "sh", "sleep", "tar")
 
 
 def archive(files):

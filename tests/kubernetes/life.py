@@ -1,10 +1,11 @@
-"""The life of one release: other sizes, rollbacks, lost volumes and a restore."""
+"""The life of one release: other sizes, rollbacks, lost volumes, a restore and a new start."""
 
 import re
 
 from application import Application
 from commands import (INSTALL, TIMEOUT_S, UPGRADE, await_empty_nodes, await_voters,
-                      create_namespace, heading, output_of, repair, restoring, run, wait_until)
+                      create_namespace, documented, heading, output_of, repair, restoring, run,
+                      start_cluster, wait_until)
 
 
 def lose_volumes(*ordinals):
@@ -48,8 +49,7 @@ def steps(application):
     lose_volumes(0, 1)
     run("helm rollback tickets 1 --no-hooks")
     wait_until(lambda: "key founders" in output_of("kubectl events"), "the first Job to be stuck")
-    repair(application,
-           "kubectl exec tickets-maintenance-2 -- ticketd recover --yes")
+    repair(application, documented("ticketd recover") + " --yes")
     yield "A backup"
     backup = back_up("backup-now")
     yield "Uninstalled and installed again"
@@ -64,6 +64,7 @@ def steps(application):
     run("helm uninstall tickets --wait")
     run("kubectl delete pvc --selector app=tickets")
     assert "--set newCluster=false" in run(INSTALL, fails=True)
+    assert "its volumes are gone" in run(f"{INSTALL} --set newCluster=true", fails=True)
     run(f"{INSTALL} --set newCluster=false")
     await_empty_nodes()
     assert len(application.numbers) == count, "empty nodes have issued a number"
@@ -71,12 +72,34 @@ def steps(application):
            f"kubectl cp tickets-backups:{backup} tickets.backup", *restoring())
 
 
+def start_over(backup):
+    """`backup` is a file of the first cluster, on the volume of the backups."""
+    run("helm uninstall tickets --wait")
+    run("kubectl delete pvc --selector app=tickets")
+    refusal = run(f"{INSTALL} --set newCluster=true", fails=True)
+    run(re.search("kubectl delete configmap .*", refusal)[0])
+    start_cluster()
+    # The hour may have changed, so the Job gets the name of the file.
+    run("kubectl create job --from cronjob/tickets-backup refused --dry-run=client --output json | "
+        f"sed 's|/backups/hour-`date +%H`|{backup}|' | kubectl create --filename -")
+    wait_until(lambda: "another origin" in output_of("kubectl logs job/refused"), "the refusal")
+    run("kubectl delete job refused")
+    run(documented("maintenance=true"))
+    run(documented("mv /backups"))
+    run("kubectl exec tickets-backups -- sh -c 'ls /backups/old-*/hour-*'")
+    run(documented("maintenance=false"))
+    back_up("accepted")
+
+
 def life(namespace):
     create_namespace(namespace)
-    run(f"{INSTALL} --wait")
-    await_voters(3)
+    start_cluster()
     with Application(namespace) as application:
+        application.take_an_id_and_a_lock()
         for title in steps(application):
             application.check()
             heading(title)
         application.check()
+    heading("A new cluster spares the old backups, until they are moved")
+    backup = back_up("restored")
+    start_over(backup)

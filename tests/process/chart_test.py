@@ -4,6 +4,7 @@
 import base64
 import os
 import re
+import runpy
 import shlex
 import shutil
 import subprocess
@@ -31,12 +32,19 @@ EVERYTHING = ("replicas=5,tlsSecret=certificate,redis=true,zookeeper=true,storag
               "openShift=true")
 # The ConfigMap that each namespace has.
 NAMESPACE = {"kind": "ConfigMap", "metadata": {"name": "kube-root-ca.crt"}}
+VOLUME = {"kind": "PersistentVolumeClaim", "metadata": {"name": "data-tickets-0"}}
+NEW = "--set=newCluster=true"
 
 
 def helm(*arguments):
     with tempfile.TemporaryDirectory() as cache:
         return subprocess.run(["helm", *arguments], cwd=ROOT, capture_output=True, text=True,
                               check=False, env={**os.environ, "KUBECACHEDIR": cache})
+
+
+def documented(words):
+    """Returns the command of the manual with these words. Fails unless there is exactly one."""
+    return runpy.run_path(str(ROOT / "tests/kubernetes/commands.py"))["documented"](words)
 
 
 def chart_values():
@@ -49,7 +57,7 @@ def documented_values():
 
 
 @unittest.skipIf(MISSING, MISSING)
-class Chart(ProcessTest):
+class ChartTest(ProcessTest):
     def render(self, *options):
         """Returns the objects by their kinds and names, such as "Job/tickets-found"."""
         done = helm("template", "tickets", CHART, *options)
@@ -62,6 +70,51 @@ class Chart(ProcessTest):
         self.assertNotEqual(0, done.returncode)
         self.assertIn(words, done.stderr)
 
+
+class Founding(ChartTest):
+    def assert_nodes_wait(self, *options):
+        objects = self.render(*options)
+        self.assertNotIn("Job/tickets-found", objects)
+        self.assertNotIn("founders", objects["ConfigMap/tickets"]["data"])
+        node, = objects["StatefulSet/tickets"]["spec"]["template"]["spec"]["containers"]
+        self.assertIn({"name": "TICKETD_FOUND", "value": "no"}, node["env"])
+
+    def test_a_first_installation_must_say_whether_it_starts_a_cluster(self):
+        for existing in ([], [NAMESPACE]):
+            with serving(existing) as api:
+                self.assert_refused("add --set newCluster=true", *api)
+                self.assert_refused("Did you mean newCluster?", *api, "--set=newcluster=true")
+                self.assertIn("Job/tickets-found", self.render(*api, NEW))
+                self.assert_nodes_wait(*api, "--set=newCluster=false")
+
+    def test_an_installed_release_never_starts_a_second_cluster(self):
+        with serving([NAMESPACE]) as api:
+            memory = self.render(*api, NEW)["ConfigMap/tickets"]
+        with serving([NAMESPACE, memory, VOLUME]) as api:
+            self.assert_nodes_wait(*api)
+            self.assert_nodes_wait(*api, NEW)
+        with serving([NAMESPACE, memory]) as api:
+            self.assert_refused("restore a backup", *api)
+            self.assert_refused("its volumes are gone", *api, NEW)
+            self.assert_nodes_wait(*api, "--set=newCluster=false")
+
+    def test_an_upgrade_refuses_the_value_that_starts_a_cluster(self):
+        with serving([NAMESPACE]) as api:
+            self.assert_refused("upgrade with --set newCluster=false", *api, "--is-upgrade", NEW)
+            self.assert_nodes_wait(*api, "--is-upgrade")
+
+    def test_a_chart_that_is_only_rendered_has_no_job_and_no_hook(self):
+        self.assertEqual([], [name for name in self.render("--set", "existingSecret=own", NEW)
+                              if name.startswith(("Job/", "ConfigMap/"))])
+
+    def test_a_configmap_with_data_of_an_application_is_not_replaced(self):
+        for labels, key in (({}, "replicas"), ({"app.kubernetes.io/name": "ticketd"}, "database")):
+            with serving([NAMESPACE, {"kind": "ConfigMap", "data": {key: "3"},
+                                      "metadata": {"name": "tickets", "labels": labels}}]) as api:
+                self.assert_refused("belongs to another application", *api)
+
+
+class Chart(ChartTest):
     def test_the_chart_passes_lint_with_any_values(self):
         for values in ("replicas=3", EVERYTHING, "maintenance=true", "backup.schedule="):
             done = helm("lint", "--strict", CHART, "--set", values)
@@ -73,55 +126,48 @@ class Chart(ProcessTest):
         rendered = helm(*re.search("#   helm (.*)", text)[1].split()).stdout
         self.assertEqual(list(yaml.safe_load_all(rendered)), list(yaml.safe_load_all(text)))
 
-    def test_only_an_installation_starts_a_new_cluster(self):
-        with serving([NAMESPACE]) as api:
-            self.assertIn("Job/tickets-found", self.render(*api))
-            others = self.render(*api, "--is-upgrade"), self.render(*api, "--set=newCluster=false")
-        for objects in others:
-            self.assertNotIn("Job/tickets-found", objects)
-            node, = objects["StatefulSet/tickets"]["spec"]["template"]["spec"]["containers"]
-            self.assertIn({"name": "TICKETD_FOUND", "value": "no"}, node["env"])
-
-    def test_a_chart_that_is_only_rendered_has_no_job_and_no_hook(self):
-        self.assertEqual([], [name for name in self.render("--set", "existingSecret=own")
-                              if name.startswith(("Job/", "ConfigMap/"))])
-
-    def test_a_deleted_namespace_gets_no_second_cluster(self):
-        name = "ConfigMap/ticketd.billing.tickets"
-        with serving([]) as api:
-            first = self.render(*api)
-        self.assertIn("Job/tickets-found", first)
-        with serving([first[name]]) as api:
-            self.assert_refused("its namespace is gone", *api)
-            self.assertNotIn("Job/tickets-found", self.render(*api, "--set", "newCluster=false"))
-            self.assertNotIn(name, self.render(*api, "--set", "markerNamespace="))
-
-    def test_a_configmap_with_data_of_an_application_is_not_replaced(self):
-        for labels, key in (({}, "replicas"), ({"app.kubernetes.io/name": "ticketd"}, "database")):
-            with serving([NAMESPACE, {"kind": "ConfigMap", "data": {key: "3"},
-                                      "metadata": {"name": "tickets", "labels": labels}}]) as api:
-                self.assert_refused("belongs to another application", *api)
-
     def test_an_upgrade_keeps_the_secrets_and_never_falls_back_to_default_permissions(self):
         narrow = "--set=users.auditor=read:inv*"
         secret = self.render(narrow)["Secret/tickets"]
-        with serving([NAMESPACE, secret]) as api:
+        with serving([NAMESPACE, secret]) as server:
+            api = (*server, "--is-upgrade")
             self.assertEqual(secret["data"], self.render(*api, narrow)["Secret/tickets"]["data"])
             self.assert_refused("users.auditor is no longer set", *api)
             for removal in ("users.auditor=", "users.auditor=null", "users=null"):
                 access = self.render(*api, "--set", removal)["Secret/tickets"]["data"]["access"]
                 self.assertNotIn(b"auditor", base64.b64decode(access))
 
+    def test_an_upgrade_keeps_the_permissions_that_an_earlier_chart_gave_by_default(self):
+        secret = self.render("--set=users.app=take read")["Secret/tickets"]
+        with serving([NAMESPACE, secret]) as api:
+            upgraded = self.render(*api, "--is-upgrade")["Secret/tickets"]
+        self.assertEqual(secret["data"], upgraded["data"])
+
     def test_commands_reach_the_peer_port_through_the_service(self):
         service = self.render("--set", "existingSecret=own")["Service/tickets"]
         self.assertIn({"name": "peer", "port": 9000}, service["spec"]["ports"])
 
+    def notes(self, *options):
+        with serving([NAMESPACE]) as api:
+            done = helm("install", "tickets", CHART, *api, "--set=newCluster=false", *options)
+        self.assertEqual(0, done.returncode, done.stderr)
+        return done.stdout.partition("\nNOTES:\n")[2]
+
     def ignored(self, *options):
         """Returns the values that the notes call unknown."""
-        with serving([NAMESPACE]) as api:
-            done = helm("install", "tickets", CHART, *api, *options)
-        self.assertEqual(0, done.returncode, done.stderr)
-        return "".join(re.findall("and ignores them:(.*)", done.stdout)).split()
+        return "".join(re.findall("and ignores them:(.*)", self.notes(*options))).split()
+
+    def test_the_notes_have_the_manuals_commands_to_start_a_cluster_and_to_move_backups(self):
+        notes = self.notes().replace(" --namespace billing", "")
+        self.assertIn(documented("-- ticketd found"), notes)
+        self.assertIn(documented("mv /backups"), notes)
+
+    def test_the_manual_has_each_command_that_the_cases_on_kubernetes_take_from_it(self):
+        cases = "".join(file.read_text("utf-8") for file in ROOT.glob("tests/kubernetes/*.py"))
+        quotes = re.findall(r'documented\("(.*?)"\)', cases)
+        self.assertGreater(len(quotes), 10)
+        for words in quotes:
+            documented(words)
 
     def test_a_likely_misspelling_is_refused_with_the_name_that_was_meant(self):
         for given, meant in (
@@ -196,6 +242,10 @@ class Chart(ProcessTest):
         self.assertEqual([200, 403], [
             curl("-u", f"{user}:{files[f'token-{user}'].decode()}", url + "metrics").status
             for user in ("monitoring", "app")])
+        for path in ("seq/orders", "lock/job?owner=me"):
+            self.assertEqual([401, 200], [
+                curl(*user, "-X", "POST", url + path).status
+                for user in ([], ["-u", f"app:{files['token-app'].decode()}"])])
 
     def test_the_commands_and_values_of_the_manual_work(self):
         pages = "".join(page.read_text("utf-8") for page in ROOT.glob("docs/**/*.md"))

@@ -10,17 +10,14 @@ image:
   tag: ""
   pullSecrets: []
 
-# If true, the first `helm install` starts a new cluster, whose numbers begin at 1. Set it to false in
-# the values of a pipeline, and to restore a backup.
-newCluster: true
-# With `--create-namespace`, the chart leaves a marker in this other namespace, so that it starts no
-# second cluster after its own namespace was deleted. "" leaves none.
-markerNamespace: default
+# An installation without volumes needs this value. true starts a new cluster, whose numbers start
+# over, and an upgrade refuses it. With false, the nodes wait for a restore.
+newCluster: null
 # If true, the nodes stop, and each volume gets a pod for `ticketd recover` and `ticketd restore`.
 maintenance: false
 
 # The users and their permissions. Each gets a token in the Secret. Set a user to "" to remove it.
-# These users exist unless you set them: {app: take read, auditor: read, monitoring: observe}
+# These users exist unless you set them: {app: take read lock, auditor: read, monitoring: observe}
 users: {}
 # The name of your own Secret with the files `cluster.key` and `access`. It replaces `users`.
 existingSecret: ""

@@ -22,16 +22,15 @@ def _replies(objects):
             "groupVersion": version, "resources": [
                 {"name": f"{kind.lower()}s", "kind": kind, "namespaced": True} for kind in kinds]}
     for each in objects:
-        namespace, name = each["metadata"].get("namespace", "billing"), each["metadata"]["name"]
-        replies[f"/api/v1/namespaces/{namespace}/{each['kind'].lower()}s/{name}"] = each
+        name = each["metadata"]["name"]
+        replies[f"/api/v1/namespaces/billing/{each['kind'].lower()}s/{name}"] = each
     replies["/api/v1/namespaces/billing/secrets"] = {"kind": "SecretList", "items": []}
     return replies
 
 
 @contextlib.contextmanager
 def serving(objects):
-    """Serves these ConfigMaps and Secrets, by default in the namespace `billing`. Yields the
-    options for Helm."""
+    """Serves these objects in the namespace `billing`. Yields the options for Helm."""
     replies = _replies(objects)
 
     class Handler(http.server.BaseHTTPRequestHandler):

@@ -1,11 +1,10 @@
 {{/* Prints the names of the values that the chart ignores, each after a space. Fails if one is a
-     likely misspelling, because ignoring `newcluster: false` could start a second cluster. */}}
+     likely misspelling, because ignoring `tlssecret` would leave clients without TLS. */}}
 {{- define "ticketd.ignoredValues" -}}
 {{- $known := dict
-      "" (list "replicas" "image" "newCluster" "markerNamespace" "maintenance" "users"
-               "existingSecret" "tlsSecret" "redis" "zookeeper" "options" "dbSize" "storage"
-               "backup" "resources" "nodeSelector" "tolerations" "podAnnotations" "jobAnnotations"
-               "openShift")
+      "" (list "replicas" "image" "newCluster" "maintenance" "users" "existingSecret" "tlsSecret"
+               "redis" "zookeeper" "options" "dbSize" "storage" "backup" "resources" "nodeSelector"
+               "tolerations" "podAnnotations" "jobAnnotations" "openShift")
       "image." (list "repository" "tag" "pullSecrets")
       "storage." (list "size" "className")
       "backup." (list "schedule" "size" "className")

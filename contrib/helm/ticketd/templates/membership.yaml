@@ -1,23 +1,20 @@
+{{- /* Fails on a misspelled value, before the checks below can take it for a missing one. */}}
+{{- $_ := include "ticketd.ignoredValues" . }}
 {{- $name := .Release.Name }}
 {{- $namespace := .Release.Namespace }}
 {{- $replicas := int .Values.replicas }}
 {{- if not (has $replicas (list 3 5 7)) }}
 {{- fail "replicas must be 3, 5 or 7" }}
 {{- end }}
-{{- /* Kubernetes puts this ConfigMap into every namespace. */}}
-{{- $hasNamespace := lookup "v1" "ConfigMap" $namespace "kube-root-ca.crt" }}
 {{- /* A chart that is only rendered cannot see what exists, so it must not change the members. Only
-       then does a lookup return nothing, instead of an empty list. */}}
-{{- if or $hasNamespace (lookup "v1" "Secret" $namespace "") }}
+       then does a lookup return nothing, instead of an empty list. The ConfigMap is in every
+       namespace, and is quicker to get. */}}
+{{- if or (lookup "v1" "ConfigMap" $namespace "kube-root-ca.crt") (lookup "v1" "Secret" $namespace "") }}
 {{- $memory := lookup "v1" "ConfigMap" $namespace $name }}
 {{- $isOurs := and ($memory | dig "metadata" "labels" "app.kubernetes.io/name" "" | eq "ticketd") (not (omit (dig "data" dict $memory) "replicas" "founders")) }}
 {{- /* 0 if this name was never installed. */}}
 {{- $previous := $memory | dig "data" "replicas" "0" | int }}
-{{- /* A forbidden lookup would end the installation. But a user who installs into a namespace that
-       does not exist yet must have permissions for all namespaces. */}}
-{{- $markerNamespace := and (not $hasNamespace) .Values.markerNamespace }}
-{{- $marker := printf "ticketd.%s.%s" $namespace $name }}
-{{- $founds := and .Release.IsInstall .Values.newCluster (not $previous) }}
+{{- $founds := and .Values.newCluster (not $previous) }}
 {{- $claims := list }}
 {{- $removedClaims := list }}
 {{- range until 7 }}
@@ -31,9 +28,11 @@
 
 {{- if and $memory (not $isOurs) }}
 {{- fail (printf "the ConfigMap %s belongs to another application, and the chart would replace it. Give the release or that ConfigMap another name" $name) }}
-{{- else if and $founds $markerNamespace (lookup "v1" "ConfigMap" $markerNamespace $marker) }}
-{{- fail (printf "%s was installed before, and its namespace is gone. To restore a backup, install with --set newCluster=false. To start at 1 again, first run: kubectl delete configmap --namespace %s %s" $name $markerNamespace $marker) }}
-{{- else if and $previous .Release.IsInstall .Values.newCluster (not $claims) }}
+{{- else if and .Values.newCluster (not .Release.IsInstall) }}
+{{- fail "newCluster=true is only for the first installation. If it stayed, your pipeline would repeat all numbers after this namespace is lost. Remove it from your values, and upgrade with --set newCluster=false" }}
+{{- else if and .Release.IsInstall (kindIs "invalid" .Values.newCluster) (not $claims) }}
+{{- fail "is this the first installation? If no number was ever issued, add --set newCluster=true, this one time. If the volumes or the namespace were lost, add --set newCluster=false, and restore a backup: see docs/guides/restore.md" }}
+{{- else if and $previous .Values.newCluster (not $claims) }}
 {{- fail (printf "%s was installed before, and its volumes are gone. To restore a backup, install with --set newCluster=false. To start at 1 again, first run: kubectl delete configmap --namespace %s %s" $name $namespace $name) }}
 {{- else if and $claims (ne $previous $replicas) (or .Values.maintenance (not $isRunning)) }}
 {{- fail (printf "only running nodes can change their number. Use --set replicas=%d now, and upgrade afterward" $previous) }}
@@ -71,18 +70,6 @@ data:
   {{- if $founds }}
   founders: {{ include "ticketd.peers" . }}
   {{- end }}
-{{- with $markerNamespace }}
----
-# Outlives the namespace of the release.
-apiVersion: v1
-kind: ConfigMap
-metadata:
-  name: {{ $marker }}
-  namespace: {{ quote . }}
-  labels:
-    {{- include "ticketd.labels" $ | nindent 4 }}
-  annotations: {helm.sh/hook: pre-install}
-{{- end }}
 {{- if $founds }}
 ---
 # The nodes never start a new cluster by themselves. This is no hook, because `helm install --wait`

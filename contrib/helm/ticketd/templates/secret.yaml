@@ -6,13 +6,15 @@
 {{- $users := dict }}
 {{- /* Helm may drop a setting that is null. The defaults are not in values.yaml, so that the chart
        notices when one would take the place of other permissions. */}}
-{{- range $user, $default := dict "app" "take read" "auditor" "read" "monitoring" "observe" }}
+{{- range $user, $default := dict "app" "take read lock" "auditor" "read" "monitoring" "observe" }}
 {{- if and (kindIs "map" $.Values.users) (not (hasKey $.Values.users $user)) }}
 {{- $line := get $known "access" | b64dec | regexFind (printf "(?m)^%s .*" $user) }}
-{{- if and $line (ne $default (splitn " " 3 $line)._2) }}
+{{- $permissions := (splitn " " 3 $line)._2 | default $default }}
+{{- /* In a Secret from 1.3.0, `app` lacks `lock`. An upgrade gives no token more permissions. */}}
+{{- if not (has $permissions (list $default (trimSuffix " lock" $default))) }}
 {{- fail (printf "users.%s is no longer set, so its token would get the permissions %q. Set it to the permissions that you want, or remove the user with --set users.%s=" $user $default $user) }}
 {{- end }}
-{{- $_ := set $users $user $default }}
+{{- $_ := set $users $user $permissions }}
 {{- end }}
 {{- end }}
 {{- range $user, $permissions := .Values.users }}
