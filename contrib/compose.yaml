@@ -1,9 +1,9 @@
 # A cluster of three nodes on one machine. See docs/installing.md, "Containers". In a clone:
 #
 #   docker compose -f contrib/compose.yaml up -d
-#   curl -sf --retry 9 --retry-all-errors http://127.0.0.1:8000/readyz
-#   curl -X PUT -d 'format=INV-{number:5}' http://127.0.0.1:8000/series/invoices
-#   curl -X PUT "http://127.0.0.1:8000/series/invoices/refs/$(cat /proc/sys/kernel/random/uuid)"
+#   docker compose -f contrib/compose.yaml exec tickets-1 ticketd found    # only the first time
+#   token=$(docker compose -f contrib/compose.yaml exec -T tickets-1 head -n 1 /key/app.token)
+#   curl -u "app:$token" -X POST http://127.0.0.1:8000/seq/events
 name: ticketd
 
 x-node: &node
@@ -14,15 +14,16 @@ x-node: &node
   environment:
     TICKETD_CLUSTER: tickets-1:9000,tickets-2:9000,tickets-3:9000
     TICKETD_CLUSTER_KEY: /key/cluster.key
+    TICKETD_ACCESS: /key/access
     # Clients outside of Compose's network could not follow a redirect to the leader.
     TICKETD_REDIRECT: proxy
-    # Add this once the cluster is running, so that empty volumes can never start over at 1.
-    # TICKETD_FOUND: "no"
+    # Without --build, the image may be that of 1.3.0, whose empty nodes would start a cluster.
+    TICKETD_FOUND: "no"
   read_only: true
   restart: unless-stopped
 
 services:
-  # Builds the image, and creates the cluster key at the first start.
+  # Builds the image, and creates the cluster key and the user `app` at the first start.
   key:
     image: ticketd
     pull_policy: never
@@ -30,7 +31,12 @@ services:
     entrypoint:
       - sh
       - -ec
-      - cd /var/lib/ticketd; test -s cluster.key || ticketd key > cluster.key
+      - |
+        umask 077
+        cd /var/lib/ticketd
+        test -s cluster.key || ticketd key > cluster.key
+        test -s app.token || ticketd token app > app.token
+        test -s access || sed -n '2s/take read.*/take read lock observe/p' app.token > access
     healthcheck: {disable: true}
     volumes: ["key:/var/lib/ticketd"]
   tickets-1:

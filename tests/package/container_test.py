@@ -1,5 +1,6 @@
 #!/usr/bin/python3
-"""Builds the image of a release on a bare Debian 13, and runs the services of the Compose file.
+"""Builds the image of a release on a bare Debian 13, and runs it as docs/installing.md says: with
+the Compose file, and with `docker run`.
 
 The build also checks that the program compiles with that system's GCC and libraries, and with the
 unsigned char of arm64. It does not optimize, which would take twice as long.
@@ -7,15 +8,19 @@ unsigned char of arm64. It does not optimize, which would take twice as long.
 No container engine is needed. Buildah runs the steps of the Dockerfile in a chroot, and each
 service gets namespaces of its own, on a read-only root."""
 
+import argparse
 import itertools
 import json
 import os
+import re
+import shlex
 import shutil
 import signal
 import subprocess
 import sys
 import tempfile
 import unittest
+import urllib.error
 import urllib.request
 from pathlib import Path
 
@@ -92,7 +97,7 @@ class Image:  # pylint: disable=too-few-public-methods
 
 
 class Container:
-    """Runs a service of the Compose file at 10.77.0.<number>."""
+    """Runs a service in the format of the Compose file at 10.77.0.<number>."""
 
     _links = itertools.count()
 
@@ -130,13 +135,18 @@ class Container:
     def is_healthy(self) -> bool:
         return self.run(*self._image.config["Healthcheck"]["Test"][1:]).returncode == 0
 
-    def take(self) -> str:
-        """Takes a number at the published port. Does not follow a redirect."""
-        (mapping,) = self._service["ports"]
-        url = f"http://{self.address}:{mapping.split(':')[-1]}/"
-        with urllib.request.urlopen(url, data=b"", timeout=20) as response:
-            assert response.url == url, f"redirected to {response.url}"
-            return response.read().decode()
+    def post(self, path: str, token: str = "") -> str:
+        """Sends a request to the published HTTP port. Returns the body, or the status of a
+        refusal. Does not follow a redirect."""
+        url = f"http://{self.address}:{self._service['ports'][-1].split(':')[-1]}/{path}"
+        headers = {"Authorization": f"Bearer {token}"} if token else {}
+        request = urllib.request.Request(url, b"", headers)
+        try:
+            with urllib.request.urlopen(request, timeout=20) as response:
+                assert response.url == url, f"redirected to {response.url}"
+                return response.read().decode()
+        except urllib.error.HTTPError as refusal:
+            return str(refusal)
 
     def stop(self) -> int:
         """Works like `docker stop`. Returns the exit code."""
@@ -144,7 +154,27 @@ class Container:
         return self.process.wait(20)
 
 
-class Compose(unittest.TestCase):
+def documented(words: str) -> str:
+    """Returns the block of commands in the manual that has these words."""
+    page = (ROOT / "docs/installing.md").read_text("utf-8").replace("\\\n", "")
+    (block,) = [each for each in re.findall(r"(?m)(?:^    .*\n)+", page) if words in each]
+    return block
+
+
+def service_of(command: str) -> dict:
+    """Translates a `docker run` of a node."""
+    parser = argparse.ArgumentParser()
+    parser.add_argument("-d", action="store_true")
+    for option in ("--name", "--hostname", "--restart", "image"):
+        parser.add_argument(option)
+    for option in ("-p", "-v", "-e"):
+        parser.add_argument(option, action="append")
+    given = parser.parse_args(shlex.split(command.replace("$PWD/", "")))
+    return {"ports": given.p, "volumes": given.v,
+            "environment": dict(each.split("=") for each in given.e)}
+
+
+class Containers(unittest.TestCase):
     def setUp(self) -> None:
         require_mmdebstrap()
         packages.require("buildah", "buildah")
@@ -165,36 +195,83 @@ class Compose(unittest.TestCase):
                         "link set bridge up"):
             subprocess.run(["ip", *command.split()], check=True)
         (self.image.root / "etc/hosts").write_text("127.0.0.1 localhost\n" + "".join(
-            f"10.77.0.{number} {name}\n" for number, name in enumerate(self.services, 1)), "ascii")
+            f"10.77.0.{number} tickets-{number} tickets-{number}.example\n"
+            for number in (1, 2, 3)), "ascii")
 
-    def start(self, name: str) -> Container:
-        container = Container(self.image, self.services[name],
-                              list(self.services).index(name) + 1, self.directory)
+    def start(self, service: dict, number: int, volumes: Path) -> Container:
+        container = Container(self.image, service, number, volumes)
         self.addCleanup(container.process.wait)
         self.addCleanup(container.process.kill)
         return container
 
-    def start_all(self) -> list[Container]:
-        """Works like `docker compose up --wait`."""
-        self.assertEqual(0, self.start("key").process.wait(20))
-        nodes = [self.start(name) for name in self.services if name != "key"]
+    def compose_up(self) -> list[Container]:
+        self.assertEqual(0, self.start(self.services["key"], 4, self.directory).process.wait(20))
+        return [self.start(self.services[f"tickets-{number}"], number, self.directory)
+                for number in (1, 2, 3)]
+
+    @staticmethod
+    def await_health(nodes: list[Container]) -> None:
         for node in nodes:
             wait_until(node.is_healthy, f"{node.address} to be healthy", 30)
+
+    def await_cluster(self, nodes: list[Container]) -> None:
+        self.await_health(nodes)
         for node in nodes:
             wait_until(lambda node=node: "healthy: 3 of 3" in node.run(
                 "ticketd", "status", "--check").stdout, "three voters", 30)
-        return nodes
 
-    def test_three_containers_form_a_cluster_and_keep_their_data(self) -> None:
-        nodes = self.start_all()
-        key = (self.directory / "key/cluster.key").read_bytes()
-        self.assertEqual(["1", "2", "3"], [node.take() for node in nodes])
+    def found(self, nodes: list[Container]) -> None:
+        """Checks that the empty nodes wait, and starts their cluster."""
+        self.await_health(nodes)
+        wait_until(lambda: "ticketd found" in nodes[0].run("ticketd", "status").stderr,
+                   "the nodes to ask for `ticketd found`", 30)
+        self.assertEqual("the new cluster is open\n", nodes[0].run("ticketd", "found").stdout)
+        self.await_cluster(nodes)
+
+    def assert_only_the_token_gets_ids_and_locks(self, node: Container, token: str) -> None:
+        for path in ("seq/events", "lock/job?owner=me"):
+            self.assertEqual("HTTP Error 401: Unauthorized", node.post(path))
+            self.assertRegex(node.post(path, token), r"^\d+$")
+
+    def check_compose(self) -> None:
+        nodes = self.compose_up()
+        self.found(nodes)
+        secrets = {file: file.read_bytes() for file in (self.directory / "key").iterdir()}
+        token = nodes[0].run("head", "-n", "1", "/key/app.token").stdout.strip()
+        self.assert_only_the_token_gets_ids_and_locks(nodes[1], token)
+        self.assertEqual(["1", "2", "3"], [node.post("", token) for node in nodes])
         self.assertIn("Read-only file system", nodes[0].run("touch", "/tmp/file").stderr)
         self.assertEqual([0, 0, 0], [node.stop() for node in nodes])
 
-        self.assertEqual(["4", "5", "6"], [node.take() for node in self.start_all()])
-        self.assertEqual(key, (self.directory / "key/cluster.key").read_bytes())
+        nodes = self.compose_up()
+        self.await_cluster(nodes)
+        self.assertEqual(["4", "5", "6"], [node.post("", token) for node in nodes])
+        self.assertEqual(secrets, {file: file.read_bytes() for file in secrets})
+        self.assertEqual([0, 0, 0], [node.stop() for node in nodes])
+
+    def check_docker_run(self) -> None:
+        program = f"chroot --userspec=990:990 {self.image.root} ticketd"
+        preparation, _, options = documented("docker run -d").partition("docker run")
+        script = documented("docker run --rm ticketd key") + preparation
+        subprocess.run(["sh", "-ec", script.replace("docker run --rm ticketd", program)],
+                       cwd=self.directory, check=True)
+        nodes = []
+        for number in (1, 2, 3):
+            machine = self.directory / f"machine-{number}"
+            machine.mkdir()
+            (machine / "secrets").symlink_to(self.directory / "secrets")
+            nodes.append(self.start(service_of(options), number, machine))
+        self.found(nodes)
+        token = (self.directory / "app.token").read_text("ascii").split()[0]
+        self.assert_only_the_token_gets_ids_and_locks(nodes[0], token)
+
+    def test_the_image_runs_closed_clusters_that_begin_only_on_request(self) -> None:
+        """This is one test, because building the image takes long."""
         self.assertFalse((self.image.root / "usr/bin/g++").exists())
+        self.assertTrue(list(self.image.root.glob("usr/lib/*/gconv/CP1252.so")),
+                        "--encoding needs the gconv modules")
+        self.check_compose()
+        self.check_docker_run()
 
 
 if __name__ == "__main__":
