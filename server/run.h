@@ -90,8 +90,8 @@ struct NodeOptions {
   raft::Micros verify_interval = 86'400'000'000;
   /// The --cluster list: peer addresses of all nodes, including this one. May be empty.
   std::vector<std::string> cluster;
-  /// If true, the node founds a new cluster when all nodes on the list are empty.
-  bool found = true;
+  /// Whether an empty node may found a cluster. If unset, only Begin::How::kStart founds one.
+  std::optional<bool> found;
   /// Delay between the stop signal and the start of the shutdown.
   std::chrono::seconds shutdown_delay{0};
   /// Requests that take at least this long are logged. 0 disables this log.
@@ -117,13 +117,15 @@ struct Begin {
   bool learner = false;
   /// For kStart and kJoin: true if existing data in the directory is destroyed first.
   bool force = false;
+  /// For kStart: true if the node founds its cluster without listening for old members first.
+  bool at_once = false;
   /// Advice to append to the error if the directory contains no node, or if a Redis `contact` names
   /// no leader. Begins with a space, or is empty.
   std::string advice{};
   /// True if this program has replaced one that met damage (store::restart()).
   bool follows_damage = false;
-  /// True for a start line of tidwall's ticketd, which is used for every start. kStart then founds
-  /// a cluster only if there is no sign of an old one, and `contact` is a Redis address.
+  /// True for a start line of tidwall's ticketd, which is used for every start. `contact` is then a
+  /// Redis address.
   bool is_go_line = false;
   /// The --dir of such a line, which may also hold other nodes. Empty if it is not used.
   std::string parent{};

@@ -7,6 +7,8 @@
 #include "cli/console.h"
 #include "cli/rpc/local_node.h"
 #include "cli/rpc/membership.h"
+#include "store/files/file.h"
+#include "store/files/layout.h"
 #include "store/files/permissions.h"
 #include "store/offline/as_owner.h"
 
@@ -156,7 +158,11 @@ Status destroy_locked(store::DirectoryLock lock, const Leaver& leaver) {
     return Error{"it now belongs to a different node, " + node_name(owner.node) + ", incarnation " +
                  std::to_string(owner.incarnation.value)};
   }
-  return store::destroy(std::move(lock));
+  // Mark the directory first. Until its data is gone, the node knows that it was a member.
+  const Result<store::File> mark = store::File::open(
+      store::in_directory(lock.path(), store::kLeftFile), store::File::Mode::kCreate);
+  const Status marked = mark ? store::sync_directory(lock.path()) : mark.error();
+  return marked ? store::destroy(std::move(lock)) : marked;
 }
 
 /// Waits until the process of the removed node has ended, then destroys its data.

@@ -95,6 +95,8 @@ int run(const RunCommand& command, const ReadAgain& read_again) {
     const bool is_daemon = command.daemonize && !forks;
     return run_here(command, read_again, std::move(pid_file), is_daemon ? log_file : "", [] {});
   }
+  const bool may_wait = command.begin.how == server::Begin::How::kByList &&
+                        command.node.found != true && !store::holds_data(path);
   std::error_code fault;
   std::filesystem::create_directories(path, fault);
   if (fault) {
@@ -112,6 +114,9 @@ int run(const RunCommand& command, const ReadAgain& read_again) {
   if (code && *code == store::kFatalExit) code = run_in_background(log_file, child);
   if (!code) return fail(code.error());
   if (*code == server::kExitOk && !command.next_start.empty()) print_note(command.next_start);
+  if (*code == server::kExitOk && may_wait) {
+    print_note("this empty node waits for its cluster. A new cluster needs `ticketd found` once");
+  }
   return *code;
 }
 

@@ -14,6 +14,9 @@ constexpr CommandRow kCommands[] = {
 directory already contains the node with this id, it resumes; if it contains a different one, the
 command refuses. --force destroys the data first.
 
+An empty node first listens for four election timeouts, and at least 2 s. If a member of an existing
+cluster calls, the node has lost its data, and joins that cluster again.
+
   ticketd start --id 1 -P store1
   ticketd start --id 1 --host 0.0.0.0 --advertise tickets-1.example --path /var/lib/ticketd
 )"},
@@ -28,7 +31,7 @@ copy of everything but never votes; joining again without --learner makes it a v
   ticketd join tickets-1.example:9000 --id 4 --learner --path /var/lib/ticketd
 )"},
     {CommandName::kFound, "found", "", "let the empty nodes of --cluster start a new cluster",
-     R"(Nodes with --found no never start a new cluster by themselves, so lost disks cannot make
+     R"(Nodes with a --cluster list never start a new cluster by themselves, so lost disks cannot make
 the numbers start over. This command lets them do it once. It waits until all nodes of --cluster
 run, and returns when the cluster is open. If a node has data, it changes nothing.
 

@@ -50,8 +50,9 @@ struct Fields {
 using Field =
     std::variant<bool*, std::string*, std::vector<std::string>*, std::uint16_t*, std::uint64_t*,
                  std::chrono::seconds*, std::chrono::milliseconds*, std::optional<std::uint16_t>*,
-                 std::optional<std::uint64_t>*, std::optional<Address>*, Durability*,
-                 http::RedirectMode*, server::Tls*, LogOptions::Level*, LogOptions::Format*>;
+                 std::optional<std::uint64_t>*, std::optional<Address>*, std::optional<bool>*,
+                 Durability*, http::RedirectMode*, server::Tls*, LogOptions::Level*,
+                 LogOptions::Format*>;
 
 /// The values that an option accepts.
 struct Accepted {

@@ -153,10 +153,10 @@ inline constexpr OptionRow kOptions[] = {
      "never switch to a newer log format automatically; wait for `ticketd upgrade`"},
     {kNode, "cluster", 0, "HOST:PORT", nullptr, FIELD(node.cluster, .repeats = true),
      "peer addresses of all nodes, including this one, separated by commas. Use the same list on "
-     "every node. Nodes without data create the cluster, or join it if it exists"},
-    {kNode, "found", 0, "ANSWER", "yes", FIELD(node.found, .choices = "yes no"),
-     "whether nodes without data may create a new cluster from --cluster: yes or no. Set this to "
-     "no after the first start, so that numbers cannot start over if all disks are lost"},
+     "every node. Nodes without data join the cluster, or wait for `ticketd found`"},
+    {kNode, "found", 0, "ANSWER", nullptr, FIELD(node.found, .choices = "yes no"),
+     "yes: empty nodes of --cluster start a new cluster without `ticketd found`, also after they "
+     "have lost their disks. no: not even `start` begins one"},
     {kNode, "shutdown_delay", 0, "TIME", "0", FIELD(node.shutdown_delay),
      "after SIGTERM, serve for this long while /readyz returns 503, so that load balancers notice "
      "first"},
@@ -199,6 +199,8 @@ inline constexpr OptionRow kOptions[] = {
      "write the process id to this file while the node is running"},
     {membership(only(kStart, kJoin)), "force", 0, nullptr, nullptr, FIELD(begin.force),
      "destroy the data in the directory first"},
+    {membership(only(kStart)), "at_once", 0, nullptr, nullptr, FIELD(begin.at_once),
+     "for tests: do not first listen for the members of an existing cluster"},
     {membership(only(kJoin, kSeries)), "replace", 0, nullptr, nullptr, FIELD(begin.replace),
      "join: take over the id of a member whose data is lost for good. series import: start over, "
      "with the options of create"},

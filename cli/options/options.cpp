@@ -81,6 +81,9 @@ RunCommand run_command(Values& values) {
       values.wrong("join: " + contact.error().message);
     }
   }
+  if (begin.how == server::Begin::How::kStart && begin.force && command.node.found == false) {
+    values.wrong("--force would start a new cluster, which `found = no` forbids: add --found yes");
+  }
   if (!given.has("id")) {
     values.wrong(std::string(row_of(given.command).word) +
                  " needs --id ID: a number that no other node in the cluster has");
@@ -177,7 +180,7 @@ Command status_command(Values& values) {
   const Given& given = values.given;
   if (!given.flag("live")) {
     return StatusCommand{target(values), values.is_json(), given.flag("check"),
-                         given.has("cluster") && values.fields.node.found};
+                         given.has("cluster") && values.fields.node.found == true};
   }
   for (const Option other : {Option("output"), Option("check")}) {
     if (given.has(other)) values.wrong("--live cannot be combined with " + spelled(other));

@@ -78,7 +78,7 @@ std::string SuggestedCommands::beginning() const {
   if (is_service_) {
     return " To let the service create or join a cluster, add this line to " + service_file_ +
            " on every node, with the addresses of all nodes: cluster = "
-           "HOST:PORT,HOST:PORT,HOST:PORT";
+           "HOST:PORT,HOST:PORT,HOST:PORT. A new cluster then needs `ticketd found` once";
   }
   std::string advice;
   if (!service_file_.empty()) {

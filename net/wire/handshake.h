@@ -92,7 +92,7 @@ struct Refused {
 
 /// First frame from a node that searches for the nodes on its --cluster list.
 struct Probe {
-  /// Set by `ticketd found`. Lets an empty node start a new cluster now, despite `--found no`.
+  /// Set by `ticketd found`. Lets an empty node start a new cluster now.
   bool permits_founding = false;
 
   bool operator==(const Probe&) const = default;

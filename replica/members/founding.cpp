@@ -150,14 +150,17 @@ Verdict decide_empty(const ListedNode& node, const View& view, std::size_t place
                     " to be started with the same --cluster list as this node");
   }
   if (const auto silent = view.silent_one()) {
-    return wait_for(view.silent(*silent) + " to start a new cluster");
+    return wait_for(view.silent(*silent) +
+                    (node.may_found ? " to start a new cluster"
+                                    : ", which may have data. If this is the first start of the "
+                                      "cluster, start all nodes, and run `ticketd found`"));
   }
   if (const auto shared = view.shared_one()) return wait_for_own_address(view, *shared);
   if (!node.may_found) {
     return wait_for(
         "a member with data: all nodes on the --cluster list are empty. A new cluster would start "
-        "its numbers at 1 again, so `--found no` prevents this node from creating one. If disks "
-        "were lost, restore a backup. Only for the first start, run `ticketd found`");
+        "its numbers at 1 again. If volumes are missing, mount them, or restore a backup. Only for "
+        "the first start, run `ticketd found` with the nodes' --config or --cluster");
   }
   if (place > 0) return wait_for(view.address(0) + " to start a new cluster");
   return {Act::kFound, {}, place};

@@ -13,6 +13,8 @@
 #include "net/client.h"
 #include "replica/members/joining.h"
 #include "services/ticket/command.h"
+#include "store/files/file.h"
+#include "store/files/layout.h"
 #include "store/files/permissions.h"
 
 namespace ticketd::server {
@@ -113,7 +115,9 @@ Result<store::DirectoryLock> take_directory(const std::string& path, const Begin
 Result<store::DirectoryLock> start_over(store::DirectoryLock lock) {
   const std::string path = lock.path();
   logger::warn("--force: destroying the data in {}", path);
-  if (auto destroyed = store::destroy(std::move(lock)); !destroyed) return destroyed.error();
+  Status destroyed = store::destroy(std::move(lock));
+  if (destroyed) destroyed = store::remove_file(store::in_directory(path, store::kLeftFile));
+  if (!destroyed) return destroyed.error();
   return take(path);
 }
 

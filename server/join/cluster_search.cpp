@@ -1,5 +1,6 @@
 #include "server/join/cluster_search.h"
 
+#include <algorithm>
 #include <array>
 #include <asio/ip/tcp.hpp>
 #include <chrono>
@@ -34,8 +35,30 @@ Result<std::string> ask_redis_for_leader(const Begin& begin) {
   }
 }
 
+raft::Micros time_to_listen(const NodeOptions& options, const Begin& begin) {
+  // No member can know a port that the system has only just chosen.
+  if (begin.at_once || options.raft_port == 0) return 0;
+  // If this machine was dead, a member's attempt may have begun just before it returned. The name
+  // lookup and the attempts at an IPv6 and an IPv4 address may take one election timeout each, and
+  // the backoff half of one (net/peer_link.cpp). The minimum is for members that are far away.
+  constexpr raft::Micros kElectionTimeouts = 4;
+  constexpr raft::Micros kListenMin = 2'000'000;
+  return std::max(kListenMin, kElectionTimeouts * options.election_timeout);
+}
+
 Status check_may_found(const NodeOptions& options, const Begin& begin) {
-  if (!options.found) return Error{"`found = no` forbids a new cluster"};
+  if (options.found == false) {
+    return Error{
+        "`found = no` forbids a new cluster. If the volume is missing, mount it. Only for the very "
+        "first start, add --found yes"};
+  }
+  if (const std::string left = store::in_directory(options.path, store::kLeftFile);
+      store::exists(left)) {
+    return Error{"the node in " + options.path +
+                 " has left its cluster, whose numbers a new one would repeat. If you want a new "
+                 "cluster, delete " +
+                 left};
+  }
   for (const std::string& name : store::list_directory(begin.parent)) {
     const std::string directory = store::in_directory(begin.parent, name);
     if (store::exists(store::in_directory(directory, store::kMemberFile))) {

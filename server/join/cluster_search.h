@@ -1,4 +1,4 @@
-// Finds the cluster of an empty node whose start line names no peer address (Begin::is_go_line).
+// Finds the cluster of an empty node whose start line names no peer address.
 #pragma once
 
 #include <string>
@@ -11,6 +11,9 @@ namespace ticketd::server {
 /// Asks the Redis port at `begin.contact` for the leader's peer address. Blocks until there is one,
 /// and fails only if the port needs a token.
 Result<std::string> ask_redis_for_leader(const Begin& begin);
+
+/// Returns how long an empty node listens for the members of an old cluster before it founds one.
+raft::Micros time_to_listen(const NodeOptions& options, const Begin& begin);
 
 /// Fails if the node must not found a cluster although no member calls it.
 Status check_may_found(const NodeOptions& options, const Begin& begin);

@@ -59,7 +59,7 @@ ListEntry::ListEntry(const NodeOptions& options, const PeerSecurity& security,
   node_.self.process = process;
   node_.self.founders = options.cluster;
   node_.place = own_list_index(options);
-  node_.may_found = options.found;
+  node_.may_found = options.found == true;
 }
 
 void ListEntry::wait_for(const std::string& reason) {
@@ -82,7 +82,7 @@ std::vector<replica::ProbeResult> ListEntry::probe(const std::vector<std::string
 }
 
 Status ListEntry::check_protection() {
-  if (!is_exposed(options_) || !options_.found) return {};
+  if (!is_exposed(options_) || options_.found != true) return {};
   for (const replica::ProbeResult& each : probe(options_.cluster)) {
     if (each.answer && each.answer->state != State::kEmpty) return {};
   }
@@ -117,7 +117,7 @@ Result<replica::Verdict> ListEntry::next_step() {
     std::vector<replica::ProbeResult> results = probe(options_.cluster);
     const bool settled = results.size() > 1 || is_settled(results.front());
     const bool is_permitted = take_permission_();
-    node_.may_found = options_.found || is_permitted;
+    node_.may_found = options_.found == true || is_permitted;
     replica::Verdict verdict = replica::decide_by_list(node_, results);
     if (verdict.act == replica::Verdict::Act::kFound && is_permitted && is_exposed(options_)) {
       return unprotected();

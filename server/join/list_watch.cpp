@@ -59,10 +59,7 @@ std::vector<std::string> ListWatch::list_to_probe() {
   if (led) leader_seen_at_ = replica_.now();
   const net::Probed self = callbacks_.self();
   if (std::exchange(awaits_opening_, self.state != State::kOpen) && !awaits_opening_) {
-    logger::info("the cluster is open{}",
-                 options_.found ? ". Now add `found = no` to the configuration. Otherwise the "
-                                  "nodes would start a new cluster if they all lost their volumes"
-                                : "");
+    logger::info("the cluster is open");
   }
   probed_.clear();
   if (self.state == State::kClosed) return self.founders;

@@ -1,8 +1,8 @@
 #include "server/join/member_disk.h"
 
-#include <algorithm>
 #include <asio/post.hpp>
 #include <chrono>
+#include <limits>
 #include <thread>
 #include <utility>
 
@@ -61,8 +61,7 @@ Status MemberDisk::take_step(StartStep step) {
     case StartStep::kRefuse:
       return refuse();
     case StartStep::kFound:
-      if (begin_.is_go_line) return found_unless_called();
-      return found_cluster(*disk_, begin_.node, addresses_, {});
+      return found_unless_called();
     case StartStep::kApply:
       return join();
     case StartStep::kFollowList:
@@ -120,35 +119,54 @@ Status MemberDisk::refuse() {
   return Error{disk_->opened().exclusion};
 }
 
-/// Members keep dialing a node that has lost its data, at least twice per election timeout. If one
-/// does, the node joins instead of exiting, because a supervisor would restart it until none does.
+/// Members keep dialing a node that has lost its data. If one does, the node joins instead of
+/// exiting, because a supervisor would restart it until none does.
 Status MemberDisk::found_unless_called() {
-  constexpr raft::Micros kRound = 100'000;
-  constexpr raft::Micros kListenMin = 2'000'000;
-  const raft::Micros listen_time = std::max(kListenMin, 2 * options_.election_timeout);
-  logger::info("{} has no node: listening for members of an existing cluster", options_.path);
-  std::optional<net::Hello> call;
-  for (unsigned round = 0; !call; ++round) {
-    if (round == listen_time / kRound) {
-      const Status allowed = check_may_found(options_, begin_);
-      if (allowed) {
-        logger::warn("starting a new cluster: tickets begin at 1. Add --found no from now on");
-        return found_cluster(*disk_, begin_.node, addresses_, {});
-      }
-      const std::string awaited = "a member to call, because " + allowed.error().message;
-      logger::warn("waiting for {}. Start the other nodes, or add --join", awaited);
-      callbacks_.waits(awaited);
-      callbacks_.needs_others();
-    }
-    run_blocking_([&] { std::this_thread::sleep_for(std::chrono::microseconds(kRound)); });
-    call = callbacks_.early_hello();
+  const raft::Micros listen_time = time_to_listen(options_, begin_);
+  if (listen_time > 0) {
+    logger::info("{} has no node: listening for members of an existing cluster for {} ms",
+                 options_.path, listen_time / 1'000);
   }
+  if (listen_for_call(listen_time)) return join_caller();
+  const Status allowed = check_may_found(options_, begin_);
+  if (allowed) {
+    logger::info("starting a new cluster: tickets begin at 1");
+    return found_cluster(*disk_, begin_.node, addresses_, {});
+  }
+  if (!begin_.is_go_line) {
+    destroy();
+    return Error{"no cluster was started, because " + allowed.error().message};
+  }
+  // This line is used for every start, so the other nodes may start later.
+  const std::string awaited = "a member to call, because " + allowed.error().message;
+  logger::warn("waiting for {}. Otherwise start the other nodes, or add --join", awaited);
+  callbacks_.waits(awaited);
+  callbacks_.needs_others();
+  listen_for_call(std::numeric_limits<raft::Micros>::max());
   callbacks_.waits("");
-  const std::string known = "the member at " + call->addresses.peer +
-                            " knows this address as node " + std::to_string(call->to.node.value);
-  if (call->to.node != begin_.node) return Error{known + ": correct --id or --raddr"};
+  return join_caller();
+}
+
+/// Counts rounds instead of reading the clock, so that a pause of the process does not count.
+bool MemberDisk::listen_for_call(raft::Micros time) {
+  constexpr raft::Micros kRound = 100'000;
+  for (raft::Micros spent = 0; spent < time && !callbacks_.early_hello(); spent += kRound) {
+    run_blocking_([&] { std::this_thread::sleep_for(std::chrono::microseconds(kRound)); });
+  }
+  return callbacks_.early_hello().has_value();
+}
+
+Status MemberDisk::join_caller() {
+  const net::Hello call = callbacks_.early_hello().value();
+  const std::string id = std::to_string(call.to.node.value);
+  const std::string known =
+      "the member at " + call.addresses.peer + " knows this address as node " + id;
+  if (call.to.node != begin_.node) {
+    destroy();
+    return Error{known + ": correct --id or " + (begin_.is_go_line ? "--raddr" : "--raft-port")};
+  }
   logger::warn("{}, whose data is lost: joining its cluster again", known);
-  return apply(call->addresses.peer, true);
+  return apply(call.addresses.peer, true);
 }
 
 Status MemberDisk::join() {

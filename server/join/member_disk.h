@@ -87,6 +87,8 @@ class MemberDisk {
   Status take_step(replica::StartStep step);
   Status refuse();
   Status found_unless_called();
+  bool listen_for_call(raft::Micros time);
+  Status join_caller();
   Status apply(const std::string& contact, bool replace);
   Status join();
   Status repair();

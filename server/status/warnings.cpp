@@ -153,8 +153,8 @@ std::vector<std::string> learner_notes(const StatusView& view) {
 std::string founding_note(const StatusView& view) {
   const bool is_open = view.leader && view.leader->closed.empty();
   if (!is_open || !view.may_found) return {};
-  return "if all nodes lost their volumes, numbers would start again at 1: to prevent that, put "
-         "`found = no` into the configuration of each node";
+  return "remove `found = yes` from the configuration of each node: if all nodes lost their "
+         "volumes, it would make the numbers start again at 1";
 }
 
 std::vector<std::string> warnings_of(const StatusView& view, std::uint64_t now_s) {

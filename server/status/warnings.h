@@ -29,8 +29,7 @@ std::vector<std::string> copy_notes(const std::vector<MemberRow>& members);
 /// Returns a sentence for each permanent learner that is silent or does not keep up.
 std::vector<std::string> learner_notes(const StatusView& view);
 
-/// Returns advice to set `found = no`, or an empty string if none is needed. That setting keeps the
-/// nodes from starting a second cluster if they all lose their volumes.
+/// Returns advice to remove `found = yes` from an open cluster, or an empty string.
 std::string founding_note(const StatusView& view);
 
 /// Returns one sentence per problem, without a final period. Omits problems that health_of()

@@ -32,6 +32,9 @@ inline constexpr std::string_view kNewMemberFile = "member.new";
 /// See fence_file.h. Releases before 1.2 ignore it.
 inline constexpr std::string_view kFenceFile = "fence";
 inline constexpr std::string_view kNewFenceFile = "fence.new";
+/// An empty file that `ticketd leave` leaves behind, so that the node's start line founds no
+/// cluster. It outlives the node's other files.
+inline constexpr std::string_view kLeftFile = "left";
 /// A directory with the damaged database and journal, until a repair is complete.
 inline constexpr std::string_view kDamagedDirectory = "damaged";
 /// Reserves disk space. If the disk is full when a node starts, this file is deleted to make room

@@ -164,9 +164,10 @@ TEST_CASE("unusual but valid node options are accepted, such as port 0 or host 0
   parsed<RunCommand>("--election-timeout 99 --heartbeat 33");
 }
 
-TEST_CASE("'status --cluster' assumes that nodes may create a cluster, unless --found is no") {
+TEST_CASE("'status --cluster' assumes that nodes may create a cluster only if --found is yes") {
   CHECK_FALSE(parsed<StatusCommand>("status --check").may_found);
-  CHECK(parsed<StatusCommand>("status --check --cluster a:1,b:1").may_found);
+  CHECK_FALSE(parsed<StatusCommand>("status --check --cluster a:1,b:1").may_found);
+  CHECK(parsed<StatusCommand>("status --check --cluster a:1,b:1 --found yes").may_found);
   CHECK_FALSE(parsed<StatusCommand>("status --check --cluster a:1,b:1 --found no").may_found);
 }
 

@@ -284,7 +284,7 @@ class WithoutFile(ProcessTest):
         node = self.node()
         key = node.directory.with_name("key")
         key.write_text(ticketd("key").out, "utf-8")
-        node.rejoin("--cluster", node.peer, "--cluster-key", key, *options)
+        node.rejoin("--cluster", node.peer, "--found", "yes", "--cluster-key", key, *options)
         wait_until(lambda: curl(node.url + "readyz").status == 200, "an open cluster")
         return node
 

@@ -21,6 +21,7 @@ from support.users import Users
 NO_NAMES = isolation.enter_namespaces(network=True, mounts=True)
 
 FOUNDS = "starting a new cluster"
+MAY_FOUND = ("--found", "yes")
 
 
 def readiness(node):
@@ -46,10 +47,11 @@ class ListTest(ProcessTest):
 
     def run_nodes(self, cluster, *node_ids, options=()):
         """Starts nodes with one --cluster list and the same options. Only their ports and
-        directories differ."""
+        directories differ. They may found a cluster, unless the options say otherwise."""
         peers = ",".join(node.peer for node in cluster.nodes.values())
+        found = () if "--found" in options else MAY_FOUND
         for node_id in node_ids or cluster.nodes:
-            cluster[node_id].rejoin("--cluster", peers, *options, wait=False)
+            cluster[node_id].rejoin("--cluster", peers, *found, *options, wait=False)
 
     def wait_open(self, cluster):
         wait_until(lambda: all(readiness(node) == (200, "ok\n") for node in cluster.running),
@@ -201,7 +203,8 @@ class OneCommand(ListTest):
         cluster[1].wait_line("set it with --advertise-peer")
         for number in (1, 2):
             cluster[1].kill()
-            cluster[1].rejoin("--cluster", mapped, "--advertise-peer", mapped, wait=False)
+            cluster[1].rejoin("--cluster", mapped, "--advertise-peer", mapped, *MAY_FOUND,
+                              wait=False)
             self.wait_open(cluster)
             self.assertEqual(number, ticket(cluster[1]))
 
@@ -273,12 +276,6 @@ class OneCommand(ListTest):
         cluster.wait_voters(1, 2)
         self.assertEqual(2, ticket(cluster[2]))
 
-    def test_nodes_without_data_keep_waiting_if_bootstrapping_is_disabled(self):
-        cluster = self.new_list(2)
-        self.run_nodes(cluster, options=["--found", "no"])
-        cluster[1].wait_line("waiting for a member with data: .*--found no")
-        cluster[2].wait_line("waiting for a member with data: .*--found no")
-
     def test_an_unprotected_cluster_is_bootstrapped_only_if_open_access_is_allowed(self):
         cluster = self.new_list(1, host="0.0.0.0", advertise="127.0.0.1")
         self.run_nodes(cluster)
@@ -303,7 +300,7 @@ class OneCommand(ListTest):
             cluster.add(node_id, host=f"127.0.0.{node_id}")
         peers = ",".join(f"n{node.id}:{node.raft_port}" for node in cluster.nodes.values())
         for node in cluster.nodes.values():
-            node.rejoin("--cluster", peers, wait=False)
+            node.rejoin("--cluster", peers, *MAY_FOUND, wait=False)
         # The node keeps waiting for host names that do not resolve yet.
         cluster[2].wait_line("waiting for n1:.*name")
         hosts.write_text("127.0.0.1 n1\n127.0.0.2 n2\n127.0.0.3 n3\n", "ascii")
@@ -328,9 +325,9 @@ class OneCommand(ListTest):
         first, second = (cluster.add(node_id, host=f"127.0.0.{node_id}") for node_id in (1, 2))
         second.raft_port = first.raft_port
         shared = f"tickets:{first.raft_port}"
-        first.rejoin("--cluster", shared, wait=False)
+        first.rejoin("--cluster", shared, *MAY_FOUND, wait=False)
         wait_reason(first, f"to check whether {shared} leads to several nodes")
-        second.rejoin("--cluster", shared, wait=False)
+        second.rejoin("--cluster", shared, *MAY_FOUND, wait=False)
         for node, other in ((first, second), (second, first)):
             wait_reason(node, "leads to more than one node "
                               f"(it also leads to {other.host})")

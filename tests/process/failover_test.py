@@ -164,7 +164,7 @@ class Failover(ProcessTest):
                 name = kind.__name__.lower()
                 sockets[node, kind] = f"{cluster.directory}/{name}{node.id}.sock"
                 node.options += [f"--{name}-socket", sockets[node, kind]]
-            node.rejoin("--cluster", members, wait=False)
+            node.rejoin("--cluster", members, "--found", "yes", wait=False)
 
         def first_request(node, kind, path):
             deadline = time.monotonic() + 20 * SLOWDOWN

@@ -157,7 +157,7 @@ class Suggestions(ProcessTest):
     def test_a_403_without_an_access_file_names_the_command_for_a_series(self):
         cluster = self.new_cluster()
         node = cluster.add(1)
-        node.rejoin("--cluster", node.peer)
+        node.rejoin("--cluster", node.peer, "--found", "yes")
         wait_until(lambda: self.ask("PUT /series/a", node=node).status == 200, "a new series")
         action = self.suggestion(r"`ticketd series (\w+)`", "PUT /series/a/periods/1?last=5",
                                  node=node)

@@ -197,7 +197,7 @@ class Leaving(ProcessTest):
             self.assert_exit(0, self.leave(node))
             self.assertEqual(0, node.wait_exit())
             self.assertNotIn(node.id, cluster.members())
-            self.assertFalse(node.directory.exists() and any(node.directory.iterdir()))
+            self.assertEqual(["left"], [file.name for file in node.directory.iterdir()])
         last = cluster.leader()
         cluster.wait_voters(last.id)
         self.assertEqual(1, ticket(last))
@@ -208,7 +208,7 @@ class Leaving(ProcessTest):
         node.kill()
         self.assert_exit(0, self.leave(node))
         self.assertNotIn(node.id, cluster.members())
-        self.assertFalse(node.directory.exists() and any(node.directory.iterdir()))
+        self.assertEqual(["left"], [file.name for file in node.directory.iterdir()])
 
     def test_the_last_voter_cannot_leave(self):
         cluster = self.new_cluster(1)

@@ -125,7 +125,7 @@ class LateNames(ProcessTest):
     def run_nodes(self):
         peers = ",".join(f"n{node_id}:{PEER_PORT}" for node_id in self.cluster.nodes)
         for node in self.cluster.nodes.values():
-            node.rejoin("--cluster", peers, wait=False)
+            node.rejoin("--cluster", peers, "--found", "yes", wait=False)
 
     def wait_for_right_addresses(self):
         right = [(f"n{node_id}:{PEER_PORT}", f"n{node_id}:{HTTP_PORT}")

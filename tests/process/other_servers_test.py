@@ -46,7 +46,7 @@ class StartLines(ProcessTest):
         for node in self.others:
             node.run_until("names no leader", *options)
         self.first.run_until("an empty host means --host: listening on 127.0.0.1")
-        self.first.wait_line("warning .*begin at 1.*--found no")
+        self.first.wait_line("tickets begin at 1")
         self.cluster.wait_voters(1, 2, 3)
         self.assertEqual(1, self.first.ticket())
 
@@ -77,6 +77,16 @@ class StartLines(ProcessTest):
         self.first.http_port = isolation.free_port()
         self.first.run_until("asking .* to join", "--http_port", self.first.http_port)
         self.assertIn("waiting to be admitted", curl(f"{self.first.url}readyz").text)
+
+    def test_the_first_line_founds_no_cluster_after_its_node_has_left(self):
+        self.first.run_until(LEADING)
+        other = self.cluster.add(2).join(self.first)  # its directory is not in --dir
+        self.assert_exit(0, ticketd("leave", "--path", self.first.data))
+        self.assertEqual(0, self.first.wait_exit())
+        self.first.run_until("waiting for a member to call, because .* has left its cluster")
+        self.assertEqual(0, self.first.stop())
+        self.assertFalse(self.first.logged(LEADING))
+        self.assertEqual(1, ticket(other))
 
     def test_found_no_keeps_an_empty_node_waiting(self):
         for config in ("found = no\n", "found = no\npath = volume\n"):

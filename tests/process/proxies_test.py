@@ -34,7 +34,7 @@ class Proxies(ProcessTest):
             node.options += ["--cluster", ",".join(each.peer for each in nodes),
                              "--http-socket", node.directory.parent / f"{node.id}.sock",
                              *(f"--{name}={value}" for name, value in settings)]
-            node.rejoin(wait=False)
+            node.rejoin("--found", "yes", wait=False)
         self.wait_healthy(nodes[0])
         return nodes
 

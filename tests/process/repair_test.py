@@ -63,7 +63,8 @@ class Starts(ProcessTest):
         nodes = [cluster.add(node_id) for node_id in (1, 2, 3)]
         for node in nodes:
             node.security = ["--cluster-key", key]
-            node.rejoin("--cluster", ",".join(each.peer for each in nodes), wait=False)
+            node.rejoin("--cluster", ",".join(each.peer for each in nodes), "--found", "yes",
+                        wait=False)
         for node in nodes:
             node.wait_line("serving: ")
         self.assert_repairs(nodes[0])

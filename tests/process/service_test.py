@@ -200,7 +200,7 @@ class Service(ProcessTest):
 
         silent = f"{self.node.peer},127.0.0.1:{isolation.free_port()}"
         self.node.rejoin("--cluster", silent, wait=False)
-        self.node.wait_line("waiting for 127.0.0.1.* to start a new cluster")
+        self.node.wait_line("waiting for 127.0.0.1.*, which may have data")
         self.assert_exit(1, self.command(*restore), "systemctl stop ticketd")
         self.node.stop()
         self.assert_keeps_the_owner(*restore)

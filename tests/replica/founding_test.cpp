@@ -141,7 +141,7 @@ TEST_CASE("a node waits if one address on its --cluster list leads to several no
             advice);
 }
 
-TEST_CASE("a node obeys --found no, and uses its configured position on the --cluster list") {
+TEST_CASE("a node founds only if it may, and uses its configured position on the list") {
   ListedNode node = listed_node();
   node.may_found = false;
   CHECK(decide(node, {kMe, kEmptyNode, kEmptyNode}).act == Act::kWait);

@@ -189,7 +189,8 @@ class Node:
 
     def start(self, *options, wait=True):
         """Starts the first node of a new cluster. If `wait`, returns when it leads."""
-        return self._run(["start", "--id", self.id, *options], wait and LEADING)
+        at_once = ["--at-once"] if self.program == TICKETD else []  # 1.3.0 never waits
+        return self._run(["start", "--id", self.id, *at_once, *options], wait and LEADING)
 
     def join(self, contact, *options, wait=True):
         """Lets the node join the cluster of the node `contact`."""

@@ -147,7 +147,7 @@ TEST_CASE("the status warns if a running cluster's options still allow founding 
   StatusView view = healthy();
   view.may_found = true;
   const std::string note = founding_note(view);
-  CHECK(note.find("`found = no`") != std::string::npos);
+  CHECK(note.find("remove `found = yes`") != std::string::npos);
   CHECK(warnings_of(view, kNow) == Notes{note});
   view.leader->closed = "2 of 3 initial members have joined";
   CHECK(founding_note(view).empty());

@@ -1,0 +1,178 @@
+#!/usr/bin/python3
+"""A cluster begins only when somebody says so: nodes that have lost their data never repeat its
+numbers by starting over."""
+
+import shutil
+import time
+import unittest
+
+from support import network
+from support.harness import ProcessTest, main, wait_until
+from support.http_client import NotConnected, curl, ticket
+from support.node import LEADING, VOTER, ticketd
+
+NO_NETWORK = network.isolate()
+
+FOUNDS = "starting a new cluster"
+LISTENS = "listening for members"
+
+
+def why_not_ready(node):
+    try:
+        return curl(f"{node.url}readyz").text
+    except NotConnected:
+        return ""
+
+
+class ListedNodes(ProcessTest):
+    def setUp(self):
+        self.cluster = self.new_cluster()
+        self.nodes = [self.cluster.add(node_id) for node_id in (1, 2, 3)]
+        self.list = ("--cluster", ",".join(node.peer for node in self.nodes))
+
+    def assert_wait_for_the_command(self, nodes, reason):
+        pattern = f"waiting for {reason}.*`ticketd found`"
+        for node in nodes:
+            node.wait_line("waiting for .*`ticketd found`")
+            wait_until(lambda node=node: reason in why_not_ready(node), reason)
+            self.assertRegex(why_not_ready(node), pattern)
+            self.assert_exit(1, node.ticketd("status"), pattern)
+            self.assertEqual(503, curl("-d", "", node.url).status)
+            self.assertFalse(node.logged(FOUNDS))
+
+    def test_empty_nodes_wait_for_the_command_found_at_each_start(self):
+        for node in self.nodes[:2]:
+            node.rejoin(*self.list, wait=False)
+        self.assert_wait_for_the_command(self.nodes[:2], self.nodes[2].peer)
+        self.nodes[2].rejoin(*self.list, wait=False)
+        self.assert_wait_for_the_command(self.nodes, "a member with data")
+        self.assertEqual("the new cluster is open\n", ticketd("found", *self.list).out)
+        self.cluster.wait_voters(1, 2, 3)
+        self.assertEqual(1, ticket(self.cluster.leader()))
+
+        self.cluster.kill()
+        for node in self.nodes:
+            node.directory.rename(node.directory.with_suffix(".unmounted"))
+            node.rejoin(*self.list, wait=False)
+        self.assert_wait_for_the_command(self.nodes, "a member with data")
+
+        self.cluster.kill()
+        for node in self.nodes:
+            shutil.rmtree(node.directory)
+            node.directory.with_suffix(".unmounted").rename(node.directory)
+            node.rejoin(*self.list, wait=False)
+        self.assertEqual(2, ticket(self.cluster.leader()))
+
+    def test_the_printed_defaults_found_nothing_and_do_not_stop_start(self):
+        node, other = self.nodes[:2]
+        config = self.cluster.directory / "config"
+        config.write_text(ticketd("config", cwd=self.cluster.directory).out, "utf-8")
+        node.rejoin("--config", config, "--cluster", node.peer, wait=False)
+        self.assert_wait_for_the_command([node], "a member with data")
+        other.start("--config", config)
+
+    def test_a_daemon_says_that_it_waits(self):
+        answer = ticketd(*self.nodes[0].command_line(*self.list, "--daemonize"))
+        self.assert_exit(0, answer, "`ticketd found`")
+
+
+class StartLine(ProcessTest):
+    """The first node keeps `ticketd start` as its command."""
+
+    def start(self, node, *options):
+        return node.rejoin("start", "--id", node.id, *options, wait=False)
+
+    def serving_cluster(self):
+        cluster = self.new_cluster(3)
+        self.assertEqual(1, ticket(cluster[1]))
+        return cluster, cluster[1]
+
+    def lose_disk(self, node):
+        node.kill()
+        shutil.rmtree(node.directory)
+
+    def assert_joins_again(self, node):
+        node.wait_line(f"{VOTER}|{FOUNDS}")
+        self.assertFalse(node.logged(FOUNDS))
+        self.assertLess(1, ticket(node))
+
+    def test_a_first_start_listens_for_at_least_two_election_timeouts(self):
+        node = self.new_cluster(0, "--election-timeout", 1100).add(1)
+        began = time.monotonic()
+        self.start(node).wait_line(FOUNDS)
+        self.assertLess(2.2, time.monotonic() - began)
+        node.wait_line(LEADING)
+        self.assertEqual(1, ticket(node))
+
+    def test_a_node_on_a_port_that_no_member_can_know_does_not_listen(self):
+        node = self.new_cluster().add(1)
+        node.raft_port = 0
+        self.start(node).wait_line(LEADING)
+        self.assertFalse(node.logged(LISTENS))
+
+    def test_a_node_that_has_lost_its_data_joins_its_cluster_again(self):
+        _, node = self.serving_cluster()
+        self.lose_disk(node)
+        self.assert_joins_again(self.start(node))
+        node.kill()
+        self.assert_joins_again(self.start(node, "--force"))
+        self.lose_disk(node)
+        self.assert_joins_again(self.start(node, "--found", "no"))
+
+    def test_another_id_at_the_address_of_a_member_is_refused(self):
+        _, node = self.serving_cluster()
+        self.lose_disk(node)
+        self.assert_exit(1, ticketd(*node.command_line("start", "--id", 7)),
+                         "as node 1: correct --id or --raft-port")
+        self.assertFalse(node.directory.exists())
+
+    @unittest.skipIf(NO_NETWORK, NO_NETWORK)
+    def test_the_wait_outlasts_the_attempts_to_reach_a_dead_machine(self):
+        timeout_s = 2
+        hosts = self.enterContext(network.Network(3))
+        cluster = self.new_cluster(0, "--election-timeout", timeout_s * 1000)
+        node, *others = (hosts.place(cluster.add(host)) for host in hosts.hosts)
+        node.start()
+        for other in others:
+            other.join(node)
+        self.assertEqual(1, ticket(node))
+        hosts.link([1], [2, 3], loss=1)
+        self.lose_disk(node)
+        for other in others:
+            other.wait_line("cannot reach member 1.*timed out")
+        self.start(node).wait_line(LISTENS)
+        # An attempt that began just before the machine returned is lost for a whole timeout.
+        time.sleep(timeout_s)
+        hosts.link([1], [2, 3])
+        self.assert_joins_again(node)
+
+    def test_found_no_refuses_a_new_cluster_and_changes_nothing(self):
+        node = self.new_cluster().add(1, "--found", "no")
+        self.assert_exit(1, ticketd(*node.command_line("start", "--id", 1)), "add --found yes")
+        self.assertFalse(node.directory.exists())
+        del node.options[-2:]
+        self.assertEqual(1, ticket(node.start()))
+        node.stop()
+        node.options += ["--found", "no"]
+        self.assert_exit(2, ticketd(*node.command_line("start", "--id", 1, "--force")),
+                         "`found = no` forbids")
+        self.assertEqual(2, ticket(node.start()))
+
+    def test_a_node_that_has_left_founds_only_when_it_is_told_to(self):
+        cluster, node = self.serving_cluster()
+        start = node.command_line("start", "--id", 1, "--at-once")
+        for consent in ("delete", "force"):
+            self.assert_exit(0, ticketd("leave", "--path", node.directory))
+            self.assertEqual(0, node.wait_exit())
+            for _ in range(2):
+                refusal = self.assert_exit(1, ticketd(*start), "has left its cluster")
+            if consent == "delete":
+                self.assertIn(f"delete {node.directory / 'left'}", refusal.err)
+                (node.directory / "left").unlink()
+            self.assertEqual(1, ticket(node.start(*(["--force"] if consent == "force" else []))))
+            node.stop()
+            node.join(cluster.leader(), "--force")
+
+
+if __name__ == "__main__":
+    main()
