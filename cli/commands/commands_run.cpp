@@ -96,7 +96,7 @@ int run(const RunCommand& command, const ReadAgain& read_again) {
     return run_here(command, read_again, std::move(pid_file), is_daemon ? log_file : "", [] {});
   }
   const bool may_wait = command.begin.how == server::Begin::How::kByList &&
-                        command.node.found != true && !store::holds_data(path);
+                        !command.node.found.has_value() && !store::holds_data(path);
   std::error_code fault;
   std::filesystem::create_directories(path, fault);
   if (fault) {

@@ -47,7 +47,8 @@ NOT_FOLLOWED = {
     "repair_test.py runs it": {"repair": "join, recover, restore"},
     "other_servers_test.py runs it": {"go_start_line": "join"},
     "manual_test.py runs it": {"foreign_data": "import", "go_start_line": "start"},
-    "cluster_test.py runs it": {"founding": "found"},
+    "founding_test.py runs it": {
+        "founding": "found", "commands_run": "found", "suggested_commands": "found"},
     "returning_site_test.py runs it": {"fence": "backup, drop"},
     "it needs a log format that the last release lacks": {"verdict": "upgrade", "view": "upgrade"},
     "the tests of series run it": {
