@@ -6,7 +6,7 @@ ticketd_library(cli_options COLD
           options/option_table.cpp options/option_values.cpp options/options.cpp
           options/options_bench.cpp options/options_copy.cpp options/options_lock.cpp
           options/options_node.cpp options/options_series.cpp options/package_files.cpp
-          options/suggested_commands.cpp options/values.cpp
+          options/protection.cpp options/suggested_commands.cpp options/values.cpp
   LINKS hosts socket_file access ticket lock series base)
 
 ticketd_library(cli_console COLD

@@ -8,7 +8,7 @@ ticketd_library(server COLD SLOW_HEADER front_ends.h
           join/join_progress.cpp join/list_entry.cpp
           join/list_watch.cpp join/member_disk.cpp join/old_member_search.cpp join/prober.cpp
           join/repair.cpp loop_writer.cpp member_options.cpp node_process.cpp
-          redis_operations.cpp run.cpp start_warnings.cpp security/certificate_expiry.cpp
+          redis_operations.cpp run.cpp security/certificate_expiry.cpp
           security/client_security.cpp security/peer_security.cpp security/permissions.cpp
           security/peer_permissions.cpp security/reloads.cpp security/security_check.cpp
           security/trusted_authorities.cpp service_manager.cpp signals.cpp status/monitor.cpp

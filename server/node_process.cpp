@@ -9,11 +9,11 @@
 #include "replica/members/old_members.h"
 #include "server/join/admission.h"
 #include "server/join/advertised.h"
+#include "server/join/host_advice.h"
 #include "server/join/old_member_search.h"
 #include "server/member_options.h"
 #include "server/security/peer_permissions.h"
 #include "server/security/security_check.h"
-#include "server/start_warnings.h"
 #include "store/files/durable.h"
 #include "store/lmdb_disk.h"
 #include "store/worker.h"
@@ -48,7 +48,12 @@ Result<raft::Addresses> NodeProcess::listen() {
   if (begin_.how != Begin::How::kByList) {  // otherwise the list determines the node's address
     if (auto reachable = check_advertised(options_); !reachable) return reachable.error();
   }
-  warn_of_addresses_and_access(options_, begin_);
+  for (const std::string& warning : host_warnings(options_.host, options_.advertise)) {
+    logger::warn("{}", warning);
+  }
+  if (options_.security.open_access) {
+    logger::warn("--open-access: everybody who can reach a port is an admin");
+  }
   net::TcpOptions peer_options = peer_options_of(options_);
   if (auto secured = peer_security_.open(options_.security); !secured) return secured.error();
   signals_.on_hang_up([this] { reloads_.reload_now(); });

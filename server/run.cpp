@@ -12,7 +12,6 @@
 #include "server/member_options.h"
 #include "server/node_process.h"
 #include "server/security/security_check.h"
-#include "server/start_warnings.h"
 #include "store/lmdb_disk.h"
 
 namespace ticketd::server {
@@ -58,7 +57,6 @@ int NodeProcess::run() {
     client_security_.change(options.security);
     peer_security_.change(options.security);
   });
-  warn_of_open_peer_port(options_, disk_.addresses().peer);
   replica::Replica& replica = member_->replica();
   monitor_.set({&replica, &*disk_, transport_.get(), &member_->tickets()});
   stalls_.start();

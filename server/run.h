@@ -57,7 +57,7 @@ struct NodeOptions {
   /// Maximum number of connections per address. 0 disables the limit. If unset, one address may use
   /// half of all connections.
   std::optional<std::uint64_t> zookeeper_connections_of_address;
-  /// True if all Redis clients may change the cluster, not only those on this machine.
+  /// True if all Redis clients may change the cluster, unless there is an access file.
   bool redis_admin = false;
   bool redis_forward = false;
   /// The Redis keys that are counters: names, and prefixes that end with '*'.

@@ -18,6 +18,7 @@
 #include "net/access/file.h"
 #include "net/access/token.h"
 #include "net/tls/cluster_key.h"
+#include "server/join/host_advice.h"
 #include "server/run.h"
 #include "server/security/peer_security.h"
 #include "server/security/security_check.h"
@@ -42,7 +43,7 @@ int token(const TokenCommand& command) {
   }
   print_note(
       "The first line is the token, which is not shown again. Add the second line to the --access "
-      "file.");
+      "file, and append ` lock` to it if the user takes locks.");
   return server::kExitOk;
 }
 
@@ -167,6 +168,7 @@ int run_command_line(int argument_count, const char* const* arguments) try {
     surroundings.environment.emplace_back(*variable);
   }
   surroundings.read_file = [](const std::string& path) { return read_text_file(path); };
+  surroundings.addresses_of = server::look_up;
   surroundings.service_file = service_configuration();
   surroundings.has_default_node =
       !surroundings.service_file.empty() && holds_node(Option("path")->fallback);

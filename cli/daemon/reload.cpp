@@ -11,6 +11,9 @@
 #include "base/log/logger.h"
 #include "cli/console.h"
 #include "cli/options/option_table.h"
+#include "cli/options/protection.h"
+#include "server/security/permissions.h"
+#include "server/security/security_check.h"
 
 namespace ticketd::cli {
 namespace {
@@ -33,7 +36,21 @@ Configuration::Configuration(const RunCommand& command, ReadAgain read_again)
     : settings_(command.settings),
       file_(command.config_file),
       ignored_(command.ignored),
-      read_again_(std::move(read_again)) {}
+      read_again_(std::move(read_again)),
+      host_(command.node.host),
+      stays_on_loopback_(stays_on_loopback(host_, server::look_up)),
+      is_open_(command.node.security.open_access) {}
+
+Status Configuration::check_protection(const server::NodeOptions& node) const {
+  if (!stays_on_loopback_ && !may_face_network(node.security)) return unprotected(host_, node);
+  if (!is_open_ || node.security.open_access) return {};
+  // A node keeps its old rules and keys while a new file is wrong. This node would stay open,
+  // although its options say that it is closed.
+  if (const auto keys = server::check_security_files(node.security); !keys) return keys.error();
+  if (node.security.access.empty()) return {};
+  const auto rules = server::read_access_file(node.security.access);
+  return rules ? Status() : rules.error();
+}
 
 void Configuration::log() const {
   std::string given;
@@ -62,8 +79,12 @@ std::optional<server::NodeOptions> Configuration::reload() {
     return std::nullopt;
   }
   const Result<Invocation> read = read_again_();
-  if (!read) {
-    logger::error("{}; keeping the current options", read.error().message);
+  const Status usable =
+      read ? check_protection(std::get<RunCommand>(read->command).node) : read.error();
+  if (!usable) {
+    // Further lines are advice for a node that does not run yet.
+    const std::string& message = usable.error().message;
+    logger::error("{}; keeping the current options", message.substr(0, message.find('\n')));
     return std::nullopt;
   }
   const auto& command = std::get<RunCommand>(read->command);
@@ -86,6 +107,7 @@ std::optional<server::NodeOptions> Configuration::reload() {
   }
   if (!any_changed) logger::info("reloaded {}: no option has changed", file_);
   if (!any_at_once) return std::nullopt;
+  is_open_ = command.node.security.open_access;
   set_log_level(read->log.level);
   return command.node;
 }

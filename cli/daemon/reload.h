@@ -26,11 +26,19 @@ class Configuration {
   std::optional<server::NodeOptions> reload();
 
  private:
+  /// Fails if the running node would be open by accident with these options.
+  Status check_protection(const server::NodeOptions& node) const;
+
   /// The settings with which the node is running.
   std::vector<Setting> settings_;
   const std::string file_;
   const std::vector<std::string> ignored_;
   const ReadAgain read_again_;
+  /// The host on which the node listens. A reload does not change it.
+  const std::string host_;
+  const bool stays_on_loopback_;
+  /// True while --open-access is in effect.
+  bool is_open_;
 };
 
 }  // namespace ticketd::cli

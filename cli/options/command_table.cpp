@@ -18,7 +18,7 @@ An empty node first listens for four election timeouts, and at least 2 s. If a m
 cluster calls, the node has lost its data, and joins that cluster again.
 
   ticketd start --id 1 -P store1
-  ticketd start --id 1 --host 0.0.0.0 --advertise tickets-1.example --path /var/lib/ticketd
+  ticketd start --id 1 --host tickets-1.example --cluster-key cluster.key --access access
 )"},
     {CommandName::kJoin, "join", "HOST:PORT", "join a cluster through any of its members",
      R"(Joins the cluster through the member whose peer address is HOST:PORT, and runs the node. It
@@ -27,8 +27,8 @@ a member that lost its data for good, use its id and --replace. With --learner t
 copy of everything but never votes; joining again without --learner makes it a voter.
 
   ticketd join 127.0.0.1:9000 --id 2 -p 9001 -t 8001 -P store2
-  ticketd join tickets-1.example:9000 --id 2 --replace --path /var/lib/ticketd
-  ticketd join tickets-1.example:9000 --id 4 --learner --path /var/lib/ticketd
+  ticketd join tickets-1.example:9000 --id 2 --replace --config /etc/ticketd/ticketd.conf
+  ticketd join tickets-1.example:9000 --id 4 --learner --config /etc/ticketd/ticketd.conf
 )"},
     {CommandName::kFound, "found", "", "let the empty nodes of --cluster start a new cluster",
      R"(Nodes with a --cluster list never start a new cluster by themselves, so lost disks cannot make

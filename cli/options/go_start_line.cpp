@@ -19,6 +19,15 @@ Result<Address> parse_go_address(const std::string& text, const std::string& emp
   return parse_address((is_ipv6 ? "[" + empty_host + "]" : empty_host) + text);
 }
 
+/// Returns what an empty host means without --host. The Go server listens on all addresses. We do
+/// so only if `raddr` shows that the cluster spans machines.
+std::string implied_host(const std::string& raddr) {
+  const Result<Address> peer = parse_address(raddr);
+  if (!peer) return Option("host")->fallback;
+  if (is_loopback(peer->host)) return peer->host;
+  return raddr.starts_with('[') ? "::" : "0.0.0.0";
+}
+
 }  // namespace
 
 std::optional<GoStartLine> GoStartLine::find(const std::vector<std::string>& arguments) {
@@ -69,14 +78,14 @@ Status GoStartLine::set_options(Given& given) {
   if (!parse_number(id, 0, UINT64_MAX)) return Error{"--id must be a number, not " + in_quotes(id)};
 
   const auto host =
-      parse_host(given.has("host") ? given.all("host").front() : Option("host")->fallback);
+      parse_host(given.has("host") ? given.all("host").front() : implied_host(flag("raddr")));
   if (!host) return Error{given.named("host") + ": " + host.error().message};
   const Result<Address> redis = parse_go_address(flag("saddr"), *host);
   if (!redis) return Error{"--saddr: " + redis.error().message};
   const Result<Address> peer = parse_go_address(flag("raddr"), *host);
   if (!peer) return Error{"--raddr: " + peer.error().message};
   if (peer->host != redis->host) {
-    // Only --host may open the peer port more widely than --raddr says.
+    // A node that listens on all addresses advertises the host of --raddr.
     if (!is_any_address(*host) || redis->host != *host) {
       return Error{"a node listens on one host, but --saddr means " + redis->host +
                    " and --raddr means " + peer->host + ": write the same host in both"};

@@ -146,7 +146,8 @@ std::string config_man_page() {
   out += ".SH EXAMPLE\n" +
          prose(
              "  # the first of three nodes\n  path = /var/lib/ticketd\n  host = 0.0.0.0\n"
-             "  advertise = tickets-1.example\n  redis_port = 7000\n");
+             "  advertise = tickets-1.example\n  redis_port = 7000\n"
+             "  cluster_key = /etc/ticketd/cluster.key\n  access = /etc/ticketd/access\n");
   return out + ".SH SEE ALSO\n" + bold("ticketd") + "(1)\n";
 }
 

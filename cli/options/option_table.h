@@ -104,7 +104,7 @@ inline constexpr OptionRow kOptions[] = {
      "maximum number of ZooKeeper connections from one address; 0 means no limit [half of all "
      "connections]"},
     {kNode, "redis_admin", 0, nullptr, nullptr, FIELD(node.redis_admin),
-     "let all Redis clients change the cluster"},
+     "let Redis clients change the cluster, although the node has a --cluster list"},
     {kNode, "redis_forward", 0, nullptr, nullptr, FIELD(node.redis_forward),
      "as a follower, forward Redis requests to the leader instead of replying MOVED"},
     {kNode, "redis_counters", 0, "KEYS", nullptr, FIELD(node.redis_counters, .repeats = true),
@@ -192,7 +192,8 @@ inline constexpr OptionRow kOptions[] = {
     {kSecurity, "access", 0, "FILE", nullptr, FIELD(node.security.access),
      "file with users and permissions, the same on all nodes"},
     {kSecurity, "open_access", 0, nullptr, nullptr, FIELD(node.security.open_access),
-     "give full access to everyone who can reach a port"},
+     "make everybody who can reach a port an admin. Without it, a node that listens beyond "
+     "loopback needs --access, and --cluster-key or --peer-cert"},
     {kProcess, "daemonize", 'd', nullptr, nullptr, FIELD(run.daemonize),
      "run in the background once the node is ready, and log to DIR/ticketd.log"},
     {kProcess, "pid_file", 'i', "FILE", nullptr, FIELD(run.pid_file),

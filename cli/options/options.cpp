@@ -10,6 +10,7 @@
 #include "cli/options/option_values.h"
 #include "cli/options/options_series.h"
 #include "cli/options/package_files.h"
+#include "cli/options/protection.h"
 #include "net/access/file.h"
 #include "raft/configuration.h"
 
@@ -342,6 +343,11 @@ Result<Invocation> parse_arguments(const std::vector<std::string>& arguments,
   }
   if (checks) check_files(surroundings, values);
   if (values.fault()) return *values.fault();
+  const server::NodeOptions& node = values.fields.node;
+  if ((checks || runs) && !may_face_network(node.security) &&
+      !stays_on_loopback(node.host, surroundings.addresses_of)) {
+    return unprotected(node.host, node);
+  }
   if (runs) std::get<RunCommand>(invocation.command).ignored = *ignored;
   if (go_line) go_line->complete(std::get<RunCommand>(invocation.command), *given);
   if (shows) {

@@ -356,6 +356,9 @@ struct Surroundings {
   std::string service_file{};
   /// True if the default data directory contains a node, which takes precedence over the service.
   bool has_default_node = false;
+  /// Resolves --host. Returns an empty list if that fails.
+  std::function<std::vector<std::string>(const std::string& host)> addresses_of =
+      [](const std::string&) { return std::vector<std::string>(); };
 };
 
 /// `arguments` does not contain the program's name. All errors are usage errors.

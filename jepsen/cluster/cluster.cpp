@@ -239,6 +239,8 @@ Status Cluster::run(std::uint32_t number, std::vector<std::string> arguments,
         std::to_string(here.redis_port)}) {
     launch.command.push_back(argument);
   }
+  // Only this run can reach its network. Clients have no tokens, and a nemesis changes peer_tls.
+  if (network_) launch.command.emplace_back("--open-access");
   if (options_.zookeeper) {
     launch.command.insert(launch.command.end(),
                           {"--zookeeper-port", std::to_string(here.zookeeper_port)});

@@ -9,14 +9,6 @@ namespace ticketd::access {
 
 namespace {
 
-/// Only loopback addresses count as local. This machine's other addresses do not, because a proxy
-/// or network bridge may use them to forward the connections of remote clients.
-bool is_loopback(std::string_view address) {
-  constexpr std::string_view kMapped = "::ffff:";
-  if (address.starts_with(kMapped)) address.remove_prefix(kMapped.size());
-  return address.starts_with("127.") || address == "::1";
-}
-
 /// Returns the action that a permission allows, such as "observe this node", for error messages.
 std::string in_words(Permission permission, const Subject& subject) {
   switch (permission) {
@@ -42,7 +34,7 @@ std::string in_words(Permission permission, const Subject& subject) {
 }  // namespace
 
 Principal::Principal(Guard& guard, std::string address)
-    : guard_(guard), address_(std::move(address)), is_on_this_machine_(is_loopback(address_)) {}
+    : guard_(guard), address_(std::move(address)) {}
 
 void Principal::set_token(std::string_view name, std::string_view token) {
   has_token_ = !token.empty();
@@ -92,7 +84,6 @@ bool Principal::may(Permission permission, const Subject& subject) {
   const Rules& rules = guard_.rules();
   if (is_wrong()) return false;
   if (rules.everybody.allow(permission, subject)) return true;
-  if (is_on_this_machine_ && rules.this_machine.allow(permission, subject)) return true;
   return user() != nullptr && user()->may.allow(permission, subject);
 }
 
@@ -100,7 +91,6 @@ bool Principal::may_for_some_name(Permission permission) {
   const Rules& rules = guard_.rules();
   if (is_wrong()) return false;
   return rules.everybody.allow_for_some_name(permission) ||
-         (is_on_this_machine_ && rules.this_machine.allow_for_some_name(permission)) ||
          (user() != nullptr && user()->may.allow_for_some_name(permission));
 }
 
@@ -113,7 +103,6 @@ std::optional<Refusal> Principal::authorize(Permission permission, const Subject
 bool Principal::has_any_permission() {
   const Rules& rules = guard_.rules();
   return rules.everybody.allow_anything() ||
-         (is_on_this_machine_ && rules.this_machine.allow_anything()) ||
          (user() != nullptr && user()->may.allow_anything());
 }
 
@@ -134,13 +123,12 @@ Refusal Principal::deny(std::string message) {
 std::string Principal::reason(Permission permission, const Subject& subject) {
   const std::string action = in_words(permission, subject);
   if (!has_access_file()) {
-    const bool only_here = guard_.rules().this_machine.allow(permission, subject);
     // Commands use the peer port, so they work without a restart.
     const char* command = permission == Permission::kAdvance ? "use `ticketd import`, or "
                           : permission == Permission::kAdmin ? "use the `ticketd` command, or "
                                                              : "";
-    return (only_here ? "only clients on this machine may " : "nobody may ") + action + ": " +
-           command + "start the node with --access or --open-access to change that" +
+    return "nobody may " + action + ": " + command +
+           "start the node with --access or --open-access to change that" +
            (permission == Permission::kAdvance ? ". For a series, use `ticketd series continue`, "
                                                  "`reformat`, `close`, `pause` or `resume`"
                                                : "");

@@ -22,8 +22,8 @@ struct Refusal {
   std::string message;
 };
 
-/// The identity and permissions of the client on one connection, as established by its token,
-/// certificate and address. Owned by the connection. Use only on the event loop's thread.
+/// The identity and permissions of the client on one connection, as established by its token
+/// or certificate. Owned by the connection. Use only on the event loop's thread.
 class Principal {
  public:
   /// `address` is the client's IP address, without a port.
@@ -71,7 +71,6 @@ class Principal {
 
   Guard& guard_;
   const std::string address_;
-  const bool is_on_this_machine_;
   bool has_token_ = false;
   /// Digest of the token. Empty if the token's format is invalid.
   std::string digest_;

@@ -39,11 +39,9 @@ bool Grants::allow_anything() const {
                       [](const Patterns& each) { return each.empty(); });
 }
 
-Rules Rules::without_file(std::initializer_list<Permission> everybody,
-                          std::initializer_list<Permission> this_machine) {
+Rules Rules::without_file(std::initializer_list<Permission> everybody) {
   Rules rules;
   for (const Permission permission : everybody) rules.everybody.add(permission);
-  for (const Permission permission : this_machine) rules.this_machine.add(permission);
   return rules;
 }
 

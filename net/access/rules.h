@@ -50,10 +50,8 @@ struct User {
 
 /// The access rules of a node. Never modified, only replaced by a new object.
 struct Rules {
-  /// Returns the rules for a node without an access file: permissions for everybody, and additional
-  /// ones for clients on the same machine.
-  static Rules without_file(std::initializer_list<Permission> everybody,
-                            std::initializer_list<Permission> this_machine = {});
+  /// Returns the rules for a node without an access file.
+  static Rules without_file(std::initializer_list<Permission> everybody);
 
   /// Returns the user whose token has this SHA-256 digest, or null.
   const User* find(std::string_view digest) const;
@@ -67,7 +65,6 @@ struct Rules {
   std::map<std::string, std::size_t, std::less<>> certificates;
   /// Permissions of all clients, including those without a token.
   Grants everybody;
-  Grants this_machine;
   /// True if the rules come from an access file. Otherwise tokens are ignored.
   bool has_file = false;
   /// First 8 hexadecimal digits of the SHA-256 of the access file.

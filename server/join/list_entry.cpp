@@ -81,23 +81,6 @@ std::vector<replica::ProbeResult> ListEntry::probe(const std::vector<std::string
   return results;
 }
 
-Status ListEntry::check_protection() {
-  if (!is_exposed(options_) || options_.found != true) return {};
-  for (const replica::ProbeResult& each : probe(options_.cluster)) {
-    if (each.answer && each.answer->state != State::kEmpty) return {};
-  }
-  return unprotected();
-}
-
-Error ListEntry::unprotected() const {
-  return Error{
-      "the new cluster is unprotected: anyone who can reach port " +
-      std::to_string(options_.raft_port) + " of " + options_.host +
-      " could take it over. Create a key with `ticketd key > cluster.key`, copy the file to all "
-      "nodes, and start them with --cluster-key FILE (omit --peer-tls, or set it to `require`). "
-      "If you trust everyone on that network, use --open-access instead"};
-}
-
 bool ListEntry::is_settled(replica::ProbeResult& result) {
   const Clock::time_point now = Clock::now();
   const bool leads_elsewhere = result.answer && result.answer->process != node_.self.process;
@@ -119,9 +102,6 @@ Result<replica::Verdict> ListEntry::next_step() {
     const bool is_permitted = take_permission_();
     node_.may_found = options_.found == true || is_permitted;
     replica::Verdict verdict = replica::decide_by_list(node_, results);
-    if (verdict.act == replica::Verdict::Act::kFound && is_permitted && is_exposed(options_)) {
-      return unprotected();
-    }
     if (verdict.act != replica::Verdict::Act::kRefuse) wrong_since_.reset();
     if (verdict.act == replica::Verdict::Act::kFound && !settled) {
       wait_for(std::to_string(kWrongAtMost.count()) + " s, to check whether " +

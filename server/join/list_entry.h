@@ -39,9 +39,6 @@ class ListEntry {
             RunBlocking run_blocking, std::function<void(const std::string&)> waits,
             std::function<bool()> take_permission);
 
-  /// Fails if the node could found an unprotected cluster and --open-access is not set. Joining an
-  /// existing unprotected cluster is allowed.
-  Status check_protection();
   /// Founds or joins a cluster, and returns once the membership is stored on the disk.
   Result<Entered> enter(store::LmdbDisk& disk, const raft::Addresses& listening);
   /// Call this if the node is already a member. Returns the address on the list that leads to this
@@ -61,7 +58,6 @@ class ListEntry {
   /// between nodes. Sets `result.shared` if a different node has ever answered at the address.
   bool is_settled(replica::ProbeResult& result);
   void wait_for(const std::string& reason);
-  Error unprotected() const;
   /// Returns nullopt if the node cannot join now.
   std::optional<net::JoinReply> ask(const replica::Verdict& verdict,
                                     const raft::Addresses& addresses);

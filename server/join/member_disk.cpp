@@ -226,7 +226,6 @@ ListEntry MemberDisk::answer_probes() {
 
 Status MemberDisk::follow_list() {
   ListEntry entry = answer_probes();
-  if (auto protection = entry.check_protection(); !protection) return protection.error();
   callbacks_.needs_others();
   auto entered = entry.enter(*disk_, addresses_);
   if (!entered) return entered.error();

@@ -9,7 +9,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/address.h"
 #include "base/log/logger.h"
 #include "net/tls/validity.h"
 
@@ -83,12 +82,6 @@ Result<net::Security> read_peer_security(const SecurityOptions& options) {
     security.context = *made;
   }
   return security;
-}
-
-bool is_exposed(const NodeOptions& options) {
-  // A node without a key or certificate needs no separate check, because its peer_tls is kOff.
-  return options.security.peer_tls != Tls::kRequire && !options.security.open_access &&
-         !is_loopback(options.host);
 }
 
 PeerSecurity::PeerSecurity(Reloads& reloads, TrustedAuthorities& authorities,

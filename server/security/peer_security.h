@@ -17,10 +17,6 @@ namespace ticketd::server {
 /// Reads the cluster key or the certificate. Errors name the file.
 Result<net::Security> read_peer_security(const SecurityOptions& options);
 
-/// Returns true if the peer port accepts unauthenticated connections from other machines, and
-/// --open-access was not given.
-bool is_exposed(const NodeOptions& options);
-
 /// The current TLS settings of a running node. Reloads them when options or files change.
 class PeerSecurity {
  public:

@@ -17,20 +17,20 @@ using access::Rules;
 constexpr const char* kAccessGroup = "access";
 
 Rules rules_without_file(bool is_open, bool by_list) {
-  if (is_open) return Rules::without_file({Permission::kAdmin});
-  // With --cluster, clients may take numbers, which at worst leaves gaps. They may not advance a
-  // sequence, because a single request could exhaust it. Local clients get no extra permissions,
-  // because a local client may be a proxy for remote ones.
-  if (by_list)
-    return Rules::without_file({Permission::kTake, Permission::kRead, Permission::kLock,
-                                Permission::kObserve, Permission::kTree});
-  return Rules::without_file(
-      {Permission::kTake, Permission::kRead, Permission::kAdvance, Permission::kDelete,
-       Permission::kLock, Permission::kObserve, Permission::kTree},
-      {Permission::kAdmin});
+  if (is_open || !by_list) return Rules::without_file({Permission::kAdmin});
+  // This node listens on loopback. But a list suggests production, where a proxy may bring remote
+  // clients. They may not advance a sequence, because a single request could exhaust it.
+  return Rules::without_file({Permission::kTake, Permission::kRead, Permission::kLock,
+                              Permission::kObserve, Permission::kTree});
 }
 
 }  // namespace
+
+Result<Rules> read_access_file(const std::string& file) {
+  const Result<std::string> content = read_text_file(file);
+  if (!content) return content.error();
+  return access::parse_rules(*content, file);
+}
 
 Status Permissions::install(const SecurityOptions& options, Reloads& reloads) {
   if (!options.access.empty()) return reloads.set(kAccessGroup, {options.access}, loader(options));
@@ -48,9 +48,7 @@ void Permissions::change(const SecurityOptions& options, Reloads& reloads) {
 Reloads::Load Permissions::loader(const SecurityOptions& options) {
   return [this, file = options.access,
           asks_for_certificates = !options.client_certificate.ca.empty()]() -> Status {
-    const Result<std::string> content = read_text_file(file);
-    if (!content) return content.error();
-    Result<Rules> rules = access::parse_rules(*content, file);
+    Result<Rules> rules = read_access_file(file);
     if (!rules) return rules.error();
     if (!rules->certificates.empty() && !asks_for_certificates) {
       logger::warn(
@@ -67,15 +65,6 @@ void Permissions::put(Rules rules) {
   asio::post(loop_, [guard = guard_, rules = std::move(rules)]() mutable {
     guard->install(std::move(rules));
   });
-}
-
-std::string access_warning(const SecurityOptions& options, bool by_list) {
-  if (options.open_access) {
-    return "--open-access: anyone who can reach the client ports has full access";
-  }
-  if (by_list || !options.access.empty()) return "";
-  return "anyone who can reach the client ports, or a proxy to them, can change sequences. "
-         "Restrict this with --access FILE, or accept the risk with --open-access";
 }
 
 }  // namespace ticketd::server

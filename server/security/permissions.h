@@ -12,13 +12,13 @@
 
 namespace ticketd::server {
 
+Result<access::Rules> read_access_file(const std::string& file);
+
 /// Keeps the access rules up to date: those in the access file, or defaults that depend on how the
 /// node was started.
 class Permissions {
  public:
   /// `loop` must outlive this object. `by_list` is true if the node was started with --cluster.
-  /// Nodes that were started in another way keep the defaults of earlier releases, because programs
-  /// may rely on them.
   Permissions(asio::io_context& loop, bool by_list) : loop_(loop), by_list_(by_list) {}
 
   /// The guard rejects every request until install() has succeeded.
@@ -39,8 +39,5 @@ class Permissions {
   const bool by_list_;
   const std::shared_ptr<access::Guard> guard_ = std::make_shared<access::Guard>(access::Rules());
 };
-
-/// Returns a warning to log when the node starts, or an empty string.
-std::string access_warning(const SecurityOptions& options, bool by_list);
 
 }  // namespace ticketd::server

@@ -76,6 +76,7 @@ std::string sample(const OptionRow& row) {
 /// Returns the additional configuration lines that the option `name` requires.
 std::string others_of(std::string_view name) {
   std::string ports = "redis_port = 7001\nzookeeper_port = 7002\n";
+  if (name == "cluster") return ports + "open_access = yes\n";
   if (name == "peer_tls") return ports + "cluster_key = a\n";
   if (name.starts_with("peer_")) return ports + "peer_cert = a\npeer_ca = b\n";
   if (name.starts_with("tls_") || name.starts_with("client_")) return ports + "tls_cert = a\n";
@@ -85,7 +86,7 @@ std::string others_of(std::string_view name) {
 TEST_CASE("spaces around the commas of a list option are ignored") {
   const RunCommand run =
       run_with("--config ticketd.conf", {"TICKETD_WEB_PAGES=http://a, https://b"},
-               "cluster = a:9000, b:9000\t,c:9000\n"
+               "cluster = a:9000, b:9000\t,c:9000\naccess = a\n"
                "peer_cert = c\npeer_ca = a\npeer_names = *.a.example, b.example\n");
   using List = std::vector<std::string>;
   CHECK(run.node.cluster == List{"a:9000", "b:9000", "c:9000"});
@@ -241,7 +242,7 @@ TEST_CASE("a list with another syntax is refused with its line and the cause") {
           std::string::npos);
   }
   CHECK(fault_with("", {"TICKETD_PEER_NAMES=*.a *.b"}, "").find("commas") != std::string::npos);
-  CHECK(run_with("", {"TICKETD_CLUSTER=a:1,\n b:1\r\n"}, "").node.cluster ==
+  CHECK(run_with("--open-access", {"TICKETD_CLUSTER=a:1,\n b:1\r\n"}, "").node.cluster ==
         std::vector<std::string>{"a:1", "b:1"});
 }
 

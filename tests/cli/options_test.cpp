@@ -159,8 +159,8 @@ TEST_CASE("durability is high by default") {
 
 TEST_CASE("unusual but valid node options are accepted, such as port 0 or host 0.0.0.0") {
   parsed<RunCommand>("-p 0 -t 0");
-  parsed<RunCommand>("-H 0.0.0.0 --advertise tickets.example");
-  parsed<RunCommand>("-H :: --advertise 10.0.0.1");
+  parsed<RunCommand>("-H 0.0.0.0 --advertise tickets.example --open-access");
+  parsed<RunCommand>("-H :: --advertise 10.0.0.1 --open-access");
   parsed<RunCommand>("--election-timeout 99 --heartbeat 33");
 }
 
@@ -173,8 +173,9 @@ TEST_CASE("'status --cluster' assumes that nodes may create a cluster only if --
 
 TEST_CASE("a node with a --cluster list listens at an address that the other nodes can reach") {
   CHECK(parsed<RunCommand>("--cluster 127.0.0.1:1,localhost:2").node.host == "127.0.0.1");
-  CHECK(parsed<RunCommand>("--cluster [fd00::1]:1,[fd00::2]:1").node.host == "::");
-  CHECK(parsed<RunCommand>("--cluster [fd00::1]:1 -H fd00::1").node.host == "fd00::1");
+  CHECK(parsed<RunCommand>("--cluster [fd00::1]:1,[fd00::2]:1 --open-access").node.host == "::");
+  CHECK(parsed<RunCommand>("--cluster [fd00::1]:1 -H fd00::1 --open-access").node.host ==
+        "fd00::1");
 }
 
 }  // namespace

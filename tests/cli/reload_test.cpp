@@ -90,6 +90,37 @@ TEST_CASE("a reload ignores a configuration file that contains an error") {
   CHECK(node.change("idempotency_keys = 5"));
 }
 
+TEST_CASE("a reload cannot open a node that listens beyond loopback by accident") {
+  const std::string host = "host = 192.0.2.1\n";
+  const std::string key = "cluster_key = k\n";
+  const std::string access = "access = a\n";
+  Running node(host + key + access);
+  // The node listens where it has started, even if the file names another host.
+  for (const std::string& now : {host, std::string("host = 127.0.0.1\n"), std::string()}) {
+    for (const std::string& security :
+         {key, access, key + access + "peer_tls = prefer\n", std::string()}) {
+      CHECK_FALSE(node.change(now + security));
+      CHECK(contains(node.log, "--host 192.0.2.1 is not a loopback address"));
+      CHECK(contains(node.log, "or --open-access; keeping the current options"));
+    }
+  }
+  CHECK(node.change(host + "open_access = yes\n"));
+}
+
+TEST_CASE("a reload on loopback needs no protection, unless the next start would") {
+  Running node("access = a\n");
+  CHECK_FALSE(node.change("host = 192.0.2.1\n"));
+  CHECK(contains(node.log, "keeping the current options"));
+  CHECK(node.change(""));
+}
+
+TEST_CASE("a reload does not call an open node closed while it cannot read the new files") {
+  Running node("host = 192.0.2.1\nopen_access = yes\n");
+  CHECK_FALSE(node.change("host = 192.0.2.1\ncluster_key = no/such/key\naccess = a\n"));
+  CHECK(contains(node.log, "no/such/key"));
+  CHECK_FALSE(contains(node.log, "applied"));
+}
+
 TEST_CASE("a reload does not log the digest of the ZooKeeper super user") {
   Running node("zookeeper_port = 1\nzookeeper_super = super:old\n");
   node.change("zookeeper_port = 1\nzookeeper_super = super:new\n");

@@ -5,11 +5,6 @@ import signal
 import threading
 import unittest
 
-from support import isolation
-
-NO_PRIVATE_NETWORK = isolation.enter_namespaces(network=True)
-
-# pylint: disable=wrong-import-position
 from support.certificates import Certificate
 from support.harness import Cluster, ProcessTest, absent, close_cleanly, main, scaled, wait_until
 from support.http_client import Connection, NotConnected, curl
@@ -258,51 +253,44 @@ class Files(ProcessTest):
         self.assertTrue(node.logged("access:1:5: expected sha256:"))
 
 
-@unittest.skipIf(NO_PRIVATE_NETWORK, NO_PRIVATE_NETWORK)
 class WithoutFile(ProcessTest):
-    """Permissions without an access file, for clients on the node's machine and elsewhere."""
+    """Permissions of a node on loopback that has no access file."""
 
-    ADDRESS = "192.0.2.1"
-
-    @classmethod
-    def setUpClass(cls):
-        isolation.add_address(cls.ADDRESS)
-
-    def advance(self, node, host):
-        """Returns True if a client that connects to `host` may advance a sequence. Also checks that
-        the client can take a number."""
-        url = f"http://{host}:{node.http_port}/seq/a"
-        self.assertEqual(200, curl("-d", "", url).status)
-        response = curl("-X", "PUT", "-d", 2**40, url)
+    def may_advance(self, node):
+        """Also checks that the client can take a number."""
+        self.assertEqual(200, curl("-d", "", node.url + "seq/a").status)
+        response = curl("-X", "PUT", "-d", 2**40, node.url + "seq/a")
         self.assertIn(response.status, (200, 403), response)
         return response.status == 200
 
-    def node(self):
-        return self.new_cluster().add(1, host="0.0.0.0", advertise="127.0.0.1")
-
     def by_list(self, *options):
-        node = self.node()
-        key = node.directory.with_name("key")
-        key.write_text(ticketd("key").out, "utf-8")
-        node.rejoin("--cluster", node.peer, "--found", "yes", "--cluster-key", key, *options)
+        node = self.new_cluster().add(1, redis=True)
+        node.rejoin("--cluster", node.peer, "--found", "yes", *options)
         wait_until(lambda: curl(node.url + "readyz").status == 200, "an open cluster")
         return node
 
     def test_a_node_with_a_cluster_list_denies_administration_by_default(self):
+        # A proxy on this machine may forward remote requests.
         node = self.by_list()
-        # Loopback is denied too, because a local proxy may forward remote requests.
-        for host in (self.ADDRESS, "127.0.0.1"):
-            self.assertFalse(self.advance(node, host))
+        self.assertFalse(self.may_advance(node))
+        for command in (["RAFT.SNAPSHOT"], ["RAFT.REMOVESERVER", 1],
+                        ["RAFT.ADDVOTER", 2, "127.0.0.1:1"]):
+            self.assertRegex(redis_cli(node, *command), r"\A\(error\) NOPERM ")
+
+    def test_the_redis_admin_flag_lets_redis_clients_change_the_cluster(self):
+        node = self.by_list("--redis-admin")
+        self.assertEqual("OK", redis_cli(node, "RAFT.SNAPSHOT"))
+        self.assertFalse(self.may_advance(node))
 
     def test_the_open_access_flag_allows_everything(self):
         node = self.by_list("--open-access")
-        self.assertTrue(self.advance(node, self.ADDRESS))
-        self.assertTrue(node.logged("--open-access: anyone who can reach the client ports"))
+        self.assertTrue(self.may_advance(node))
+        self.assertTrue(node.logged("--open-access: everybody who can reach a port is an admin"))
 
-    def test_a_node_without_a_cluster_list_allows_everything_and_logs_a_warning(self):
-        node = self.node().start()
-        self.assertTrue(self.advance(node, self.ADDRESS))
-        self.assertTrue(node.logged("Restrict this with --access FILE"))
+    def test_a_node_without_a_cluster_list_allows_everything(self):
+        node = self.new_cluster().add(1, redis=True).start()
+        self.assertTrue(self.may_advance(node))
+        self.assertEqual("OK", redis_cli(node, "RAFT.SNAPSHOT"))
 
 
 if __name__ == "__main__":

@@ -102,13 +102,6 @@ class CommandsForTheList(ListTest):
         self.run_nodes(cluster, options=["--found", "no"])
         wait_reason(cluster[1], "for a member with data")
 
-    def test_the_command_found_starts_no_unprotected_cluster(self):
-        cluster = self.new_list(1, host="0.0.0.0", advertise="127.0.0.1")
-        self.run_nodes(cluster, options=["--found", "no"])
-        self.begin_founding(cluster[1].peer)
-        self.assertEqual(1, cluster[1].wait_exit())
-        cluster[1].wait_line("the new cluster is unprotected")
-
     def test_a_shorter_list_removes_the_other_voters_unless_it_is_mistyped(self):
         cluster = self.new_list(5)
         self.run_nodes(cluster)
@@ -275,19 +268,6 @@ class OneCommand(ListTest):
         self.run_nodes(cluster, 2)
         cluster.wait_voters(1, 2)
         self.assertEqual(2, ticket(cluster[2]))
-
-    def test_an_unprotected_cluster_is_bootstrapped_only_if_open_access_is_allowed(self):
-        cluster = self.new_list(1, host="0.0.0.0", advertise="127.0.0.1")
-        self.run_nodes(cluster)
-        self.assertEqual(1, cluster[1].wait_exit())
-        cluster[1].wait_line("ticketd key > cluster.key.*--cluster-key.*--open-access")
-        self.run_nodes(cluster, options=["--open-access"])
-        self.wait_open(cluster)
-        self.assertEqual(0, cluster[1].stop())
-        # Once the cluster exists, its nodes also start without --open-access.
-        self.run_nodes(cluster)
-        cluster[1].wait_line("has full access. To protect the port")
-        self.wait_open(cluster)
 
     @unittest.skipIf(NO_NAMES, NO_NAMES)
     def test_nodes_find_each_other_after_their_names_resolve_to_new_addresses(self):

@@ -190,7 +190,7 @@ class Addresses(ProcessTest):
 
     def test_listening_on_all_interfaces_requires_an_advertised_address(self):
         cluster = self.new_cluster()
-        node = cluster.add(1, host="0.0.0.0")
+        node = cluster.add(1, "--open-access", host="0.0.0.0")
         node.start(wait=False)
         self.assertEqual(1, node.wait_exit())
         node.wait_line("--advertise")

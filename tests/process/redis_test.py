@@ -6,9 +6,6 @@ import threading
 import unittest
 
 from support import isolation, markdown
-
-NO_PRIVATE_NETWORK = isolation.enter_namespaces(network=True)
-
 from support.harness import Cluster, ProcessTest, close_cleanly, main, scaled, wait_until
 from support.http_client import curl
 from support.node import VOTER
@@ -469,37 +466,6 @@ class BeforeAdmission(ProcessTest):
         joiner.wait_line(VOTER, 30)
         self.assertEqual("PONG", redis_cli(joiner, "PING"))
         self.assertEqual("1", redis_cli(joiner, "TICKET", follow=True))
-
-
-@unittest.skipIf(NO_PRIVATE_NETWORK, NO_PRIVATE_NETWORK)
-class Elsewhere(ProcessTest):
-    """Clients that seem to be on another machine."""
-
-    ADDRESS = "192.0.2.1"
-
-    @classmethod
-    def setUpClass(cls):
-        isolation.add_address(cls.ADDRESS)
-
-    def node(self, *options):
-        node = self.new_cluster().add(1, *options, host="0.0.0.0", advertise="127.0.0.1",
-                                      redis=True)
-        return node.start()
-
-    def test_remote_clients_may_not_change_the_cluster(self):
-        node = self.node()
-        self.assertEqual("1", redis_cli(node, "TICKET", host=self.ADDRESS))
-        self.assertEqual("127.0.0.1:%d" % node.raft_port,
-                         redis_cli(node, "RAFT.LEADER", host=self.ADDRESS))
-        for command in (["RAFT.SNAPSHOT"], ["RAFT.REMOVESERVER", 1],
-                        ["RAFT.ADDVOTER", 2, "127.0.0.1:1"]):
-            self.assertRegex(redis_cli(node, *command, host=self.ADDRESS), r"\A\(error\) NOPERM ")
-        self.assertEqual("OK", redis_cli(node, "RAFT.SNAPSHOT", host="127.0.0.1"))
-
-    def test_the_redis_admin_flag_lets_remote_clients_change_the_cluster(self):
-        node = self.node("--redis_admin")
-        self.assertEqual("1", redis_cli(node, "TICKET", host=self.ADDRESS))
-        self.assertEqual("OK", redis_cli(node, "RAFT.SNAPSHOT", host=self.ADDRESS))
 
 
 class Off(ProcessTest):

@@ -44,6 +44,7 @@ NOT_FOLLOWED = {
     "backup_test.py repeats the restore": {
         "commands_drop_verify": "restore", "lmdb_disk": "restore"},
     "durability_test.py runs it after a power cut": {"admission": "recover"},
+    "protection_test.py runs it": {"protection": "key, token"},
     "repair_test.py runs it": {"repair": "join, recover, restore"},
     "other_servers_test.py runs it": {"go_start_line": "join"},
     "manual_test.py runs it": {"foreign_data": "import", "go_start_line": "start"},
@@ -386,8 +387,7 @@ class SuggestedCommands(ProcessTest):
         self.assert_works(self.refusal(self.node, *create), "series reformat", node=self.node)
         self.assert_exit(0, self.node.ticketd(*create))
 
-    @follows(options="token", credentials="token", file="token", cluster_key="key",
-             start_warnings="key", list_entry="key")
+    @follows(options="token", credentials="token", file="token", cluster_key="key")
     def test_tokens_and_keys_are_created(self):
         self.file.write_text("nonsense\n", encoding="utf-8")
         for words in (["token"], ["next", "--token-file", self.file],
@@ -396,14 +396,6 @@ class SuggestedCommands(ProcessTest):
             self.assertIn("ann", self.assert_works(refused.err, "token", NAME="ann").out)
         message = self.refusal(self.node, "next", "--cluster-key", self.file)
         self.assertRegex(self.assert_works(message, "key").out, "^ck_")
-        exposed = self.cluster.add(2, host="0.0.0.0", advertise="127.0.0.1")
-        self.assert_works(ticketd(*exposed.command_line("--cluster", exposed.peer)).err, "key",
-                          cwd=self.cluster.directory)
-        warning = exposed.start().wait_line("anyone who can reach the peer port.*")[0]
-        self.assert_works(warning, "key")
-        exposed.stop()
-        exposed.security = ["--cluster-key", self.cluster.directory / "cluster.key"]
-        self.assertEqual("1\n", exposed.rejoin().ticketd("next").out)
 
     @follows(given="lock", options_lock="lock, unlock")
     def test_commands_for_locks_are_corrected(self):

@@ -180,10 +180,10 @@ class PlainText(ProcessTest):
 
     ADDRESS = "192.0.2.1"
 
-    def node(self, **keywords):
+    def node(self):
         cluster = self.new_cluster()
         users = Users(cluster.directory / "access", web="take:a")
-        return cluster.add(1, "--access", users.file, redis=True, **keywords).start(), users
+        return cluster.add(1, "--access", users.file, redis=True).start(), users
 
     def test_a_local_client_can_use_a_token_without_tls(self):
         node, users = self.node()
@@ -204,8 +204,9 @@ class PlainText(ProcessTest):
     @unittest.skipIf(NO_PRIVATE_NETWORK, NO_PRIVATE_NETWORK)
     def test_a_token_is_not_sent_to_another_machine_in_plain_text(self):
         isolation.add_address(self.ADDRESS)
-        node, users = self.node(host="0.0.0.0", advertise="127.0.0.1")
-        environment = {"TICKETD_TOKEN": users.secrets["web"]}
+        node = self.new_cluster().add(1, "--open-access", host="0.0.0.0", advertise="127.0.0.1")
+        node.start()
+        environment = {"TICKETD_TOKEN": ticketd("token", "web").out.splitlines()[0]}
         peer = host_and_port(self.ADDRESS, node.raft_port)
         self.assert_exit(1, ticketd("next", "a", "--peer", peer, env=environment),
                          f"{peer}: .*the token must be sent over TLS, so start "

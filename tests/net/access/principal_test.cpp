@@ -39,7 +39,7 @@ TEST_CASE("authentication is required if anonymous clients have no permissions")
   principal.forget();
   guard.install(parsed_rules(line_for("web", token) + "\n* - read:public*"));
   CHECK_FALSE(principal.is_unauthenticated());
-  guard.install(Rules::without_file({}, {Permission::kRead}));
+  guard.install(Rules::without_file({Permission::kRead}));
   CHECK_FALSE(principal.is_unauthenticated());
 }
 
@@ -73,7 +73,7 @@ TEST_CASE_FIXTURE(Fixture, "authorize_as_client() accepts a caller that has any 
   CHECK(answer(principal.authorize_as_client()) == "unknown token");
   principal.set_token("", token);
   CHECK(answer(principal.authorize_as_client()) == "may");
-  Guard without_file(Rules::without_file({}, {Permission::kRead}));
+  Guard without_file(Rules::without_file({Permission::kRead}));
   CHECK(answer(Principal(without_file, "127.0.0.1").authorize_as_client()) == "may");
 }
 
@@ -125,25 +125,16 @@ TEST_CASE_FIXTURE(Fixture, "new access rules apply from the next request on") {
   CHECK(principal.may(Permission::kTake));
 }
 
-TEST_CASE("without an access file, permissions depend on the address, and tokens are ignored") {
-  Guard guard(Rules::without_file({Permission::kTake}, {Permission::kRead}));
-  for (const char* address : {"127.0.0.1", "127.9.9.9", "::1", "::ffff:127.0.0.1"}) {
-    Principal here(guard, address);
-    here.set_token("", "any");
-    CHECK(here.may(Permission::kTake));
-    CHECK(here.may(Permission::kRead));
-    CHECK(answer(here.authorize(Permission::kAdvance, {"a"})) ==
+TEST_CASE("without an access file, all clients have the same permissions, and tokens are ignored") {
+  Guard guard(Rules::without_file({Permission::kTake}));
+  for (const char* address : {"127.0.0.1", "::1", "10.0.0.1"}) {
+    Principal client(guard, address);
+    client.set_token("", "any");
+    CHECK(client.may(Permission::kTake));
+    CHECK(answer(client.authorize(Permission::kAdvance, {"a"})) ==
           "nobody may advance a: use `ticketd import`, or start the node with --access or "
           "--open-access to change that. For a series, use `ticketd series continue`, "
           "`reformat`, `close`, `pause` or `resume`");
-  }
-  for (const char* address : {"10.0.0.1", "::2", "::ffff:10.0.0.1", "0.0.0.0", "1127.0.0.1"}) {
-    Principal there(guard, address);
-    CHECK(there.may(Permission::kTake));
-    CHECK_FALSE(there.may(Permission::kAdvance));
-    CHECK(answer(there.authorize(Permission::kRead, {"a"})) ==
-          "only clients on this machine may read a: start the node with --access or --open-access "
-          "to change that");
   }
 }
 
