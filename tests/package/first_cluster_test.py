@@ -152,6 +152,7 @@ class FirstCluster(unittest.TestCase):
             self.network.type_at(name, on_each)
         self.network.type_at(IN_PRODUCTION[0], "timeout 30 sh -c 'until ticketd status --check; "
                                                "do sleep 0.05; done'")
+        self.assert_is_closed(IN_PRODUCTION[0])
         # On the first machine, the job is missing.
         for name in IN_PRODUCTION[1:]:
             write_program(self.network.directory / name / "usr/local/bin/send-invoices",
@@ -159,6 +160,22 @@ class FirstCluster(unittest.TestCase):
         failed, ran, gave_up = (self.run_cron(name, table) for name in IN_PRODUCTION)
         self.assertRegex("\n".join(failed), "ticketd: .*send-invoices")
         self.assertEqual((["sent"], []), (ran, gave_up))
+
+    def assert_is_closed(self, name: str) -> None:
+        """Only the application takes ids and locks. An upgrade reports a node that is not closed."""
+        printed = self.network.type(f"""for target in seq/orders 'lock/job?owner=me'; do
+                post="curl -s -o /dev/null -w %{{http_code}}, -X POST http://{name}:8000/$target"
+                $post
+                $post --oauth2-bearer "$(head -n 1 app.token)"
+            done""")
+        self.assertEqual("401,200,401,200,", printed.strip())
+        upgrade = "dpkg -i ticketd_*.deb 2>&1"
+        self.assertNotIn("would not start", self.network.type_at(name, upgrade))
+        printed = self.network.type_at(name, f"""file=/etc/ticketd/ticketd.conf
+            sed -i.closed /^access/d $file
+            {upgrade}
+            mv $file.closed $file""")
+        self.assertRegex(printed, "(?s)needs an access file.*would not start")
 
     def run_cron(self, name: str, table: str) -> list[str]:
         """Lets cron run the table's job now. Returns the lines that the job has logged."""
