@@ -43,7 +43,7 @@ int token(const TokenCommand& command) {
   }
   print_note(
       "The first line is the token, which is not shown again. Add the second line to the --access "
-      "file, and append ` lock` to it if the user takes locks.");
+      "file.");
   return server::kExitOk;
 }
 
