@@ -6,6 +6,7 @@
 
 #include "base/log/log_event.h"
 #include "base/log/logger.h"
+#include "net/tls/validity.h"
 #include "replica/members/old_members.h"
 #include "server/join/admission.h"
 #include "server/join/advertised.h"
@@ -144,10 +145,7 @@ void NodeProcess::make_member() {
   callbacks.ended = [this](replica::End why, const std::string& message) { end(why, message); };
   callbacks.describe = [this](net::MemberStatus& status) {
     status.access = permissions_.guard()->rules().fingerprint;
-    status.certificate_end_s = certificate_expiry_.earliest_s();
-    const auto& clients = client_security_.encryption().context();
-    status.certificate_misfits =
-        clients && !covers_all_hosts(*clients, member_->replica().options().addresses);
+    describe_certificates(status);
     status.verify_interval_s = options_.verify_interval / 1'000'000;
     disk_.repairs().describe(status);
     front_ends_.describe(services_->locks.table(), status);
@@ -158,6 +156,27 @@ void NodeProcess::make_member() {
   member_.emplace(std::move(replica_options), *services_, opened, loop_, *disk_, *transport_,
                   std::move(callbacks));
   note_members();
+}
+
+void NodeProcess::secure_peers(const net::Security& security) {
+  transport_->set_security(security);
+  const auto& context = security.context;
+  certificate_expiry_.set("members", context ? context->certificate() : std::nullopt,
+                          context ? context->authorities() : tls::Authorities{});
+}
+
+void NodeProcess::describe_certificates(net::MemberStatus& status) {
+  const raft::Addresses& addresses = member_->replica().options().addresses;
+  const bool redirects = options_.redirect != http::RedirectMode::kProxy ||
+                         (!addresses.of("redis").empty() && !options_.redis_forward);
+  const auto& clients = client_security_.encryption().context();
+  status.certificate_misfits = redirects && clients && !covers_all_hosts(*clients, addresses);
+  const bool is_alone =
+      member_->replica().node().configuration().configuration.members().size() <= 1;
+  const bool is_rejected =
+      certificate_expiry_.is_any_premature(tls::now()) || (status.certificate_misfits && !is_alone);
+  status.certificate_end_s =
+      is_rejected ? net::kCertificateRejected : certificate_expiry_.earliest_s();
 }
 
 void NodeProcess::note_members() {

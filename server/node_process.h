@@ -69,6 +69,8 @@ class NodeProcess {
   void forget_cluster();
   void make_member();
   void note_members();
+  void secure_peers(const net::Security& security);
+  void describe_certificates(net::MemberStatus& status);
   void log_serving() const;
   void report_to_manager();
   void end(replica::End why, const std::string& message);
@@ -96,14 +98,9 @@ class NodeProcess {
   CertificateExpiry certificate_expiry_{context_};
   TrustedAuthorities authorities_;
   ClientSecurity client_security_{context_, reloads_, certificate_expiry_, authorities_};
-  PeerSecurity peer_security_{
-      reloads_, authorities_, [this](const net::Security& security) {
-        asio::post(context_, [this, security] {
-          transport_->set_security(security);
-          certificate_expiry_.set(
-              "members", security.context ? security.context->certificate() : std::nullopt);
-        });
-      }};
+  PeerSecurity peer_security_{reloads_, authorities_, [this](const net::Security& security) {
+                                asio::post(context_, [this, security] { secure_peers(security); });
+                              }};
   FrontEnds front_ends_{context_, options_, monitor_, permissions_.guard()};
   /// Random id of this process, which it reports to probes (see net::Probed::process).
   const std::uint64_t process_ = random_id();

@@ -10,7 +10,6 @@
 #include "net/exchange.h"
 #include "server/run.h"
 #include "server/status/health.h"
-#include "server/status/sequences.h"
 #include "server/status/tls_steps.h"
 #include "server/status/view.h"
 #include "server/status/warnings.h"
@@ -99,26 +98,17 @@ int status(const StatusCommand& command, RpcClient& rpc) {
   if (!node) return fail(node.error());
   status::StatusView view{*std::move(node), std::nullopt, command.may_found};
   view.leader = leader_status(rpc, view.node);
-  const std::vector<status::MemberRow> members = status::merged_members(view);
   std::string warnings;
-  for (const auto& notes :
-       {status::copy_notes(members), status::machine_notes(members, view.node.time_s),
-        status::sequence_notes(view), status::learner_notes(view)}) {
-    for (const std::string& note : notes) warnings += "warning: " + note + "\n";
-  }
+  for (const std::string& note : status::warnings_of(view, view.node.time_s))
+    warnings += "warning: " + note + "\n";
   if (!command.check) {
     return print(command.json ? status::status_json(view) : status::status_text(view) + warnings);
   }
   const status::Health health = status::health_of(view);
   std::string text = health.sentence + "\n" + warnings;
-  for (const auto& [name, note] : {std::pair("TLS: ", status::tls_steps(members)),
-                                   std::pair("access: ", status::access_note(members)),
-                                   std::pair("counters: ", status::counters_note(members)),
-                                   std::pair("members: ", status::replaced_note(members))}) {
-    if (!note.empty()) text += name + note + "\n";
-  }
+  if (const std::string steps = status::tls_steps(status::merged_members(view)); !steps.empty())
+    text += "TLS: " + steps + "\n";
   const int printed = print(command.json ? status::status_json(view) : text);
-  if (const std::string note = status::founding_note(view); !note.empty()) print_note(note);
   return health.is_healthy() ? printed : server::kExitError;
 }
 

@@ -4,6 +4,7 @@
 #include <openssl/evp.h>
 #include <openssl/x509v3.h>
 
+#include <algorithm>
 #include <array>
 #include <memory>
 #include <vector>
@@ -55,6 +56,7 @@ Authorities authorities_of(const X509_STORE& store, const std::string& file) {
   Authorities found{file, {}};
   for (const X509* certificate : certificates_in(store)) {
     found.names.emplace(digest_of_key(*certificate), in_words(*X509_get_subject_name(certificate)));
+    found.ends = std::max(found.ends, std::optional(facts_of(*certificate).ends));
   }
   return found;
 }

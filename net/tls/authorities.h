@@ -4,7 +4,10 @@
 #include <openssl/types.h>
 
 #include <map>
+#include <optional>
 #include <string>
+
+#include "net/tls/certificate.h"
 
 namespace ticketd::tls {
 
@@ -15,6 +18,8 @@ struct Authorities {
   /// Maps the digest of each authority's public key to the name of the authority. The digest does
   /// not change when the authority's certificate is renewed or copied.
   std::map<std::string, std::string> names{};
+  /// The time at which the last authority expires. Unset if there is none.
+  std::optional<Time> ends{};
 };
 
 /// Returns all authorities in an OpenSSL store.

@@ -4,6 +4,7 @@
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
@@ -156,6 +157,13 @@ Status Context::load(const CertificateFiles& files) {
   }
   certificate_ = facts_of(*SSL_CTX_get0_certificate(context_));
   certificate_->file = files.certificate;
+  STACK_OF(X509)* chain = nullptr;
+  SSL_CTX_get0_chain_certs(context_, &chain);
+  for (int i = 0; i < sk_X509_num(chain); ++i) {
+    const CertificateFacts issuer = facts_of(*sk_X509_value(chain, i));
+    certificate_->begins = std::max(certificate_->begins, issuer.begins);
+    certificate_->ends = std::min(certificate_->ends, issuer.ends);
+  }
   if (!files.ca.empty()) {
     if (Status trusted = trust(files.ca); !trusted) return trusted;
     SSL_CTX_set_client_CA_list(context_, SSL_load_client_CA_file(files.ca.c_str()));

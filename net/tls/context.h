@@ -50,7 +50,7 @@ class Context {
   SSL_CTX* get() const { return context_; }
   /// The cluster keys. Unset if certificates are used.
   const std::optional<ClusterKeys>& keys() const { return keys_; }
-  /// Our own certificate. Unset if there is none.
+  /// Our own certificate, with the dates at which its whole chain is valid. Unset if there is none.
   const std::optional<CertificateFacts>& certificate() const { return certificate_; }
   /// The authorities in the `ca` file. Empty if the context uses the authorities that the system
   /// trusts, or if peers need no certificate.

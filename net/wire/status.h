@@ -74,6 +74,10 @@ struct FenceReport {
 };
 inline constexpr std::size_t kPrevailedOverMax = 256;
 
+/// The `certificate_end_s` of a member whose certificate is not valid yet, or does not match the
+/// host to which the other members redirect clients.
+inline constexpr std::uint64_t kCertificateRejected = 1;
+
 /// Sent to every member a few times a second.
 struct MemberStatus {
   raft::Index applied_index;
@@ -105,9 +109,10 @@ struct MemberStatus {
   /// Fingerprint of the sender's access file: 8 hexadecimal digits, or "none" without such a file.
   std::string access{};
   /// Earliest expiration time of the sender's certificates, as Unix time. 0 if the sender has no
-  /// certificate.
+  /// certificate. May be kCertificateRejected.
   std::uint64_t certificate_end_s = 0;
   /// True if the sender's certificate does not match the host name that it advertises to clients.
+  /// That alone stops no client, because the members may forward all requests.
   bool certificate_misfits = false;
   /// Fingerprint of the sender's --redis-counters. 0 if it has none.
   std::uint64_t counters_hash = 0;

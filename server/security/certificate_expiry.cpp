@@ -19,8 +19,8 @@ constexpr std::chrono::hours kBetweenReminders{1};
 
 }  // namespace
 
-void CertificateExpiry::set(const std::string& use,
-                            const std::optional<tls::CertificateFacts>& facts) {
+void CertificateExpiry::set(const std::string& use, std::optional<tls::CertificateFacts> facts,
+                            const tls::Authorities& authorities) {
   certificates_.erase(use);
   if (!facts) return;
   logger::info("the certificate for {} in {} is issued to {}, and expires at {}", use, facts->file,
@@ -28,7 +28,12 @@ void CertificateExpiry::set(const std::string& use,
   const tls::Time now = tls::now();
   const std::string fault = tls::validity_error(*facts, now);
   if (!fault.empty()) logger::warn("{}: {} will reject it", fault, use);
-  certificates_[use] = {*facts, now > facts->ends ? days(0) : days::max()};
+  const days reminded = now > facts->ends ? days(0) : days::max();
+  if (authorities.ends && *authorities.ends < facts->ends) {
+    facts->ends = *authorities.ends;
+    facts->file = authorities.file;
+  }
+  certificates_[use] = {*facts, reminded};
   check();
 }
 
@@ -41,6 +46,11 @@ std::uint64_t CertificateExpiry::earliest_s() const {
     first = first == 0 ? end : std::min(first, end);
   }
   return first;
+}
+
+bool CertificateExpiry::is_any_premature(tls::Time now) const {
+  return std::ranges::any_of(certificates_,
+                             [now](const auto& each) { return now < each.second.facts.begins; });
 }
 
 std::vector<std::string> CertificateExpiry::reminders(tls::Time now) {

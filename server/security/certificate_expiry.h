@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "net/tls/authorities.h"
 #include "net/tls/certificate.h"
 
 namespace ticketd::server {
@@ -27,12 +28,16 @@ class CertificateExpiry {
   explicit CertificateExpiry(asio::io_context& loop) : timer_(loop) {}
 
   /// `use` says to whom the certificate is presented, such as "clients". `facts` is unset if there
-  /// is no longer a certificate for this use.
-  void set(const std::string& use, const std::optional<tls::CertificateFacts>& facts);
+  /// is no longer a certificate for this use. If the `authorities` of the other side's certificates
+  /// all expire earlier, their date and file count instead.
+  void set(const std::string& use, std::optional<tls::CertificateFacts> facts,
+           const tls::Authorities& authorities = {});
   /// The certificates, by their use.
   const std::map<std::string, Certificate>& certificates() const { return certificates_; }
   /// Unix time at which the first certificate expires, or 0 if there is none.
   std::uint64_t earliest_s() const;
+  /// Returns true if a certificate is not valid yet.
+  bool is_any_premature(tls::Time now) const;
 
   /// Returns the warnings that are due. Each one is returned only once.
   std::vector<std::string> reminders(tls::Time now);

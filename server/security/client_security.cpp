@@ -64,7 +64,7 @@ Reloads::Load ClientSecurity::loader(const SecurityOptions& options) {
     if (!warning.empty()) logger::warn("{}", warning);
     asio::post(loop_, [this, context = *made, required = options.client_tls == Tls::kRequire] {
       encryption_.set(context, required);
-      expiry_.set(kUse, context->certificate());
+      expiry_.set(kUse, context->certificate(), context->authorities());
     });
     return {};
   };

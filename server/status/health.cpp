@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "base/text/escaped.h"
@@ -43,6 +44,12 @@ std::string fault_of(const net::MemberView& view, std::uint64_t last_index) {
                              : name_of(view) + " is " + std::to_string(behind) + " entries behind";
 }
 
+/// Returns true if the leader has a recent report of that member.
+bool is_current(const net::MemberView& view, const net::StatusReply& leader) {
+  return view.status &&
+         (view.member.id == leader.self || view.last_heard_us.value_or(kSilentUs) < kSilentUs);
+}
+
 std::string joined(const std::vector<std::string>& parts) {
   std::string text;
   for (const std::string& part : parts) text += (text.empty() ? "" : ", ") + part;
@@ -69,6 +76,26 @@ std::string without_leader(const net::StatusReply& node) {
          (unreachable.empty() ? "" : ": " + joined(unreachable));
 }
 
+/// Returns the health of a cluster in which a running member has an unusable certificate.
+std::optional<Health> without_certificates(const StatusView& view) {
+  std::vector<std::string> faults;
+  std::size_t running = 0;
+  for (const net::MemberView& member : view.leader->members) {
+    if (!is_current(member, *view.leader)) continue;
+    ++running;
+    const std::uint64_t end_s = member.status->certificate_end_s;
+    if (end_s == net::kCertificateRejected) {
+      faults.push_back(name_of(member) + " has a certificate that they reject");
+    } else if (end_s != 0 && end_s <= view.node.time_s) {
+      faults.push_back(name_of(member) + " has an expired certificate");
+    }
+  }
+  if (faults.empty()) return std::nullopt;
+  if (faults.size() == running)
+    return Health{Health::Level::kDown, "clients cannot connect: " + joined(faults)};
+  return Health{Health::Level::kAtRisk, "some clients cannot connect: " + joined(faults)};
+}
+
 /// Describes the health of a cluster of `voters` voters. `faults` has one entry per failed voter.
 std::string lacking(std::size_t voters, const std::vector<std::string>& faults) {
   const std::size_t present = voters - std::min(voters, faults.size());
@@ -92,10 +119,7 @@ Health health_of(const StatusView& view) {
   const std::vector<std::string> faults = voter_faults(leader);
   std::vector<std::string> clocks;
   for (const net::MemberView& member : leader.members) {
-    // Ignore the reports of members that the leader has not heard from recently.
-    const bool is_there =
-        member.member.id == leader.self || member.last_heard_us.value_or(kSilentUs) < kSilentUs;
-    if (!is_there || !member.member.voter || !member.status) continue;
+    if (!member.member.voter || !is_current(member, leader)) continue;
     if (member.status->space_low && !leader.majority_has_space) {
       return {Level::kDown, "issuing no numbers: " + name_of(member) + " is short of space"};
     }
@@ -103,11 +127,14 @@ Health health_of(const StatusView& view) {
       clocks.push_back("the clock of " + name_of(member) + " is off by " + span(error_s));
     }
   }
+  const std::optional<Health> refusing = without_certificates(view);
+  if (refusing && refusing->level == Level::kDown) return *refusing;
   const Level troubled = are_all_paused(leader) ? Level::kPaused : Level::kAtRisk;
   if (!faults.empty()) return {troubled, lacking(voters, faults)};
   if (std::string paused = pause_note(leader); !paused.empty()) {
     return {troubled, std::move(paused)};
   }
+  if (refusing) return *refusing;
   if (!clocks.empty()) return {Level::kAtRisk, "at risk of wrong dates: " + joined(clocks)};
   const std::string of = std::to_string(voters);
   const std::size_t spare = voters == 0 ? 0 : (voters - 1) / 2;

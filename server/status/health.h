@@ -15,7 +15,7 @@ inline constexpr std::uint64_t kSilentUs = 3'000'000;
 
 struct Health {
   enum class Level : std::uint8_t {
-    /// All voters are running and up to date, and the cluster issues numbers.
+    /// All voters are running and up to date, clients can connect, and the cluster issues numbers.
     kHealthy,
     /// The cluster issues numbers, as far as this node knows, but something is wrong.
     kAtRisk,

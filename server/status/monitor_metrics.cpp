@@ -196,7 +196,8 @@ void Monitor::write_security_metrics(metrics::Page& page) const {
   page.only("ticketd_tls_handshake_duration_seconds", Kind::kHistogram,
             "CPU time of a TLS handshake with a client.", security_.clients->handshake_times());
   page.family("ticketd_certificate_expiry_timestamp_seconds", Kind::kGauge,
-              "Unix time at which the active certificate expires.");
+              "Unix time at which the active certificate, its chain, or the last trusted authority "
+              "expires.");
   for (const auto& [use, certificate] : security_.expiry->certificates()) {
     const std::int64_t ends = certificate.facts.ends.time_since_epoch().count();
     page.value({{"use", use}}, static_cast<std::uint64_t>(std::max<std::int64_t>(ends, 0)));

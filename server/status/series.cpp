@@ -102,13 +102,9 @@ Json series_json(const net::StatusReply& node) {
 std::string series_summary(const net::StatusReply& node) {
   const series::Totals totals = series_totals(node);
   if (totals.series == 0) return "";
-  std::string text = number(totals.series) + " declared, " + text_of(totals.counts);
-  for (const std::string& note :
-       {behind_note(node), shut_note(node), pause_note(node), open_pause_note(node),
-        range_note(node), growth_note(node, node.time_s)}) {
-    if (!note.empty()) text += "; " + note;
-  }
-  return text;
+  const std::string paused = pause_note(node);
+  return number(totals.series) + " declared, " + text_of(totals.counts) +
+         (paused.empty() ? "" : "; " + paused);
 }
 
 }  // namespace

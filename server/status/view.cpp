@@ -218,6 +218,7 @@ std::string status_json(const StatusView& view) {
   const Health health = health_of(view);
   json.add("healthy", health.is_healthy());
   json.add("health", health.sentence);
+  json.add("warnings", Json::array(warnings_of(view, node.time_s)));
   json.add("leader", node.leader ? Json(node.leader->node.value) : Json());
   json.add("commit_index", node.commit_index.value);
   json.add("applied_index", node.applied_index.value);
@@ -313,7 +314,7 @@ std::string certificate_text(const StatusView& view) {
   std::string text;
   for (const MemberRow& row : merged_members(view)) {
     const std::uint64_t end = row.status ? row.status->certificate_end_s : 0;
-    if (end == 0 || (first != 0 && first <= end)) continue;
+    if (end <= net::kCertificateRejected || (first != 0 && first <= end)) continue;
     first = end;
     text =
         "the first certificate expires at " + utc(end) + ", on node " + number(row.member.id.node);
@@ -355,7 +356,6 @@ std::string header(const StatusView& view) {
     if (!text.empty()) lines.push_back({name, text});
   };
   add("tls", tls_steps(merged_members(view)));
-  add("members", replaced_note(merged_members(view)));
   if (const std::uint64_t at = last_backup_s(node); at > 0) add("backup", "last one at " + utc(at));
   add("certificates", certificate_text(view));
   add("access", access_text(view));

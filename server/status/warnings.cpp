@@ -52,14 +52,18 @@ std::string backup_note(std::uint64_t last_s, std::uint64_t now_s) {
 }
 
 /// Returns an empty string if no certificate expires soon.
-std::string certificate_note(const std::string& node, std::uint64_t end_s, std::uint64_t now_s) {
+std::string certificate_note(const std::string& node, const net::MemberStatus& status,
+                             std::uint64_t now_s) {
+  const std::uint64_t end_s = status.certificate_end_s;
+  if (end_s == net::kCertificateRejected) {
+    if (status.certificate_misfits) return {};
+    return "a certificate of node " + node + " is not valid yet: replace it, or set the clock";
+  }
   if (end_s == 0 || end_s > now_s + kCertificateNearS) return {};
   const std::string when = end_s > now_s ? "expires in " + span(end_s - now_s)
                                          : "expired " + span(now_s - end_s) + " ago";
   return "a certificate of node " + node + " " + when + ": renew it";
 }
-
-}  // namespace
 
 std::string access_note(const std::vector<MemberRow>& members) {
   std::map<std::string, std::vector<std::string>> files;
@@ -86,6 +90,7 @@ std::string counters_note(const std::vector<MemberRow>& members) {
   return difference.empty() ? "" : difference + ": start all nodes with the same --redis-counters";
 }
 
+/// Names the silent voters that the leader's --cluster list lacks, which seem to be gone for good.
 std::string replaced_note(const std::vector<MemberRow>& members) {
   std::string text;
   for (const MemberRow& row : members) {
@@ -99,6 +104,8 @@ std::string replaced_note(const std::vector<MemberRow>& members) {
   return text;
 }
 
+/// Names the members that were repaired in the last week, whose verification is overdue, or whose
+/// machine is in trouble.
 std::vector<std::string> machine_notes(const std::vector<MemberRow>& members, std::uint64_t now_s) {
   std::vector<std::string> notes;
   for (const MemberRow& row : members) {
@@ -150,6 +157,8 @@ std::vector<std::string> learner_notes(const StatusView& view) {
   return notes;
 }
 
+}  // namespace
+
 std::string founding_note(const StatusView& view) {
   const bool is_open = view.leader && view.leader->closed.empty();
   if (!is_open || !view.may_found) return {};
@@ -165,8 +174,8 @@ std::vector<std::string> warnings_of(const StatusView& view, std::uint64_t now_s
   for (const MemberRow& row : members) {
     const std::string node = number(row.member.id.node);
     if (!row.unreachable.empty()) {
-      notes.push_back("node " + node + " cannot be reached at " + row.member.addresses.peer + ": " +
-                      row.unreachable);
+      notes.push_back("node " + node + " cannot be reached at " +
+                      escaped(row.member.addresses.peer) + ": " + row.unreachable);
     }
     if (!row.status) continue;
     if (row.status->space_low) {
@@ -175,7 +184,7 @@ std::vector<std::string> warnings_of(const StatusView& view, std::uint64_t now_s
           (row.status->disk_short.value_or(false) ? "make room on its disk"
                                                   : "start it with a larger --db-size"));
     }
-    notes.push_back(certificate_note(node, row.status->certificate_end_s, now_s));
+    notes.push_back(certificate_note(node, *row.status, now_s));
     if (row.status->certificate_misfits) {
       notes.push_back("node " + node + " redirects clients to " +
                       escaped(row.member.addresses.of("http")) +

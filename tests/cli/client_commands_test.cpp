@@ -52,12 +52,14 @@ TEST_CASE("'status --check' prints the cluster's health, and fails if the cluste
   ScriptedCluster cluster(kTwo);
   const Answer ill = captured([&] { return status({target(), false, true}, cluster); });
   CHECK(ill.code == 1);
-  CHECK(ill.out == "no leader, so no numbers are issued\n");
+  CHECK(ill.out.starts_with("no leader, so no numbers are issued\n"));
   ScriptedCluster one({voter(1, 1)});
   one.leader = raft::NodeId(1);
   const Answer well = captured([&] { return status({target(), false, true}, one); });
   CHECK(well.code == 0);
-  CHECK(well.out == "healthy: 1 of 1 voters, may lose none\n");
+  CHECK(well.out ==
+        "healthy: 1 of 1 voters, may lose none\n"
+        "warning: no backup so far: run `ticketd backup FILE`\n");
   const Answer json = captured([&] { return status({target(), true, true}, cluster); });
   CHECK(json.code == 1);
   CHECK(contains(json.out, "\"healthy\": false"));

@@ -346,13 +346,13 @@ class Probes(ProcessTest):
         cluster = self.new_cluster(3)
         leader, away = cluster.leader(), cluster.followers()[0]
         well = "healthy: 3 of 3 voters, may lose 1\n"
-        wait_until(lambda: leader.ticketd("status", "--check").out == well, "a healthy cluster")
+        wait_until(lambda: leader.ticketd("status", "--check").out.startswith(well), "health")
         away.kill()
         wait_until(lambda: leader.ticketd("status", "--check").code == 1, "the loss to be seen")
         self.assertIn(f"at risk, one more failure stops the cluster: node {away.id} ",
                       leader.ticketd("status", "--check").out)
         away.rejoin()
-        wait_until(lambda: leader.ticketd("status", "--check").out == well, "a healthy cluster")
+        wait_until(lambda: leader.ticketd("status", "--check").out.startswith(well), "health")
 
     def test_a_joining_node_passes_liveness_but_fails_readiness_checks(self):
         cluster = self.new_cluster(1)

@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include "net/tls/validity.h"
+
 namespace ticketd::server {
 
 TEST_CASE(
@@ -37,6 +39,21 @@ TEST_CASE(
   expiry.set("clients", std::nullopt);
   CHECK(expiry.earliest_s() == seconds(end + days(900)));
   CHECK(expiry.reminders(end + days(89)).empty());
+}
+
+TEST_CASE("authorities that expire before the certificate are reported in its place") {
+  using std::chrono::days;
+  asio::io_context loop;
+  CertificateExpiry expiry(loop);
+  const tls::Time begins = tls::now() + days(1), ends = begins + days(100);
+  const tls::CertificateFacts own{{"a.example"}, "", begins, ends, "a.pem"};
+  for (const days later : {days(-1), days(1)}) {
+    expiry.set("clients", own, {.file = "ca.pem", .ends = ends + later});
+    CHECK(expiry.reminders(ends).at(0).find(later < days(0) ? " ca.pem " : " a.pem ") !=
+          std::string::npos);
+    CHECK(expiry.is_any_premature(begins - days(1)));
+    CHECK_FALSE(expiry.is_any_premature(begins));
+  }
 }
 
 }  // namespace ticketd::server

@@ -39,7 +39,7 @@ commonName = optional
 """
 
 
-class Authority:  # pylint: disable=too-few-public-methods
+class Authority:
     """A certificate authority. Its own certificate is in `file`."""
 
     def __init__(self, directory, name):
@@ -67,6 +67,14 @@ class Authority:  # pylint: disable=too-few-public-methods
                       "-keyfile", "ca.key", "-in", "request", "-extfile", "extensions",
                       "-startdate", first, "-enddate", last, "-out", file)
         return file, file.with_suffix(".key")
+
+    def expired_copy(self):
+        """Returns a file with this authority's certificate, but with dates in the past."""
+        file = self.directory / "expired.pem"
+        self._openssl("ca", "-batch", "-notext", "-config", "settings", "-cert", "ca.pem",
+                      "-keyfile", "ca.key", "-ss_cert", "ca.pem", "-startdate", "20200101000000Z",
+                      "-enddate", "20210101000000Z", "-out", file)
+        return file
 
     def _openssl(self, *arguments):
         subprocess.run(["openssl", *map(str, arguments)], cwd=self.directory, check=True,

@@ -116,9 +116,9 @@ TEST_CASE("`ticketd remove` is suggested for a silent voter that is not on the -
   // If a member has never sent a message, the leader's uptime counts as the length of its silence.
   change(view, 0, [](net::MemberView& leader) { leader.status->uptime_us = 7'200'000'000; });
   CHECK(silent_for(std::nullopt) == gone);
-  CHECK(status_text(view).find(gone[0]) != std::string::npos);
+  CHECK(status_json(view).find(gone[0]) != std::string::npos);
   change(view, 2, [](net::MemberView& each) { each.member.voter = false; });
-  CHECK(replaced_note(merged_members(view)).empty());
+  for (const std::string& note : warnings_of(view, kNow)) CHECK(note != gone[0]);
 }
 
 TEST_CASE("the status warns about a learner that is out of date") {
@@ -174,6 +174,9 @@ TEST_CASE("a certificate is reported 14 days before it expires") {
   CHECK(ends(kNow) == Notes{"a certificate of node 2 expired 0 s ago: renew it"});
   CHECK(ends(kNow - 3 * kDay) == Notes{"a certificate of node 2 expired 3 d ago: renew it"});
   CHECK(status_text(view).find("on node 2\n") != std::string::npos);
+  CHECK(ends(net::kCertificateRejected) ==
+        Notes{"a certificate of node 2 is not valid yet: replace it, or set the clock"});
+  CHECK(status_text(view).find("1970") == std::string::npos);
 }
 
 TEST_CASE("a certificate that does not match the advertised host is reported") {
