@@ -6,7 +6,7 @@
   invoices.py issue ORDER                 make the draft final, and give it a number
   invoices.py cancel ORDER                abandon an invoice that is not issued yet
   invoices.py job [DAYS]                  finish interrupted work; abandon drafts after DAYS [30]
-  invoices.py export                      print the list for `series check --strict` and `resume`
+  invoices.py export                      print the list for `series check` and `resume`
   invoices.py restored                    after ticketd was restored: the same, but first make
                                           the workers drop the answers of the old cluster
   invoices.py enter ORDER DATE CUSTOMER REFERENCE

@@ -24,6 +24,9 @@ namespace ticketd::cli {
 inline constexpr std::size_t kDocumentListBytesMax = std::size_t{2} << 30;
 /// Part of the error for a number that no format of its series prints.
 inline constexpr std::string_view kNotInFormat = " is not a number in the format ";
+/// For a command that fails while DocumentList::may_be_old_export is set.
+inline constexpr std::string_view kAdviceForOldExport =
+    "If this is an old system's export with items or other lines, add --no-strict.";
 inline constexpr std::string_view kDefaultReason = "void in the application's list";
 
 /// The lines of one series.
@@ -65,8 +68,6 @@ struct Objection {
   std::optional<std::size_t> line{};
   /// See Listed::file.
   std::string file{};
-  /// True if the command goes on without asking.
-  bool is_warning = false;
 };
 
 /// A line that may be a document, but was skipped or merged with an earlier line.
@@ -98,7 +99,9 @@ struct DocumentList {
   std::vector<Objection> questions;
   /// True if a line that may be a further document was left out.
   bool may_lack_documents = false;
-  /// Only for a `check` without --strict.
+  /// True if --no-strict would skip or merge a line that was read or refused.
+  bool may_be_old_export = false;
+  /// Only for `check --no-strict`.
   std::vector<SkippedLine> skipped;
   /// Lines to append to an error: the columns, and a better command. May be empty.
   std::string advice;

@@ -252,7 +252,7 @@ that you store with the document. To get started, read docs/guides/first-invoice
   get NAME               print the definition and the periods; with --number, that document
   void NAME REFERENCE    void its number for ever, with a --reason; or name it with --number
   list [NAME]            print all series, or the register of one; with --csv, for a spreadsheet
-  check NAME FILE...     compare the register with FILE; exit with 1 if they differ. Add --strict
+  check NAME FILE...     compare the register with FILE; exit with 1 if they differ
   reformat NAME          print the next numbers in a new --format
   close NAME             make a --period or the whole series final, and print its SHA-256
   close NAME --until DAY close the books: no more takes or voids with a date up to that day

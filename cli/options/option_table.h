@@ -253,7 +253,7 @@ inline constexpr OptionRow kOptions[] = {
     {client(only(kList, kStatus, kBench, kCopyTree, kSeries)), "output", 'o', "FORMAT", "text",
      FIELD(output, .choices = "text json"), "text or json"},
     {client(only(kStatus)), "check", 0, nullptr, nullptr, kNoField,
-     "print only whether the cluster is healthy, and exit with 1 if not"},
+     "print only the health and the warnings, and exit with 1 unless the cluster is healthy"},
     {client(only(kStatus)), "live", 0, nullptr, nullptr, kNoField,
      "check only that the node responds, like GET /livez, and exit with 1 if not. Works without "
      "the cluster key"},
@@ -276,9 +276,7 @@ inline constexpr OptionRow kOptions[] = {
     {kOfSeries, "fingerprint", 0, "TEXT", nullptr, kNoField,
      "take, void: what tells documents apart, such as a SHA-256"},
     {kOfSeries, "period", 0, "LABEL", nullptr, kNoField,
-     "take: the period, such as 2026, if the format has {period}. continue, close, list, check: "
-     "only "
-     "this period"},
+     "the period, such as 2026. take: only if the format has {period}"},
     {kOfSeries, "last", 0, "N", nullptr, kSeriesNumber,
      "close: the period's last number, as your application knows it"},
     {kOfSeries, "until", 0, "YYYY-MM-DD", nullptr, kNoField,
@@ -306,8 +304,10 @@ inline constexpr OptionRow kOptions[] = {
      "read only the lines with this value; may be repeated"},
     {client(only(kImport, kSeries, kRecover, kRestore)), "encoding", 0, "NAME", nullptr, kNoField,
      "the encoding of a list that is not UTF-8, such as windows-1250"},
+    {kOfSeries, "no_strict", 0, nullptr, nullptr, kNoField,
+     "check, resume: read an old system's export, and merge its items"},
     {kOfSeries, "strict", 0, nullptr, nullptr, kNoField,
-     "check, resume: skip or merge no line that may be a document"},
+     "check, resume: the opposite of --no-strict, and the default"},
     {kOfSeries, "all", 0, nullptr, nullptr, kNoField,
      "check, resume: all series; FILE needs the column series"},
     {kLocking, "no_wait", 0, nullptr, nullptr, kNoField,

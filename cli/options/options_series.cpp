@@ -57,7 +57,8 @@ const std::vector<ActionRow>& action_rows() {
        "NAME (REFERENCE [--fingerprint TEXT] | --number TEXT) --reason TEXT"},
       {kList, "list", 0, 1, {"period", "csv", "separator", "nearly_full", "output"},
        "[NAME [--period LABEL] [--csv [--separator semicolon]] | --nearly-full]"},
-      {kCheck, "check", 2, kManyFiles, {"all", "period", "ignore_last", "strict", "output"},
+      {kCheck, "check", 2, kManyFiles, {"all", "period", "ignore_last", "strict", "no_strict",
+                                        "output"},
        "NAME FILE... [--period LABEL] [--ignore-last TIME], or check --all FILE...", true},
       {kReformat, "reformat", 1, 1, {"format", "max", "restart", "output"},
        "NAME --format FORMAT [--max N] [--restart never]"},
@@ -65,7 +66,7 @@ const std::vector<ActionRow>& action_rows() {
        "NAME [FILE] [--period LABEL] [--last N] [--yes], or close NAME --until YYYY-MM-DD [--yes]",
        true},
       {kPause, "pause", 1, 1, {"output"}, "NAME"},
-      {kResume, "resume", 1, kManyFiles, {"all", "strict", "dry_run", "yes", "output"},
+      {kResume, "resume", 1, kManyFiles, {"all", "strict", "no_strict", "dry_run", "yes", "output"},
        "NAME [FILE]... [--dry-run] [--yes], or resume --all [FILE]... [--dry-run] [--yes]", true},
       {kContinue, "continue", 2, 2, {"period", "instead_of", "output"},
        "NAME LAST [--period LABEL] [--instead-of N]"},
@@ -88,7 +89,7 @@ Result<ActionRow> action_in(const Given& given) {
   }
   const std::string usage = ": ticketd series " + word + " " + std::string(action->usage) +
                             (action->reads_list() ? " [--column ROLE=TITLE]..." : "") +
-                            (action->takes("strict") ? " [--strict]" : "") +
+                            (action->takes("no_strict") ? " [--no-strict]" : "") +
                             (action->takes("output") ? " [--output json]" : "");
   std::size_t count = given.further.size();
   if (action->takes("all") && given.flag("all")) ++count;
@@ -191,11 +192,10 @@ std::pair<std::string, std::string> retyped(const Given& given, const std::strin
 }
 
 std::string check_of_same_list(const Given& given) {
-  const auto [head, tail] =
-      retyped(given, given.flag("all") ? "check --all" : "check", [](Option option) {
-        return option == "all" || option == "dry_run" || option == "strict" || option == "output";
-      });
-  return head + " --ignore-last 0 --strict" + tail;
+  const auto [head, tail] = retyped(
+      given, given.flag("all") ? "check --all" : "check",
+      [](Option option) { return option == "all" || option == "dry_run" || option == "output"; });
+  return head + " --ignore-last 0" + tail;
 }
 
 std::vector<LineCondition> conditions_in(Values& values) {
@@ -223,13 +223,19 @@ std::vector<std::string> files_in(Values& values, bool has_name) {
   return files;
 }
 
+bool is_strict(Values& values) {
+  const Given& given = values.given;
+  if (given.has("strict") && given.has("no_strict"))
+    values.wrong("--strict cannot be combined with --no-strict");
+  return given.has("strict") ? given.flag("strict") : !given.flag("no_strict");
+}
+
 ListOptions list_options(Values& values) {
   const Given& given = values.given;
   ListOptions list{.void_words = given.all("void"),
                    .draft_words = given.all("draft"),
                    .where = conditions_in(values),
-                   .encoding = values.text("encoding"),
-                   .is_strict = given.flag("strict")};
+                   .encoding = values.text("encoding")};
   // With an unset variable, `--void $word --dry-run` would be a real import.
   for (const Option option : {Option("void"), Option("draft")}) {
     if (std::ranges::count(given.all(option), spelled("dry_run")) > 0)
@@ -359,6 +365,7 @@ SeriesCommand series_command(Values& values, Target target) {
   if (row->takes_file) command.files = files_in(values, has_name);
   if (command.action == SeriesAction::kResume) command.check_command = check_of_same_list(given);
   if (row->reads_list()) command.list = list_options(values);
+  if (row->takes("strict")) command.list.is_strict = is_strict(values);
   if (command.action == SeriesAction::kTake) read_options_of_take(command, values);
   if (command.action == SeriesAction::kContinue) command.last = given.further.back();
   command.ignore_last = std::chrono::seconds(values.number("ignore_last"));

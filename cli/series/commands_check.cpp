@@ -6,7 +6,6 @@
 #include "cli/series/commands_series.h"
 #include "cli/series/comparison.h"
 #include "cli/series/json_report.h"
-#include "cli/series/number_ranges.h"
 #include "cli/series/skipped_lines.h"
 #include "server/run.h"
 
@@ -17,26 +16,28 @@ namespace {
 /// of a period, but if it lists one of them, it should list all that are not void.
 class MissingImports {
  public:
+  /// Call this with each line of the register, before the other functions.
   void observe(const series::Document& document, bool is_listed) {
     if (!document.is_imported || document.reference.empty()) return;
     if (is_listed) {
       listed_periods_.insert(document.period);
     } else if (document.state == series::State::kIssued) {
-      missing_[document.period].add(document);
+      incomplete_periods_.insert(document.period);
     }
   }
 
-  void warn(const std::string& prefix) const {
-    for (const auto& [period, numbers] : missing_) {
-      if (!listed_periods_.contains(period)) continue;
-      print_error("warning: " + prefix + "the list has imported documents, but lacks " +
-                  numbers.text());
-    }
+  bool exist() const {
+    return std::ranges::any_of(listed_periods_, [this](const std::string& period) {
+      return incomplete_periods_.contains(period);
+    });
+  }
+  bool include(const series::Document& document, bool is_listed) const {
+    return !is_listed && document.is_imported && document.state == series::State::kIssued &&
+           listed_periods_.contains(document.period);
   }
 
  private:
-  std::set<std::string> listed_periods_;
-  std::map<std::string, NumberRanges> missing_;
+  std::set<std::string> listed_periods_, incomplete_periods_;
 };
 
 /// Collects the differences of one or more series.
@@ -61,6 +62,7 @@ class SeriesCheck {
     }
     note_unlisted(*list);
     skipped.print();
+    if (has_differences() && list->may_be_old_export) print_note(kAdviceForOldExport);
     if (command_.json) {
       for (const SkippedLine* line : skipped.notable()) json_.add_skipped(*line);
     }
@@ -82,7 +84,7 @@ class SeriesCheck {
     const std::string prefix = rules_.is_for_all ? escaped(name) + ": " : "";
     if (began_s_ == 0) began_s_ = shown->now_s;
     std::set<std::string> late;
-    RegisterComparison comparison(list.documents, numbering, [&](const Difference& found) {
+    const auto report = [&](const Difference& found) {
       if (is_late_cancellation(found, *shown)) {
         late.insert(found.document->text);
         return;
@@ -92,7 +94,8 @@ class SeriesCheck {
       if (is_ignored) return;
       if (command_.json) return json_.add_difference(name, found, numbering);
       lines_ += prefix + found.text(numbering) + "\n";
-    });
+    };
+    RegisterComparison comparison(list.documents, numbering, report);
     MissingImports imports;
     Status read = client_.for_register(*shown, rules_.period, [&](const auto& page) {
       now_s_ = page.now_s;
@@ -105,7 +108,19 @@ class SeriesCheck {
     });
     if (!read) return read;
     comparison.finish();
-    imports.warn(prefix);
+    if (imports.exist()) {
+      // Keeping the unlisted imports of the first pass could take the memory of a whole register.
+      RegisterComparison again(list.documents, numbering, [](const Difference&) {});
+      read = client_.for_register(*shown, rules_.period, [&](const auto& page) {
+        for (const series::Document& document : page.documents) {
+          if (imports.include(document, again.add(document)))
+            report({Difference::Kind::kMissingImport, nullptr, &document});
+        }
+        return Status();
+      });
+      if (!read) return read;
+      print_note(prefix + "list all imported documents of a period, or none of them");
+    }
     if (!late.empty()) print_note(prefix + late_cancellations_text(late));
     listed_ += list.documents.size();
     from_before_ += comparison.from_before();

@@ -48,8 +48,9 @@ class Insertion {
   Result<std::string> run() {
     const bool ends_operators_pause = !is_for_all_ && command_.files.empty();
     const Status prepared = ends_operators_pause ? Status() : prepare();
+    if (prepared) print_doubts();
+    if (list_.may_be_old_export && (!prepared || !doubts_.empty())) print_note(kAdviceForOldExport);
     if (!prepared) return Error{"nothing was changed: " + prepared.error().message};
-    print_doubts();
     json_.ending =
         command_.dry_run ? JsonReport::Ending::kDryRun : JsonReport::Ending::kUnconfirmed;
     if (command_.dry_run) return "dry run, nothing was changed\n" + plans_text();
@@ -162,14 +163,7 @@ class Insertion {
   }
 
   void doubt_plan(const Survey& survey, const Plan& plan) {
-    std::vector<Objection> doubts = doubts_about(survey, plan, list_.has_states);
-    const std::optional<Objection> closing = doubt_about_lost_closing(survey, plan);
-    if (closing && command_.list.is_strict) doubts.push_back(*closing);
-    for (const Objection& each : doubts) {
-      if (each.is_warning) {
-        print_note("Warning: " + each.text);
-        continue;
-      }
+    for (const Objection& each : doubts_about(survey, plan, list_.has_states)) {
       doubts_.push_back(prefix(survey.summary().name) + each.text);
       json_.add_doubt(survey.summary().name, each);
     }

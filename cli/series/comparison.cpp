@@ -48,6 +48,11 @@ std::string Difference::text(const series::Numbering& numbering) const {
     return "issued but unused: " + document->text + " went to " +
            in_single_quotes(document->reference) + " at " + utc(document->recorded.time_s);
   }
+  if (kind == Kind::kMissingImport) {
+    return "imported but missing: " + document->text +
+           (document->reference == document->text ? ""
+                                                  : " of " + in_single_quotes(document->reference));
+  }
   const std::string used =
       listed->text(numbering) +
       (listed->reference.empty() ? "" : " of " + in_single_quotes(listed->reference)) + " (" +

@@ -17,6 +17,8 @@ namespace ticketd::cli {
 struct Difference {
   enum class Kind : std::uint8_t {
     kUnused,
+    /// An imported document that the list lacks. Only `check` reports it.
+    kMissingImport,
     kUnknown,
     kOtherReference,
     kVoidButUsed,
@@ -30,7 +32,7 @@ struct Difference {
   std::string text(const series::Numbering& numbering) const;
 
   Kind kind = Kind::kUnused;
-  /// Null for kUnused. All pointers are valid only during the report.
+  /// Null for kUnused and kMissingImport. All pointers are valid only during the report.
   const Listed* listed = nullptr;
   /// Null if the register lacks the number, and for kListedTwice.
   const series::Document* document = nullptr;

@@ -87,9 +87,7 @@ bool will_be_shut(const Survey& survey, const std::string& label, const std::str
          std::ranges::none_of(survey.shown.periods, keeps_it_open);
 }
 
-/// The other system may have used one counter for several types of documents. That is evident if
-/// the lines that are left out have the next number, and none of the selected ones. Otherwise the
-/// objection is only a warning.
+/// The other system may have used one counter for several types or states of documents.
 void doubt_unselected(const Survey& survey, const Plan& plan, Doubts& all) {
   if (survey.list.unselected.empty()) return;
   NumberByPeriod last = survey.last;
@@ -101,22 +99,18 @@ void doubt_unselected(const Survey& survey, const Plan& plan, Doubts& all) {
     newest = std::max(newest, period);
     has_counters = has_counters || listed.is_bare;
   }
-  std::map<std::string, std::map<std::uint64_t, const Listed*>> left_out;
+  std::map<std::string, const Listed*> highest;
   for (const auto& [key, listed] : survey.list.unselected) {
     // Among printed numbers, bare digits are something else, such as the number of a check.
-    if (!listed.is_bare || has_counters)
-      left_out[listed.place.period][listed.place.number] = &listed;
+    if (listed.is_bare && !has_counters) continue;
+    const Listed*& known = highest[listed.place.period];
+    if (known == nullptr || known->place.number < listed.place.number) known = &listed;
   }
-  const bool overlaps = std::ranges::any_of(survey.list.documents.all(), [&](const Listed& each) {
-    const auto found = left_out.find(each.place.period);
-    return found != left_out.end() && found->second.contains(each.place.number);
-  });
-  for (const auto& [period, lines] : left_out) {
-    const auto& [number, listed] = *lines.rbegin();
+  for (const auto& [period, listed] : highest) {
+    const std::uint64_t number = listed->place.number;
     if (number < first_free(survey, plan, period) || is_final(survey.shown, period, {})) continue;
     if (last.contains(period) ? number <= last.at(period) : will_be_shut(survey, period, newest))
       continue;
-    const bool asks = !overlaps && last.contains(period) && lines.contains(last.at(period) + 1);
     all.push_back(
         {"skipped-lines",
          "--where leaves out " + survey.on_line(*listed) +
@@ -124,9 +118,8 @@ void doubt_unselected(const Survey& survey, const Plan& plan, Doubts& all) {
              "the series, select them too. Or, between the import and the first take, run " +
              series::command_for("continue", survey.summary().name, " " + std::to_string(number),
                                  series::period_option(period)) +
-             ".",
+             ". If they have their own counter, confirm.",
          listed->line, listed->file});
-    all.back().is_warning = !asks;
   }
 }
 
@@ -238,6 +231,11 @@ void doubt_resume(const Survey& survey, const Plan& plan, bool has_states, Doubt
             " numbers that the register knows" +
             (survey.unused.count == 0 ? ", which are void" : ", such as " + survey.unused.first)));
   }
+  // Nothing shows that a recovery has lost a closing.
+  if (!is_paused || plan.voids.empty()) return;
+  all.push_back({"new-voids",
+                 "The list voids numbers, which is final. If you canceled one after its books "
+                 "were closed, first repeat that closing: docs/guides/restore.md#a-lost-closing"});
 }
 
 }  // namespace
@@ -264,13 +262,6 @@ Doubts doubts_about(const Survey& survey, const Plan& plan, bool has_states) {
   if (survey.summary().definition.has_ordered_dates) doubt_dates(survey, plan, all);
   is_import ? doubt_import(survey, plan, all) : doubt_resume(survey, plan, has_states, all);
   return all;
-}
-
-std::optional<Objection> doubt_about_lost_closing(const Survey& survey, const Plan& plan) {
-  if (!survey.summary().is_paused || plan.voids.empty()) return std::nullopt;
-  return Objection{"new-voids",
-                   "The list voids numbers, which is final. If you canceled one after its books "
-                   "were closed, first repeat that closing: docs/guides/restore.md#a-lost-closing"};
 }
 
 Objection distrust(std::string_view kind, const std::string& sign) {

@@ -12,6 +12,8 @@ const char* json_name(Difference::Kind kind) {
   switch (kind) {
     case kUnused:
       return "issued-but-unused";
+    case kMissingImport:
+      return "imported-but-missing";
     case kUnknown:
       return "used-but-unknown";
     case kOtherReference:

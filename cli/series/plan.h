@@ -70,8 +70,6 @@ std::vector<std::string> notes_about(const Survey& survey, const Plan& plan);
 
 // Pure functions, defined in doubts.cpp. `has_states` is DocumentList::has_states.
 std::vector<Objection> doubts_about(const Survey& survey, const Plan& plan, bool has_states);
-/// Nothing shows that a recovery has lost a closing, so `resume --strict` asks about every void.
-std::optional<Objection> doubt_about_lost_closing(const Survey& survey, const Plan& plan);
 /// Returns the doubt for a `sign` that the list lacks numbers of the lost time.
 Objection distrust(std::string_view kind, const std::string& sign);
 

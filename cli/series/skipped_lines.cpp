@@ -18,7 +18,6 @@ SkippedLines::Key SkippedLines::key_of(const SkippedLine& line) {
 
 void SkippedLines::observe(std::string_view name, const series::Document& document) {
   if (document.is_imported || document.state >= series::State::kBefore) return;
-  has_own_numbers_ = true;
   const auto merged = is_own_.find({name, document.period, *document.number});
   if (merged != is_own_.end()) merged->second = true;
 }
@@ -37,10 +36,6 @@ void SkippedLines::print() const {
     print_note(series::in_single_quotes(line->file) + ": " + line->text);
   if (all.size() > kNamedMax)
     print_note("... and " + std::to_string(all.size() - kNamedMax) + " more");
-  if (all.empty() || !has_own_numbers_) return;
-  print_note(
-      "Warning: these lines may be documents, but were not checked. If this is your "
-      "application's list, add --strict.");
 }
 
 }  // namespace ticketd::cli

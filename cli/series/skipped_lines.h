@@ -1,4 +1,4 @@
-// The lines that a `series check` without --strict has skipped or merged.
+// The lines that `series check --no-strict` has skipped or merged.
 #pragma once
 
 #include <cstdint>
@@ -21,7 +21,7 @@ class SkippedLines {
   /// Call this with each line of each register, before the other functions.
   void observe(std::string_view name, const series::Document& document);
   std::vector<const SkippedLine*> notable() const;
-  /// Prints the first few of notable(), and advises --strict if ticketd has issued any number.
+  /// Prints the first few of notable().
   void print() const;
 
  private:
@@ -32,7 +32,6 @@ class SkippedLines {
   const std::vector<SkippedLine>& lines_;
   /// For the number of each merged line: true if ticketd has issued it.
   std::map<Key, bool> is_own_;
-  bool has_own_numbers_ = false;
 };
 
 }  // namespace ticketd::cli

@@ -100,6 +100,8 @@ void Survey::note(const Difference& difference) {
     case kChanged:
       if (++changed.count == 1) changed.first = difference.text(numbering);
       return;
+    case kMissingImport:
+      return;
     case kVoidButUsed:
       ++void_but_used;
       return;

@@ -157,10 +157,10 @@ TEST_CASE("an import continues an unused period, and fills in the numbers from b
 
 TEST_CASE("resume adds what the register has lost, and doubts a list that looks incomplete") {
   const std::vector<PlanCase> cases{
-      {"a", "a,1 b,4,void", "b=4 skip:2 void:b", Condition::kPaused},
+      {"a", "a,1 b,4,void", "b=4 skip:2 void:b ?new-voids", Condition::kPaused},
       {"a", "a,1 ,2", "=2 skip:1", Condition::kPaused},
       {"a", "a,1 ,2 b,2", "b=2 ?listed-twice", Condition::kPaused},
-      {"aB", "a,,void b,,void c,,void", "void:a bar:c", Condition::kPaused},
+      {"aB", "a,,void b,,void c,,void", "void:a bar:c ?new-voids", Condition::kPaused},
       {"5c", "a,2 c,6", "", Condition::kPaused},
       {"", "a,1,,2099-01-01", "a=1 undated", Condition::kPaused},
       {"abc", "b,2 c,3", "", Condition::kPaused},
@@ -179,7 +179,7 @@ TEST_CASE("an imported document is compared only if the list has it") {
       {"abCde", "e,5", "", Condition::kPaused, 4},
       {"abcd", "e,5", "e=5", Condition::kPaused, 4},
       {"abcde", "b,2 e,5", "", Condition::kPaused, 4},
-      {"abcde", "b,2,void e,5", "void:b", Condition::kPaused, 4},
+      {"abcde", "b,2,void e,5", "void:b ?new-voids", Condition::kPaused, 4},
       {"abcde", "x,2 e,5", "!two-references", Condition::kPaused, 4},
       {"abcde", "d,4", "?list-ends-early", Condition::kPaused, 4},
       {"abcdef", "f,6", "?list-lacks-numbers", Condition::kPaused, 4}};

@@ -72,13 +72,23 @@ TEST_CASE("an action of series that sends many requests keeps its arguments") {
 
 TEST_CASE("a suggested command reads the same lines in the same way") {
   const auto command = parsed<SeriesCommand>(
-      "series resume s a b --void gone --where Type=a=b --encoding cp1250 --strict --yes");
+      "series resume s a b --void gone --where Type=a=b --encoding cp1250 --no-strict --yes");
   CHECK(command.list.where.at(0).title == "Type");
   CHECK(command.list.where.at(0).value == "a=b");
   const std::string options = " --where " + shell_quoted("Type=a=b") + " --encoding cp1250";
-  CHECK(command.list.command_tail == options + " --strict");
+  CHECK(command.list.command_tail == options + " --no-strict");
   CHECK(command.check_command ==
-        "ticketd series check s a b --ignore-last 0 --strict --void gone" + options);
+        "ticketd series check s a b --ignore-last 0 --void gone" + options + " --no-strict");
+}
+
+TEST_CASE("check and resume are strict unless an option says otherwise") {
+  for (const std::string line : {"series check s a", "series resume s a"}) {
+    for (const char* option : {"", " --strict", " --no-strict=no"})
+      CHECK(parsed<SeriesCommand>(line + option).list.is_strict);
+    for (const char* option : {" --no-strict", " --strict=no"})
+      CHECK_FALSE(parsed<SeriesCommand>(line + option).list.is_strict);
+  }
+  CHECK_FALSE(parsed<SeriesCommand>("series import s a").list.is_strict);
 }
 
 TEST_CASE("each action that the shell completes is in the table of actions") {
@@ -115,6 +125,8 @@ TEST_CASE("a wrong use of series says what is wrong, and no option is ignored") 
       {"import s a b", "wrong number of arguments"},
       {"import s a --restart never", "without --replace"},
       {"import s a --strict", "import does not take --strict"},
+      {"import s a --no-strict", "import does not take --no-strict"},
+      {"check s a --strict --no-strict", "cannot be combined"},
       {"import s a --where Type", "write TITLE=VALUE"},
       {"import s a --where =Invoice", "write TITLE=VALUE"},
       {"check --all", "wrong number of arguments"},

@@ -34,7 +34,7 @@ PostgreSQL = importlib.import_module("postgresql").PostgreSQL
 [EXPORT] = [command for command, _ in INSTALLATION if command.startswith("export ")]
 JOB = "django-admin invoices job"
 CHECK = ("django-admin invoices export | "
-         "ticketd series check shop - --strict --ignore-last 0 -P practice")
+         "ticketd series check shop - --ignore-last 0 -P practice")
 
 
 class Django(ProcessTest):

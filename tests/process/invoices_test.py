@@ -54,7 +54,7 @@ class InvoicesTest(ProcessTest):
         return self.assert_exit(code, answer).out
 
     def check(self):
-        return self.series("check", invoices.export(self.sql), "--strict", "--ignore-last", 0)
+        return self.series("check", invoices.export(self.sql), "--ignore-last", 0)
 
     def register(self):
         """Returns the text, the state and the reference of each number."""
@@ -314,7 +314,7 @@ class Promise(InvoicesTest):
         shop.close()
         self.assertEqual((self.INVOICES, 0),
                          (self.issued(), self.count("state NOT IN ('issued', 'void')")))
-        self.say("ticketd series check invoices invoices.csv --strict --ignore-last 0",
+        self.say("ticketd series check invoices invoices.csv --ignore-last 0",
                  self.check())
         self.assert_accounted_for(unnumbered)
 

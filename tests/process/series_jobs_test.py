@@ -92,14 +92,15 @@ class Jobs(SeriesTest):
     def test_check_names_the_lines_that_only_a_strict_check_fails_on(self):
         self.report((0, "done", True), "import", "old,1,,\nolder,2,,\n")
         self.take_all(self.node, "a")
-        lines, options = "old,1,,\nold,1,,\na,3,,\na,3,,\n", ("--void", "gone", "--ignore-last", 0)
-        report = self.report((0, "done", False), "check", lines, *options)
-        self.assertEqual(1, report["counts"]["unlisted_imports"])
+        lines, options = "old,1,,\nold,1,,\na,3,,\na,3,,\nolder,2,,\n", ("--void", "gone")
+        report = self.report((0, "done", False), "check", lines, *options, "--no-strict")
         [skipped] = report["skipped_lines"]  # an imported document may have a line for each item
         self.assertEqual(("repeated", 5), (skipped["kind"], skipped["line"]))
-        self.assert_exit(0, self.series(self.node, "check", skipped["file"], *options),
-                         "(?s)line 5.*add --strict")
-        self.report((1, "done", False), "check", lines, *options, "--strict")
+        self.assert_exit(0, self.series(self.node, "check", skipped["file"], *options,
+                                        "--no-strict"), "line 5")
+        self.report((1, "done", False), "check", lines, *options)
+        counts = self.report((0, "done", False), "check", "a,3,,\n")["counts"]
+        self.assertEqual(2, counts["unlisted_imports"])
 
         second = self.cluster.directory / "second.csv"
         second.write_text("number;reference\n3;a\n", "utf-8")

@@ -117,7 +117,8 @@ class MovingIn(SeriesTest):
                 said = self.assert_exit(0, ticketd(*command), "columns used").err
                 self.assertEqual([(each.text, str(each.day), each.is_void) for each in invoices],
                                  self.register())
-                self.assert_exit(0, ticketd("series", "check", *command[2:], "--ignore-last", 0))
+                self.assert_exit(0, ticketd("series", "check", *command[2:], "--no-strict",
+                                            "--ignore-last", 0))
                 new = self.succeed("take", "new", "--date", invoices[-1].day,
                                    "--highest", invoices[-1].text).out
                 self.assertIn(f"next number {new}", said)
@@ -129,6 +130,7 @@ class MovingIn(SeriesTest):
         export, words = "No,Item\nR1,nail\nR1,saw\nR2,axe\n", (file, "--column", "number=No")
         file.write_text(export)
         self.succeed("import", *words)
+        words += ("--no-strict",)
         self.succeed("resume", *words)
         self.succeed("take", "new")
         for line, question in (("R3,drill\n", "reference=TITLE"), ("drill,R4\n", "not a number")):

@@ -9,20 +9,51 @@ from support.suggested_commands import follow
 
 
 class MissingImports(Lists):
-    def test_a_check_names_missing_imports_only_in_periods_with_a_listed_import(self):
+    def test_a_check_fails_for_missing_imports_only_in_periods_with_a_listed_import(self):
         self.create("{period}-{number}")
         imported = "number,state\na-1,\na-2,\na-3,\na-5,void\na-6,\nb-1,\nb-2,\n"
         self.assert_exit(0, self.give("import", imported))
         self.take(self.node, "new", period="b")
-        for listed, missing in (("", []), ("a-1 a-2 a-3 a-6", []), ("a-1 a-3 a-6", ["a-2"]),
-                                ("a-6", ["a-1 to a-3"]), ("a-2 b-1", ["a-1, a-3, a-6", "b-2"])):
+        for listed, missing in (("", ""), ("a-1 a-2 a-3 a-6", ""), ("a-1 a-3 a-6", "a-2"),
+                                ("a-6", "a-1 a-2 a-3"), ("a-2 b-1", "a-1 a-3 a-6 b-2")):
             text = "series,number\n" + "".join(
                 f"{self.name},{number}\n" for number in (*listed.split(), "b-3"))
-            for options in ([], ["--strict", "-o", "json"]):
-                said = self.assert_exit(0, self.give("check", text, *options)).err
-                self.assertEqual(missing, re.findall("warning: .* lacks (.*)", said))
+            for options in ([], ["--strict"], ["--no-strict"]):
+                answer = self.assert_exit(int(bool(missing)), self.give("check", text, *options))
+                self.assertEqual(missing.split(),
+                                 re.findall("imported but missing: (.*)", answer.out))
+                self.assertEqual(bool(missing), "of a period, or none" in answer.err)
+            self.assertEqual([("imported-but-missing", None, each) for each in missing.split()],
+                             [(each["kind"], each["list"], each["register"]["text"])
+                              for each in self.report("check", text)["differences"]])
         answer = self.node.ticketd("series", "check", "--all", self.write(self.node, text))
-        self.assert_exit(0, answer, f"warning: {self.name}: .* lacks b-2")
+        self.assertIn(f"{self.name}: imported but missing: b-2", self.assert_exit(1, answer).out)
+        self.assertIn("differences: 1", self.give("check", text, "--period=b").out)
+
+
+class OldExports(Lists):
+    def test_a_line_that_only_an_old_export_may_have_stops_the_command_and_names_the_option(self):
+        text = "Item,Key,No\nnail,a,R1\nsaw,b,R2\n"
+        columns = "--column=number=No", "--column=reference=Key"
+        self.assert_exit(0, self.give("import", text, *columns))
+        before = self.register("text", "reference", "state")
+        for line in ("axe,b,R2", "axe,a,R1", "axe,,R2", "Total,,2", "axe,c,#REF!", "Total,R3"):
+            for action, *options in (["check"], ["resume"], ["check", "-o", "json"]):
+                with self.subTest(line=line, action=action):
+                    words = action, f"{text}{line}\n", *columns, *options
+                    self.assert_exit(1, self.give(*words), "add --no-strict")
+                    confirmation = ["--yes"] * (action == "resume")
+                    self.assert_exit(0, self.give(*words, "--no-strict", *confirmation))
+        self.assertEqual(before, self.register("text", "reference", "state"))
+
+    def test_the_option_is_not_suggested_if_it_would_not_help(self):
+        self.take_all(self.node, "ab")
+        for text, *options in (["reference,number\na,R1\nb,R2\nb,R2\n"],
+                               ["Key,No\na,R1\nb,R2\nc,R2\n", "--column=number=No",
+                                "--column=reference=Key"]):
+            for action in ("check", "resume"):
+                said = self.assert_exit(1, self.give(action, text, *options)).err
+                self.assertNotIn("strict", said)
 
 
 class Warnings(Lists):
@@ -40,16 +71,17 @@ class Warnings(Lists):
             self.assert_exit(code, self.give("import", text, "--void", word), "matches no line")
             self.assertEqual(0 if code else len(states), len(self.register("text")))
 
-    def test_resume_only_warns_of_items_unless_they_differ_or_the_list_is_strict(self):
+    def test_resume_merges_the_items_of_an_old_export_unless_they_differ(self):
         self.take_all(self.node, "ab")
         text = "Key,No,Day,Item\na,R1,2025-03-01,nail\nb,R2,2025-03-02,saw\n"
         columns = "--column=number=No", "--column=reference=Key", "--column=date=Day"
+        lenient = *columns, "--no-strict"
         for item in ("b,R2,2025-03-02,axe\n", "a,R1,2025-03-01,axe\n", ",R2,,axe\n"):
-            self.assert_exit(0, self.give("resume", text + item, *columns), "Warning.*\n  line 4")
-            self.assert_exit(1, self.give("resume", text + item, *columns, "--strict"), "twice")
+            self.assert_exit(0, self.give("resume", text + item, *lenient), "as items.*\n  line 4")
+            self.assert_exit(1, self.give("resume", text + item, *columns), "twice")
         for other, message in (("b,R2,2025-03-03,saw\n", "listed twice"),
                                ("c,R2,2025-03-02,saw\n", "another reference")):
-            self.assert_exit(1, self.give("resume", text + other, *columns), message)
+            self.assert_exit(1, self.give("resume", text + other, *lenient), message)
 
 
 class Selections(Lists):
@@ -61,19 +93,18 @@ class Selections(Lists):
         return self.give("import", "Type,No\n" + "".join(lines), *self.OPTIONS, *options)
 
     def named(self, sales, others):
-        """Returns the numbers that an import of the sales asks or warns about."""
+        """Returns the numbers that an import of the sales asks about."""
         said = self.assert_exit(0, self.import_sales(sales, others, "--dry-run")).err
         return " ".join(sorted(re.findall(r"leaves out (\S+)", said)))
 
-    def test_an_import_stops_only_if_the_other_lines_continue_its_counter(self):
-        for form, sales, others, status in (
-                ("{number}", "1 2", "7", 0), ("{number}", "1 2", "1 2 3", 0),
-                ("R{number}", "R1 R2", "R3 R2", 0), ("{year}-{number}", "2021-1", "2022-1", 0),
-                ("{number}", "1 2", "3", 1), ("R{number}", "R6 R8", "R10 R7 R9 8", 1)):
+    def test_an_import_stops_whenever_the_series_would_issue_an_omitted_number(self):
+        for form, sales, others in (
+                ("{number}", "1 2", "7"), ("{number}", "1 2", "1 2 3"), ("{number}", "1 2", "3"),
+                ("R{number}", "R1 R2", "R3 R2"), ("{year}-{number}", "2021-1", "2022-1"),
+                ("R{number}", "R6 R8", "R10 R7 R9 8")):
             self.create(form)
-            said = self.assert_exit(status, self.import_sales(sales, others), "leaves out").err
-            self.assertEqual(status == 0, "Warning: --where" in said, said)
-            self.assertEqual([] if status else sales.split(), self.register("text"))
+            self.assert_exit(1, self.import_sales(sales, others), "(?s)--where leaves out.*--yes")
+            self.assertEqual([], self.register("text"))
         report = self.report("import", "Type,No\nSale,R1\nCredit,R2\n", *self.OPTIONS)
         self.assertEqual(["skipped-lines"], [each["kind"] for each in report["doubts"]])
 
@@ -88,7 +119,7 @@ class Selections(Lists):
             self.create(form)
             self.assertEqual(expected, self.named(sales, others), (sales, others))
 
-    def test_the_warning_depends_on_the_register(self):
+    def test_the_question_depends_on_the_register(self):
         self.create("R{number}", start=5, max=9)
         self.assertEqual("", self.named("R1", "R4 R10"))
         self.assertEqual("R5", self.named("R1", "R5 R10"))

@@ -140,7 +140,7 @@ class AfterARestore(SeriesTest):
         export.write_text(text, "utf-8")
         self.assert_exit(1, run(node, "resume --all", export), "has no number of 'unused'")
         self.assert_exit(0, run(node, "resume unused --yes", export))
-        self.assert_exit(1, run(node, "resume --all --strict", export),
+        self.assert_exit(1, run(node, "resume --all", export),
                          "(?s)to be voided: INV-6, INV-5.*repeat that closing.*--yes")
         last_night.write_text("series,reference,number\ninvoices,c,INV-7\n", "utf-8")
         os.utime(last_night, (time.time() - 3_600,) * 2)
@@ -149,7 +149,7 @@ class AfterARestore(SeriesTest):
         self.assertEqual("numbers added from the list: 1\nnumbers recorded as lost: 0\n"
                          "voids added from the list: 3\ninvoices: last number: INV-6\n"
                          "no series is paused\n",
-                         self.assert_exit(0, run(node, "resume --all", export)).out)
+                         self.assert_exit(0, run(node, "resume --all --yes", export)).out)
         self.assert_exit(0, run(node, "check --all --ignore-last 0", export))
         for reference, reason in (("b", "returned"), ("unseen", "gone"), ("draft", "gone")):
             self.assert_exit(1, run(node, "take invoices", reference), f"void.*: {reason}")

@@ -38,6 +38,7 @@ class DocumentReader {
       describe();
       return {};
     }
+    if (list_.may_be_old_export) list_.advice.append("\n").append(kAdviceForOldExport);
     return Error{done.error().message + list_.advice};
   }
 
@@ -127,9 +128,10 @@ class DocumentReader {
     const auto [kind, if_skipped, hidden_number] = classify(line, context_);
     observe(line, kind);
     if (layout_.kind == ListLayout::Kind::kUnknown) return {};
-    const LineKind decisive =
-        treatment_of(kind) == Treatment::kRead ? kind : if_skipped.value_or(kind);
-    const Treatment treatment = treatment_of(decisive);
+    const LineKind decisive = decisive_kind(kind, if_skipped, options_.is_strict);
+    const Treatment treatment = treatment_of(decisive, options_.is_strict);
+    if (treatment != treatment_of(decisive_kind(kind, if_skipped, false), false))
+      list_.may_be_old_export = true;
     if (treatment == Treatment::kFail) return refusal_of(line, decisive, context_);
     if (is_import_ && !hidden_number.empty()) rows_.expect(hidden_number);
     if (treatment != Treatment::kRead) return skip(line, kind, treatment);
@@ -139,9 +141,13 @@ class DocumentReader {
     return rows_.read(*line.row, kind != kUnnumbered);
   }
 
-  Treatment treatment_of(LineKind kind) const {
+  LineKind decisive_kind(LineKind kind, std::optional<LineKind> if_skipped, bool is_strict) const {
+    return treatment_of(kind, is_strict) == Treatment::kRead ? kind : if_skipped.value_or(kind);
+  }
+
+  Treatment treatment_of(LineKind kind, bool is_strict) const {
     const Treatments& row = treatments_of(kind);
-    if (options_.is_strict) return row.strict;
+    if (is_strict) return row.strict;
     return is_import_ ? row.import : rules_.use == ListUse::kCheck ? row.check : row.resume;
   }
 
@@ -207,7 +213,7 @@ class DocumentReader {
     if (notes_.has_other_formats && !columns_.uses_all()) list_.advice = kAdviceForMixedSeries;
     if (profile_ && !is_joined_ && !rules_.is_for_all) list_.advice += advice_on_columns(*profile_);
     if (layout_.kind == ListLayout::Kind::kUnknown || has_unclear_pair()) return ask_for_columns();
-    rows_.finish(treatment_of(context_.kind_of_repetition()));
+    rows_.finish(treatment_of(context_.kind_of_repetition(), options_.is_strict));
     if (!notes_.errors.empty()) return Error{notes_.errors.text()};
     if (Status complete = check_complete(); !complete) return complete;
     if (is_import_) {
@@ -298,11 +304,8 @@ class DocumentReader {
     if (is_verbose_) rows_.describe();
     if (!notes_.skipped.empty()) notes.push_back(notes_.skipped.text());
     if (!notes_.merged.empty()) {
-      notes.push_back(
-          "Warning: repeated numbers are read as items of one document. If this is your "
-          "application's list, add --strict. "
-          "Check these lines:\n  " +
-          notes_.merged.text());
+      notes.push_back("repeated numbers are read as items of one document:\n  " +
+                      notes_.merged.text());
     }
     if (!list_.other_series.empty())
       notes.push_back("skipped other series: " + series::some_names(list_.other_series));

@@ -75,15 +75,23 @@ Listed PackedList::unpack(const Entry& entry) const {
   return listed;
 }
 
-void PackedList::remove_repetitions(const std::function<void(const Listed&)>& on_removed) {
+bool PackedList::is_repetition(const Entry& left, const Entry& right) const {
   const auto fields = [this](const Entry& entry) {
     const Listed line = unpack(entry);
     return std::tuple(line.reference, line.state, line.imprint, line.date, line.fingerprint);
   };
+  return left.number == right.number && left.period == right.period &&
+         left.file == files_.size() - 1 && right.file == left.file && fields(left) == fields(right);
+}
+
+bool PackedList::has_repetitions() const {
+  return std::ranges::adjacent_find(entries_, std::bind_front(&PackedList::is_repetition, this)) !=
+         entries_.end();
+}
+
+void PackedList::remove_repetitions(const std::function<void(const Listed&)>& on_removed) {
   const auto removed = std::ranges::unique(entries_, [&](const Entry& left, const Entry& right) {
-    const bool is_same = left.number == right.number && left.period == right.period &&
-                         left.file == files_.size() - 1 && right.file == left.file &&
-                         fields(left) == fields(right);
+    const bool is_same = is_repetition(left, right);
     if (is_same) on_removed(unpack(right));
     return is_same;
   });

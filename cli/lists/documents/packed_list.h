@@ -59,6 +59,8 @@ class PackedList {
   void sort();
   /// Applies to the current file.
   void set_date_order(DateOrder order) { files_.back().date_order = order; }
+  /// Returns true if remove_repetitions() would remove a line.
+  bool has_repetitions() const;
   /// Removes the lines of the current file that only repeat another one of it. Sort first.
   void remove_repetitions(const std::function<void(const Listed&)>& on_removed);
 
@@ -95,6 +97,7 @@ class PackedList {
   };
 
   Listed unpack(const Entry& entry) const;
+  bool is_repetition(const Entry& left, const Entry& right) const;
 
   /// Unlike a vector, grows without a copy.
   std::deque<Entry> entries_;

@@ -202,6 +202,8 @@ void RowReader::finish(Treatment of_repetitions) {
     one.list.documents.set_date_order(dates_.orders().front());
     one.list.documents.sort();
     doubt_expected(one.list.documents);
+    if (options_.is_strict && context_.is_export() && one.list.documents.has_repetitions())
+      list_.may_be_old_export = true;
     if (of_repetitions == Treatment::kRead) continue;
     one.list.documents.remove_repetitions([&](const Listed& listed) {
       ++notes_.repeated;

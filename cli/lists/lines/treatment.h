@@ -29,9 +29,9 @@ struct Treatments {
   const char* name;
   /// `ticketd import`, and the floors of a recovery.
   Treatment sequences;
-  /// The actions of `ticketd series`.
+  /// The actions of `ticketd series`, the last two with --no-strict.
   Treatment take, import, check, resume;
-  /// `check` and `resume` with --strict.
+  /// `check` and `resume` by default.
   Treatment strict;
 };
 

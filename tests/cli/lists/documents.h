@@ -53,7 +53,7 @@ inline void check_refused(const std::vector<std::pair<std::string, std::string>>
   }
 }
 
-/// `command` is an action with its options, such as "check --strict".
+/// `command` is an action with its options, such as "check --no-strict".
 inline ListRules rules_of(const std::string& command, const std::string& format = "R{number}") {
   const std::string action = command.substr(0, command.find(' '));
   ListRules rules = rules_for({format});

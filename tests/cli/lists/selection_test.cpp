@@ -15,7 +15,7 @@ TEST_CASE("--where selects the lines that have one of its values in each of its 
   check_outcomes(
       {{command + "type=sale", saved, "/1= /3=", "leaves out: 2"},
        {command + "Type=Sale --where Type=Credit --where Shop=a", saved, "/1= /2="},
-       {"check --strict" + options + "Shop=", saved, "/3="},
+       {"check" + options + "Shop=", saved, "/3="},
        {command + "Type=Sale", "Type,No\n", ""},
        {command + "Type=Sail", saved, "refused", "'Bill', 'Credit', 'Sale'"},
        {command + "Type=Bill --where Shop=", saved, "refused", "in all of its columns"},
@@ -51,7 +51,7 @@ TEST_CASE("if counters have several types, the advice lets the user choose, and 
 }
 
 TEST_CASE("each of several joined tables has its own positions for all options") {
-  check_outcomes({{"check --strict --column number=No --column reference=Id --where Type=Sale",
+  check_outcomes({{"check --column number=No --column reference=Id --where Type=Sale",
                    "Type,No,Id\nSale,R1,a\nBill,R7,x\nId;Type;No\nb;Sale;R2\ny;Bill;R8\nreference,"
                    "number\nc,R3\n",
                    "/1=a /2=b /3=c", "all lines are read"}});

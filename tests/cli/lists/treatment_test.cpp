@@ -38,15 +38,22 @@ TEST_CASE("only an import skips or merges a line that may be a document without 
     const std::string saved = each.above + "Name,Id,No\nElm,a,R1\nFir,b,R2\n" + each.below;
     const std::string question = each.kind == "repeated" ? "" : " skipped-lines";
     const std::string resumed = each.resume_refuses ? "refused" : "/1=a /2=b" + question;
-    check_outcomes({{"check" + columns, saved, "/1=a /2=b " + each.kind, "line "},
-                    {"resume" + columns, saved, resumed, "line "},
-                    {"check --strict" + columns, saved, each.strict},
-                    {"resume --strict" + columns, saved, each.strict}});
+    check_outcomes({{"check --no-strict" + columns, saved, "/1=a /2=b " + each.kind, "line "},
+                    {"resume --no-strict" + columns, saved, resumed, "line "}});
+    for (const std::string action : {"check", "resume"}) {
+      const bool is_refused = each.strict == "refused";
+      const bool is_advised = !each.resume_refuses || action == "check";
+      check_outcomes({{action + columns, saved, each.strict}});
+      const auto list = parse_documents(saved, rules_of(action + columns));
+      INFO(action, "\n", saved);
+      CHECK(is_advised == (is_refused ? list.error().message.ends_with(kAdviceForOldExport)
+                                      : list->may_be_old_export));
+    }
   }
 }
 
 TEST_CASE("a strict list may have titles, sums, drafts and any words for its states") {
-  check_outcomes({{"check --strict --draft new",
+  check_outcomes({{"check --draft new",
                    "Sales of 2026\n\"May 1-31, 2026\"\n"
                    "reference,number,state,amount\na,R1,paid,5\nb,tbd,new,R1\nTotal,,,5\n",
                    "/1=a"}});
@@ -77,7 +84,7 @@ TEST_CASE("a list without documents may have any title above an unknown header")
 }
 
 TEST_CASE("resume asks if no column is the reference, and an unused one may be") {
-  const std::string command = "resume --strict --column number=No";
+  const std::string command = "resume --column number=No";
   check_outcomes({{command, "No,Key\nR1,\nR2,\nR3,k\n", "/1= /2= /3= unused-references", "'Key'"},
                   {command, "No,Key\nR1,k\nreference,number\nb,R2\n", "/1= /2=b unused-references"},
                   {command, "No,Name,Day\nR1,Elm,2025-03-01\nR2,Elm,2025-03-02\n", "/1= /2="}});

@@ -1,5 +1,5 @@
 """job: creates the series, finishes interrupted documents, and settles. Run it every minute.
-export: prints the list for `ticketd series check --strict` and `resume`.
+export: prints the list for `ticketd series check` and `resume`.
 settle: voids the numbers of rollbacks, and lists doubtful ones. keep, void: decide about those.
 uncancel: takes back a cancellation that ticketd has refused for good."""
 
