@@ -1,4 +1,4 @@
-// Reports the unknown parameters of requests to sequences and locks.
+// Reports the unknown parameters of requests to sequences.
 #pragma once
 
 #include <chrono>

@@ -37,10 +37,11 @@ constexpr std::string_view kLockNames[] = {"owner", "number", "ttl_ms", "wait_ms
 
 /// One request. Its handler reads the parameters, and then calls refuse() once.
 struct LockExchange : Parameters {
-  LockExchange(const Exchange& of, Names names, IgnoredLog& log)
-      : Parameters(of.request(), {.names = names, .related = kLockNames, .reads_body = true}),
-        exchange(of),
-        ignored_names(log.report(ignored())) {}
+  /// Strict, because an ignored `ttl=600` would let the lock expire before its holder expects it.
+  LockExchange(const Exchange& of, Names names)
+      : Parameters(of.request(),
+                   {.names = names, .related = kLockNames, .reads_body = true, .is_strict = true}),
+        exchange(of) {}
 
   std::string lock_name() {
     std::string name = segment(exchange.key(), "the name of the lock");
@@ -65,14 +66,11 @@ struct LockExchange : Parameters {
   /// If the request is invalid, sends an error response and returns true.
   bool refuse(const Operation* counted) const {
     if (!refusal()) return false;
-    Response response = *refusal();
-    response.ignored = ignored_names;
-    exchange.answer(response, counted);
+    exchange.answer(*refusal(), counted);
     return true;
   }
 
   const Exchange& exchange;
-  const std::string ignored_names;
 };
 
 // --- Responses -----------------------------------------------------------------------------------
@@ -195,8 +193,7 @@ struct Responder {
   using Format = Response(const Outcome& outcome, bool as_json);
 
   Responder(const LockExchange& given, const Operation* counted, Format* how, std::size_t locks = 1)
-      : reply(given.exchange.later(counted, locks * kViewBytes + given.ignored_names.size())),
-        ignored(given.ignored_names),
+      : reply(given.exchange.later(counted, locks * kViewBytes)),
         format(how),
         as_json(given.exchange.request().prefers_json()),
         waits(counted == &lock::kWaitOperation) {}
@@ -205,7 +202,6 @@ struct Responder {
     Response response = response_to(
         answer, [this](const Outcome& outcome) { return format(outcome, as_json); },
         "Repeat it with the same owner.", true);
-    response.ignored = ignored;
     // Do not count it as a failure of the cluster if the client has stopped waiting.
     const bool has_given_up =
         waits && !std::holds_alternative<Outcome>(answer) && reply.client_has_left();
@@ -217,7 +213,6 @@ struct Responder {
   }
 
   Reply reply;
-  std::string ignored;
   Format* format;
   bool as_json;
   bool waits;
@@ -297,9 +292,8 @@ void list_locks(LockExchange& given, lock::Locks& locks) {
 std::vector<Route> lock_routes(lock::Locks& locks) {
   const auto route = [&locks](std::string_view path, Method method, auto handler,
                               std::vector<std::string_view> names) {
-    const auto answer = [&locks, handler, names = std::move(names),
-                         log = IgnoredLog(method, path)](const Exchange& exchange) mutable {
-      LockExchange given(exchange, names, log);
+    const auto answer = [&locks, handler, names = std::move(names)](const Exchange& exchange) {
+      LockExchange given(exchange, names);
       handler(given, locks);
     };
     // Holders must be able to renew and release even at the limit of connections.

@@ -116,7 +116,9 @@ void Parameters::read_json(std::string_view body, const Signature& signature) {
   for (const auto& [given, value, is_null, nested] : *fields) {
     const auto name = std::ranges::find(signature.names, given);
     if (name == signature.names.end()) {
-      if (!is_null || signature.is_strict)
+      // A client may send one structure with all requests to a service, and leave some fields null.
+      const bool is_related = std::ranges::count(signature.related, given) > 0;
+      if (!is_null || (signature.is_strict && !is_related))
         add_unknown(given, (given + ":").append(nested), signature);
     } else if (!seen.insert(*name).second) {
       fail(given + " is given more than once");

@@ -73,13 +73,21 @@ struct Answerer {
   }
 };
 
+/// After a 301, many clients repeat a POST as a GET. "/" refuses that, but a named sequence would
+/// return its last number, which the client would use as a new one.
+RedirectMode redirect_mode(const TicketRoute& route, const Options& options) {
+  if (!route.path.starts_with("/seq")) return options.redirect;
+  const RedirectMode mode = options.redirect_sequences;
+  return mode == RedirectMode::k301 ? RedirectMode::k307 : mode;
+}
+
 /// Handles the requests to one route.
 class Handler {
  public:
   Handler(const TicketRoute& route, ticket::Api& service, const Options& options)
       : route_(route),
         service_(service),
-        mode_(route.path.starts_with("/seq") ? options.redirect_sequences : options.redirect),
+        mode_(redirect_mode(route, options)),
         is_forbidden_(is_forbidden(route, options)),
         log_(route.method, route.path) {}
 

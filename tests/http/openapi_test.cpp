@@ -193,7 +193,7 @@ void check_operation(const Route& route, Method method, std::set<std::string>& n
   CHECK(responses.contains("503") == (asks || shows || route.path == "/readyz"));
   CHECK(responses.contains("504") == changes);
   CHECK(responses.contains("507") == changes);
-  CHECK(responses.contains("301") == (method == Method::kPost));
+  CHECK(responses.contains("301") == (method == Method::kPost && route.path == "/"));
   CHECK(responses.contains("308") == (asks && route.method != Method::kGet));
   for (const Json& response : responses) {
     CHECK(resolved(response).contains("description"));

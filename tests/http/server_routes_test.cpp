@@ -33,14 +33,14 @@ struct Sample {
 const std::vector<Sample> kSamples{
     {"POST /", "", "301 Moved Permanently"},
     {"PUT /", "5", "307 Temporary Redirect"},
-    {"POST /seq/a", "", "301 Moved Permanently"},
+    {"POST /seq/a", "", "307 Temporary Redirect"},
     {"PUT /seq/a", "5", "307 Temporary Redirect"},
     {"DELETE /seq/a", "", "307 Temporary Redirect"},
     {"GET /seq/a", "", "307 Temporary Redirect", true},
     {"HEAD /seq/a", "", "307 Temporary Redirect", true},
     {"GET /seq/?key=a", "", "307 Temporary Redirect", true},
     {"HEAD /seq/?key=a", "", "307 Temporary Redirect", true},
-    {"POST /seq/", "key=a", "301 Moved Permanently", true},
+    {"POST /seq/", "key=a", "307 Temporary Redirect", true},
     {"GET /seq", "", "307 Temporary Redirect", true},
     {"HEAD /seq", "", "307 Temporary Redirect", true},
 };

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """Every route obeys or refuses each of its parameters, however it is sent. The routes and their
-parameters come from /openapi.json. Locks and sequences name the unknown ones that they ignore."""
+parameters come from /openapi.json. Sequences name the unknown ones that they ignore."""
 
 import gzip
 import json
@@ -140,6 +140,14 @@ class EveryRoute(ProcessTest):
                     self.expect_refusal(route, name, body=filled(template, name).encode())
         self.assert_none_dropped()
 
+    def test_locks_and_series_refuse_an_unknown_parameter(self):
+        for route in self.routes:
+            if re.match("/lock|/series", route.path):
+                self.expect_refusal(route, "ttl", query="ttl=600")
+                for body in (b"ttl=600", b'{"ttl":600}', b'{"ttl":null}'):
+                    self.expect_refusal(route, "ttl", body=body)
+        self.assert_none_dropped()
+
     def test_a_repeated_parameter_is_refused(self):
         for route in self.routes:
             for name in set(route.names) - {"key"}:
@@ -182,7 +190,6 @@ class Parameters(ProcessTest):
             def ask(line, form=form, **fields):
                 response = self.ask(line, form[0](fields), ["Accept: application/json", *form[1:]])
                 self.assertEqual(200, response.status, response)
-                self.assertNotIn("ticketd-ignored", response.headers)
                 return json.loads(response.text)
             lock = ask("POST /lock/a", owner="ann", ttl_ms=700_000, text="?a&ttl_ms=1")
             self.assertEqual((700_000, "?a&ttl_ms=1"), (lock["expires_in_ms"], lock["text"]))
@@ -193,10 +200,10 @@ class Parameters(ProcessTest):
         for body in ('{"ttl_ms":1.5}', '{"ttl_ms":0}', '{"owner":"b"}', '{"text":[]}', '{"a"'):
             self.assertEqual(400, self.ask("POST /lock/a?owner=a", body, [JSON]).status, body)
 
-    def test_the_deepest_json_that_fits_is_ignored_like_any_other(self):
+    def test_the_deepest_json_that_fits_is_read_like_any_other(self):
         body = '{"x":' + "[" * 32_000 + "]" * 32_000 + "}"
-        for line in ("POST /lock/a?owner=a", "POST /seq/a"):
-            self.assertEqual(200, self.ask(line, body).status)
+        self.assertIn("unknown parameter 'x'", self.ask("POST /lock/a?owner=a", body).text)
+        self.assertEqual(200, self.ask("POST /seq/a", body).status)
 
     def test_a_compressed_form_is_refused(self):
         response = self.connection.request("POST", "/lock/a?owner=a", ["Content-Encoding: gzip"],
@@ -212,12 +219,8 @@ class Parameters(ProcessTest):
 
     def test_a_response_names_the_ignored_parameters(self):
         for status, names, line, body in (
-                (200, "ttl", "POST /lock/a", "owner=a&ttl=600&ttl=1"),
-                (200, "x", "POST /lock/a", '{"x":[{"y":"b"},[]],"owner":"a","text":null}'),
-                (200, None, "POST /lock/a", '{"owner":"a","number":null,"ttlMs":null}'),
-                (409, "wait", "POST /lock/a?owner=b&wait=5", ""),
-                (400, "holder", "POST /lock/a?holder=b", ""),
-                (200, "max", "GET /lock", "max=0"),
+                (200, None, "POST /lock/a", '{"owner":"a","number":null,"text":null}'),
+                (200, "t", "POST /seq/b?t=600&t=1", ""),
                 (200, "n", "POST /?n=5", ""),
                 (200, None, "POST /seq/a?%63ount=2&highest=", "my=data"),
                 (409, "force", "PUT /seq/a?force=1", "0"),
@@ -230,12 +233,12 @@ class Parameters(ProcessTest):
             self.assertIn("Ticketd-Ignored", response.headers["access-control-expose-headers"])
 
     def test_the_log_names_ignored_parameters_once_for_each_route(self):
-        for line in ("POST /seq/a?%1B=secret", "POST /lock/a?owner=a&token=secret") * 3:
+        for line in ("POST /seq/a?%1B=secret", "GET /seq/a?token=secret") * 3:
             self.ask(line)
         self.connection.close()
         self.assertEqual(0, self.node.stop())
         events = [json.loads(line) for line in self.node.log.lines if "ignored_parameters" in line]
-        self.assertEqual([("POST /seq/{key}", "%1B"), ("POST /lock/{key}", "token")],
+        self.assertEqual([("POST /seq/{key}", "%1B"), ("GET /seq/{key}", "token")],
                          [(event["route"], event["names"]) for event in events])
         self.assertNotIn("secret", str(events))
 
