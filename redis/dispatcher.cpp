@@ -66,10 +66,11 @@ void Dispatcher::dispatch(Arguments arguments, std::string_view& input) {
     refuse(*command, denied(*refusal));
     return end_if_guessing();
   }
+  if (const Status meant = check_meant_as_lock(*command, arguments); !meant)
+    return refuse(*command, meant.error().message);
   // Commands for counters are never redirected. After the first one, all other requests are
   // forwarded too, so that they keep their order.
   if (command->id == CommandId::kOfCounters) connection_.always_forward();
-  if (command->id == CommandId::kSet) server_.mistaken_counters().notice(arguments);
   if (is_queued(*command)) return queue(*command, arguments);
   carry_out(*command, arguments, input);
 }

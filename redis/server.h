@@ -12,7 +12,6 @@
 
 #include "base/result.h"
 #include "net/serve/server.h"
-#include "redis/counters/mistaken_counters.h"
 #include "redis/lua/scripts.h"
 #include "redis/operations.h"
 #include "redis/options.h"
@@ -44,7 +43,6 @@ class Server final : public serve::Server {
   void start(ticket::Api& service, Operations& operations, Transact transact, SeriesApi series);
 
   const Options& options() const { return options_; }
-  MistakenCounters& mistaken_counters() { return mistaken_counters_; }
 
   // --- For connections and their calls -----------------------------------------------------------
   ticket::Api& tickets() { return *service_; }
@@ -80,7 +78,6 @@ class Server final : public serve::Server {
   Transact transact_;
   SeriesApi series_;
   Scripts scripts_;
-  MistakenCounters mistaken_counters_;
   std::uint64_t total_connections_ = 0;
   std::uint64_t total_commands_ = 0;
 };

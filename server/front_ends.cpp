@@ -210,10 +210,9 @@ void FrontEnds::close(const std::function<void()>& closed) {
   }
 }
 
-void FrontEnds::describe(const lock::Table& locks, net::MemberStatus& status) const {
+void FrontEnds::describe(net::MemberStatus& status) const {
   if (!redis_) return;
   status.counters_hash = redis_->options().counters.hash();
-  status.mistaken_counter = redis_->mistaken_counters().first_held(locks);
 }
 
 std::optional<std::uint16_t> FrontEnds::zookeeper_port() const {

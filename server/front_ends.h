@@ -54,8 +54,8 @@ class FrontEnds {
     allowed_round_trips_ = options.is_slow_request_given ? 0 : 2;
   }
 
-  /// Sets the fields about Redis counters.
-  void describe(const lock::Table& locks, net::MemberStatus& status) const;
+  /// Sets the field about Redis counters.
+  void describe(net::MemberStatus& status) const;
 
   /// Unset if there is no port for ZooKeeper's clients.
   std::optional<std::uint16_t> zookeeper_port() const;

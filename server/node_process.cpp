@@ -148,7 +148,7 @@ void NodeProcess::make_member() {
     describe_certificates(status);
     status.verify_interval_s = options_.verify_interval / 1'000'000;
     disk_.repairs().describe(status);
-    front_ends_.describe(services_->locks.table(), status);
+    front_ends_.describe(status);
   };
   callbacks.answers = [this] { return monitor_.answers(); };
   services_.emplace(

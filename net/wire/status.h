@@ -116,7 +116,7 @@ struct MemberStatus {
   bool certificate_misfits = false;
   /// Fingerprint of the sender's --redis-counters. 0 if it has none.
   std::uint64_t counters_hash = 0;
-  /// The name of a held lock that a Redis client of the sender probably meant as a counter.
+  /// Unused. Protocol 9 has this field, so remove it with the next version.
   std::string mistaken_counter{};
   /// Unix time at which the sender last finished verifying all of its data. 0 if it never has.
   std::uint64_t verified_s = 0;

@@ -191,12 +191,6 @@ std::vector<std::string> warnings_of(const StatusView& view, std::uint64_t now_s
                       ", but its certificate is for a different host: set --advertise to a host in "
                       "the certificate, or get a certificate for the advertised host");
     }
-    if (!row.status->mistaken_counter.empty()) {
-      notes.push_back("a Redis client of node " + node + " has SET " +
-                      escaped(row.status->mistaken_counter) +
-                      " to a number, which took a lock that never expires: if it meant a counter, "
-                      "DEL the key, add it to --redis-counters, and SET it again");
-    }
     if (!row.status->version.empty()) versions[row.status->version].push_back(node);
     levels[to_string(row.status->durability)].push_back(node);
   }

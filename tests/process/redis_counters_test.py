@@ -81,18 +81,12 @@ class SharedCluster(CounterTest):
                       ("INCR n:big", str(2**63).encode()),
                       (["EVAL", INCREMENT, 1, "n:big"], "largest integer"))
 
-    def test_a_number_in_a_lock_is_reported_until_the_lock_is_deleted(self):
-        node, other = self.cluster.followers()
-        self.converse(self.connect(node), ("SETNX deadline 17", 1), ("SET short 5 EX 60", "OK"),
-                      ("SET <orders> 20417", "OK"), ("GET <orders>", b"20417"))
-        node.wait_line("SET <orders> to a number.*--redis-counters")
-        self.assertIsNone(node.log.find("SET (deadline|short)"))
-
-        def page():
-            return curl("-H", "Accept: text/html", other.url + "status").text
-        wait_until(lambda: f"node {node.id} has SET &lt;orders&gt;" in page(), "the warning")
-        self.connect(other).ask("DEL", "<orders>")
-        wait_until(lambda: "has SET" not in page(), "the end of the warning")
+    def test_a_bare_set_to_a_number_is_refused_unless_the_key_is_a_counter(self):
+        self.converse(self.connect(self.cluster.followers()[0]),
+                      ("SET unlisted 20417", "add it to --redis-counters"), ("MULTI", "OK"),
+                      ("SET unlisted 20417", "not a counter"), ("EXEC", "EXECABORT"),
+                      ("EXISTS unlisted", 0), ("SET unlisted 17 NX", "OK"),
+                      ("SETNX deadline 17", 1), ("SET short 5 EX 60", "OK"), ("SET its ann", "OK"))
 
 
 class OwnCluster(CounterTest):
