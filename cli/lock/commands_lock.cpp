@@ -309,24 +309,17 @@ class LockedRun {
                 " may outlast --hold: " + answer.error().message);
   }
 
-  /// Warns if the lock was lost after the last renewal. The reply to a Release cannot tell that,
+  /// Returns true if the lock was lost after the last renewal. The reply to a Release cannot tell,
   /// because after `ticketd unlock` it counts as a repetition. Asks only once, to release soon.
-  void warn_if_lost(std::uint64_t number) {
+  bool was_lost(std::uint64_t number) {
     const auto shown =
         client_.ask(lock::Show{command_.name}, BootClock::now() + command_.target.timeout,
                     [](BootClock::duration) { return false; });
-    if (!shown || shown->view.number == number) return;
-    print_error("warning: lost the lock " + escaped(command_.name) +
-                " after its last renewal; another holder may have run at the same time");
+    return shown && shown->view.number != number;
   }
 
   int run_command(const LockClient::Answer& held) {
     const std::uint64_t number = held.view.number;
-    if (!can_list_children()) {
-      const std::string children = "/proc/self/task/" + std::to_string(::getpid()) + "/children";
-      print_error("warning: cannot read " + children +
-                  ", so the lock does not cover the command's children; mount /proc");
-    }
     client_.disconnect();  // the command must not inherit a connection with our permissions
     Job job(interrupts_);
     const Status started = job.start(command_.words,
@@ -362,7 +355,11 @@ class LockedRun {
       if (!report.has_run || BootClock::now() >= hold_end) release(number);
       return kExitLockLost;
     }
-    warn_if_lost(number);
+    if (was_lost(number)) {
+      print_error("lost the lock " + escaped(command_.name) +
+                  " after its last renewal; another holder may have run at the same time");
+      return kExitLockLost;
+    }
     if (BootClock::now() < hold_end) {
       keep_until(number, std::max(hold_end, began + lease_.ttl));
     } else {
@@ -388,6 +385,11 @@ int run_with_lock(const LockCommand& command, const Result<net::Security>& secur
                   const std::function<void()>& on_barred) {
   if (const Status checked = check_threads(); !checked) {
     print_error(checked.error().message);
+    return kExitLockError;
+  }
+  if (!can_list_children()) {
+    print_error("cannot read /proc/thread-self/children, so the command's children could outlive "
+                "the lock: mount /proc, on a kernel with CONFIG_PROC_CHILDREN");
     return kExitLockError;
   }
   const Result<Addresses> contacts = security ? contacts_of(command.target) : security.error();

@@ -135,10 +135,10 @@ class OneNode(LockTest):
         self.assert_exit(0, self.node.ticketd("unlock", self.name))
         holder.expect("followed")
 
-    def test_a_job_that_ends_before_it_notices_an_unlock_gets_a_warning(self):
+    def test_a_job_that_ends_before_it_notices_an_unlock_counts_as_lost(self):
         for hold in ("0", "1h"):
             answer = self.run_locked("--hold", hold, "--", TICKETD, "unlock", *self.lock)
-            self.assert_exit(0, answer, "warning: lost the lock")
+            self.assert_exit(LOST, answer, "lost the lock .* after its last renewal")
 
     def test_unlock_names_the_holder_ends_its_job_and_spares_a_later_holder(self):
         def unlock(*options):

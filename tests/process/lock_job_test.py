@@ -324,13 +324,11 @@ class JobsInNamespaces(LockTest):
                 job.expect_end(LOST)
                 job.expect("lost the lock .* refused to renew")
 
-    def test_without_a_usable_proc_there_is_a_warning_and_the_command_still_gets_signals(self):
+    def test_no_lock_is_taken_without_a_usable_proc(self):
         for mount in ("mount -t tmpfs none /proc", "unshare --pid --fork mount -t proc none /proc"):
             under = (*CONTAINER, "sh", "-c", f'{mount} && exec "$@"', "sh")
-            holder = self.contend(command=PRINTS_SIGNALS, under=under).started()
-            holder.expect("warning: .* does not cover the command's children")
-            os.kill(children_of(holder.process.pid)[0], signal.SIGUSR2)
-            self.assertEqual(0, holder.wait())
+            self.assert_exit(ERROR, self.run_locked("--", "true", under=under), "mount /proc")
+            self.assertFalse(self.shown()["held"])
 
     def test_no_lock_is_taken_if_only_the_children_would_be_in_a_new_namespace(self):
         self.assert_exit(ERROR, self.run_locked("--", "true", under=(*UNSHARE, "--pid")), "--fork")
