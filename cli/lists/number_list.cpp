@@ -23,8 +23,6 @@ namespace {
 constexpr std::size_t kListBytesMax = std::size_t{1} << 30;
 /// Maximum number of titles. A file with more text before its first number is probably no list.
 constexpr std::size_t kTitlesMax = 20;
-constexpr std::string_view kMayBeTruncated =
-    "the last line does not end with a newline, so the list may be truncated";
 
 /// Returns true if the text is in `words`, which has a space around each word. Ignores case.
 bool is_one_of(std::string_view text, std::string_view words) {
@@ -84,8 +82,10 @@ std::string doubt_about(std::string_view key, std::string_view separator) {
   if (key.size() > 2 && key.front() == key.back() && (key.front() == '`' || key.front() == '*')) {
     return "has Markdown formatting around it";
   }
-  // Between spaces, "orders: 7" and redis-cli's "1) 7" would look like a key and a number.
-  const std::string_view ends = separator == " " ? ",;|:=)" : ",;|";
+  if (key.front() == '#' || key.front() == '\'') return "begins with a mark";
+  if (is_one_of(key, " total sum ")) return "may be the label of a sum";
+  // Between spaces, redis-cli's "1) 7" would look like a key and a number.
+  const std::string_view ends = separator == " " ? ",;|:=)" : ",;|:=";
   return ends.find(key.back()) != std::string_view::npos ? "ends with a separator" : "";
 }
 
@@ -146,7 +146,11 @@ class ListReader {
       return Error{at_line("the key is empty here and in all lines above: check the first column")};
     }
     if (!comma_in_number_.empty() && !has_plain_row_) return Error{comma_in_number_};
-    if (!is_complete) warn(std::string(kMayBeTruncated) + ". Check its number");
+    if (!is_complete) {
+      return Error{at_line(
+          "the last line does not end with a newline, so the list may be truncated. If it is "
+          "complete, add the newline")};
+    }
     return std::move(list_);
   }
 
@@ -306,17 +310,13 @@ class ListReader {
       return wrong_key("the key " + shown_key(unescaped(written).value()) + " " + doubt +
                        ": remove it. If it is part of the key, write its bytes as \\xHH");
     }
-    for (const char mark : {'#', '\''}) {
-      if (written.starts_with(mark)) warn_once(std::string("the key includes the first ") + mark);
-    }
-    for (const char mark : {':', '='}) {
-      if (written.ends_with(mark)) warn_once(std::string("the key includes the last ") + mark);
+    if (written.empty() && !is_quoted) {
+      return Error{std::string("the key is empty. If the line means the unnamed sequence, ") +
+                   (separator_ == "\t" ? "make it the first line" : "write the key as \"\"")};
     }
     if (is_quoted && separator_ == "\t") {
       warn_once("removed the quotes around keys. If they are part of a key, write them as \\xHH");
     }
-    if (is_one_of(written, " total sum ")) warn_once("this total is read as a sequence");
-    if (written.empty() && !is_quoted) warn_once("an empty key means the unnamed sequence");
     if (separator_ != "," || !header_.empty() || !has_comma_in_number(line_)) {
       has_plain_row_ = true;
     } else if (comma_in_number_.empty()) {
@@ -353,9 +353,6 @@ class ListReader {
 Result<NumberList> parse_list(std::string_view saved, const std::string& encoding, bool is_floors) {
   const Result<std::string> text = table_text(saved, encoding);
   if (!text) return text.error();
-  if (is_floors && !text->empty() && !text->ends_with('\n')) {
-    return Error{std::string(kMayBeTruncated) + ". If the list is complete, add the newline"};
-  }
   return ListReader(*text, is_floors).read();
 }
 

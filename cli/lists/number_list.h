@@ -31,8 +31,7 @@ std::string shown_key(std::string_view key);
 /// `encoding` is the value of --encoding.
 Result<NumberList> parse_numbers(std::string_view saved, const std::string& encoding = "");
 
-/// Like parse_numbers(), but a missing final newline is an error, not a warning. An import can be
-/// repeated with the complete list, but a restore cannot.
+/// Like parse_numbers(), but never advises adding a line for the unnamed sequence.
 Result<NumberList> parse_floors(std::string_view saved, const std::string& encoding = "");
 
 /// Reads a file, and prints the warnings. "-" means standard input.

@@ -19,8 +19,9 @@ constexpr std::size_t kTellingWidth = 3;
 constexpr std::size_t kOpenPeriodsNamedMax = 12;
 
 /// Returns the place that LAST means. `typed` is its meaning as a counter.
-Result<series::Place> last_place(const std::string& last, const series::Place& typed,
+Result<series::Place> last_place(const SeriesCommand& command, const series::Place& typed,
                                  const series::Summary& summary) {
+  const std::string& last = command.last;
   const series::Numbering numbering(summary.definition, summary.earlier);
   const std::optional<series::PrintedNumber> printed = numbering.read(last);
   const bool fits = printed && (typed.period.empty() || printed->place.period == typed.period);
@@ -37,21 +38,22 @@ Result<series::Place> last_place(const std::string& last, const series::Place& t
     print_note(last + " is read as a whole number, whose counter is " + counter + ".");
     return printed->place;
   }
-  print_note(
-      "Warning: " + last + " is read as the counter. If it is a whole number, run " +
-      series::command_for("continue", summary.name, " " + counter,
-                          series::period_option(printed->place.period) + " --instead-of " + last));
+  print_note(last + " is read as the counter. If it is a whole number, run " +
+             series::command_for("continue", summary.name, " " + counter,
+                                 series::period_option(printed->place.period)) +
+             " instead.");
+  if (const Status agreed = ask_to_go_ahead(command.yes); !agreed) return agreed.error();
   return typed;
 }
 
 template <class Continuation>
-Result<series::Outcome> send_continuation(Continuation request, const std::string& last,
+Result<series::Outcome> send_continuation(Continuation request, const SeriesCommand& command,
                                           SeriesClient& client) {
   const Result<series::Outcome> shown = client.show(request.series);
   // A counter needs no permission to read.
-  if (!shown) return is_digits(last) && client.was_refused() ? client.ask(request) : shown;
+  if (!shown) return is_digits(command.last) && client.was_refused() ? client.ask(request) : shown;
   const series::Summary& summary = shown->series.front();
-  const Result<series::Place> place = last_place(last, {request.period, request.last}, summary);
+  const Result<series::Place> place = last_place(command, {request.period, request.last}, summary);
   if (!place) return place.error();
   request.period = place->period;
   request.last = place->number;
@@ -88,8 +90,8 @@ int continue_series(const SeriesCommand& command, SeriesClient& client) {
   const auto* correction = std::get_if<series::Correct>(&*command.request);
   const Result<series::Outcome> outcome =
       correction != nullptr
-          ? send_continuation(*correction, command.last, client)
-          : send_continuation(std::get<series::Continue>(*command.request), command.last, client);
+          ? send_continuation(*correction, command, client)
+          : send_continuation(std::get<series::Continue>(*command.request), command, client);
   if (!outcome) return fail(outcome.error());
   if (!outcome->details.empty()) {
     const Result<series::Outcome> shown = client.show(command.name);

@@ -212,6 +212,24 @@ class MovingIn(SeriesTest):
         self.succeed("import", file, "--replace", "--restart", "never", "--yes")
         self.assert_exit(1, self.series(self.node, "close", "--last", 45), "(?s)gaps: 2,.*--yes")
 
+    def test_an_export_that_is_cut_inside_a_line_needs_a_confirmation(self):
+        self.succeed("create", "--format", "R{number}")
+        whole = "Client,No\nAsh,R1\nElm,R2\nOak,R3\n"
+        for size in range(whole.index("Elm") + 1, len(whole)):
+            if whole[size - 1] != "\n":
+                file = self.write(self.node, whole[:size])
+                self.assert_exit(1, self.series(self.node, "import", file, "--column", "number=No"),
+                                 "nothing was changed")
+        self.assertRegex(self.succeed("import", file, "--column", "number=No", "--yes").err,
+                         "may be truncated")
+        self.assertIn("last R3,", self.succeed("get").out)
+
+    def test_continue_asks_if_its_digits_can_be_a_counter_or_a_whole_number(self):
+        self.succeed("create", "--format", "7{number}")
+        asked = self.assert_exit(1, self.series(self.node, "continue", 741), "add --yes")
+        self.assertIn("last 741,", follow(asked.err, "series continue", self.node).out)
+        self.assertIn("last 7741,", self.succeed("continue", 741, "--yes").out)
+
     def test_closed_books_refuse_imports_and_tolerate_later_cancellations(self):
         self.succeed("create", "--format", "{year}-{number}")
         self.take_all(self.node, ("a?date=2020-06-01", "b?date=2021-01-05"))

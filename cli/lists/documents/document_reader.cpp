@@ -158,6 +158,7 @@ class DocumentReader {
     if (kind == kEmpty || kind == kDecoration || kind == kComment || kind == kHeader) return;
     has_lines_below_header_ = !header_.empty();
     context_.follows_title = kind == kTitle;
+    if (kind == kEntry || kind == kSum || kind == kCount) has_entry_after_sum_ = kind == kEntry;
     if (line.row && (kind == kEntry || kind == kAboveHeader || kind == kOtherFormat))
       context_.above = *line.row;
     if (!line.cells || header_.empty()) return;
@@ -234,12 +235,16 @@ class DocumentReader {
           "If there are no documents, give a list with only the header reference,number"};
     }
     if (!text_.ends_with_newline()) {
-      const std::string cut =
-          "the last line does not end with a newline, so the list may be truncated";
-      // Many billing programs end their exports like this.
-      if (rules_.use == ListUse::kResume || (is_import_ && options_.titles.empty()))
-        return Error{cut + ". If it is complete, add the newline"};
-      list_.warnings.push_back(cut);
+      if (rules_.use == ListUse::kResume || (is_import_ && options_.titles.empty())) {
+        return Error{
+            "the last line does not end with a newline, so the list may be truncated. If it is "
+            "complete, add the newline"};
+      }
+      // Many billing programs end their exports like this. A final sum shows that nothing is lost.
+      if (has_entry_after_sum_) {
+        ask("list-ends-early",
+            "The last line does not end with a newline, so the list may be truncated.");
+      }
     }
     return {};
   }
@@ -336,6 +341,8 @@ class DocumentReader {
   /// True if the current table follows another one in the same file.
   bool is_joined_ = false;
   bool has_lines_below_header_ = false;
+  /// True if the list has an entry that no sum follows.
+  bool has_entry_after_sum_ = false;
   ListLayout layout_;
   /// Describes the current table, unless that has no header or is a register.
   std::optional<ListProfile> profile_;

@@ -110,7 +110,7 @@ TEST_CASE("the tables of database clients and spreadsheets are read") {
   }
   CHECK(list_of("\"a,\"\"b\"\";c\",1\nit's 5\",2\na\\x20,3\n17,4\n").numbers ==
         Numbers{{"a,\"b\";c", 1}, {"it's 5\"", 2}, {"a ", 3}, {"17", 4}});
-  CHECK(list_of("a,b;c|d\t1\n#e\t2\n").numbers == Numbers{{"a,b;c|d", 1}, {"#e", 2}});
+  CHECK(list_of("a,b;c|d\t1\ne#\t2\n").numbers == Numbers{{"a,b;c|d", 1}, {"e#", 2}});
 }
 
 TEST_CASE("the reader warns of lines that it skips or has to interpret") {
@@ -118,19 +118,12 @@ TEST_CASE("the reader warns of lines that it skips or has to interpret") {
       {"Numbers\na,1\n", "line 1: skipped the title 'Numbers'"},
       {"name,last\na,1\n", "line 1: skipped the header 'name', 'last'"},
       {"TABLE_NAME\tAUTO_INCREMENT\na\t1\n", "line 1: if 'AUTO_INCREMENT' is the next number"},
-      {"a,1\nTotal,1\n", "line 2: this total is read as a sequence"},
-      {"a,1\n,1\n", "line 2: an empty key means the unnamed sequence"},
       {"name\tlast\n\"a\"\t1\n", "line 2: removed the quotes"},
       {"\"a\"\t\"1\"\n", "line 1: removed the quotes"},
-      {"a:\t1\n", "line 1: the key includes the last :"},
-      {"a =\t1\n", "line 1: the key includes the last ="},
-      {"#a,1\n", "line 1: the key includes the first #"},
-      {"'007,1\n", "line 1: the key includes the first '"},
       {"a\t1\n\ufeffb\t1\n", "line 2: removed a byte order mark"},
       {"# a\t5\nb\t1\n", "line 1: skipped the comment '# a\\x095', which has a number"},
       {"b,1\n\"# a,5\",\n", "line 2: skipped the comment"},
-      {"\t1\na \t1\n", "line 2: spaces, quotes and other marks are part of the keys"},
-      {"a\t1200\nb\t47", "line 2: the last line does not end with a newline"}};
+      {"\t1\na \t1\n", "line 2: spaces, quotes and other marks are part of the keys"}};
   for (const auto& each : cases) {
     const NumberList list = list_of(each.first);
     REQUIRE_FALSE(list.warnings.empty());
@@ -145,6 +138,33 @@ void check_refused(const std::string& text, const std::string& message) {
   const auto parsed = parse_numbers(text);
   REQUIRE_FALSE(parsed.ok());
   CHECK_MESSAGE(parsed.error().message.find(message) != std::string::npos, parsed.error().message);
+}
+
+TEST_CASE("a key that may be misread is refused, unless it is escaped or in an export") {
+  for (const std::string key : {"Total", "SUM", "a:", "a =", "#a", "'007"}) {
+    for (const char* separator : {",", ";", "\t"}) {
+      check_refused(std::string("b") + separator + "1\n" + key + separator + "5\n", "line 2: ");
+    }
+    CHECK(list_of("\t0\n" + key + "\t5\n").numbers == Numbers{{"", 0}, {key, 5}});
+  }
+  CHECK(list_of("\\x54otal,1\n\\x23a\\x3a,2\n").numbers == Numbers{{"Total", 1}, {"#a:", 2}});
+}
+
+TEST_CASE("an empty key is refused, and the advice makes it the unnamed sequence") {
+  const Numbers both{{"", 5}, {"a", 1}};
+  check_refused("a,1\n,5\n", "write the key as \"\"");
+  CHECK(list_of("a,1\n\"\",5\n").numbers == both);
+  check_refused("a\t1\n\t5\n", "make it the first line");
+  CHECK(list_of("\t5\na\t1\n").numbers == both);
+}
+
+TEST_CASE("a list that is cut inside a line is refused") {
+  for (const std::string whole : {"a\t1200\nb\t4711\n", "\t12\nb\t4711\n", "a,12\nb,4711\n"}) {
+    for (std::size_t size = 1; size < whole.size(); ++size) {
+      CAPTURE(whole.substr(0, size));
+      CHECK(parse_numbers(whole.substr(0, size)).ok() == (whole[size - 1] == '\n'));
+    }
+  }
 }
 
 TEST_CASE("a first line that may be a sequence is not skipped as a title") {
@@ -249,7 +269,7 @@ TEST_CASE("an invalid line in a list of sequences is reported with its line numb
         Bad{"a,7,\nb,,1\n", "line 2: the number is not in the same column"},
         Bad{"a|\nb|1\n", "line 1: the key 'a' has no number"},
         Bad{"a,unknown\nb,1\n", "line 1: the number must be"},
-        Bad{",1\n,2\n", "line 2: the key is empty here and in all lines above"},
+        Bad{"\"\",1\n\"\",2\n", "line 2: the key is empty here and in all lines above"},
         Bad{"7,a\n", "swap the columns"},
         Bad{"last,shop_id\n7,1\n", "swap the columns"},
         Bad{"-[ RECORD 1 ]\nname | a\nlast | 7\n", "without -x"},
