@@ -14,6 +14,7 @@
 #include "replica/members/joining.h"
 #include "services/ticket/command.h"
 #include "store/files/file.h"
+#include "store/files/file_system.h"
 #include "store/files/layout.h"
 #include "store/files/permissions.h"
 
@@ -109,7 +110,10 @@ std::vector<net::Peer> others_in(const net::JoinReply& reply) {
 Result<store::DirectoryLock> take_directory(const std::string& path, const Begin& begin) {
   if (Status access = store::check_access(path); !access) return access.error();
   if (begin.how == Begin::How::kRejoin && !store::holds_data(path)) return no_database(begin);
-  return take(path);
+  Result<store::DirectoryLock> lock = take(path);
+  if (!lock) return lock;
+  if (Status mounted = store::check_mount(path); !mounted) return mounted.error();
+  return lock;
 }
 
 Result<store::DirectoryLock> start_over(store::DirectoryLock lock) {

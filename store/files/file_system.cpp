@@ -25,6 +25,10 @@ constexpr std::array<std::uint32_t, 7> kNetwork = {
     NFS_SUPER_MAGIC,  SMB_SUPER_MAGIC, SMB2_SUPER_MAGIC, kCifs,
     CEPH_SUPER_MAGIC, AFS_SUPER_MAGIC, V9FS_MAGIC};
 
+/// Options of NFS and SMB that keep a lock on this machine, or a flush in the server's memory.
+constexpr std::array<std::string_view, 4> kUnsafeMountOptions = {
+    "local_lock=all", "local_lock=posix", "nobrl", "nostrictsync"};
+
 /// Returns the mount options of the file system that contains `path`, from /proc/self/mountinfo.
 std::string mount_options(const std::string& path) {
   const std::unique_ptr<char, void (*)(void*)> real(::realpath(path.c_str(), nullptr), std::free);
@@ -48,7 +52,23 @@ std::string mount_options(const std::string& path) {
   return options;
 }
 
+bool has_mount_option(const std::string& path, std::string_view option) {
+  return ("," + mount_options(path) + ",").find("," + std::string(option) + ",") !=
+         std::string::npos;
+}
+
 }  // namespace
+
+Status check_mount(const std::string& path) {
+  for (const std::string_view option : kUnsafeMountOptions) {
+    if (!has_mount_option(path, option)) continue;
+    return Error{"the data directory " + path + " is mounted with " + std::string(option) +
+                 ", which turns off locks or flushes at the file server, so numbers could repeat. "
+                 "Move it to a local disk, or mount it without nolock, local_lock, nobrl and "
+                 "nostrictsync"};
+  }
+  return {};
+}
 
 std::optional<std::string> file_system_warning(const std::string& path) {
   struct statfs status {};
@@ -62,12 +82,11 @@ std::optional<std::string> file_system_warning(const std::string& path) {
   }
   if (std::find(kNetwork.begin(), kNetwork.end(), type) != kNetwork.end()) {
     return place +
-           "on a network file system, whose locks and flushes may be unreliable. Every ticket also "
-           "has to wait for the network. Choose a local disk with --path";
+           "on a network file system, whose server may confirm a flush too early. Every ticket "
+           "also has to wait for the network. Choose a local disk with --path";
   }
   if (type == OVERLAYFS_SUPER_MAGIC) {
-    const std::string options = "," + mount_options(path) + ",";
-    if (options.find(",volatile,") != std::string::npos) {
+    if (has_mount_option(path, "volatile")) {
       return place +
              "on a volatile overlay, which never flushes to disk: a power cut loses tickets. "
              "Choose a volume with --path";

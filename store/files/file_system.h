@@ -5,7 +5,13 @@
 #include <optional>
 #include <string>
 
+#include "base/result.h"
+
 namespace ticketd::store {
+
+/// Fails if the directory is mounted so that two machines could both lock it, or so that a flush
+/// does not reach the file server's disk.
+Status check_mount(const std::string& path);
 
 /// Returns a warning if the directory is on a network file system, in memory, or on an overlay that
 /// may lose its contents.

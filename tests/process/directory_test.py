@@ -5,6 +5,7 @@ disks."""
 import os
 import pty
 import signal
+import subprocess
 import tempfile
 import unittest
 from pathlib import Path
@@ -12,7 +13,7 @@ from pathlib import Path
 from support import isolation
 from support.harness import ProcessTest, main, wait_until
 from support.http_client import curl, ticket
-from support.node import LEADING, spawn, ticketd
+from support.node import LEADING, TICKETD, spawn, ticketd
 
 # A node reserves a tenth of --db-size on disk, and that must fit on the small test disk.
 SMALL = ("--db_size", 64)
@@ -232,6 +233,26 @@ class LostVolume(ProcessTest):
         lost.join(cluster.leader(), "--replace")
         cluster.wait_voters(1, 2, 3)
         self.assertEqual(4, ticket(lost))
+
+
+@unittest.skipIf(NO_PRIVATE_MOUNTS, NO_PRIVATE_MOUNTS)
+class FileServer(ProcessTest):
+    def test_a_mount_without_locks_or_flushes_is_refused_and_keeps_its_data(self):
+        """There is no file server here, so the node gets a table of mounts that describes one."""
+        node = self.new_cluster(1)[1]
+        self.assertEqual(1, ticket(node))
+        node.stop()
+        script = ('mount -t tmpfs none /proc && mkdir /proc/self && '
+                  'echo "$0" > /proc/self/mountinfo && exec "$@"')
+        for option in ("local_lock=all", "local_lock=posix", "nobrl", "nostrictsync"):
+            mount = f"9 1 0:9 / {node.directory} rw - nfs server:/ rw,{option},hard"
+            command = [TICKETD, *node.command_line("start"), "--id", node.id, "--force"]
+            done = subprocess.run(["unshare", "--mount", "sh", "-c", script, mount,
+                                   *map(str, command)],
+                                  capture_output=True, text=True, timeout=60, check=False)
+            self.assertEqual(1, done.returncode, done.stderr)
+            self.assertIn(f"is mounted with {option}", done.stderr)
+        self.assertEqual(2, ticket(node.rejoin()))
 
 
 @unittest.skipIf(NO_PRIVATE_MOUNTS, NO_PRIVATE_MOUNTS)
