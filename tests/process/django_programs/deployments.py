@@ -139,11 +139,11 @@ class Both:  # pylint: disable=too-few-public-methods
                                    [NO_INDEX, create(define("Toll"))])
             self.assert_guarded(table="shop_toll")
 
-        def test_an_unfit_table_with_a_quoted_name_gets_only_a_warning(self):
+        def test_an_unfit_table_with_a_quoted_name_fails_the_migration_too(self):
             creation = create(define("Toll", table='"tolls"'))
             del creation.options["unique_together"]
-            self.deploy([creation])
-            self.assertRegex(self.warnings, "(?s)must be unique.*Toll lacks its guard")
+            self.assertRaisesRegex(CommandError, "guard is missing.*must be unique", self.deploy,
+                                   [creation])
 
         def test_a_table_whose_creation_is_taken_back_gets_no_warning(self):
             del apps.all_models["shop"]["fee"]
@@ -210,7 +210,7 @@ class OnPostgres(Both.Tests):
         self.sql("SET ticketd.entering = on")
         self.assert_guarded('"it\'s"', "fees")
 
-    def test_migrate_needs_no_rights_to_a_table_in_another_schema(self):
+    def test_migrate_skips_a_hidden_schema_but_fails_if_it_sees_an_unguarded_table(self):
         self.deploy([create(define("Toll", table='"books"."tolls"', guard=None))])
         define(guard=None)
         define("Toll", table='"books"."tolls"')
@@ -221,7 +221,7 @@ class OnPostgres(Both.Tests):
         self.deploy([WRITE])
         self.assertIn("permission denied", self.warnings)
         self.sql("GRANT USAGE ON SCHEMA books TO deployer; SET ROLE deployer")
-        self.deploy([WRITE])
+        self.assertRaisesRegex(Exception, "permission denied|must be owner", self.deploy, [WRITE])
         self.assertIn("Toll lacks its guard", self.warnings)
 
     def test_a_migration_can_choose_its_isolation_level(self):

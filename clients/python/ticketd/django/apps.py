@@ -8,7 +8,7 @@ from typing import Any
 from django.apps import AppConfig, apps
 from django.core import checks
 from django.core.management import CommandError
-from django.db import DatabaseError, connections, router, transaction
+from django.db import connections, router, transaction
 from django.db.backends.signals import connection_created
 from django.db.models.signals import post_migrate, pre_delete, pre_migrate
 
@@ -63,17 +63,15 @@ class TicketdConfig(AppConfig):
                 with _step(using) as cursor:
                     cursor.execute(claims.schema())
             for model in models:
+                if not guard.accessible([model], using):  # another role migrates that schema
+                    print(f"warning: cannot see the guard of {model.__name__}: permission denied "
+                          "for its schema", file=sys.stderr)
+                    continue
                 try:
                     with _step(using):
                         guard.update(model, using, claims=model in claiming)
-                except (Error, DatabaseError, connections[using].Database.Error) as error:
-                    if not guard.is_required(model, using):
-                        print(f"warning: cannot update the guard of {model.__name__}: {error}",
-                              file=sys.stderr)
-                    elif isinstance(error, Error):
-                        errors.append(f"migrated, but the guard is missing: {error}")
-                    else:
-                        raise
+                except Error as error:
+                    errors.append(f"migrated, but the guard is missing: {error}")
         finally:
             guard.warn(guard.missing(guard.accessible(models, using), using), using)
         if errors:

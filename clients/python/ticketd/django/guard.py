@@ -54,13 +54,6 @@ def update(model: Any, using: str, *, claims: bool = False) -> None:
             guard.remove(cursor, table)  # even a disabled one
 
 
-def is_required(model: Any, using: str) -> bool:
-    """Returns true if a failed update() must fail `migrate`. Version 1.2.0 skipped the tables that
-    Django does not list, such as quoted ones, and those deployments must keep passing."""
-    return (connections[using].vendor not in VENDORS
-            or model._meta.db_table in connections[using].introspection.table_names())
-
-
 def accessible(models: Iterable[Any], using: str) -> list[Any]:
     """Leaves out the models in schemas that the role may not use."""
     found = []
