@@ -10,6 +10,7 @@ const { clearImmediate, clearTimeout, setImmediate, setTimeout } = require("./bu
 const { urlToHttpOptions } = require("./builtins.js").url;
 const errors = require("./errors.js");
 
+const LOCAL = /^(localhost|127(\.\d+){3}|\[::1\])$/;
 const DEFAULT_URL = "http://127.0.0.1:8000";
 const NOT_TICKETD = " (port 8000 does not answer like ticketd. Django's server uses it too: give " +
   "ticketd another --http-port, and set TICKETD_NODES)";
@@ -48,6 +49,10 @@ class Node {
     this.source = source;
     this.#token = token;
     this.#transport = this.url.protocol === "https:" ? https : http;
+    if (token && caFile && this.#transport === http && !LOCAL.test(this.url.hostname)) {
+      throw new TypeError(`${url} would get the token in plain text, although TICKETD_TLS_CA or ` +
+                          `caFile is set: write https${source}`);
+    }
     const ca = this.#transport === https && caFile ? readFileSync(caFile) : undefined;
     this.#agent = new this.#transport.Agent({ keepAlive: true, ca });
     this.#address = urlToHttpOptions(this.url);

@@ -401,6 +401,22 @@ class Java(Python):
         cls.command, cls.driver = (*java, "ticketd.Take"), (*java, "Driver")
 
 
+class Libraries(ProcessTest):
+    def test_a_client_with_an_authority_sends_a_token_in_plain_text_only_to_its_own_machine(self):
+        require("node", "nodejs")
+        authority = Authority(self.new_cluster().directory, "ours")
+        for library in (Python, JavaScript):
+            server = ScriptedServer(self, [NUMBER])
+            take = functools.partial(run, server, *library.command, "s", REFERENCE, seconds=0,
+                                     TICKETD_TOKEN="secret", TICKETD_TLS_CA=str(authority.file))
+            # The first node would answer, so no request goes to the other one.
+            for host in ("192.0.2.1", "localhost.example", "127.0.0.1.example", "[2001:db8::1]"):
+                self.assert_exit(1, take(TICKETD_NODES=f"http://{server.address},http://{host}"),
+                                 "token in plain text.*write https")
+            self.assertEqual(0, server.connections)
+            self.assert_exit(0, take())
+
+
 class Copies(ProcessTest):
     """A program outside the repository imports `take` from its copy of take.py or take.mjs."""
 

@@ -24,6 +24,7 @@ NOT_TICKETD = (" (port 8000 does not answer like ticketd. Django's server uses i
 INSTALL = "Install ticketd 1.3.0 or later on all nodes, and run: ticketd upgrade"
 # The header Server of the releases that this library does not support.
 TOO_OLD = re.compile(r"ticketd/(0|1\.[0-2])\.")
+LOCAL = re.compile(r"localhost|127(\.\d+){3}|::1")
 PAUSE_SECONDS = 0.1
 # One URL may be a proxy for several nodes, of which one is silent.
 MIN_ATTEMPTS = 3
@@ -69,6 +70,9 @@ class Node:
         self.source = source
         self._token = token
         is_secure = self.url.scheme == "https"
+        if token and ca_file and not is_secure and not LOCAL.fullmatch(self.url.hostname or ""):
+            raise ValueError(f"{self.url.geturl()} would get the token in plain text, although "
+                             f"TICKETD_TLS_CA or ca_file is set: write https{source}")
         self._tls = ssl.create_default_context(cafile=ca_file) if is_secure else None
         self._ca_file = ca_file
         self._headers = {"Accept": "application/json, application/problem+json"}
