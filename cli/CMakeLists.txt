@@ -23,7 +23,7 @@ ticketd_library(cli COLD
           commands/commands_copy.cpp commands/commands_drop_verify.cpp
           commands/commands_export_import.cpp commands/commands_leave.cpp
           commands/commands_recover.cpp commands/commands_restore.cpp commands/commands_run.cpp
-          commands/commands_sequences.cpp commands/newer_data.cpp commands/recovery_distance.cpp
+          commands/commands_sequences.cpp commands/newer_data.cpp
           commands/recovery_preview.cpp
           daemon/daemon.cpp daemon/node_log.cpp daemon/pid_file.cpp daemon/reload.cpp
           lock/commands_lock.cpp lock/commands_unlock.cpp lock/job.cpp lock/job_processes.cpp

@@ -63,25 +63,26 @@ void Backups::read(const net::BackupCall& call, net::Responder respond) {
   request.file_id = call.file_id;
   request.offset = call.offset;
   request.max_bytes = net::kBackupPieceBytesMax;
-  disk_.fetch(request, lifetime_.guard([this, named = call.snapshot_id.has_value(),
-                                        respond = std::move(respond)](
-                                           std::optional<raft::SnapshotChunk> piece) {
-    --reads_;
-    if (!piece) {
-      return respond(net::ErrorReply{
-          Reason::kRefused, "this member no longer has that snapshot; start over", {}});
-    }
-    // The reply to the first request never ends a backup, even if it contains the whole file. The
-    // client uses that reply only to learn the file's id, and then requests the data again.
-    const bool last = named && piece->offset + piece->data.size() == piece->total_bytes;
-    if (last) {
-      in_use_.erase(piece->file_id);
-    } else {
-      forget_unused();
-      in_use_[piece->file_id] = replica_.now() + kTimeout;
-    }
-    respond(net::BackupReply{*std::move(piece), replica_.report().own_status().peak_rate.most()});
-  }));
+  disk_.fetch(
+      request,
+      lifetime_.guard([this, named = call.snapshot_id.has_value(),
+                       respond = std::move(respond)](std::optional<raft::SnapshotChunk> piece) {
+        --reads_;
+        if (!piece) {
+          return respond(net::ErrorReply{
+              Reason::kRefused, "this member no longer has that snapshot; start over", {}});
+        }
+        // The reply to the first request never ends a backup, even if it contains the whole file.
+        // The client uses that reply only to learn the file's id, and then requests the data again.
+        const bool last = named && piece->offset + piece->data.size() == piece->total_bytes;
+        if (last) {
+          in_use_.erase(piece->file_id);
+        } else {
+          forget_unused();
+          in_use_[piece->file_id] = replica_.now() + kTimeout;
+        }
+        respond(net::BackupReply{*std::move(piece)});
+      }));
 }
 
 void Backups::forget_unused() {

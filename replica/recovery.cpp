@@ -7,10 +7,10 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/text/times.h"
 #include "replica/contents.h"
 #include "replica/members/old_members.h"
 #include "replica/services.h"
+#include "services/lock/encoding.h"
 #include "services/lock/records.h"
 #include "services/ticket/records.h"
 #include "services/ticket/state_machine.h"
@@ -90,7 +90,7 @@ raft::Entries entries_of(const RecoveryPlan& plan, const raft::Configuration& al
   // would start at the raised value instead of at their own, lower floor.
   batch.operations.push_back({ticket::Kind::kRaiseBeginning, "", {plan.beginning()}, {}});
   append(raft::EntryType::kCommand, ticket::encode(batch));
-  const services::Resumed now{plan.stamp_us, now_ms()};
+  const services::Resumed now{plan.stamp_us, plan.clock_ms};
   for (const services::StateMachine* machine : machines().all()) {
     for (std::string& command : machine->recovery(plan.records, now)) {
       append(raft::EntryType::kCommand, std::move(command));
@@ -112,14 +112,6 @@ void for_each_record(const services::StateStore& state_store, std::string_view p
   }
 }
 
-Status check_forward(const services::Position& position, std::uint64_t forward) {
-  const std::uint64_t beginning = ticket::counters_of(position).beginning;
-  if (beginning <= kLastNumber - forward) return {};
-  return Error{"--forward is too large. New named sequences already start at " +
-               std::to_string(beginning) +
-               ", and adding --forward to that number would exceed the maximum of 2^64 - 1"};
-}
-
 Status apply_rest(const store::Opened& opened, services::StateStore& state_store) {
   for (const raft::Entry& entry : opened.restored.entries) {
     if (entry.index <= state_store.position().index) continue;
@@ -135,7 +127,8 @@ Status apply_rest(const store::Opened& opened, services::StateStore& state_store
 }
 
 std::uint64_t RecoveryPlan::moved(std::uint64_t last) const {
-  return last > kLastNumber - forward ? kLastNumber : last + forward;
+  if (raises_to_clock()) return std::max(last, clock_us());
+  return last > kLastNumber - *forward ? kLastNumber : last + *forward;
 }
 
 std::uint64_t RecoveryPlan::moved(const ticket::Found& found) const {
@@ -160,6 +153,10 @@ void RecoveryPlan::add_record(const services::Record& record) {
   for (const services::StateMachine* machine : machines().all()) {
     const std::string_view prefix = machine->recovery_prefix();
     if (!prefix.empty() && record.key.starts_with(prefix)) records.push_back(record);
+  }
+  // Fencing numbers begin at the clock in microseconds, and grow more slowly.
+  if (record.key == lock::kNumberKey) {
+    add_write(lock::decode_number(record.value).value_or(0) / 1'000'000);
   }
   // The last fencing number and the totals of the tree outlast all locks and sessions. But a
   // recovery writes them too.
@@ -200,6 +197,7 @@ void RecoveryPlan::set_floors(std::map<std::string, std::uint64_t> last_numbers)
 
 bool RecoveryPlan::include(const RecoveryPlan& other) {
   for (std::string& address : other.addresses()) old_addresses.insert(std::move(address));
+  add_write(other.last_write_s);
   if (may_be_later(other.before.cluster_id, predecessor()))
     later_cluster_id = other.before.cluster_id;
   if (other.before.cluster_id == before.cluster_id && other.last_term <= last_term &&
@@ -260,12 +258,11 @@ store::Founding new_cluster(const RecoveryPlan& plan, raft::Member self, raft::T
   return founding;
 }
 
-Result<RecoveryPlan> plan_recovery(store::LmdbDisk& disk, std::uint64_t forward) {
-  return plan_recovery(disk.opened(), disk.state(), forward);
+Result<RecoveryPlan> plan_recovery(store::LmdbDisk& disk) {
+  return plan_recovery(disk.opened(), disk.state());
 }
 
-Result<RecoveryPlan> plan_recovery(const store::Opened& opened, services::Records& records,
-                                   std::uint64_t forward) {
+Result<RecoveryPlan> plan_recovery(const store::Opened& opened, services::Records& records) {
   if (!opened.identity || !opened.identity->is_admitted()) {
     return Error{"the node in this directory never joined a cluster: there is nothing to recover"};
   }
@@ -275,7 +272,6 @@ Result<RecoveryPlan> plan_recovery(const store::Opened& opened, services::Record
   plan.last_index = opened.restored.last_index;
   plan.commit_index = opened.restored.hard_state.commit_index;
   plan.must_rejoin = opened.must_rejoin;
-  plan.forward = forward;
   const raft::Configuration* members =
       newest_with({plan.before.node, plan.before.incarnation}, opened.restored);
   if (members == nullptr) {
@@ -290,8 +286,6 @@ Result<RecoveryPlan> plan_recovery(const store::Opened& opened, services::Record
   services::StateStore state_store(records, opened.applied.position);
   const Status applied = apply_rest(opened, state_store);
   if (!applied) return applied.error();
-  const Status possible = check_forward(state_store.position(), forward);
-  if (!possible) return possible.error();
   plan.start_from(state_store.position());
   const auto add_records = [&](std::string_view prefix) {
     for_each_record(state_store, prefix, [&](const auto& record) { plan.add_record(record); });

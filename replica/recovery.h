@@ -4,10 +4,12 @@
 // new sequences also start at a higher number.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <limits>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -37,12 +39,18 @@ struct RecoveryPlan {
   raft::Index last_index;
   raft::Index commit_index;
   bool must_rejoin = false;
-  std::uint64_t forward = 0;
+  /// The count of numbers that each sequence skips. If unset, sequences are raised to the clock
+  /// instead. That repeats no number whatever was lost, unless a sequence has outrun the clock.
+  std::optional<std::uint64_t> forward = 0;
+  /// The Unix time of the recovery. Set it right before the plan is carried out.
+  std::uint64_t clock_ms = 0;
+  /// The Unix time of the last known write to this data, or to an included copy.
+  std::uint64_t last_write_s = 0;
   /// Every sequence with its last known number, assuming that the whole log is committed. The
   /// number is unset for a sequence that is known only from `floors`.
   std::vector<ticket::Found> sequences;
   /// Maps a sequence to its floor, which is the last issued number according to the operator. Such
-  /// a sequence continues at floor + 1 instead of skipping `forward` numbers.
+  /// a sequence continues at floor + 1 instead of moving forward.
   std::map<std::string, std::uint64_t> floors;
   /// Unknown sequences whose floor has no effect, because it is below the number at which new
   /// sequences started before this recovery.
@@ -62,6 +70,9 @@ struct RecoveryPlan {
   bool uses_locks = false;
   bool uses_tree = false;
 
+  bool raises_to_clock() const { return !forward; }
+  std::uint64_t clock_us() const { return clock_ms * 1'000; }
+  bool is_clock_behind() const { return clock_ms / 1'000 < last_write_s; }
   /// Returns the first number of named sequences that are created after this recovery. It moves
   /// forward too, because a name that looks new may have been in use on the lost nodes.
   std::uint64_t beginning() const { return moved(old_beginning); }
@@ -69,6 +80,8 @@ struct RecoveryPlan {
   bool was_recovered() const { return old_beginning > 0; }
   /// Call this with the position of the state, and then add_record() with its records.
   void start_from(const services::Position& position);
+  /// Notes that the data was written at this Unix time.
+  void add_write(std::uint64_t time_s) { last_write_s = std::max(last_write_s, time_s); }
   /// Keeps what the plan needs of the record, if anything.
   void add_record(const services::Record& record);
   /// Returns false if the only sequence is the unnamed one, and only recoveries have moved it.
@@ -84,8 +97,8 @@ struct RecoveryPlan {
   /// Returns the peer addresses of `members`, followed by the other `old_addresses`.
   std::vector<std::string> addresses() const;
 
-  /// Returns the new last number for a sequence whose last number was `last`. Saturates at
-  /// kLastNumber, because an exhausted sequence is better than a number issued twice.
+  /// Returns the new last number for a sequence whose last number was `last`. It is never lower.
+  /// Saturates at kLastNumber, because an exhausted sequence is better than a number issued twice.
   std::uint64_t moved(std::uint64_t last) const;
   /// Returns the sequence's new last number: its entry in `floors` if it has one, otherwise the
   /// result of the overload above.
@@ -100,20 +113,16 @@ store::Founding new_cluster(const RecoveryPlan& plan, raft::Member self, raft::T
 void for_each_record(const services::StateStore& state_store, std::string_view prefix,
                      const std::function<void(const services::Record&)>& visit);
 
-/// Fails if earlier recoveries left too little room to move sequences forward by `forward`.
-Status check_forward(const services::Position& position, std::uint64_t forward);
-
 /// Applies the rest of the log, because even an entry that looks uncommitted here may have been
 /// acknowledged to a client.
 Status apply_rest(const store::Opened& opened, services::StateStore& state_store);
 
-/// Returns the plan for recovering a node that has this data. Applies all entries of the log to
-/// `records`, even those that may be uncommitted. Fails if the directory belongs to no node, or if
-/// earlier recoveries have left too few unused numbers to move by `forward`.
-Result<RecoveryPlan> plan_recovery(const store::Opened& opened, services::Records& records,
-                                   std::uint64_t forward);
+/// Returns the plan for recovering a node that has this data, with a `forward` of 0. Applies all
+/// entries of the log to `records`, including uncommitted entries. Fails if the directory
+/// belongs to no node.
+Result<RecoveryPlan> plan_recovery(const store::Opened& opened, services::Records& records);
 /// Like the function above, but reads the node's data from the disk. Does not change the disk.
-Result<RecoveryPlan> plan_recovery(store::LmdbDisk& disk, std::uint64_t forward);
+Result<RecoveryPlan> plan_recovery(store::LmdbDisk& disk);
 
 /// Carries out the plan on the disk of the node for which it was made. The changes are durable when
 /// this returns. Close the disk afterwards. Changes nothing if it fails.

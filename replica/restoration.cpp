@@ -4,22 +4,16 @@
 
 namespace ticketd::replica {
 
-std::uint64_t forward_after(std::uint64_t age_s, std::uint64_t busiest_minute) {
-  constexpr std::uint64_t kSpare = 1'000;
-  // Add one minute to round up, and another to allow for clock skew.
-  const std::uint64_t minutes = age_s / 60 + 2;
-  if (busiest_minute > (kLastNumber - kSpare) / 2 / minutes) return kLastNumber;
-  return 2 * busiest_minute * minutes + kSpare;
-}
-
-Result<RecoveryPlan> plan_restoration(store::SnapshotReader& snapshot, std::uint64_t forward) {
+Result<RecoveryPlan> plan_restoration(const store::BackupPreface& preface,
+                                      store::SnapshotReader& snapshot) {
   const store::AppliedState& state = snapshot.header().state;
   RecoveryPlan plan;
+  plan.before.cluster_id = preface.cluster_id;
+  plan.last_write_s = preface.time_s;
   plan.members = state.configuration.configuration;
   plan.last_term = state.position.term;
   plan.last_index = state.position.index;
   plan.commit_index = state.position.index;
-  plan.forward = forward;
   plan.start_from(state.position);
   while (true) {
     const Result<store::Records> records = snapshot.next();

@@ -38,7 +38,6 @@ void Services::describe(net::StatusReply& status) const {
 
 void Services::describe(net::MemberStatus& status) const {
   status.sequences = tickets.counters().sequences;
-  status.peak_rate = tickets.peak_rate();
 }
 
 services::RequestCounts Services::request_counts() const {

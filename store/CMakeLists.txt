@@ -5,7 +5,7 @@ ticketd_library(store
           files/durable.cpp files/file.cpp files/file_system.cpp files/mapping_faults.cpp
           files/member_file.cpp files/page_cache.cpp files/permissions.cpp files/restart.cpp
           files/fence_file.cpp files/small_file.cpp
-          files/rlimits.cpp files/last_save.cpp files/seal.cpp files/subprocess.cpp
+          files/rlimits.cpp files/last_write.cpp files/seal.cpp files/subprocess.cpp
           journaling/journal.cpp journaling/journal_file.cpp journaling/journal_format.cpp
           journaling/journal_replay.cpp journaling/recovery.cpp
           lmdb/checkpoint.cpp lmdb/database.cpp lmdb/lmdb_engine.cpp lmdb/log_table.cpp

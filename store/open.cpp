@@ -9,7 +9,6 @@
 #include "base/random_id.h"
 #include "store/files/durable.h"
 #include "store/files/file_system.h"
-#include "store/files/last_save.h"
 #include "store/files/layout.h"
 #include "store/files/page_cache.h"
 #include "store/files/rlimits.h"
@@ -205,11 +204,9 @@ Status replay(OpenStore& store, const DiskOptions& options, Ending ending) {
   store.record = committed.record;
   store.space = committed.space;
   if (shape.half_bytes != half_bytes(options)) {
-    const std::uint64_t saved_s = last_save_s(options.path);
     if (Status replaced = replace_journal(options, shape.id); !replaced) {
       return replaced;
     }
-    keep_last_save(options.path, saved_s);
     shape.half_bytes = half_bytes(options);
     file = File::open(file->name(), File::Mode::kReadWrite);
     if (!file) {
@@ -288,7 +285,6 @@ Result<OpenStore> open_prepared(const DiskOptions& options, const Verified& veri
       !known) {
     return known.error();
   }
-  keep_last_save(options.path, last_save_s(options.path));
   store.environment->keep_seal(in_directory(options.path, kSealFile), options.boot_id);
   std::optional<std::string> unflushed;
   bool noted = false;

@@ -88,8 +88,6 @@ int backup(const BackupCommand& command, RpcClient& rpc) {
   if (Status free = check_replaceable(command.file, preface.cluster_id); !free) {
     return fail(free.error());
   }
-  preface.busiest_minute = (*member)->busiest_minute();
-  preface.counted_s = (*member)->counted_s();
   preface.program = version();
   const Result<std::string> written = write_backup(**member, preface, *output);
   if (!written) return fail(Error{"no backup was made: " + written.error().message});

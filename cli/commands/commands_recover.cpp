@@ -1,5 +1,4 @@
 // recover: creates a new cluster from the data of a single surviving node.
-#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <string>
@@ -10,7 +9,6 @@
 #include "base/text/times.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/newer_data.h"
-#include "cli/commands/recovery_distance.h"
 #include "cli/commands/recovery_preview.h"
 #include "cli/console.h"
 #include "cli/rpc/membership.h"
@@ -23,6 +21,7 @@
 #include "server/join/repair.h"
 #include "server/run.h"
 #include "store/directory.h"
+#include "store/files/last_write.h"
 #include "store/files/layout.h"
 #include "store/files/permissions.h"
 #include "store/lmdb/verify.h"
@@ -108,14 +107,8 @@ std::string node_summary(const replica::RecoveryPlan& plan, const Directory& dir
   return text + series_totals(plan) + "Other members: " + others(plan) + ".\n\n";
 }
 
-std::string recovered_sequences(const replica::RecoveryPlan& plan, const Distance& forward,
-                                const NewerData& newer) {
-  return "Every sequence moves forward by " + std::to_string(forward.numbers) + ".\n" +
-         forward.reason +
-         "Numbers will repeat if another member is ahead by more than --forward (" +
-         std::to_string(plan.forward) +
-         "),\n"
-         "so recover the node with the highest term and index.\n" +
+std::string recovered_sequences(const replica::RecoveryPlan& plan, const NewerData& newer) {
+  return forward_preview(plan, "Numbers will repeat if another member is further ahead.\n") +
          newer.report(plan) +
          "Other members may have issued numbers from named sequences that this node never saw.\n"
          "To skip those numbers, all new named sequences will start at " +
@@ -125,45 +118,44 @@ std::string recovered_sequences(const replica::RecoveryPlan& plan, const Distanc
          std::to_string(plan.sequences.size()) + " in total):\n" + recovery_preview(plan);
 }
 
-std::string described(const replica::RecoveryPlan& plan, const Distance& forward,
-                      const NewerData& newer) {
-  return "recover makes this node the only member of a new cluster, without the others' data.\n" +
-         (concerns_sequences(plan)
-              ? recovered_sequences(plan, forward, newer)
-              : "If several nodes have data, recover the node with the highest term and index.\n" +
-                    newer.report(plan)) +
+std::string described(const replica::RecoveryPlan& plan, const NewerData& newer) {
+  return "recover makes this node the only member of a new cluster, without the others' data.\n"
+         "If several nodes have data, recover the node with the highest term and index.\n" +
+         (concerns_sequences(plan) ? recovered_sequences(plan, newer) : newer.report(plan)) +
          services_preview(plan) + crossed_limits(plan);
 }
 
-/// Call this before the directory is opened.
-Result<Distance> forward_of(const RecoverCommand& command, const store::Verified& contents,
-                            const NewerData& newer) {
-  if (command.forward) return Distance{*command.forward, ""};
-  KnownTraffic traffic = traffic_in_directory(command.directory.path, !contents.log_damage.empty());
-  // A busy node compacts its log within minutes, but a backup knows a whole day.
-  traffic.busiest_minute = std::max(traffic.busiest_minute, newer.busiest_minute());
-  return distance_to_recover(traffic, now_s());
+/// Call this before the directory is opened. That would stamp its files with the wrong time, and a
+/// second attempt would pass.
+Status check_clock_against_files(const RecoverCommand& command, std::uint64_t last_write_s) {
+  replica::RecoveryPlan files;
+  files.forward = command.forward;
+  files.clock_ms = now_ms();
+  files.last_write_s = last_write_s;
+  return check_forward(files);
 }
 
-int recover_disk(store::LmdbDisk& disk, const RecoverCommand& command, const Distance& forward,
+int recover_disk(store::LmdbDisk& disk, const RecoverCommand& command, std::uint64_t last_write_s,
                  const Numbers& floors, NewerData& newer, const net::Security& security) {
-  Result<replica::RecoveryPlan> plan = replica::plan_recovery(disk, forward.numbers);
+  Result<replica::RecoveryPlan> plan = replica::plan_recovery(disk);
   if (!plan) return fail(plan.error());
+  plan->forward = command.forward;
+  plan->add_write(last_write_s);
   const std::string data = node_summary(*plan, command.directory);
   Status possible = set_floors(*plan, floors);
   if (possible) possible = newer.add_to(*plan);
   if (possible) possible = check_others(*plan, security, kSearchTime);
   if (possible) possible = ask_members(*plan, newer, security);
-  if (!possible) return fail("nothing was changed: " + possible.error().message);
-  print_note(data + described(*plan, forward, newer));
-  if (Status agreed = ask_to_go_ahead(command.yes); !agreed) return fail(agreed.error());
+  if (!possible) return fail_unchanged(possible.error());
+  const auto describe = [&] { return data + described(*plan, newer); };
+  if (Status agreed = confirm(*plan, describe, command.yes); !agreed) return fail(agreed.error());
   if (Status recovered = replica::recover(disk, *plan); !recovered) {
-    return fail("nothing was changed: " + recovered.error().message);
+    return fail_unchanged(recovered.error());
   }
   const raft::Member* self = plan->members.find_node(plan->before.node);
   print_note(command.directory.commands.new_cluster(address_to_join(self->addresses.peer),
                                                     ids_besides(plan->members, plan->before.node)) +
-             (concerns_sequences(*plan) ? kBackUpTheJump : "") +
+             (concerns_sequences(*plan) && !plan->raises_to_clock() ? kBackUpTheJump : "") +
              how_to_resume(*plan, command.directory.commands));
   return print("recovered: start the node, then let the other nodes join its new cluster\n");
 }
@@ -198,8 +190,10 @@ int recover(const RecoverCommand& command, const net::Security& security) {
   }
   if (!contents) return fail(contents.error());
   if (!identity) return fail("cannot read the identity of the node in '" + path + "': try again");
-  const Result<Distance> forward = forward_of(command, *contents, newer);
-  if (!forward) return fail("nothing was changed: " + forward.error().message);
+  const std::uint64_t last_write_s = store::last_write_s(path);
+  if (Status clock = check_clock_against_files(command, last_write_s); !clock) {
+    return fail_unchanged(clock.error());
+  }
   store::DiskOptions options;
   options.path = path;
   options.map_bytes = command.directory.map_bytes;
@@ -208,7 +202,7 @@ int recover(const RecoverCommand& command, const net::Security& security) {
   const auto no_loop = [](const std::function<void()>&) {};
   auto disk = store::LmdbDisk::open(std::move(**lock), options, no_loop);
   if (!disk) return fail(disk.error());
-  const int code = recover_disk(**disk, command, *forward, *floors, newer, security);
+  const int code = recover_disk(**disk, command, last_write_s, *floors, newer, security);
   (*disk)->close();
   return code;
 }

@@ -6,11 +6,9 @@
 
 #include "base/text/escaped.h"
 #include "base/text/hex.h"
-#include "base/text/times.h"
 #include "cli/commands/backup_file.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/newer_data.h"
-#include "cli/commands/recovery_distance.h"
 #include "cli/commands/recovery_preview.h"
 #include "cli/console.h"
 #include "cli/rpc/membership.h"
@@ -36,29 +34,6 @@ Status check_directory(const Directory& directory) {
                " contains a node: choose another --path or, if its data is no longer needed, "
                "destroy it with `" +
                directory.commands.with_options("ticketd drop") + "`"};
-}
-
-/// `unmoved` is the plan for --forward 0.
-Result<Distance> forward_of(const RestoreCommand& command, const store::BackupPreface& preface,
-                            const store::SnapshotHeader& header,
-                            const replica::RecoveryPlan& unmoved) {
-  Result<Distance> forward = command.forward
-                                 ? Distance{*command.forward, ""}
-                                 : distance_to_restore(preface, unmoved.uses_sequences(), now_s());
-  if (!forward) return forward;
-  if (Status possible = replica::check_forward(header.state.position, forward->numbers);
-      !possible) {
-    return possible.error();
-  }
-  return forward;
-}
-
-/// Advises auto only if its result, `estimate`, is a distance.
-std::string needs_forward(const Result<Distance>& estimate) {
-  if (!estimate) return "restore needs --forward N, since " + estimate.error().message;
-  return "restore needs --forward N, with N high enough to skip all numbers issued since the "
-         "backup. To estimate N from the backup's age, use --forward auto. If you use only series, "
-         "give auto too";
 }
 
 /// Returns the error to report if something still accepts connections at an old member's address.
@@ -90,7 +65,8 @@ Error alive(const OldAddress& place, std::uint64_t old_cluster) {
       node + "the old cluster answers at " + at +
       ", without a leader. That node's data is newer than the backup. Instead of restoring, "
       "start the other members. "
-      "If they are lost for good, stop that node and run `ticketd recover` on its data"};
+      "If they are lost for good, stop that node and run `ticketd recover --forward clock` on its "
+      "data"};
 }
 
 /// A member of the backup counts as gone only if it accepts no connection, or if a waiting node has
@@ -113,24 +89,22 @@ Status check_old_cluster_is_gone(const replica::RecoveryPlan& plan, NewerData& n
   return {};
 }
 
-std::string sequences_preview(const replica::RecoveryPlan& plan, const Distance& forward,
-                              const NewerData& newer) {
-  return "Every sequence moves forward by " + std::to_string(forward.numbers) + ".\n" +
-         forward.reason +
-         "If a sequence has advanced further than that since the backup, it will repeat numbers.\n"
-         "To prevent this, give the last numbers of such sequences with --floor LIST.\n" +
-         newer.report(plan) +
-         "Make a new backup right after the restore.\n\n"
-         "Named sequences that are not in the backup will start at " +
+std::string sequences_preview(const replica::RecoveryPlan& plan, const NewerData& newer) {
+  return forward_preview(
+             plan,
+             "If a sequence has advanced further than that since the backup, it will repeat "
+             "numbers.\nTo prevent this, give the last numbers of such sequences with --floor "
+             "LIST.\n"
+             "Make a new backup right after the restore.\n") +
+         newer.report(plan) + "Named sequences that are not in the backup will start at " +
          std::to_string(plan.beginning()) + ". The others move forward (" +
          std::to_string(plan.sequences.size()) + " in total):\n" + recovery_preview(plan);
 }
 
-std::string described(const replica::RecoveryPlan& plan, const Distance& forward,
-                      const NewerData& newer, const Directory& directory) {
+std::string described(const replica::RecoveryPlan& plan, const NewerData& newer,
+                      const Directory& directory) {
   return "restore creates a new one-node cluster from this backup, in " + directory.in_words() +
-         ".\n" +
-         (concerns_sequences(plan) ? sequences_preview(plan, forward, newer) : newer.report(plan)) +
+         ".\n" + (concerns_sequences(plan) ? sequences_preview(plan, newer) : newer.report(plan)) +
          services_preview(plan) + crossed_limits(plan);
 }
 
@@ -161,14 +135,6 @@ Status write_node(const RestoreCommand& command, const BackupReader& backup,
   return replica::restore(std::move(**lock), options, *snapshot, plan, self_of(command));
 }
 
-/// Applies --forward and --floor to a plan for --forward 0.
-Status move_forward(replica::RecoveryPlan& plan, std::uint64_t forward, const FloorFile& floor) {
-  const Result<Numbers> floors = read_floor_file(floor);
-  if (!floors) return floors.error();
-  plan.forward = forward;
-  return set_floors(plan, *floors);
-}
-
 }  // namespace
 
 int restore(const RestoreCommand& command, const net::Security& security) {
@@ -182,25 +148,24 @@ int restore(const RestoreCommand& command, const net::Security& security) {
   if (!backup) return fail(backup.error());
   Result<store::SnapshotReader> snapshot = (*backup)->snapshot();
   if (!snapshot) return fail(snapshot.error());
-  auto planned = replica::plan_restoration(*snapshot, 0);
+  const store::BackupPreface& preface = (*backup)->preface();
+  auto planned = replica::plan_restoration(preface, *snapshot);
   if (!planned) return fail((*backup)->unusable(planned.error()));
   replica::RecoveryPlan& plan = *planned;
-  const store::BackupPreface& preface = (*backup)->preface();
-  plan.before.cluster_id = preface.cluster_id;
-  const Result<Distance> forward = forward_of(command, preface, snapshot->header(), plan);
-  if (!command.has_forward && (plan.uses_sequences() || !plan.uses_series()))
-    return fail_usage(needs_forward(forward));
-  if (!forward) return fail(forward.error());
-  if (Status moved = move_forward(plan, forward->numbers, command.floor); !moved)
-    return fail(moved.error());
+  plan.forward = command.forward;
+  const Result<Numbers> floors = read_floor_file(command.floor);
+  if (!floors) return fail(floors.error());
+  if (Status set = set_floors(plan, *floors); !set) return fail(set.error());
   const std::string data = "The backup is from " + origin(preface) + ".\n" + series_totals(plan);
   NewerData newer(plan.before.cluster_id, path, command.file);
   if (Status added = newer.add_to(plan); !added) return fail(added.error());
   if (Status gone = check_old_cluster_is_gone(plan, newer, security); !gone)
     return fail(gone.error());
-  print_note(data + (concerns_sequences(plan) ? "\n" : "") +
-             described(plan, *forward, newer, command.directory));
-  if (Status agreed = ask_to_go_ahead(command.yes); !agreed) return fail(agreed.error());
+  const auto describe = [&] {
+    return data + (concerns_sequences(plan) ? "\n" : "") +
+           described(plan, newer, command.directory);
+  };
+  if (Status agreed = confirm(plan, describe, command.yes); !agreed) return fail(agreed.error());
   if (Status written = write_node(command, **backup, plan); !written) {
     return fail(Error{"nothing was restored: " + written.error().message});
   }

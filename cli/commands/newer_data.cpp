@@ -18,6 +18,7 @@
 #include "replica/restoration.h"
 #include "replica/services.h"
 #include "server/join/prober.h"
+#include "store/files/last_write.h"
 #include "store/files/layout.h"
 #include "store/lmdb/verify.h"
 #include "store/offline/read_only.h"
@@ -64,9 +65,7 @@ Result<replica::RecoveryPlan> numbers_in_backup(const std::string& path) {
   if (!backup) return backup.error();
   Result<store::SnapshotReader> snapshot = (*backup)->snapshot();
   if (!snapshot) return Error{"it is damaged, or needs a newer ticketd"};
-  Result<replica::RecoveryPlan> plan = replica::plan_restoration(*snapshot, 0);
-  if (plan) plan->before.cluster_id = (*backup)->preface().cluster_id;
-  return plan;
+  return replica::plan_restoration((*backup)->preface(), *snapshot);
 }
 
 Result<replica::RecoveryPlan> numbers_of_member(const std::string& address,
@@ -146,7 +145,9 @@ void NewerData::read_directory(const std::string& path) {
     return note(source, std::move(only_address));
   }
   const auto use = [&](const store::Opened& opened, services::Records& records) {
-    note(source, replica::plan_recovery(opened, records, 0));
+    Result<replica::RecoveryPlan> plan = replica::plan_recovery(opened, records);
+    if (plan) plan->add_write(store::last_write_s(path));
+    note(source, std::move(plan));
   };
   const Status read = store::read_directory(path, replica::machines(), use);
   if (!read) note(source, read.error());
@@ -167,7 +168,6 @@ void NewerData::read_backups(const std::vector<std::string>& paths) {
   std::map<std::uint64_t, std::uint64_t> newest_s;
   for (const auto& [preface, path] : backups) {
     if (preface.time_s < newest_s[preface.cluster_id]) continue;
-    busiest_minute_ = std::max(busiest_minute_, preface.busiest_minute);
     Result<replica::RecoveryPlan> other = numbers_in_backup(path);
     if (other) newest_s[preface.cluster_id] = preface.time_s;
     note("the backup " + escaped(path), std::move(other));
@@ -203,7 +203,7 @@ Status NewerData::add_to(replica::RecoveryPlan& plan) {
   for (const auto& [source, numbers] : std::exchange(found_, {})) {
     if (!plan.include(numbers)) continue;
     ahead_ += "    " + source + "\n";
-    if (plan.beginning() < replica::kLastNumber) continue;
+    if (plan.raises_to_clock() || plan.beginning() < replica::kLastNumber) continue;
     return Error{"new named sequences already start at " + std::to_string(numbers.beginning()) +
                  " in " + source +
                  ", and --forward would leave them no numbers. Give a smaller --forward or, if "
@@ -213,18 +213,18 @@ Status NewerData::add_to(replica::RecoveryPlan& plan) {
 }
 
 std::string NewerData::report(const replica::RecoveryPlan& plan) const {
-  const bool has_sequences = concerns_sequences(plan);
+  const bool adds_to_sequences = concerns_sequences(plan) && !plan.raises_to_clock();
   std::string text;
   if (!ahead_.empty()) {
-    text = has_sequences ? "--forward counts from the higher numbers that were found in:\n"
-                         : "Warning: newer data was found in:\n";
+    text = adds_to_sequences ? "--forward counts from the higher numbers that were found in:\n"
+                             : "Warning: newer data was found in:\n";
     text += ahead_;
     if (plan.uses_series()) {
       text +=
           "Its numbers are not added to the registers. If you can, continue from that data "
           "instead.\n";
     }
-  } else if (has_sequences) {
+  } else if (adds_to_sequences) {
     text = "No data with higher numbers was found.\n";
   }
   if (!unreadable_.empty()) {
@@ -233,12 +233,10 @@ std::string NewerData::report(const replica::RecoveryPlan& plan) const {
   if (!unrelated_.empty())
     text += "This data is not used, because its cluster has another origin:\n";
   for (const auto& [cluster_id, source] : unrelated_) text += "    " + source + "\n";
-  if (!has_sequences) return text;
+  if (!adds_to_sequences) return text;
   return "\n" + text +
          "Warning: every earlier `recover` or `restore` has made the numbers jump. If this data\n"
-         "is older than such a jump, numbers will repeat. Then put a data directory or a backup\n"
-         "from after the jump next to this directory, and run the command again. If there is\n"
-         "none, add the jump and the numbers issued since then to --forward.\n\n";
+         "is older than such a jump, numbers will repeat. Then use --forward clock.\n\n";
 }
 
 const net::StatusReply* OldAddress::status() const {

@@ -44,11 +44,9 @@ class NewerData {
   /// Raises the plan's numbers to the ones read since the last call. Fails if that leaves no number
   /// for new sequences.
   Status add_to(replica::RecoveryPlan& plan);
-  /// Returns lines that name the data that was ahead or was not used. For sequences, they also warn
-  /// of data that was not found.
+  /// Returns lines that name the data that was ahead or was not used. For --forward N, they also
+  /// warn of data that was not found.
   std::string report(const replica::RecoveryPlan& plan) const;
-  /// Returns the count of numbers in the busiest minute that the newest backups have recorded.
-  std::uint64_t busiest_minute() const { return busiest_minute_; }
 
  private:
   void read_directory(const std::string& path);
@@ -60,7 +58,6 @@ class NewerData {
 
   const std::uint64_t cluster_id_;
   std::vector<std::pair<std::string, replica::RecoveryPlan>> found_;
-  std::uint64_t busiest_minute_ = 0;
   std::string ahead_;
   std::string unreadable_;
   /// One source for each cluster with another origin.

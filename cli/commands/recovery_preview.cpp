@@ -6,6 +6,8 @@
 #include <utility>
 
 #include "base/text/escaped.h"
+#include "base/text/times.h"
+#include "cli/console.h"
 #include "server/join/advertised.h"
 
 namespace ticketd::cli {
@@ -13,6 +15,10 @@ namespace {
 
 /// Maximum number of sequences to list under one heading.
 constexpr std::size_t kShown = 20;
+
+constexpr const char* kFloorAdvice =
+    "add --floor LIST. Each line of that file has a name, a tab, and\n"
+    "a number that the sequence has not passed. Count the ranges that clients have cached.";
 
 /// Applications store ids in types that hold only the numbers below 2^bits.
 struct NarrowType {
@@ -57,7 +63,42 @@ std::string series_preview(const replica::RecoveryPlan& plan) {
          "lists.\n";
 }
 
+std::string clock_behind(const replica::RecoveryPlan& plan) {
+  return "this machine's clock says " + utc(plan.clock_ms / 1'000) +
+         ", but this data or a copy of it was written at " + utc(plan.last_write_s);
+}
+
+Status check_clock(const replica::RecoveryPlan& plan) {
+  if (plan.is_clock_behind()) {
+    return Error{clock_behind(plan) +
+                 ". Correct the clock. If it is right, give --forward N instead of clock"};
+  }
+  const std::string clock = "the clock (" + std::to_string(plan.clock_us()) + ")";
+  if (plan.old_beginning > plan.clock_us()) {
+    return Error{"new named sequences already start at " + std::to_string(plan.old_beginning) +
+                 ", which is above " + clock + ". Give --forward N instead of clock"};
+  }
+  MovementList above("these sequences are above " + clock +
+                     ", so it cannot skip their lost numbers:\n");
+  for (const ticket::Found& found : plan.sequences) {
+    if (found.last <= plan.clock_us() || plan.floors.contains(found.sequence)) continue;
+    above.add(found.sequence, "  " + std::to_string(*found.last));
+  }
+  if (above.text().empty()) return {};
+  return Error{above.text() + "Give each of them a floor: " + kFloorAdvice};
+}
+
 }  // namespace
+
+std::string forward_preview(const replica::RecoveryPlan& plan, const std::string& risk) {
+  if (!plan.raises_to_clock()) {
+    return "Every sequence moves forward by " + std::to_string(*plan.forward) + ".\n" + risk;
+  }
+  return "Every sequence moves forward to the clock: the microseconds since 1970 when you "
+         "confirm.\n"
+         "Ids then have 16 digits, and that cannot be undone. Check this machine's time: " +
+         utc(plan.clock_ms / 1'000) + ".\n";
+}
 
 bool concerns_sequences(const replica::RecoveryPlan& plan) {
   return plan.uses_sequences() || !plan.floors.empty() || !plan.unused_floors.empty() ||
@@ -66,6 +107,10 @@ bool concerns_sequences(const replica::RecoveryPlan& plan) {
 
 std::string services_preview(const replica::RecoveryPlan& plan) {
   std::string text;
+  if (plan.is_clock_behind()) {
+    text += "Warning: " + clock_behind(plan) +
+            ".\nCorrect the clock first, or the fencing numbers of locks may repeat.\n";
+  }
   if (plan.uses_locks) {
     text +=
         "Locks, even those first used after this data, continue with higher fencing numbers if "
@@ -73,7 +118,9 @@ std::string services_preview(const replica::RecoveryPlan& plan) {
         "machine's clock is right. A holder that this data does not know may still be running.\n";
   }
   if (plan.uses_tree) {
-    text += "ZooKeeper sessions end. Sequential names continue from this data, and may repeat.\n";
+    text +=
+        "ZooKeeper sessions end. Sequential names continue from this data, and may repeat. So may\n"
+        "zxids, if this data is older than an earlier recovery or restore.\n";
   }
   if (!concerns_sequences(plan)) {
     text += "Series skip no numbers. Plain sequences, of which this data has none, will start at " +
@@ -129,12 +176,7 @@ std::string crossed_limits(const replica::RecoveryPlan& plan) {
     if (concerns_sequences(plan)) known += crossing.text();
     if (plan.old_beginning <= largest && plan.beginning() > largest) future = limit;
   }
-  if (!known.empty()) {
-    known +=
-        "To keep a sequence lower, add --floor LIST. Each line of that file has a name, a tab, "
-        "and\n"
-        "a number that the sequence has not passed. Count the ranges that clients have cached.\n";
-  }
+  if (!known.empty()) known += std::string("To keep a sequence lower, ") + kFloorAdvice + "\n";
   if (future.empty()) return known;
   return known + "New sequences will be past " + future +
          ". To start one lower, first run `ticketd import --never-used FILE`.\n";
@@ -157,6 +199,28 @@ Status set_floors(replica::RecoveryPlan& plan, const Numbers& floors) {
   }
   plan.set_floors(floors);
   return {};
+}
+
+Status check_forward(const replica::RecoveryPlan& plan) {
+  if (plan.raises_to_clock()) return check_clock(plan);
+  if (plan.old_beginning <= replica::kLastNumber - *plan.forward) return {};
+  return Error{"--forward is too large. New named sequences already start at " +
+               std::to_string(plan.old_beginning) +
+               ", and adding --forward to that number would exceed the maximum of 2^64 - 1"};
+}
+
+Status confirm(replica::RecoveryPlan& plan, const std::function<std::string()>& describe,
+               bool yes) {
+  const auto read_clock = [&plan]() -> Status {
+    plan.clock_ms = now_ms();
+    const Status possible = check_forward(plan);
+    if (possible) return {};
+    return Error{"nothing was changed: " + possible.error().message};
+  };
+  if (Status possible = read_clock(); !possible) return possible;
+  print_note(describe());
+  if (Status agreed = ask_to_go_ahead(yes); !agreed) return agreed;
+  return read_clock();
 }
 
 }  // namespace ticketd::cli

@@ -1,6 +1,7 @@
 // What `recover` and `restore` will do. A user of series gets no details of unused services.
 #pragma once
 
+#include <functional>
 #include <string>
 
 #include "base/result.h"
@@ -12,6 +13,9 @@ namespace ticketd::cli {
 
 /// Returns false if the data has series, and neither the data nor --floor has sequences.
 bool concerns_sequences(const replica::RecoveryPlan& plan);
+
+/// Returns the lines that say how sequences move. `risk` is the advice for --forward N.
+std::string forward_preview(const replica::RecoveryPlan& plan, const std::string& risk);
 
 /// Returns what happens to locks, the ZooKeeper tree and series, and a short note about unused
 /// services.
@@ -33,5 +37,13 @@ Result<Numbers> read_floor_file(const FloorFile& file);
 
 /// Fails if a floor is outdated, that is, lower than the last number of its sequence.
 Status set_floors(replica::RecoveryPlan& plan, const Numbers& floors);
+
+/// Fails if the plan raises to a clock that is behind the last write, or below a sequence without a
+/// floor. Also fails if it would leave no numbers for new sequences.
+Status check_forward(const replica::RecoveryPlan& plan);
+
+/// Prints the preview that `describe` returns, and asks unless `yes` is true. Reads the clock into
+/// the plan and calls check_forward() both before and after that, because the answer may take long.
+Status confirm(replica::RecoveryPlan& plan, const std::function<std::string()>& describe, bool yes);
 
 }  // namespace ticketd::cli

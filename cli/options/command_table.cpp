@@ -58,24 +58,24 @@ cluster is alive.
      R"(Use this only after most nodes lost data, as in a power cut with --durability medium or low:
 each of them needs a majority to readmit it, and there is none. The node in --path, which must be
 stopped, becomes the only member of a new cluster. Its whole log counts as committed, and every
-sequence moves forward by --forward, or to its end if that is nearer. The command shows what it
-will do, and asks first. Recover only the node with the longest log (the highest term, then the
-highest index), and start it. Nodes that are waiting to be readmitted join it by themselves. Stop
-all others, and join them with --force:
+sequence moves forward. The command shows what it will do, and asks first. Recover only the node
+with the longest log (the highest term, then the highest index), and start it. Nodes that are
+waiting to be readmitted join it by themselves. Stop all others, and join them with --force:
 
-  ticketd recover --path store2
+  ticketd recover --path store2 --forward clock
   ticketd --path store2
   ticketd join tickets-2.example:9000 --id 1 --path store1 --force
 
-By default, --forward is twice as much as could have been issued since the node's last write, at
-the highest rate in its log, and at least 1000000. The command says what it has assumed.
+--forward has no default. clock raises every sequence to the microseconds since 1970, so no id
+repeats, whatever was lost. Ids then have 16 digits, and that cannot be undone. Sequences in
+--floor continue without a gap instead: use that for each narrow column.
 
-Sequences in --floor continue without a gap. If a running member, or a data directory or backup
-next to --path, has higher numbers, --forward counts from those. Make a new backup afterwards.
+--forward N adds N, which must exceed what any sequence has issued without this node. If a running
+member, or a data directory or backup next to --path, has higher numbers, N counts from those.
 
-From then on, all new named sequences start at --forward, because the first numbers of a
-sequence may have been lost. Each further recovery adds its own --forward. Idempotency keys of
-lost requests count as new. Series are paused until `ticketd series resume`.
+New named sequences move forward too, because the first numbers of a sequence may have been
+lost. Idempotency keys of lost requests count as new. Series are paused until
+`ticketd series resume`.
 )"},
     {CommandName::kVerify, "verify", "", "check all data of a stopped node",
      R"(Reads every page and every record in --path, and compares them with their hashes and counts.
@@ -98,25 +98,25 @@ backup with its hashes instead, and prints when it was made.
     {CommandName::kRestore, "restore", "FILE", "start a new cluster from a backup",
      R"(Creates the data directory --path for node --id, the only member of a new cluster with the
 state of the backup. Numbers issued after the backup must not be issued again, so every sequence
-moves forward: by --forward N, or with --forward auto by twice as much as could have been issued
-since, at the highest rate of the day before the backup, and by at least 1,000,000. auto requires
-that a node ran for that whole day. If a sequence was moved by hand since the backup, put its
-true last number into --floor. The command shows what it will do, and asks first. Then start the
-node, and let the others join it. Nothing is restored while anything listens at the address of a
-member of the old cluster, except an empty node that waits for data. If a data directory or a
-backup next to --path or FILE has higher numbers, --forward counts from those.
+moves forward. The command shows what it will do, and asks first. Then start the node, and let
+the others join it. Nothing is restored while anything listens at the address of a member of the
+old cluster, except an empty node that waits for data.
 
-If you use no sequences, but only series, locks or the ZooKeeper tree, auto always works. It then
-moves by 10^12, in case a sequence was first used after the backup. If such a backup has series,
-you can leave out --forward.
+  ticketd restore tickets --path store1 --id 1 --forward clock
+  ticketd restore tickets --path store1 --id 1 --forward clock --floor numbers.tsv
+  ticketd restore tickets --path store1 --id 1 --forward 5000000
 
-  ticketd restore tickets --path store1 --id 1
-  ticketd restore tickets --path store1 --id 1 --forward auto
-  ticketd restore tickets --path store1 --id 1 --forward 5000000 --floor numbers.tsv
+--forward has no default. clock raises every sequence to the microseconds since 1970, so no id
+repeats, whatever was lost. Ids then have 16 digits, and that cannot be undone. Sequences in
+--floor continue without a gap instead: use that for each narrow column. If you use no sequences,
+but only series, locks or the ZooKeeper tree, give clock.
 
-From then on, named sequences that are not in the backup start at --forward. Idempotency
-keys that are newer than the backup count as new, and ZooKeeper sessions end. Series are paused
-until `ticketd series resume`.
+--forward N adds N, which must exceed what any sequence has issued since the backup. If a data
+directory or a backup next to --path or FILE has higher numbers, N counts from those.
+
+Named sequences that are not in the backup move forward too. Idempotency keys that are newer than
+the backup count as new, and ZooKeeper sessions end. Series are paused until
+`ticketd series resume`.
 )"},
     {CommandName::kExport, "export", "", "print all sequences with their last numbers",
      R"(Prints a line for every sequence, as of one moment: its key, a tab, and the last number

@@ -209,10 +209,9 @@ inline constexpr OptionRow kOptions[] = {
      "only receive a copy of the data, and never become a voter"},
     {membership(only(kDrop, kRecover, kRestore, kSeries)), "yes", 0, nullptr, nullptr, kNoField,
      "do not ask for confirmation"},
-    {membership(only(kRecover, kRestore)), "forward", 0, "N", "auto", kNoField,
-     "how far to advance every sequence; must be far enough to skip all numbers that were already "
-     "issued. auto estimates it. `restore` requires this option unless the backup has series "
-     "and no sequences"},
+    {membership(only(kRecover, kRestore)), "forward", 0, "N", nullptr, kNoField,
+     "required: how many numbers every sequence skips, or clock to raise it to the microseconds "
+     "since 1970"},
     {membership(only(kRecover, kRestore)), "floor", 0, "LIST", nullptr, kNoField,
      "file with the last issued numbers of some sequences, in a form that `import` reads. "
      "These sequences continue after those numbers instead of using --forward"},

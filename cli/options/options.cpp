@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/text/escaped.h"
 #include "cli/options/go_start_line.h"
 #include "cli/options/help.h"
 #include "cli/options/option_sources.h"
@@ -11,6 +12,7 @@
 #include "cli/options/options_series.h"
 #include "cli/options/package_files.h"
 #include "cli/options/protection.h"
+#include "cli/options/values.h"
 #include "net/access/file.h"
 #include "raft/configuration.h"
 
@@ -124,9 +126,28 @@ std::string file_argument(Values& values) {
   return values.given.argument.value_or("");
 }
 
-std::optional<std::uint64_t> exact_forward(Values& values) {
-  if (!values.given.has("forward") || values.text("forward") == "auto") return std::nullopt;
-  return values.number("forward");
+/// Returns nullopt for `clock`.
+std::optional<std::uint64_t> forward_of(Values& values) {
+  const std::string text = values.text("forward");
+  if (text == "clock") return std::nullopt;
+  const Result<std::uint64_t> numbers = parse_number(text, 0, ~std::uint64_t{0});
+  if (numbers) return *numbers;
+  const std::string word = row_of(values.given.command).word;
+  values.wrong(
+      (values.given.has("forward")
+           ? values.given.named("forward") + ": must be clock or a whole number, not '" +
+                 escaped(text) + "'"
+           : word + " needs --forward clock or --forward N") +
+      ". Nothing was changed.\n"
+      "Sequences must skip the ids that were issued after this data. Choose how:\n"
+      "  --forward clock  raises them to the microseconds since 1970, so that no id repeats,\n"
+      "                   whatever was lost. Ids then have 16 digits, and that cannot be undone.\n"
+      "                   Add --floor LIST with the last id of each narrow column, such as INT.\n"
+      "  --forward N      adds the whole number N. Ids repeat if a sequence has moved further.\n"
+      "Without --yes, the command first shows what it will do, and which limits ids would cross.\n"
+      "If you upgrade from 1.3.0, replace `auto` and add the option in scripts and runbooks: see\n"
+      "\"Give recover and restore a --forward\" in CHANGELOG.md");
+  return 0;
 }
 
 FloorFile floor_file(Values& values) {
@@ -146,8 +167,7 @@ RestoreCommand restore_command(Values& values) {
   if (!given.has("id")) {
     values.wrong("restore needs --id ID, the id to give to the restored node");
   }
-  command.has_forward = given.has("forward");
-  command.forward = exact_forward(values);
+  command.forward = forward_of(values);
   command.floor = floor_file(values);
   return command;
 }
@@ -220,7 +240,7 @@ Command command_of(Values& values) {
     case CommandName::kDrop:
       return DropCommand{directory(values), given.flag("yes")};
     case CommandName::kRecover:
-      return RecoverCommand{directory(values), exact_forward(values), floor_file(values),
+      return RecoverCommand{directory(values), forward_of(values), floor_file(values),
                             given.flag("yes")};
     case CommandName::kVerify:
       return VerifyCommand{values.fields.node.path};

@@ -80,7 +80,7 @@ struct FloorFile {
 
 struct RecoverCommand {
   Directory directory;
-  /// How far to move each sequence. If unset, it is estimated from the node's log.
+  /// How far to move each sequence. Unset for --forward clock.
   std::optional<std::uint64_t> forward;
   FloorFile floor;
   bool yes = false;
@@ -123,10 +123,8 @@ struct RestoreCommand {
   /// Options of the new node: its directory and addresses.
   server::NodeOptions node;
   raft::NodeId id;
-  /// How far to move each sequence. If unset, it is computed from the backup's age.
+  /// How far to move each sequence. Unset for --forward clock.
   std::optional<std::uint64_t> forward;
-  /// True if --forward was given, as a number or as auto.
-  bool has_forward = false;
   FloorFile floor;
   bool yes = false;
 };

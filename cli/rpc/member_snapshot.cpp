@@ -18,16 +18,6 @@ constexpr std::uint64_t kReadTimeoutUs = 5'000'000;
 /// limits Session::kUnreadBytesMax and Backups::kReadsMax.
 constexpr int kPiecesAhead = 12;
 
-/// Returns the longest uptime of any member. Members share their traffic statistics, so this is
-/// also how far back the statistics reach.
-std::uint64_t longest_uptime_s(const net::StatusReply& status) {
-  std::uint64_t longest_us = 0;
-  for (const net::MemberView& view : status.members) {
-    if (view.status) longest_us = std::max(longest_us, view.status->uptime_us.value_or(0));
-  }
-  return longest_us / 1'000'000;
-}
-
 bool is_busy(const Result<net::Reply>& reply) {
   const auto* error = reply ? std::get_if<net::ErrorReply>(&*reply) : nullptr;
   return !reply || (error != nullptr && error->code == services::Reason::kBusy);
@@ -58,9 +48,9 @@ Result<std::unique_ptr<MemberSnapshot>> MemberSnapshot::take(RpcClient& rpc,
 
 Status MemberSnapshot::begin(raft::Index at_least) {
   rpc_.renew();
+  // Try this call only once, so that a member that is down does not use up the timeout.
   const auto status = expect<net::StatusReply>(rpc_.call(address_, net::StatusCall{}, 1));
   if (!status) return status.error();
-  counted_s_ = longest_uptime_s(*status);
   next_.at_least = at_least;
   while (true) {
     const auto reply = expect<net::BackupReply>(ask(next_));
@@ -70,7 +60,6 @@ Status MemberSnapshot::begin(raft::Index at_least) {
       next_.file_id = reply->piece.file_id;
       total_bytes_ = reply->piece.total_bytes;
       piece_bytes_ = reply->piece.data.size();
-      busiest_minute_ = reply->busiest_minute;
       return {};
     }
     rpc_.pause(kBetweenRequests);

@@ -29,10 +29,6 @@ class MemberSnapshot final : public store::ReadableFile {
 
   void on_piece(OnPiece callback) { on_piece_ = std::move(callback); }
 
-  /// See net::BackupReply.
-  std::uint64_t busiest_minute() const { return busiest_minute_; }
-  /// Number of seconds of traffic statistics on which busiest_minute() is based.
-  std::uint64_t counted_s() const { return counted_s_; }
   std::uint64_t cluster_id() const { return cluster_id_; }
   /// Notifies the member that a backup was made.
   Status report_backup();
@@ -53,8 +49,6 @@ class MemberSnapshot final : public store::ReadableFile {
   const std::string address_;
   const std::string name_;
   std::uint64_t cluster_id_ = 0;
-  std::uint64_t busiest_minute_ = 0;
-  std::uint64_t counted_s_ = 0;
   std::uint64_t total_bytes_ = 0;
   /// The size of every piece but the last.
   std::uint64_t piece_bytes_ = 0;

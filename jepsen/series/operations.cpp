@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstdio>
 #include <fstream>
-#include <sstream>
 #include <system_error>
 #include <utility>
 
@@ -121,7 +120,7 @@ Status OperatedWorkload::recover(std::uint32_t survivor) {
   if (!safe) return safe;
   cluster_.kill(survivor);
   if (Status destroyed = destroy(kRecover, survivor); !destroyed) return destroyed;
-  return rebuild(survivor, {"recover"});
+  return rebuild(survivor, {"recover", "--forward", "clock"});
 }
 
 Status OperatedWorkload::restore(std::uint32_t survivor) {
@@ -129,16 +128,7 @@ Status OperatedWorkload::restore(std::uint32_t survivor) {
   if (Status saved = command_at(survivor, {"backup", backup}); !saved) return saved;
   if (Status destroyed = destroy(kRestore, 0); !destroyed) return destroyed;
   const std::string id = std::to_string(survivor);
-  Status restored = rebuild(survivor, {"restore", backup, "--id", id, "--forward", "auto"});
-  if (restored) return restored;
-  // With less than a day of statistics, the command only suggests its estimate.
-  constexpr std::string_view kAdvice = "use --forward ";
-  const std::string& refusal = restored.error().message;
-  const std::size_t advice = refusal.find(kAdvice);
-  if (advice == std::string::npos) return restored;
-  std::string estimate;
-  std::istringstream(refusal.substr(advice + kAdvice.size())) >> estimate;
-  return rebuild(survivor, {"restore", backup, "--id", id, "--forward", estimate});
+  return rebuild(survivor, {"restore", backup, "--id", id, "--forward", "clock"});
 }
 
 Status OperatedWorkload::destroy(std::string_view disaster, std::uint32_t spared) {

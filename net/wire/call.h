@@ -230,8 +230,9 @@ struct BackupReply {
   /// A chunk of at most kBackupPieceBytesMax. If total_bytes is 0, the snapshot file is still being
   /// created; retry later.
   raft::SnapshotChunk piece;
-  /// Number of tickets in the busiest recent minute (see MemberStatus::peak_rate).
-  std::uint64_t busiest_minute = 0;
+  /// Part of the layout of protocol 9. The commands of 1.3.0 read a rate of tickets here, and this
+  /// value keeps them from estimating a distance with it.
+  std::uint64_t unused = ~std::uint64_t{0};
 
   bool operator==(const BackupReply&) const = default;
 };

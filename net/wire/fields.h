@@ -293,7 +293,7 @@ void fields(A& wire, M& m) {
   wire.fixed("file_id", m.piece.file_id);
   wire("total_bytes", m.piece.total_bytes);
   wire("offset", m.piece.offset);
-  wire("busiest_minute", m.busiest_minute);
+  wire("unused", m.unused);
   wire.bytes("data", m.piece.data);
   wire.require(m.piece.data.size() <= kBackupPieceBytesMax,
                "the backup chunk is longer than 256 KiB");

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -14,7 +15,6 @@
 #include "raft/configuration.h"
 #include "raft/role.h"
 #include "raft/types.h"
-#include "services/ticket/peak_rate.h"
 
 namespace ticketd::net {
 
@@ -97,11 +97,11 @@ struct MemberStatus {
   std::optional<bool> disk_short{};
   /// Version of ticketd that the sender runs.
   std::string version{};
-  /// Unix time of the last backup through any member, or 0 if it is not known. This field and
-  /// peak_rate are not stored on disk, so a restarted member learns them from the other members.
+  /// Unix time of the last backup through any member, or 0 if it is not known. It is not stored on
+  /// disk, so a restarted member learns it from the other members.
   std::uint64_t last_backup_s = 0;
-  /// The number of tickets in the busiest minute of the current day, and of the day before.
-  ticket::PeakRate peak_rate{};
+  /// Part of the layout of protocol 9. 1.3.0 sends statistics here.
+  std::array<std::uint64_t, 3> unused{};
   /// The sender's TLS settings. Unset if its transport has no TLS, as in the simulator.
   std::optional<TlsReport> tls{};
   /// Counts of the sender's answers to clients since it started.

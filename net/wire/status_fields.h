@@ -12,13 +12,6 @@
 
 namespace ticketd::net {
 
-template <class A, Like<ticket::PeakRate> M>
-void fields(A& wire, M& m) {
-  wire("day", m.day);
-  wire("busiest_minute", m.busiest_minute);
-  wire("busiest_minute_before", m.busiest_minute_before);
-}
-
 template <class A, Like<TlsReport> M>
 void fields(A& wire, M& m) {
   wire("mode", m.mode);
@@ -91,7 +84,7 @@ void fields(A& wire, M& m) {
   wire("disk_short", m.disk_short);
   wire.text("version", m.version, kVersionTextBytesMax);
   wire("last_backup_s", m.last_backup_s);
-  wire("pace", m.peak_rate);
+  for (auto& number : m.unused) wire("unused", number);
   wire("tls", m.tls);
   wire("answers", m.answers);
   wire.text("access", m.access, kVersionTextBytesMax);

@@ -137,7 +137,6 @@ net::MemberStatus Report::own_status() const {
     const net::MemberStatus* other = peers_.book().status(member.id);
     if (other == nullptr) continue;
     status.last_backup_s = std::max(status.last_backup_s, other->last_backup_s);
-    status.peak_rate.add(other->peak_rate);
   }
   if (context_.callbacks.answers) status.answers = context_.callbacks.answers();
   return status;

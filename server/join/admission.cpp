@@ -180,8 +180,9 @@ Result<store::Identity> apply_to_rejoin(store::LmdbDisk& disk) {
           (opened.doubt.empty()
                ? "a power cut or a failed flush may have lost numbers that this node issued"
                : opened.doubt) +
-          ", and the cluster has no other member. Run 'ticketd recover' first. It moves every "
-          "sequence forward and pauses all series, so that those numbers are not issued again"};
+          ", and the cluster has no other member. Run 'ticketd recover --forward clock' first. It "
+          "moves every sequence forward and pauses all series, so that those numbers are not "
+          "issued again"};
     }
     if (auto stored = disk.set_readmission(asking); !stored) return stored.error();
   }

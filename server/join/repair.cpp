@@ -29,9 +29,8 @@ constexpr std::uint64_t kShownS = 7 * kDayS;
 constexpr std::chrono::seconds kMajorityTime{10};
 
 constexpr const char* kRestoreAdvice =
-    "move the directory away, and run `ticketd restore FILE --id ID --forward auto` with the "
-    "newest backup. If that has sequences and no node had run for a day, give a number instead of "
-    "auto";
+    "move the directory away, and run `ticketd restore FILE --id ID --forward clock` with the "
+    "newest backup";
 constexpr const char* kJoinAdvice =
     "move the directory away, and run `ticketd join HOST:PORT --id ID --replace`";
 
@@ -71,8 +70,8 @@ std::string advice_for(const std::optional<store::Identity>& member) {
     return std::string("The cluster has no other member to get a copy from: ") + kRestoreAdvice;
   }
   return "Start this node while a majority of the voters runs without it, and it repairs itself. "
-         "If the others are too few for that, stop them, and run `ticketd recover` on an intact "
-         "one. If the cluster was recovered or restored without this node, " +
+         "If the others are too few for that, stop them, and run `ticketd recover --forward clock` "
+         "on an intact one. If the cluster was recovered or restored without this node, " +
          std::string(kJoinAdvice);
 }
 
@@ -94,7 +93,7 @@ std::string act_on_findings(replica::End why, const std::string& message, store:
         message +
         ": the other members were probably restored from old copies, and issue numbers a second "
         "time. Keep this directory, which may have the only copy of these numbers. Stop all nodes, "
-        "and run `ticketd recover` on this one";
+        "and run `ticketd recover --forward clock` on this one";
     remember(disk.set_exclusion(told));
     disk.run_later([path] { forbid_repairs(path); });
     return told;

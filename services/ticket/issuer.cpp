@@ -124,7 +124,6 @@ void Issuer::note_applied(const BatchCommand& batch) {
   }
   numbers_applied_ += numbers;
   if (host().leads()) numbers_issued_ += numbers;
-  peak_rate_.given(batch.time_us(), numbers);
 }
 
 void Issuer::watch_refusals(const BatchCommand& applied) {

@@ -16,7 +16,6 @@
 #include "services/service.h"
 #include "services/ticket/batching.h"
 #include "services/ticket/command.h"
-#include "services/ticket/peak_rate.h"
 #include "services/ticket/queries.h"
 #include "services/ticket/request.h"
 #include "services/ticket/state_machine.h"
@@ -56,7 +55,6 @@ class Issuer final : public Proposer {
   void set_key_limits(const KeyLimits& limits) { options_.key_limits = limits; }
   /// Number of tickets in the entries that this member has applied since it started.
   std::uint64_t numbers_applied() const { return numbers_applied_; }
-  const PeakRate& peak_rate() const { return peak_rate_.peak_rate(); }
   Counters counters() const { return counters_of(host().state().position()); }
 
   // --- services::Service -------------------------------------------------------------------------
@@ -101,7 +99,6 @@ class Issuer final : public Proposer {
   /// Totals of the entries that this member has applied since it started. numbers_issued_ includes
   /// only entries that were applied while this member was the leader.
   std::uint64_t numbers_issued_ = 0;
-  PeakRateMeter peak_rate_;
   std::uint64_t numbers_applied_ = 0;
   services::BehindWatch behind_{"sequence_behind", "sequence"};
   /// Replicated time at which a full table of idempotency keys has room again.

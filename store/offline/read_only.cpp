@@ -5,7 +5,6 @@
 
 #include "store/files/layout.h"
 #include "store/lmdb/lmdb_engine.h"
-#include "store/lmdb/log_table.h"
 #include "store/lmdb/read_opened.h"
 #include "store/lmdb/verify.h"
 #include "store/lmdb/verify_records.h"
@@ -58,26 +57,6 @@ Status read_contents(const std::string& directory, AppliedLog applied_log,
   return Error{error.what()};
 }
 
-Status visit_applied_log(const std::string& directory,
-                         const std::function<void(const raft::Entry&)>& visit) try {
-  constexpr std::size_t kBytesPerRead = 1 << 20;
-  const auto options = options_to_read(in_directory(directory, kDatabaseFile));
-  if (!options) return options.error();
-  const Environment environment(*options);
-  ReadTransaction view(environment);
-  const Tables tables = open_tables_to_read(view).value();
-  const MetaRecord record = read_record(view, tables);
-  for (raft::Index done = record.compacted.index; done < record.position.index;) {
-    const raft::Entries entries =
-        read_entries(view, tables, record, done + 1, record.position.index, kBytesPerRead);
-    for (const raft::Entry& entry : entries) visit(entry);
-    done = entries.back().index;
-  }
-  return {};
-} catch (const DatabaseError& error) {
-  return Error{error.what()};
-}
-
 }  // namespace
 
 Status read_directory(const std::string& directory, const services::StateMachines& machines,
@@ -92,16 +71,6 @@ Status read_directory(const std::string& directory, const services::StateMachine
 Status read_verified_directory(const std::string& directory,
                                const std::function<void(const Opened&, services::Records&)>& use) {
   return read_contents(directory, AppliedLog::kSkip, use);
-}
-
-Status read_verified_log(const std::string& directory, bool has_log_damage,
-                         const std::function<void(const raft::Entry&)>& visit) {
-  if (!has_log_damage) {
-    if (Status visited = visit_applied_log(directory, visit); !visited) return visited;
-  }
-  return read_verified_directory(directory, [&visit](const Opened& opened, services::Records&) {
-    for (const raft::Entry& entry : opened.restored.entries) visit(entry);
-  });
 }
 
 }  // namespace ticketd::store

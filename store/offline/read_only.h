@@ -20,9 +20,4 @@ Status read_directory(const std::string& directory, const services::StateMachine
 Status read_verified_directory(const std::string& directory,
                                const std::function<void(const Opened&, services::Records&)>& use);
 
-/// Calls `visit` with each entry of the log in order, including the entries in the journal.
-/// Requires a database that has been verified. Skips applied entries if `has_log_damage`.
-Status read_verified_log(const std::string& directory, bool has_log_damage,
-                         const std::function<void(const raft::Entry&)>& visit);
-
 }  // namespace ticketd::store

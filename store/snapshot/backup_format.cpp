@@ -14,6 +14,8 @@ constexpr std::size_t kBackupPrologueBytes = 16;  // magic number, version and p
 constexpr std::size_t kChecksumBytes = 8;
 constexpr std::size_t kPrefaceBytesMax = 4 << 10;
 constexpr std::size_t kProgramBytesMax = 64;
+/// Releases before 2.0.0 wrote statistics after the time.
+constexpr std::size_t kUnusedBytes = 16;
 
 }  // namespace
 
@@ -21,8 +23,7 @@ std::string encode(const BackupPreface& preface) {
   ByteWriter body;
   body.u64(preface.cluster_id);
   body.u64(preface.time_s);
-  body.u64(preface.busiest_minute);
-  body.u64(preface.counted_s);
+  body.bytes(std::string(kUnusedBytes, '\0'));
   body.string(std::string_view(preface.program).substr(0, kProgramBytesMax));
   ByteWriter out;
   out.bytes(kMagic);
@@ -65,8 +66,7 @@ Result<BackupFile> BackupFile::open(const ReadableFile& file) {
   backup.begin_ = length;
   backup.preface_.cluster_id = in.u64();
   backup.preface_.time_s = in.u64();
-  backup.preface_.busiest_minute = in.u64();
-  backup.preface_.counted_s = in.u64();
+  in.bytes(kUnusedBytes);
   backup.preface_.program = in.string(kProgramBytesMax);
   if (hash.u64() != hash64(hashed) || !in.at_end()) return damaged;
   return backup;

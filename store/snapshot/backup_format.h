@@ -18,11 +18,6 @@ struct BackupPreface {
   /// Unix time at which the backup began. The backup includes every ticket that was issued before
   /// this time.
   std::uint64_t time_s = 0;
-  /// Number of tickets issued in the busiest minute of the last 24 hours. Covers a shorter period
-  /// if counting began less than 24 hours ago.
-  std::uint64_t busiest_minute = 0;
-  /// Minimum length, in seconds, of the period over which `busiest_minute` was measured.
-  std::uint64_t counted_s = 0;
   /// Version of the ticketd that wrote the backup.
   std::string program;
 

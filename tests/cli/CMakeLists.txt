@@ -5,7 +5,7 @@ ticketd_test(cli GROUP cli SLOW_CASES COSTLY
           protection_test.cpp
           reload_test.cpp sequences_test.cpp security_options_test.cpp option_sources_test.cpp spelling_test.cpp
           comparison_test.cpp line_sender_test.cpp series_options_test.cpp lock_options_test.cpp units_test.cpp usage_errors_test.cpp
-          plan_test.cpp take_batches_test.cpp recovery_distance_test.cpp
+          plan_test.cpp take_batches_test.cpp recovery_preview_test.cpp
           strict_check_test.cpp
   LINKS cli)
 ticketd_python_test(cli_generated package_files_test.py DEPENDS ticketd LABELS gate)

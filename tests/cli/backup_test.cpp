@@ -70,7 +70,6 @@ class Member : public RpcClient {
                    snapshot.size(),
                    asked.offset,
                    raft::Payload(snapshot.substr(asked.offset, piece_bytes))};
-    reply.busiest_minute = 60;
     return net::Reply(reply);
   }
   Result<net::Reply> call_leader(const std::vector<std::string>&, const net::Call&) override {

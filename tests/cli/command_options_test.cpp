@@ -6,14 +6,13 @@
 namespace ticketd::cli {
 namespace {
 
-TEST_CASE("by default, 'recover' estimates its distance and asks for confirmation") {
-  CHECK(parsed<RecoverCommand>("recover -P p").directory.path == "p");
-  CHECK_FALSE(parsed<RecoverCommand>("recover").forward);
-  CHECK_FALSE(parsed<RecoverCommand>("recover --forward auto").forward);
-  CHECK_FALSE(parsed<RecoverCommand>("recover").yes);
+TEST_CASE("'recover' takes the clock or a number, and asks for confirmation by default") {
+  CHECK(parsed<RecoverCommand>("recover -P p --forward clock").directory.path == "p");
+  CHECK_FALSE(parsed<RecoverCommand>("recover --forward clock").forward);
+  CHECK_FALSE(parsed<RecoverCommand>("recover --forward clock").yes);
   CHECK(parsed<RecoverCommand>("recover --forward 0 --yes").forward == 0);
   CHECK(parsed<RecoverCommand>("recover --forward 18446744073709551615").forward == ~0ull);
-  CHECK(parsed<RecoverCommand>("recover --yes").yes);
+  CHECK(parsed<RecoverCommand>("recover --forward 0 --yes").yes);
 }
 
 TEST_CASE("the commands 'leave', 'drop' and 'verify' accept the options that identify a node") {
@@ -39,9 +38,9 @@ TEST_CASE("the commands 'backup', 'import' and 'export' accept their file and pe
   CHECK(parsed<ExportCommand>("export --peer a:1").target.peers.size() == 1);
 }
 
-TEST_CASE("the restore command accepts '--forward N' and '--forward auto'") {
+TEST_CASE("the restore command accepts '--forward N' and '--forward clock'") {
   const auto restore =
-      parsed<RestoreCommand>("restore b --id 7 --forward auto -P p --floor l --yes");
+      parsed<RestoreCommand>("restore b --id 7 --forward clock -P p --floor l --yes");
   CHECK(restore.file == "b");
   CHECK(restore.id == raft::NodeId(7));
   CHECK_FALSE(restore.forward);

@@ -43,10 +43,8 @@ markdown::Row documented_in(const std::string& section, const OptionRow& row) {
   return {};
 }
 
-std::string default_of(const OptionRow& row, CommandName command) {
-  // `restore` shares this option with `recover`, but refuses to run without it.
-  const bool is_required = row == Option("forward") && command == CommandName::kRestore;
-  return row.fallback == nullptr || is_required ? "" : "`" + std::string(row.fallback) + "`";
+std::string default_of(const OptionRow& row) {
+  return row.fallback == nullptr ? "" : "`" + std::string(row.fallback) + "`";
 }
 
 TEST_CASE("the documentation lists every option, and the defaults of the node options") {
@@ -54,7 +52,7 @@ TEST_CASE("the documentation lists every option, and the defaults of the node op
     CAPTURE(as_written(row));
     const markdown::Row cells = documented(row);
     if ((row.commands & only(CommandName::kRejoin)) == 0) continue;
-    CHECK(cells.at(1) == default_of(row, CommandName::kRejoin));
+    CHECK(cells.at(1) == default_of(row));
   }
 }
 
@@ -72,7 +70,7 @@ TEST_CASE("the documentation of every command lists the command's options with t
       CAPTURE(as_written(row));
       const markdown::Row cells = documented_in(text, row);
       REQUIRE_FALSE(cells.empty());
-      CHECK(cells.at(1) == default_of(row, command.name));
+      CHECK(cells.at(1) == default_of(row));
     }
   }
 }

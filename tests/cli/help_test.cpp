@@ -100,7 +100,6 @@ TEST_CASE("the default of every option is a valid value") {
     const std::string option = " --" + std::string(row.name) + " " + row.fallback;
     const std::string command = row == Option("count")         ? "next"
                                 : row == Option("output")      ? "list"
-                                : row == Option("forward")     ? "recover"
                                 : row == Option("method")      ? "bench --target /"
                                 : row == Option("subtree")     ? "copy-tree --from a:1 --to b:2"
                                 : row == Option("separator")   ? "series list s --csv"

@@ -281,9 +281,10 @@ std::string directory_of(const Result<Invocation>& invocation) {
 }
 
 TEST_CASE("commands use the installed service's data directory by default") {
-  for (const char* line : {"status --check", "next", "get", "list", "upgrade", "transfer 1",
-                           "export", "remove 1", "import f", "backup f", "drop", "recover",
-                           "verify", "restore f --id 1 --forward 0", "--check-config"}) {
+  for (const char* line :
+       {"status --check", "next", "get", "list", "upgrade", "transfer 1", "export", "remove 1",
+        "import f", "backup f", "drop", "recover --forward 0", "verify",
+        "restore f --id 1 --forward 0", "--check-config"}) {
     CAPTURE(line);
     CHECK(directory_of(parse_beside_service(line)) == "/var/lib/ticketd");
   }

@@ -100,11 +100,9 @@ class FirstCluster(unittest.TestCase):
         for name in WITH_TLS:
             self.network.type_at(name, f"{empty}rm /tmp/enabled-timer")
         restore = f"{restore.strip()} --yes --config /etc/ticketd/ticketd.conf"
-        advice = self.network.type_at(WITH_TLS[0], f"""mkdir -p /var/backups
+        self.network.type_at(WITH_TLS[0], f"""mkdir -p /var/backups
             cp /var/lib/ticketd-backup/hour-* /var/backups/tickets
-            ! {restore}""")
-        distance, = re.findall(r"(?s)a full day.*use --forward (\d+)", advice)
-        self.network.type_at(WITH_TLS[0], restore.replace("auto", distance))
+            {restore}""")
         for name in WITH_TLS:
             self.network.type_at(name, f"{start}test -f /tmp/enabled-timer")
         printed = self.network.type_at(WITH_TLS[0], """

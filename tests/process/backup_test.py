@@ -66,8 +66,6 @@ class Backups(ProcessTest):
         given = {operation.value for operation in load.history() if operation.outcome == DONE}
         self.assertGreater(cluster.leader().status()["last_backup"], 0)
 
-        young = self.restore(cluster, backup, "--forward", "auto")[1]
-        self.assert_exit(1, young, "this backup has only .* give --forward N")
         refused = self.restore(cluster, backup, "--forward", 1000000)[1]
         self.assert_exit(1, refused, "of the old cluster answers .*join .* --replace")
         last_zxid = before.get("/a/b")[1].czxid
@@ -101,7 +99,7 @@ class Backups(ProcessTest):
         self.assert_exit(1, refused, "something listens at .* cannot be identified")
         node.resume()
         node.stop()
-        self.assert_exit(0, ticketd(*node.command_line("recover", "--yes")))
+        self.assert_exit(0, ticketd(*node.command_line("recover", "--forward", "clock", "--yes")))
         node.rejoin()
         refused = self.restore(cluster, backup, "--forward", 1000)[1]
         self.assert_exit(1, refused, "node 1 of cluster .* answers at .*ticketd recover")
@@ -135,11 +133,11 @@ class Backups(ProcessTest):
         self.assert_exit(1, ticketd("verify", "--path", node.directory),
                          "run `ticketd restore` again")
         again = ticketd(*node.command_line("restore", OLD_BACKUP, "--id", 1, "--yes",
-                                           "--forward", "auto"))
-        self.assert_exit(0, again, "twice as busy as\nthe busiest recorded minute .42 numbers")
+                                           "--forward", "clock"))
+        self.assert_exit(0, again)
         node.rejoin()
 
-    def test_a_cluster_without_sequences_is_restored_with_auto_on_its_first_day(self):
+    def test_a_cluster_without_sequences_is_restored_with_the_clock(self):
         cluster = self.new_cluster(1)
         node, backup = cluster[1], cluster.directory / "backup"
         for words in (["series", "create", "invoices"], ["series", "take", "invoices", "a"],
@@ -149,14 +147,13 @@ class Backups(ProcessTest):
         node.stop()
         shutil.rmtree(node.directory)
 
-        node, restored = self.restore(cluster, backup, "--forward", "auto")
-        self.assert_exit(0, restored, "(?s)start at 1000000000000.*used sequences or locks since")
-        # The jump itself does not count as use, so a second rehearsal works too.
+        node, restored = self.restore(cluster, backup, "--forward", "clock")
+        self.assert_exit(0, restored, "(?s)start at \\d{16}.*used sequences or locks since")
         self.assert_exit(0, node.rejoin().ticketd("backup", backup, "--request-timeout", "15s"))
         self.assertGreater(ticket(node), lost)
         node.stop()
-        self.assert_exit(0, self.restore(cluster, backup, "--forward", "auto")[1],
-                         "moves forward by 1000000000000")
+        self.assert_exit(0, self.restore(cluster, backup, "--forward", "clock")[1],
+                         "moves forward to the clock")
 
     def test_exported_sequences_can_be_imported(self):
         cluster = self.new_cluster(1)

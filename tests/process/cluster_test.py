@@ -230,7 +230,8 @@ class OneCommand(ListTest):
         # The two wiped nodes must not start a new cluster, because it would reissue tickets from 1.
         cluster[1].wait_line(f"waiting for the cluster at {cluster[3].peer} to admit this node")
         cluster[3].stop()
-        self.assert_exit(0, ticketd("recover", "--yes", "--path", cluster[3].directory))
+        self.assert_exit(0, ticketd("recover", "--forward", "clock", "--yes", "--path",
+                                    cluster[3].directory))
         self.run_nodes(cluster, 3)
         self.wait_open(cluster)
         cluster.wait_voters(1, 2, 3)

@@ -244,7 +244,7 @@ class DegradedCluster(ProcessTest):
                                     if "series" in each.request.text.lower()])
         node.stop()
         self.assert_exit(0, ticketd("recover", "--path", node.directory, "--db-size", DB_SIZE_MB,
-                                    "--yes"))
+                                    "--forward", 1_000_000, "--yes"))
         node.rejoin()
         self.take_lock(node)
         self.check_state("series are paused", missing=Need.UNPAUSED_SERIES, gauges={"ready": 1})

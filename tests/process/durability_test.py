@@ -173,12 +173,13 @@ class Levels(DurabilityTest):
             node.rejoin(wait=False)
         for node_id in (1, 2, 3):
             cluster[node_id].wait_line("waiting to be admitted: no leader answered")
-        running = self.recover(cluster[1], "--yes")
+        running = self.recover(cluster[1], "--forward", "clock", "--yes")
         self.assert_exit(1, running, "is running: stop it first")
         cluster[1].kill()
-        asked = self.assert_exit(1, self.recover(cluster[1]), "nothing was changed: add --yes")
-        self.assertIn("(unnamed)  3 -> 1000003", asked.err)
-        self.assertIn("all new named sequences will start at 1000000", asked.err)
+        asked = self.assert_exit(1, self.recover(cluster[1], "--forward", "clock"),
+                                 "nothing was changed: add --yes")
+        self.assertRegex(asked.err, r"\(unnamed\)  3 -> \d{16}\n")
+        self.assertRegex(asked.err, r"all new named sequences will start at \d{16}")
         self.assert_exit(0, self.recover(cluster[1], "--forward", 500, "--yes"))
         cluster[1].rejoin()
         self.assertEqual(504, ticket(cluster[1]))
@@ -191,7 +192,7 @@ class Levels(DurabilityTest):
         self.assertEqual(1, ticket(cluster[1]))
         self.cut_power(cluster, cluster[1])
         cluster[1].rejoin(wait=False)
-        cluster[1].wait_line("Run 'ticketd recover' first")
+        cluster[1].wait_line("Run 'ticketd recover --forward clock' first")
         self.assertEqual(1, cluster[1].wait_exit())
         self.assert_exit(0, self.recover(cluster[1], "--forward", 9, "--yes"))
         cluster[1].rejoin()
@@ -201,7 +202,7 @@ class Levels(DurabilityTest):
         cluster = self.begin(3, "--durability", "medium")
         cut = cluster.followers()[0]
         self.cut_power(cluster, cut)
-        self.assert_exit(1, self.recover(cut, "--yes"), "still have a leader")
+        self.assert_exit(1, self.recover(cut, "--forward", "clock", "--yes"), "still have a leader")
         cut.rejoin(wait=False)
         cut.wait_line(VOTER)
         cluster.wait_voters(1, 2, 3)
@@ -246,7 +247,8 @@ class Levels(DurabilityTest):
 
     def test_the_recover_command_fails_if_there_is_no_data(self):
         cluster = self.new_cluster(0)
-        self.assert_exit(1, self.recover(cluster.add(1), "--yes"), "nothing to recover")
+        self.assert_exit(1, self.recover(cluster.add(1), "--forward", "clock", "--yes"),
+                         "nothing to recover")
 
     def test_nodes_warn_if_their_durability_levels_differ(self):
         cluster = self.begin(1, "--durability", "medium")
@@ -365,7 +367,8 @@ class LostNumbers(DurabilityTest):
     def inspect(self, node):
         """Returns the node's last log position and its last known numbers, as `ticketd recover`
         prints them."""
-        printed = self.assert_exit(1, self.recover(node), "nothing was changed: add --yes").err
+        printed = self.assert_exit(1, self.recover(node, "--forward", "clock"),
+                                   "nothing was changed: add --yes").err
         self.assertIn("may have lost later entries", printed)
         index, term = re.search(r"log up to index (\d+) of term (\d+)", printed).groups()
         last = {TICKETS if name == "(unnamed)" else f"/seq/{name}": int(number)

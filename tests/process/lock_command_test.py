@@ -169,7 +169,8 @@ class NewCluster(ProcessTest):
 
     def test_after_a_recovery_or_a_restore_the_holder_stops_and_the_waiter_runs(self):
         def recover(node, _):
-            self.assert_exit(0, ticketd(*node.command_line("recover", "--yes")))
+            self.assert_exit(0, ticketd(*node.command_line("recover", "--forward", "clock",
+                                                           "--yes")))
             node.rejoin()
         def restore(node, directory):
             node.directory = directory / "restored"

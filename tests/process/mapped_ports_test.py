@@ -142,7 +142,8 @@ class LongRoundTrips(ProcessTest):
                                              (first.host, first.raft_port), 0))
         near.join(first.start(), "--learner").stop()
         link.round_trip_s = 0.6
-        self.assert_exit(1, ticketd("recover", "--yes", "--path", near.directory),
+        self.assert_exit(1, ticketd("recover", "--forward", "clock", "--yes", "--path",
+                                    near.directory),
                          "the other members still have a leader")
 
 

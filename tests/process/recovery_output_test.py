@@ -29,11 +29,12 @@ class RecoveryOutput(SeriesTest):
         return self.assert_exit(0, answer).out
 
     def recover(self, *options):
-        return ticketd(*self.node.command_line("recover", *options))
+        return ticketd(*self.node.command_line("recover", "--forward", "clock", *options))
 
     def restore(self, *options):
         shutil.rmtree(self.node.directory, ignore_errors=True)
-        return ticketd(*self.node.command_line("restore", self.backup, "--id", 1, *options))
+        return ticketd(*self.node.command_line("restore", self.backup, "--id", 1,
+                                               "--forward", "clock", *options))
 
     def test_a_user_of_only_series_gets_a_few_lines_even_the_second_time(self):
         self.assert_exit(0, self.series(self.node, "create"))
@@ -42,18 +43,18 @@ class RecoveryOutput(SeriesTest):
                                 "columns used: number, reference, date\n").err
         self.assertNotIn("the date", said)
         self.assert_exit(0, self.series(self.node, "take", "a"))
-        self.check_few_lines(sequences_start=10**12)
+        self.check_few_lines()
         self.node.rejoin()
         only_new = self.write(self.node, "reference,number,date\na,2,31.03.2020\n")
         self.assert_exit(0, self.series(self.node, "resume", only_new, "--request-timeout", "30s"),
                          "'31.03.2020' is 2020-03-31")
-        self.check_few_lines(sequences_start=2 * 10**12)
+        self.check_few_lines()
 
-    def check_few_lines(self, sequences_start):
+    def check_few_lines(self):
         self.assertIn("1 series with 2 numbers, 0 sequences", self.back_up_and_stop())
         recovered = self.assert_exit(0, self.recover("--yes"), "highest term and index")
-        restored = self.assert_exit(0, self.restore("--yes"), rf"start at {sequences_start}\.")
-        for answer, lines_max in ((recovered, 18), (restored, 16)):
+        restored = self.assert_exit(0, self.restore("--yes"), r"start at \d{16}\.")
+        for answer, lines_max in ((recovered, 19), (restored, 16)):
             text = answer.err + answer.out
             self.assertLessEqual(len(text.splitlines()), lines_max, text)
             self.assertRegex(text, "(?s)1 series with 2 numbers.*locks since.*Start the node.*"
@@ -61,22 +62,20 @@ class RecoveryOutput(SeriesTest):
                                    f"resume {self.name} FILE.*resume --all.*docs/guides/restore.md")
             self.assertNotRegex(text, f"Warning|found|ZooKeeper|{SEQUENCES}|{LOCKS}")
 
-    def test_one_number_of_a_sequence_brings_its_lines_and_the_need_for_forward(self):
+    def test_one_number_of_a_sequence_brings_its_lines(self):
         self.assert_exit(0, self.series(self.node, "create"))
         self.assert_exit(0, self.node.ticketd("next"))
         self.assertIn("1 sequence,", self.back_up_and_stop())
-        for answer in (self.recover(), self.restore("--forward", 9)):
+        for answer in (self.recover(), self.restore()):
             self.assert_exit(1, answer, SEQUENCES)
             self.assertIn("Series do not move", answer.err)
             self.assertNotIn(LOCKS, answer.err)
-        self.assert_exit(2, self.restore("--yes"), "restore needs --forward N")
 
-    def test_a_lock_brings_its_lines_and_a_backup_without_series_needs_forward(self):
+    def test_a_lock_brings_its_lines(self):
         self.assert_exit(0, ticketd("lock", "job", "--peer", self.node.peer, "--", "true"))
         self.back_up_and_stop()
-        for answer in (self.recover(), self.restore("--forward", "auto")):
+        for answer in (self.recover(), self.restore()):
             self.assertIn(SEQUENCES, self.assert_exit(1, answer, LOCKS).err)
-        self.assert_exit(2, self.restore("--yes"), "restore needs --forward N")
 
 
 if __name__ == "__main__":

@@ -265,7 +265,7 @@ class TooFewNodes(ProcessTest):
         rot.issue_invoices(damaged)
         rot.damage_stopped(damaged)
         intact.stop()
-        refused = ticketd(*damaged.command_line("recover", "--yes"))
+        refused = ticketd(*damaged.command_line("recover", "--forward", "clock", "--yes"))
         self.assert_exit(1, refused, "is damaged.*on an intact one")
         self.assert_exit(0, follow(refused.err, "recover", node=intact))
         self.assertEqual("100", rot.take(intact.rejoin(), 100))

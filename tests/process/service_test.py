@@ -79,7 +79,7 @@ class Service(ProcessTest):
         self.assert_exit(1, self.command("status"), "no member responds")
         self.assertEqual({USER}, self.owners())
         self.assert_keeps_the_owner("verify")
-        recovered = self.assert_keeps_the_owner("recover", "--yes")
+        recovered = self.assert_keeps_the_owner("recover", "--forward", "clock", "--yes")
         self.assertRegex(recovered.err, rf"{self.directory}' \({self.configuration}:1\)")
         self.assertRegex(recovered.err, "(?m)^  systemctl start ticketd$")
         self.node.rejoin()
@@ -105,7 +105,8 @@ class Service(ProcessTest):
         floors.write_text("invoices\t7\n", "ascii")
         for path in (backup, floors):
             path.chmod(0o600)
-        recovered = self.assert_keeps_the_owner("recover", "--yes", "--floor", floors)
+        recovered = self.assert_keeps_the_owner("recover", "--forward", "clock", "--yes",
+                                                "--floor", floors)
         self.assertRegex(recovered.err, f"(?s)found in:\n +the backup {backup}.*invoices .* -> 7")
 
     def test_commands_find_the_service_beside_a_store_that_is_not_a_node(self) -> None:
@@ -165,7 +166,7 @@ class Service(ProcessTest):
         (self.directory / "space.probe").symlink_to(elsewhere)
         for name in ("data.mdb", "journal", "lock"):
             os.chown(self.directory / name, 0, 0)
-        self.assert_exit(0, self.command("recover", "--yes"))
+        self.assert_exit(0, self.command("recover", "--forward", "clock", "--yes"))
         self.assertEqual((0, 0), (foreign.stat().st_uid, elsewhere.stat().st_uid))
         self.node.rejoin()
 
@@ -180,7 +181,7 @@ class Service(ProcessTest):
     def test_destructive_commands_do_not_default_to_the_installed_service(self) -> None:
         self.node.start()
         self.node.stop()
-        for command in (("drop", "--yes"), ("leave",), ("recover", "--yes")):
+        for command in (("drop", "--yes"), ("leave",), ("recover", "--forward", "clock", "--yes")):
             answer = ticketd(*command, program=self.program, cwd="/")
             self.assert_exit(1, answer, f"'store'.*add --config {self.configuration}")
         self.node.rejoin()

@@ -90,7 +90,8 @@ class UnreadableDirectory(ProcessTest):
     def test_every_command_reports_an_unreadable_data_directory(self):
         pattern = rf"may not read and write {self.node.directory}, .* root.*chown -R \S+ "
         for command in ([], ["--daemonize"], ["start", "--id", 1],
-                        ["join", self.node.peer, "--id", 1], ["recover", "--yes"],
+                        ["join", self.node.peer, "--id", 1], ["recover", "--forward", "clock",
+                                                              "--yes"],
                         ["drop", "--yes"], ["leave"], ["status"], ["next"], ["remove", 1]):
             with self.subTest(command):
                 self.assert_refused(pattern, *command)
@@ -270,7 +271,8 @@ class SuggestedCommands(ProcessTest):
         self.node.stop()
         recovered = self.assert_works(message, "recover", node=self.node)
         self.node.rejoin().wait_line("leader in term")
-        self.assert_works(self.refusal(others[0], "recover", "--yes"), "drop", node=others[0])
+        self.assert_works(self.refusal(others[0], "recover", "--forward", "clock", "--yes"),
+                          "drop", node=others[0])
         follow_to_start(recovered.out + recovered.err, "join", others[0])
         others[1].rejoin()
         message = self.node.wait_line("stop node 3 .*")[0]
@@ -298,7 +300,8 @@ class SuggestedCommands(ProcessTest):
         self.assertEqual("4\n", self.node.ticketd("next", "new").out)
         self.node.stop()
         self.file.write_text("low\t3\n", encoding="utf-8")
-        recovered = ticketd(*self.node.command_line("recover", "--yes", "--floor", self.file))
+        recovered = ticketd(*self.node.command_line("recover", "--forward", "clock", "--yes",
+                                                    "--floor", self.file))
         self.assert_works(recovered.err, "import", node=self.node.rejoin(), FILE=self.file)
         self.assertEqual("4\n", self.node.ticketd("next", "low").out)
 
@@ -314,7 +317,9 @@ class SuggestedCommands(ProcessTest):
             self.assert_works(take(name, "a").err, "series create", node=self.node)
             self.assertEqual("1\n", take(name, "a").out)
         self.node.stop()
-        recovered = self.assert_exit(0, ticketd(*self.node.command_line("recover", "--yes")))
+        recovered = self.assert_exit(0, ticketd(*self.node.command_line("recover",
+                                                                        "--forward", "clock",
+                                                                        "--yes")))
         self.node.rejoin()
         self.file.write_text("reference,number\nb,2\n", encoding="utf-8")
         for name in names:
@@ -364,7 +369,8 @@ class SuggestedCommands(ProcessTest):
         self.assertRegex(self.assert_works(status, "series list", node=self.node).out, r"^s\b.*10")
         self.assert_exit(0, self.node.ticketd("series", "create", "lost"))
         self.node.stop()
-        self.assert_exit(0, ticketd(*self.node.command_line("recover", "--yes")))
+        self.assert_exit(0, ticketd(*self.node.command_line("recover", "--forward", "clock",
+                                                            "--yes")))
         self.node.rejoin()
         self.file.write_text("reference,number\na,N1\n", encoding="utf-8")
         resume = ("series", "resume", "lost", self.file)

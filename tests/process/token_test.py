@@ -135,7 +135,7 @@ class Commands(ProcessTest):
         self.assertEqual(0, node.stop())
         environment = {"TICKETD_TLS_CA": str(self.certificate.file)}
         for secret in ("", self.users.secrets["take"], self.users.secrets["admin"]):
-            answer = ticketd("recover", "--path", node.directory, "--yes",
+            answer = ticketd("recover", "--path", node.directory, "--yes", "--forward", "clock",
                              env={"TICKETD_TOKEN": secret, **environment})
             self.assert_exit(1, answer, "a member denies access")
         node.rejoin()

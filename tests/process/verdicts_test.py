@@ -56,7 +56,7 @@ class OldLog(ProcessTest):
         self.issue_and_damage(node)
         node.stop()
         self.assert_exit(0, ticketd("verify", "--path", node.directory), "Only applied log entries")
-        self.assert_exit(0, ticketd(*node.command_line("recover", "--yes")))
+        self.assert_exit(0, ticketd(*node.command_line("recover", "--forward", "clock", "--yes")))
         self.assertEqual("200", rot.take(node.rejoin(), 200))
 
     def test_a_leader_sends_a_snapshot_and_keeps_leading(self):
@@ -103,7 +103,7 @@ class LastRecord(ProcessTest):
         self.assert_exit(1, ticketd("verify", "--path", node.directory), "journal is damaged")
         self.assertEqual(1, node.rejoin(wait=False).wait_exit())
         node.wait_line("ticketd recover")
-        self.assert_exit(0, ticketd(*node.command_line("recover", "--yes")))
+        self.assert_exit(0, ticketd(*node.command_line("recover", "--forward", "clock", "--yes")))
         node.rejoin()
         wait_until(lambda: curl(node.url + "series/invoices").status == 200, "the series")
 
@@ -118,7 +118,8 @@ class Checks(ProcessTest):
         os.mkfifo(database)
         # The leak sanitizer works in a child process too, and hangs if that is killed.
         env = {"LSAN_OPTIONS": "detect_leaks=0"}
-        for command in (node.command_line(), node.command_line("recover", "--yes"),
+        for command in (node.command_line(), node.command_line("recover", "--forward", "clock",
+                                                               "--yes"),
                         ["verify", "--path", node.directory]):
             with self.subTest(command), spawn(command, env=env, text=True) as process:
                 try:

@@ -38,7 +38,7 @@ class ForgetfulKernel(ProcessTest):
             codes.append(node.wait_exit())
             if codes != [DISK_FAILED]:
                 self.assertTrue(may_need_recovery, f"exit codes {codes}")
-                node.wait_line("Run 'ticketd recover' first")
+                node.wait_line("Run 'ticketd recover --forward clock' first")
         self.assert_exit(0, ticketd("recover", "--path", node.directory, "--forward", 2 * TICKETS,
                                     "--yes"))
         node.rejoin().wait_line(LEADING)

@@ -230,7 +230,7 @@ class OneNode(ProcessTest):
         client.create("/lock", ephemeral=True)
         before = client.exists("/kept").czxid
         self.assertEqual(0, node.stop())
-        self.assert_exit(0, ticketd("recover", "--path", node.directory, "--yes"),
+        self.assert_exit(0, ticketd("recover", "--path", node.directory, "--forward", 0, "--yes"),
                          "ZooKeeper sessions end")
         node.rejoin()
         after = self.client(node)
@@ -244,7 +244,7 @@ class OneNode(ProcessTest):
         node.start()
         lost = int(time.time() * 1000) << 20
         self.assertEqual(0, node.stop())
-        self.assert_exit(0, ticketd("recover", "--path", node.directory, "--yes"))
+        self.assert_exit(0, ticketd("recover", "--path", node.directory, "--forward", 0, "--yes"))
         node.rejoin()
         client = self.client(node)
         client.create("/new")

@@ -15,8 +15,7 @@ ticketd_test(replica GROUP replica SLOW_CASES
   LINKS replica_fixture)
 
 ticketd_test(replica_models GROUP replica COSTLY
-  SOURCES conditions_model_test.cpp limits_model_test.cpp peak_rate_model_test.cpp
-          waiting_model_test.cpp
+  SOURCES conditions_model_test.cpp limits_model_test.cpp waiting_model_test.cpp
   LINKS replica_fixture)
 
 ticketd_extend_program(test_replica_two_clusters two_clusters_test.cpp replica_fixture)

@@ -40,7 +40,6 @@ TEST_CASE("a follower can be backed up, and all members then learn the time of t
   cluster.at(asked).disk->checkpoint(100);
   const net::BackupReply first = first_piece(cluster, asked, call);
   CHECK(first.piece.snapshot_id.index >= call.at_least);
-  CHECK(first.busiest_minute == 60);
   call.snapshot_id = first.piece.snapshot_id;
   call.file_id = first.piece.file_id;
   call.offset = 10;
@@ -167,20 +166,6 @@ TEST_CASE("a backup is refused while the disk is full, even if it was already st
   cluster.at(1).disk->space_report().full = true;
   backups.answer(call, keep);
   CHECK(error_of(answer).find("is full") != std::string::npos);
-}
-
-TEST_CASE("a restarted member learns the cluster's peak ticket rate from the other members") {
-  Three cluster;
-  REQUIRE(std::holds_alternative<ticket::Done>(cluster.take(cluster.await_leader(), 60)));
-  for (std::uint64_t id = 1; id <= 3; ++id) {
-    cluster.settle();
-    cluster.at(id).disk->checkpoint(0);
-    cluster.crash(id);
-    cluster.restart(id);
-    CHECK(cluster.world.run_until(
-        [&] { return cluster.at(id).replica->report().own_status().peak_rate.most() == 60; }));
-    cluster.await_leader();
-  }
 }
 
 TEST_CASE("a backup is refused if the member lags behind, or no longer has the snapshot") {

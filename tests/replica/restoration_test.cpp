@@ -48,7 +48,8 @@ store::testing::MemoryFile snapshot_after(std::vector<ticket::Operation> operati
 RecoveryPlan plan_of(const store::ReadableFile& snapshot, std::uint64_t forward,
                      std::map<std::string, std::uint64_t> floors = {}) {
   auto reader = store::SnapshotReader::open(snapshot, store::testing::machines());
-  RecoveryPlan plan = plan_restoration(*reader, forward).value();
+  RecoveryPlan plan = plan_restoration({}, *reader).value();
+  plan.forward = forward;
   plan.set_floors(std::move(floors));
   return plan;
 }
@@ -203,14 +204,6 @@ TEST_CASE("a restore removes the files that an interrupted `ticketd drop` left")
                           store::in_directory(options.path, store::kDestroyedFile));
   CHECK(restore_into(options, snapshot, plan_of(snapshot, 1'000)).ok());
   CHECK(TestReplica(options).opened().identity->node == raft::NodeId(7));
-}
-
-TEST_CASE(
-    "a restore advances sequences further if the backup is older or the ticket rate is higher") {
-  CHECK(forward_after(0, 0) == 1'000);
-  // Two hours, plus a minute for clock skew, plus a minute for rounding up.
-  CHECK(forward_after(7'200, 60) == 2 * 60 * 122 + 1'000);
-  CHECK(forward_after(kLargest, 1'000) == kLargest);
 }
 
 }  // namespace ticketd::replica::testing

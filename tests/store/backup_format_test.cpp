@@ -16,7 +16,7 @@
 namespace ticketd::store::testing {
 namespace {
 
-const BackupPreface kPreface{0xaa, 1'700'000'000, 6'000, 172'800, "1.2.0"};
+const BackupPreface kPreface{0xaa, 1'700'000'000, "1.2.0"};
 
 struct Backup {
   MemoryFile file;

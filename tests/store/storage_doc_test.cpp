@@ -218,7 +218,7 @@ TEST_CASE("docs/internals/storage.md shows the bytes that the program writes") {
       {"MemberFile", member_file()},
       {"FenceFile", fence_file()},
       {"Snapshot", snapshot()},
-      {"BackupPreface", encode(BackupPreface{0xaa, 1'700'000'000, 6'000, 172'800, "1.2.0"})},
+      {"BackupPreface", encode(BackupPreface{0xaa, 1'700'000'000, "1.2.0"})},
   };
   const std::map<std::string, std::string> shown = read_examples(page);
   for (const auto& [name, bytes] : expected) {

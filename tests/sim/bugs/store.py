@@ -135,6 +135,16 @@ BUGS = (
                  "    if (entry.index <= state_store.position().index ||\n"
                  "        entry.index > opened.restored.hard_state.commit_index) {\n"
                  "      continue;\n    }\n"),)),
+    Bug("recovery-adds-the-clock", "--forward clock adds the clock, so an older copy ends lower", (
+        Edit("replica/recovery.cpp", "return std::max(last, clock_us());",
+             "return last + clock_us();"),), test="test_replica_recovery"),
+    Bug("clock-spares-unknown-sequences", "--forward clock does not raise lost sequences", (
+        Edit("replica/recovery.cpp", "{plan.beginning()}",
+             "{plan.raises_to_clock() ? plan.old_beginning : plan.beginning()}"),
+    ), test="test_replica_recovery"),
+    Bug("clock-read-before-the-answer", "a recovery uses the time of its preview", (
+        Edit("cli/commands/recovery_preview.cpp", "  return read_clock();\n", "  return {};\n"),
+    ), test="tests/process/recovery_clock_test.py"),
     Bug("lists-prefer-older-deferred-changes",
         "a list prefers the runs that are being merged to newer ones", (
             Edit("store/records/deferred_changes.cpp",

@@ -35,7 +35,7 @@ bool check_recovery(const DurableState& durable, const Simulation& simulation) {
                      reference.configuration(known).configuration.find(durable.member()) != nullptr;
   if (!shared || !named) return false;
   CopiedRecords records(durable.state());
-  const Result<replica::RecoveryPlan> plan = replica::plan_recovery(durable.open(), records, 0);
+  const Result<replica::RecoveryPlan> plan = replica::plan_recovery(durable.open(), records);
   require(plan.ok(), durable.member(),
           " could not be recovered: ", plan.ok() ? "" : plan.error().message);
   require(plan->sequences == sequences_at(reference.model(), last), durable.member(),

@@ -1,0 +1,103 @@
+// The limits that `recover` and `restore` cross, and the plans that they refuse.
+#include "cli/commands/recovery_preview.h"
+
+#include <doctest/doctest.h>
+
+#include <algorithm>
+#include <string>
+
+namespace ticketd::cli {
+namespace {
+
+bool mentions(const std::string& text, const std::string& words) {
+  return text.find(words) != std::string::npos;
+}
+
+/// Returns an empty string if the plan is possible.
+std::string obstacle_of(const replica::RecoveryPlan& plan) {
+  const Status possible = check_forward(plan);
+  return possible ? "" : possible.error().message;
+}
+
+replica::RecoveryPlan plan_to_clock(std::uint64_t clock_ms) {
+  replica::RecoveryPlan plan;
+  plan.forward.reset();
+  plan.clock_ms = clock_ms;
+  plan.sequences = {{"", 0}};
+  return plan;
+}
+
+TEST_CASE("each sequence above the clock needs a floor") {
+  replica::RecoveryPlan plan = plan_to_clock(5);
+  plan.sequences = {{"", 5'001}, {"level", 5'000}, {"high", 5'001}};
+  CHECK(mentions(obstacle_of(plan), "    (unnamed)  5001\n    high  5001\nGive each"));
+  plan.set_floors({{"", 5'001}, {"high", 6'000}, {"lost", 7'000}});
+  CHECK(obstacle_of(plan) == "");
+}
+
+TEST_CASE("the clock is refused if new sequences begin above it") {
+  replica::RecoveryPlan plan = plan_to_clock(5);
+  plan.old_beginning = 5'000;
+  CHECK(obstacle_of(plan) == "");
+  plan.old_beginning = 5'001;
+  CHECK(mentions(obstacle_of(plan), "already start at 5001"));
+}
+
+TEST_CASE("a clock behind the last write is refused, and gets a warning with a number") {
+  replica::RecoveryPlan plan = plan_to_clock(60'000);
+  plan.last_write_s = 60;
+  CHECK(obstacle_of(plan) == "");
+  CHECK_FALSE(mentions(services_preview(plan), "Warning"));
+  plan.last_write_s = 61;
+  CHECK(mentions(obstacle_of(plan), "written at 1970-01-01T00:01:01Z. Correct the clock"));
+  plan.forward = 5;
+  CHECK(obstacle_of(plan) == "");
+  CHECK(mentions(services_preview(plan), "fencing numbers of locks may repeat"));
+}
+
+TEST_CASE("a number is refused if new sequences would begin beyond the maximum") {
+  replica::RecoveryPlan plan;
+  plan.old_beginning = replica::kLastNumber - 9;
+  plan.forward = 9;
+  CHECK(obstacle_of(plan) == "");
+  plan.forward = 10;
+  CHECK(mentions(obstacle_of(plan), "--forward is too large"));
+}
+
+TEST_CASE("the clock crosses 2^31, and fits a JavaScript number until the year 2255") {
+  constexpr std::uint64_t kYear2255Ms = 8'993'721'600'000, kYear2256Ms = 9'025'257'600'000;
+  CHECK(mentions(crossed_limits(plan_to_clock(kYear2255Ms)), "cross 2^31"));
+  CHECK_FALSE(mentions(crossed_limits(plan_to_clock(kYear2255Ms)), "2^53"));
+  CHECK(mentions(crossed_limits(plan_to_clock(kYear2256Ms)), "cross 2^53"));
+}
+
+TEST_CASE("a sequence crosses a limit if its next number fits only before the recovery") {
+  for (const unsigned bits : {31U, 53U, 63U}) {
+    const std::uint64_t limit = std::uint64_t{1} << bits;
+    const std::string power = "2^" + std::to_string(bits);
+    replica::RecoveryPlan plan;
+    plan.forward = 10;
+    plan.old_beginning = limit - 11;
+    plan.sequences = {{"under", limit - 12}, {"beyond", limit - 1}, {"floored", limit - 11}};
+    plan.set_floors({{"floored", limit - 2}, {"unknown", limit}});
+    CHECK_FALSE(mentions(crossed_limits(plan), power));
+    plan.old_beginning = limit - 10;
+    CHECK(mentions(crossed_limits(plan), "New sequences will be past " + power));
+    for (const std::uint64_t last : {limit - 11, limit - 2}) {
+      plan.sequences = {{"near", last}};
+      CHECK(mentions(crossed_limits(plan), "cross " + power));
+    }
+  }
+}
+
+TEST_CASE("only the first sequences that cross each limit are named") {
+  replica::RecoveryPlan plan;
+  plan.forward = replica::kLastNumber;
+  plan.sequences.assign(10'000, {"many", 5});
+  const std::string text = crossed_limits(plan);
+  CHECK(mentions(text, "and 9980 more"));
+  CHECK(std::ranges::count(text, '\n') < 70);
+}
+
+}  // namespace
+}  // namespace ticketd::cli
