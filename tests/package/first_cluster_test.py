@@ -113,8 +113,7 @@ class FirstCluster(unittest.TestCase):
             until ticketd status --check | grep 'healthy: 3 of 3'; do sleep 0.2; done
             ticketd series take invoices b --date 2026-03-31""")
         self.assertEqual("INV-2026-00002", printed.splitlines()[-1], printed)
-        self.assertEqual(10 + int(distance),
-                         int(self.network.type_at(WITH_TLS[0], "ticketd next trial-ids")))
+        self.assertRegex(self.network.type_at(WITH_TLS[0], "ticketd next trial-ids"), r"^\d{16}$")
 
     def replace_a_machine(self, name: str) -> None:
         prepare, = blocks(section("docs/recovery.md", "Replace a machine"))

@@ -85,7 +85,7 @@ class Choice(ClockTest):
         self.node.start()
         self.run_at_node("import", self.write_list("customers\t499\n"))
         self.back_up_and_stop()
-        floors = self.write_list("customers\t9000\n\t0\n")
+        floors = self.write_list("\t0\ncustomers\t9000\n")
         for command in self.both_commands():
             self.assert_exit(1, ticketd(*command, *CLOCK),
                              r"(?s)cannot be undone.*cross 2\^31.*customers  499 -> \d{16}\n.*"
