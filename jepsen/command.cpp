@@ -278,8 +278,10 @@ void describe_run(CLI::App& command, RunArguments& arguments, const Plugins& plu
                      "where possible, and otherwise leaves those faults out");
   command.add_flag("--tls", arguments.options.tls,
                    "Use TLS between nodes and for clients (requires openssl)");
-  command.add_flag("--access", arguments.options.access,
-                   "Nodes have an access file, and clients use a token");
+  command
+      .add_flag("--access", arguments.options.access,
+                "Nodes have an access file, and clients use a token")
+      ->needs("--tls");
   command.add_option("--ticketd", arguments.options.program,
                      "Path of ticketd (default: next to this program)");
   command.add_option("--results", arguments.results,

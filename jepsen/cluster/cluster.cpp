@@ -149,6 +149,7 @@ Status Cluster::make_access() {
 
 Status Cluster::set_peer_tls(tls::Mode mode) {
   if (!security_ || security_->peer_tls() == mode) return {};
+  if (options_.access) return Error{"nodes with an access file need TLS between them"};
   if (Status written = security_->set_peer_tls(mode); !written.ok()) return written;
   for (Node& each : nodes_) {
     if (each.process) each.process->signal(SIGHUP);
@@ -239,8 +240,8 @@ Status Cluster::run(std::uint32_t number, std::vector<std::string> arguments,
         std::to_string(here.redis_port)}) {
     launch.command.push_back(argument);
   }
-  // Only this run can reach its network. Clients have no tokens, and a nemesis changes peer_tls.
-  if (network_) launch.command.emplace_back("--open-access");
+  // Only this run can reach its network.
+  if (network_ && !options_.access) launch.command.emplace_back("--open-access");
   if (options_.zookeeper) {
     launch.command.insert(launch.command.end(),
                           {"--zookeeper-port", std::to_string(here.zookeeper_port)});

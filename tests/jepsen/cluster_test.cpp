@@ -118,13 +118,14 @@ TEST_CASE("on virtual hosts, a cluster with an access file recovers from the los
   require(network->enter(Cluster::kClientHost));
   const Scratch scratch;
   ClusterOptions options = options_in(scratch);
+  options.tls = true;
   options.access = true;
   options.permissions = {"take", "read"};
   Cluster cluster(options, network.get());
   require(cluster.bootstrap(kTimeout));
   {
     asio::io_context loop;
-    NodeClient anonymous(loop, kHttp, cluster.http_addresses());
+    NodeClient anonymous(loop, kHttp, cluster.http_addresses(), {cluster.credentials().tls});
     CHECK(ask_once(anonymous, loop, 1).malformed);  // the node asks for a token
   }
   check_service(cluster);

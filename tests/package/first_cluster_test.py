@@ -159,7 +159,7 @@ class FirstCluster(unittest.TestCase):
         self.assertEqual((["sent"], []), (ran, gave_up))
 
     def assert_is_closed(self, name: str) -> None:
-        """Only the application takes ids and locks. An upgrade reports a node that is not closed."""
+        """Only the application takes ids and locks. An upgrade reports an open node."""
         printed = self.network.type(f"""for target in seq/orders 'lock/job?owner=me'; do
                 post="curl -s -o /dev/null -w %{{http_code}}, -X POST http://{name}:8000/$target"
                 $post

@@ -91,7 +91,8 @@ class Environment(ProcessTest):
 class Check(ProcessTest):
     def test_checking_the_configuration_does_not_start_a_node(self) -> None:
         directory = self.new_cluster().directory
-        (directory / "good").write_text("path = data\nhost = no.such.host.example\n", "ascii")
+        (directory / "good").write_text(
+            "path = data\nhost = no.such.host.example\nopen_access = yes\n", "ascii")
         (directory / "bad").write_text("raft_port = 70000\n", "ascii")
         line = ("start", "--id", 1, "--check-config", "--config")
         answer = self.assert_exit(0, ticketd(*line, "good", cwd=directory))

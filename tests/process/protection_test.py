@@ -145,11 +145,12 @@ class SeveralMachines(ProcessTest):
             node.wait_line("open_access = .*applied")
 
     def switch_to_tls(self, load):
+        def is_settled():
+            return re.search(f"{self.settings['peer_tls']} on all members.*next step is safe",
+                             self.cluster[1].ticketd("status", "--check").out)
         for mode in ("accept", "prefer", "require"):
             self.configure(cluster_key=self.key, peer_tls=mode)
-            safe = re.compile(f"{mode} on all members.*next step is safe")
-            wait_until(lambda: safe.search(self.cluster[1].ticketd("status", "--check").out),
-                       f"peer_tls = {mode}")
+            wait_until(is_settled, f"peer_tls = {mode}")
             load.wait_done(scaled(100))
 
     def permissions(self):
