@@ -147,6 +147,7 @@ class FirstCluster(unittest.TestCase):
         self.network.type(at_home)
         for name in IN_PRODUCTION:
             self.network.type_at(name, on_each)
+        self.network.type_at(IN_PRODUCTION[0], "ticketd found")
         self.network.type_at(IN_PRODUCTION[0], "timeout 30 sh -c 'until ticketd status --check; "
                                                "do sleep 0.05; done'")
         self.assert_is_closed(IN_PRODUCTION[0])
