@@ -159,7 +159,7 @@ class Races(InvoicesTest):
     def test_a_restore_brings_back_voids_and_invalidates_numbers_that_workers_hold(self):
         def restore_and_go_on():
             self.cluster.restore(self.backup)
-            self.series("resume", invoices.restored(self.sql))
+            self.series("resume", invoices.restored(self.sql), "--yes")
             invoices.issue(self.sql, 5)
 
         # The backup has number 1, but not its void.
@@ -342,7 +342,8 @@ class Promise(InvoicesTest):
                  f"numbers and {voids} voids")
         listed = invoices.restored(self.sql)
         unnumbered = self.count("state != 'draft' AND number IS NULL")
-        self.say("ticketd series resume invoices invoices.csv", self.series("resume", listed))
+        self.say("ticketd series resume invoices invoices.csv --yes",
+                 self.series("resume", listed, "--yes"))
         return unnumbered
 
     def assert_accounted_for(self, lost_max):

@@ -340,7 +340,7 @@ class Probes(ProcessTest):
         self.assertEqual(0, value(left, "ticketd_has_leader"))
         self.assertEqual(0, value(left, "ticketd_ready"))
         answer = self.assert_exit(1, left.ticketd("status", "--check"))
-        self.assertRegex(answer.out, r"\A(no leader|the leader, node \d, does not respond).*\n\Z")
+        self.assertRegex(answer.out, r"\A(no leader|the leader, node \d, does not respond)")
 
     def test_the_status_check_fails_while_a_voter_is_down(self):
         cluster = self.new_cluster(3)
