@@ -160,7 +160,7 @@ class Backups(ProcessTest):
         node = cluster[1]
         path = cluster.directory / "list"
         path.write_bytes(b"\xef\xbb\xbf\t41\r\norders\t7\r\n"
-                         b"a\\x09b \"c\" \\xff\\x0a\t0\r\n\xc3\xa9\t9")
+                         b"a\\x09b \"c\" \\xff\\x0a\t0\r\n\xc3\xa9\t9\r\n")
         self.assertIn("now at the listed number: 4\n",
                       self.assert_exit(0, node.ticketd("import", path)).out)
         self.assertEqual(42, ticket(node))
