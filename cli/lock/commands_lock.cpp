@@ -355,15 +355,16 @@ class LockedRun {
       if (!report.has_run || BootClock::now() >= hold_end) release(number);
       return kExitLockLost;
     }
-    if (was_lost(number)) {
-      print_error("lost the lock " + escaped(command_.name) +
-                  " after its last renewal; another holder may have run at the same time");
-      return kExitLockLost;
-    }
+    const bool is_lost_late = was_lost(number);
     if (BootClock::now() < hold_end) {
       keep_until(number, std::max(hold_end, began + lease_.ttl));
     } else {
       release(number);
+    }
+    if (is_lost_late) {
+      print_error("lost the lock " + escaped(command_.name) +
+                  " after its last renewal; another holder may have run at the same time");
+      return kExitLockLost;
     }
     if (WIFEXITED(report.status)) return WEXITSTATUS(report.status);
     if (WTERMSIG(report.status) == SIGINT) Interrupts::die_of(SIGINT);
