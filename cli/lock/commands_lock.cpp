@@ -389,8 +389,9 @@ int run_with_lock(const LockCommand& command, const Result<net::Security>& secur
     return kExitLockError;
   }
   if (!can_list_children()) {
-    print_error("cannot read /proc/thread-self/children, so the command's children could outlive "
-                "the lock: mount /proc, on a kernel with CONFIG_PROC_CHILDREN");
+    print_error(
+        "cannot read /proc/thread-self/children, so the command's children could outlive "
+        "the lock: mount /proc, on a kernel with CONFIG_PROC_CHILDREN");
     return kExitLockError;
   }
   const Result<Addresses> contacts = security ? contacts_of(command.target) : security.error();
