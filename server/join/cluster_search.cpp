@@ -35,6 +35,10 @@ Result<std::string> ask_redis_for_leader(const Begin& begin) {
   }
 }
 
+bool had_member(const std::string& path) {
+  return store::exists(store::in_directory(path, store::kMemberFile));
+}
+
 raft::Micros time_to_listen(const NodeOptions& options, const Begin& begin) {
   // No member can know a port that the system has only just chosen.
   if (begin.at_once || options.raft_port == 0) return 0;
@@ -59,11 +63,14 @@ Status check_may_found(const NodeOptions& options, const Begin& begin) {
                  "cluster, delete " +
                  left};
   }
+  if (had_member(options.path)) {
+    return Error{"the node in " + options.path +
+                 " has lost its database, whose numbers a new cluster would repeat. Put the files "
+                 "back, or restore a backup. If you want a new cluster, add --force once"};
+  }
   for (const std::string& name : store::list_directory(begin.parent)) {
     const std::string directory = store::in_directory(begin.parent, name);
-    if (store::exists(store::in_directory(directory, store::kMemberFile))) {
-      return Error{directory + " already belongs to a cluster"};
-    }
+    if (had_member(directory)) return Error{directory + " already belongs to a cluster"};
   }
   return {};
 }

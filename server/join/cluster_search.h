@@ -12,6 +12,9 @@ namespace ticketd::server {
 /// and fails only if the port needs a token.
 Result<std::string> ask_redis_for_leader(const Begin& begin);
 
+/// Returns true if a member of a cluster has used the directory, even if its database is gone.
+bool had_member(const std::string& path);
+
 /// Returns how long an empty node listens for the members of an old cluster before it founds one.
 raft::Micros time_to_listen(const NodeOptions& options, const Begin& begin);
 

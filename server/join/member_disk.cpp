@@ -133,10 +133,8 @@ Status MemberDisk::found_unless_called() {
     logger::info("starting a new cluster: tickets begin at 1");
     return found_cluster(*disk_, begin_.node, addresses_, {});
   }
-  if (!begin_.is_go_line) {
-    destroy();
-    return Error{"no cluster was started, because " + allowed.error().message};
-  }
+  if (!begin_.is_go_line)
+    return give_up("no cluster was started, because " + allowed.error().message);
   // This line is used for every start, so the other nodes may start later.
   const std::string awaited = "a member to call, because " + allowed.error().message;
   logger::warn("waiting for {}. Otherwise start the other nodes, or add --join", awaited);
@@ -162,11 +160,16 @@ Status MemberDisk::join_caller() {
   const std::string known =
       "the member at " + call.addresses.peer + " knows this address as node " + id;
   if (call.to.node != begin_.node) {
-    destroy();
-    return Error{known + ": correct --id or " + (begin_.is_go_line ? "--raddr" : "--raft-port")};
+    return give_up(known + ": correct --id or " + (begin_.is_go_line ? "--raddr" : "--raft-port"));
   }
   logger::warn("{}, whose data is lost: joining its cluster again", known);
   return apply(call.addresses.peer, true);
+}
+
+/// Removes the empty database again, but never the last trace of a member.
+Error MemberDisk::give_up(std::string why) {
+  if (!had_member(options_.path)) destroy();
+  return {std::move(why)};
 }
 
 Status MemberDisk::join() {

@@ -89,6 +89,7 @@ class MemberDisk {
   Status found_unless_called();
   bool listen_for_call(raft::Micros time);
   Status join_caller();
+  Error give_up(std::string why);
   Status apply(const std::string& contact, bool replace);
   Status join();
   Status repair();

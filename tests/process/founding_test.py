@@ -158,6 +158,17 @@ class StartLine(ProcessTest):
                          "`found = no` forbids")
         self.assertEqual(2, ticket(node.start()))
 
+    def test_a_node_without_its_database_founds_only_when_it_is_told_to(self):
+        node = self.new_cluster(1)[1]
+        wait_until((node.directory / "member").exists, "the node notes its membership")
+        node.stop()
+        for name in ("data.mdb", "journal"):
+            (node.directory / name).unlink()
+        for _ in range(2):
+            self.assert_exit(1, ticketd(*node.command_line("start", "--id", 1, "--at-once")),
+                             "has lost its database.*--force")
+        self.assertEqual(1, ticket(node.start("--force")))
+
     def test_a_node_that_has_left_founds_only_when_it_is_told_to(self):
         cluster, node = self.serving_cluster()
         start = node.command_line("start", "--id", 1, "--at-once")
