@@ -102,8 +102,7 @@ std::optional<Refusal> Principal::authorize(Permission permission, const Subject
 
 bool Principal::has_any_permission() {
   const Rules& rules = guard_.rules();
-  return rules.everybody.allow_anything() ||
-         (user() != nullptr && user()->may.allow_anything());
+  return rules.everybody.allow_anything() || (user() != nullptr && user()->may.allow_anything());
 }
 
 std::optional<Refusal> Principal::authorize_as_client() {
