@@ -92,6 +92,13 @@ Response of_foreign_page() {
       "pages can only use GET and HEAD. To allow yours, start the nodes with --web-pages SITE.");
 }
 
+Response of_rebound_page() {
+  return refused(
+      Verdict::kCrossSite,
+      "Refused: this host name may belong to another site. Use localhost or an IP address in the "
+      "browser. To allow the name, start the nodes with --access FILE or --web-pages SITE.");
+}
+
 Response not_found(std::string_view path) {
   return refused(Verdict::kNoRoute, std::string(why_not_found(path)));
 }

@@ -35,6 +35,8 @@ Response bad_request(const Error& why, Status status = Status::kBadRequest);
 Response denied(const access::Refusal& refusal);
 /// Returns the 403 response to a cross-site request from a web page (CSRF).
 Response of_foreign_page();
+/// Returns the 403 response to a browser that may have been led here by DNS rebinding.
+Response of_rebound_page();
 Response not_found(std::string_view path);
 /// Returns the 404 response to a request that would have a route without its last slash.
 Response slash_at_the_end();

@@ -158,6 +158,10 @@ bool Connection::admit_large(const Request& head, std::uint64_t bytes) {
 }
 
 void Connection::answer(const Request& request, const Route& route, Framing framing) {
+  if (request.may_be_rebound && framing.site.empty() && is_open_to_rebinding(request.host)) {
+    owner_.options().guard->count(access::Denial::kCrossSite);
+    return push(of_rebound_page(), framing);
+  }
   Exchange exchange(*this, request, route, framing);
   if (auto refusal = check_permission(exchange, route)) {
     if (route.advise_refused != nullptr) route.advise_refused(exchange, *refusal);
@@ -238,6 +242,12 @@ std::string_view Connection::known_site(std::string_view origin) const {
   const std::vector<std::string>& known = owner_.options().web_pages;
   const auto site = std::find(known.begin(), known.end(), origin);
   return site == known.end() ? std::string_view() : *site;
+}
+
+/// Without an access file, only loopback keeps strangers out, and a browser there would let them in.
+[[gnu::noinline]] bool Connection::is_open_to_rebinding(std::string_view host) const {
+  return !principal_.has_access_file() && connection_.client().address().is_loopback() &&
+         known_site("http://" + std::string(host)).empty();
 }
 
 // --- For handlers --------------------------------------------------------------------------------

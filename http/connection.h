@@ -61,6 +61,7 @@ class Connection final : public serve::Protocol {
   bool is_secure() const { return connection_.transport() == serve::Transport::kTls; }
   /// Returns the site in --web-pages that equals `origin`, or an empty string.
   std::string_view known_site(std::string_view origin) const;
+  bool is_open_to_rebinding(std::string_view host) const;
   bool admit_large(const Request& head, std::uint64_t bytes);
   void begin(const Request& request);
   void begin_refused(const Request& request, Framing framing);

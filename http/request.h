@@ -37,6 +37,8 @@ struct Request {
   bool secure = false;
   /// See CrossSiteCheck::is_cross_site().
   bool of_foreign_page = false;
+  /// See CrossSiteCheck::may_be_rebound().
+  bool may_be_rebound = false;
   Accept accept{};
   /// True if the body is a form or has no content type.
   bool form = true;

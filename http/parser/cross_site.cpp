@@ -22,7 +22,16 @@ void CrossSiteCheck::add(std::string_view name, std::string_view value) {
     fetch_site_ = value;
   } else if (equals_ignoring_case(name, "origin")) {
     origin_ = value;
+  } else if (equals_ignoring_case(name, "accept-language")) {
+    has_language_ = true;
+  } else if (equals_ignoring_case(name, "sec-fetch-mode")) {
+    has_fetch_mode_ = true;
   }
+}
+
+bool CrossSiteCheck::may_be_rebound(std::string_view host) const {
+  return has_language_ && !has_fetch_mode_ && host.find('.') != std::string_view::npos &&
+         !leads_to_one_machine(host);
 }
 
 bool CrossSiteCheck::is_cross_site(std::string_view host) const {

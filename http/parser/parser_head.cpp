@@ -203,6 +203,7 @@ bool Parser::read_end_of_head() {
     request.host = fields_.authority;
   }
   request.of_foreign_page = fields_.cross_site.is_cross_site(request.host);
+  request.may_be_rebound = fields_.cross_site.may_be_rebound(request.host);
   request.origin = fields_.cross_site.origin();
   request.persistent = !fields_.close && (!request.http10 || fields_.keep_alive);
   // llhttp_.content_length is the declared length, unless the body is chunked.

@@ -176,6 +176,29 @@ TEST_CASE_FIXTURE(ServerFixture, "a web page of an unknown site cannot take numb
                            "Origin: http://[::1]:80\r\n\r\n")) == "200 OK");
 }
 
+TEST_CASE_FIXTURE(ServerFixture, "a page cannot read an open node by pointing its name at it") {
+  Options options;
+  options.web_pages = {"http://shop.example", "http://tickets.example:80"};
+  start(options);
+  const auto status = [this](const std::string& host, const std::string& headers) {
+    return status_of(exchange("GET /seq HTTP/1.1\r\nHost: " + host + "\r\nConnection: close\r\n" +
+                              headers + "\r\n"));
+  };
+  const std::string browser = "Accept-Language: *\r\n";
+  for (const std::string host : {"foe.example", "foe.example.:80", "127.0.0.1.example"}) {
+    CAPTURE(host);
+    CHECK(status(host, browser) == "403 Forbidden");
+    CHECK(status(host, "") == "200 OK");
+    CHECK(status(host, browser + "Sec-Fetch-Mode: cors\r\n") == "200 OK");
+    CHECK(status(host, browser + "Origin: http://shop.example\r\n") == "200 OK");
+  }
+  for (const std::string host :
+       {"localhost:80", "127.0.0.1", "[::1]", "pc", "tickets.example:80"}) {
+    CAPTURE(host);
+    CHECK(status(host, browser) == "200 OK");
+  }
+}
+
 TEST_CASE_FIXTURE(ServerFixture, "a web page of an allowed site can read every response") {
   Options options;
   options.web_pages = {"http://shop", "https://b"};
