@@ -5,6 +5,7 @@
 #include "cli/commands/commands.h"
 #include "cli/rpc/local_node.h"
 #include "replica/services.h"
+#include "store/files/file.h"
 #include "store/lmdb_disk.h"
 #include "tests/cli/captured.h"
 #include "tests/cli/scripted_cluster.h"
@@ -75,7 +76,7 @@ TEST_CASE("the leave command removes a stopped node, confirms the removal, and d
   CHECK(cluster.calls == Calls{"members", "remove 2.3", "members"});
   CHECK(cluster.contacts == Calls{"127.0.0.1:9001", "127.0.0.1:9003"});
   CHECK(cluster.expected_cluster == 0xabc);
-  CHECK_FALSE(std::filesystem::exists(data.path()));
+  CHECK(store::list_directory(data.path()) == std::vector<std::string>{"left"});
 }
 
 TEST_CASE("the leave command removes a running node, and deletes its data when the process exits") {

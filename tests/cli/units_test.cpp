@@ -83,8 +83,8 @@ bool has_numeric_field(const OptionRow& row) {
   Fields fields;
   return std::visit(
       []<class T>(T*) {
-        return !std::is_same_v<T, bool> && !std::is_enum_v<T> &&
-               !std::is_same_v<T, std::vector<std::string>> &&
+        return !std::is_same_v<T, bool> && !std::is_same_v<T, std::optional<bool>> &&
+               !std::is_enum_v<T> && !std::is_same_v<T, std::vector<std::string>> &&
                std::is_constructible_v<T, std::uint64_t>;
       },
       row.accepts.field(fields));
