@@ -147,6 +147,9 @@ class DocumentReader {
 
   Treatment treatment_of(LineKind kind, bool is_strict) const {
     const Treatments& row = treatments_of(kind);
+    // `check` would report a sum as a difference, but `resume` would record it for good.
+    if (is_strict && kind == LineKind::kCount && rules_.use != ListUse::kCheck)
+      return Treatment::kFail;
     if (is_strict) return row.strict;
     return is_import_ ? row.import : rules_.use == ListUse::kCheck ? row.check : row.resume;
   }

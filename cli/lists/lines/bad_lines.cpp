@@ -34,6 +34,10 @@ Error refusal_of(const ListLine& line, LineKind kind, const LineContext& context
                  " may be a document, but is not a row below the header: delete it, or give each "
                  "table as a file of its own"};
   }
+  if (kind == kCount) {
+    return Error{in_quotes(line.text) +
+                 " may be a sum or a document: delete the line, or give it a date or a state"};
+  }
   if (!line.cells) return line.cells.error();
   if (!line.row) return wrong_columns(line.text, line.cells->size(), context);
   if (kind == kAboveHeader)

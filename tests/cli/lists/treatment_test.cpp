@@ -19,6 +19,7 @@ TEST_CASE("only an import skips or merges a line that may be a document without 
   struct OddLine {
     std::string above, below, kind, strict;
     bool resume_refuses = false;
+    bool may_be_sum = false;
   };
   const std::string columns = " --column number=No --column reference=Id";
   for (const OddLine& each :
@@ -26,7 +27,8 @@ TEST_CASE("only an import skips or merges a line that may be a document without 
                             {"", "Oak,,R2\n", "repeated", "/1=a /2= /2=b"},
                             {"", "Oak,a,R1\n", "repeated", "/1=a /1=a /2=b"},
                             {"", "Oak,c,C3\n", "other-format", "refused", true},
-                            {"", "Total,,3\n", "not-a-row", "/1=a /2=b /3="},
+                            {"", "Total,,3\n", "not-a-row", "/1=a /2=b /3=", false, true},
+                            {"", "Sum,,9\n", "not-a-row", "/1=a /2=b /9=", false, true},
                             {"", "Total,R3\n", "not-a-row", "refused"},
                             {"", "R3,c,Oak\n", "not-a-row", "refused"},
                             {"", "Oak,c,#REF!\n", "not-a-row", "refused"},
@@ -41,9 +43,9 @@ TEST_CASE("only an import skips or merges a line that may be a document without 
     check_outcomes({{"check --no-strict" + columns, saved, "/1=a /2=b " + each.kind, "line "},
                     {"resume --no-strict" + columns, saved, resumed, "line "}});
     for (const std::string action : {"check", "resume"}) {
-      const bool is_refused = each.strict == "refused";
+      const bool is_refused = each.strict == "refused" || (each.may_be_sum && action == "resume");
       const bool is_advised = !each.resume_refuses || action == "check";
-      check_outcomes({{action + columns, saved, each.strict}});
+      check_outcomes({{action + columns, saved, is_refused ? "refused" : each.strict}});
       const auto list = parse_documents(saved, rules_of(action + columns));
       INFO(action, "\n", saved);
       CHECK(is_advised == (is_refused ? list.error().message.ends_with(kAdviceForOldExport)
