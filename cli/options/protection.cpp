@@ -37,7 +37,7 @@ Error unprotected(const std::string& host, const server::NodeOptions& node) {
         "  echo \"$(tail -n 1 app.token) lock\" >> access\n";
     options += " --access access";
   }
-  std::string text = "--host " + host + " is not a loopback address, so the node needs " + missing +
+  std::string text = "the host " + host + " is not a loopback address, so the node needs " + missing +
                      ", or --open-access\n\nTo close a new cluster, ";
   if (!commands.empty()) text += "run this once:\n" + commands + "Then ";
   text += "start every node with the same files, and with:\n " + options + "\n\n";

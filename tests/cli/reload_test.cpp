@@ -100,7 +100,7 @@ TEST_CASE("a reload cannot open a node that listens beyond loopback by accident"
     for (const std::string& security :
          {key, access, key + access + "peer_tls = prefer\n", std::string()}) {
       CHECK_FALSE(node.change(now + security));
-      CHECK(contains(node.log, "--host 192.0.2.1 is not a loopback address"));
+      CHECK(contains(node.log, "the host 192.0.2.1 is not a loopback address"));
       CHECK(contains(node.log, "or --open-access; keeping the current options"));
     }
   }
