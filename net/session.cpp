@@ -26,6 +26,7 @@ Session::Session(std::shared_ptr<TransportCore> core, asio::ip::tcp::socket sock
   connection_->accept_tls(security.accepts_tls() ? security.context : nullptr, security.callers,
                           core_->handshakes(),
                           [this](const std::string& reason) {
+                            core_->note_mismatch(machine_ + " (" + reason + ")");
                             refuse_unauthenticated(reason, core_->security().describe_accepted());
                           });
 }
@@ -34,6 +35,9 @@ void Session::on_frame(Frame frame) {
   if (core_->is_open()) {
     if (stage_ == Stage::kSilent) {
       const Status allowed = core_->security().check_first_frame(connection_->channel(), frame);
+      if (!allowed && std::holds_alternative<Hello>(frame)) {
+        core_->note_mismatch(machine_ + " (" + allowed.error().message + ")");
+      }
       if (!allowed) return refuse_unauthenticated(allowed.error().message, allowed.error().message);
     }
     std::visit([this](auto&& each) { take(std::forward<decltype(each)>(each)); }, std::move(frame));

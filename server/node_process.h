@@ -114,6 +114,7 @@ class NodeProcess {
                    {.opened = [this] { answer_probes(); },
                     .needs_others = [this] { wait_for_others(); },
                     .early_hello = [this] { return transport_->early_hello(); },
+                    .early_mismatch = [this] { return transport_->early_mismatch(); },
                     .waits =
                         [this](const std::string& reason) {
                           waits_for_ = reason;

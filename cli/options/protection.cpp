@@ -37,8 +37,8 @@ Error unprotected(const std::string& host, const server::NodeOptions& node) {
         "  echo \"$(tail -n 1 app.token) lock\" >> access\n";
     options += " --access access";
   }
-  std::string text = "the host " + host + " is not a loopback address, so the node needs " + missing +
-                     ", or --open-access\n\nTo close a new cluster, ";
+  std::string text = "the host " + host + " is not a loopback address, so the node needs " +
+                     missing + ", or --open-access\n\nTo close a new cluster, ";
   if (!commands.empty()) text += "run this once:\n" + commands + "Then ";
   text += "start every node with the same files, and with:\n " + options + "\n\n";
   text +=

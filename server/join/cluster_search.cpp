@@ -50,7 +50,14 @@ raft::Micros time_to_listen(const NodeOptions& options, const Begin& begin) {
   return std::max(kListenMin, kElectionTimeouts * options.election_timeout);
 }
 
-Status check_may_found(const NodeOptions& options, const Begin& begin) {
+Status check_may_found(const NodeOptions& options, const Begin& begin,
+                       const std::string& mismatch) {
+  // The key may have been on the lost disk.
+  if (!mismatch.empty()) {
+    return Error{"a caller from " + mismatch +
+                 " may be a member of an existing cluster. Give this node the key or the "
+                 "certificate of that cluster. If there is none, stop the caller"};
+  }
   if (options.found == false) {
     return Error{
         "`found = no` forbids a new cluster. If the volume is missing, mount it. Only for the very "

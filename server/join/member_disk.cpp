@@ -128,9 +128,9 @@ Status MemberDisk::found_unless_called() {
                  options_.path, listen_time / 1'000);
   }
   if (listen_for_call(listen_time)) return join_caller();
-  const Status allowed = check_may_found(options_, begin_);
+  const Status allowed = check_may_found(options_, begin_, callbacks_.early_mismatch());
   if (allowed) {
-    logger::info("starting a new cluster: tickets begin at 1");
+    logger::info("starting a new cluster, which has issued no numbers");
     return found_cluster(*disk_, begin_.node, addresses_, {});
   }
   if (!begin_.is_go_line)

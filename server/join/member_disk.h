@@ -32,6 +32,8 @@ class MemberDisk {
     std::function<void()> needs_others;
     /// See net::TcpTransport::early_hello().
     std::function<std::optional<net::Hello>()> early_hello;
+    /// See net::TcpTransport::early_mismatch().
+    std::function<std::string()> early_mismatch;
     /// Called with the reason why the node is waiting, and with an empty string when the wait ends.
     std::function<void(const std::string& reason)> waits;
   };

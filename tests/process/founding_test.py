@@ -71,6 +71,14 @@ class ListedNodes(ProcessTest):
         self.assert_wait_for_the_command([node], "a member with data")
         other.start("--config", config)
 
+    def test_found_yes_needs_no_command_and_is_a_warning_at_each_start(self):
+        node = self.nodes[0]
+        for number in (1, 2):
+            node.rejoin("--cluster", node.peer, "--found", "yes").wait_line("warning .*found = yes")
+            wait_until(lambda: why_not_ready(node) == "ok\n", "an open cluster")
+            self.assertEqual(number, ticket(node))
+            node.stop()
+
     def test_a_daemon_says_that_it_waits(self):
         answer = ticketd(*self.nodes[0].command_line(*self.list, "--daemonize"))
         self.assert_exit(0, answer, "`ticketd found`")
@@ -118,6 +126,37 @@ class StartLine(ProcessTest):
         self.assert_joins_again(self.start(node, "--force"))
         self.lose_disk(node)
         self.assert_joins_again(self.start(node, "--found", "no"))
+
+    def test_a_node_that_has_lost_its_key_too_founds_no_cluster(self):
+        cluster = self.new_cluster()
+        keys = {"none": []}
+        for name in ("old", "new"):
+            (cluster.directory / name).write_text(ticketd("key").out, "ascii")
+            keys[name] = ["--cluster-key", cluster.directory / name]
+        for right in ("old", "none"):
+            node, *others = (cluster.add(node_id) for node_id in (1, 2, 3))
+            for each in (node, *others):
+                each.security = keys[right]
+                each.start() if each is node else each.join(node)
+            self.assertEqual(1, ticket(node))
+            self.lose_disk(node)
+            for wrong in sorted(set(keys) - {right}):
+                node.security = keys[wrong]
+                self.assert_exit(1, ticketd(*node.command_line("start", "--id", 1)),
+                                 "may be a member of an existing cluster")
+            node.security = keys[right]
+            self.assert_joins_again(self.start(node))
+            for each in (node, *others):
+                self.lose_disk(each)
+
+    def test_health_checks_and_commands_do_not_keep_a_node_from_founding(self):
+        cluster = self.new_cluster()
+        (cluster.directory / "key").write_text(ticketd("key").out, "ascii")
+        node = cluster.add(1, "--cluster-key", cluster.directory / "key")
+        self.start(node).wait_line(LISTENS)
+        self.assert_exit(0, node.ticketd("status", "--live"))
+        self.assertNotEqual(0, node.ticketd("status").code)
+        node.wait_line(LEADING)
 
     def test_another_id_at_the_address_of_a_member_is_refused(self):
         _, node = self.serving_cluster()

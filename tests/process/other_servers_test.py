@@ -46,7 +46,7 @@ class StartLines(ProcessTest):
         for node in self.others:
             node.run_until("names no leader", *options)
         self.first.run_until("an empty host means --host: listening on 127.0.0.1")
-        self.first.wait_line("tickets begin at 1")
+        self.first.wait_line("starting a new cluster")
         self.cluster.wait_voters(1, 2, 3)
         self.assertEqual(1, self.first.ticket())
 
