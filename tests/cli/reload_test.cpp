@@ -4,9 +4,11 @@
 #include <doctest/doctest.h>
 #include <spdlog/spdlog.h>
 
+#include <fstream>
 #include <utility>
 
 #include "cli/console.h"
+#include "net/tls/cluster_key.h"
 #include "tests/cli/captured.h"
 
 namespace ticketd::cli {
@@ -119,6 +121,40 @@ TEST_CASE("a reload does not call an open node closed while it cannot read the n
   CHECK_FALSE(node.change("host = 192.0.2.1\ncluster_key = no/such/key\naccess = a\n"));
   CHECK(contains(node.log, "no/such/key"));
   CHECK_FALSE(contains(node.log, "applied"));
+}
+
+TEST_CASE("after any series of reloads, an open node is closed only by files that it can use") {
+  const TemporaryDirectory directory;
+  std::ofstream(directory / "key") << tls::new_cluster_key();
+  std::ofstream(directory / "access") << "* - take\n";
+  std::ofstream(directory / "wrong") << "wrong\n";
+  const auto closed_by = [&](const std::string& key, const std::string& access) {
+    return "cluster_key = " + directory / key + "\naccess = " + directory / access + "\n";
+  };
+  const std::string open = "open_access = yes\n";
+  const std::string closed = closed_by("key", "access");
+  const std::string unprotected;
+  const std::vector<std::string> files = {open, closed, unprotected, closed_by("wrong", "access"),
+                                          closed_by("key", "wrong")};
+  const std::string host = "host = 192.0.2.1\n";
+  const std::size_t count = files.size();
+  for (const std::string& first : {open, closed}) {
+    for (std::size_t series = 0; series < count * count * count; ++series) {
+      Running node(host + first);
+      bool is_open = first == open;
+      std::string history = first;
+      for (const std::size_t place : {std::size_t{1}, count, count * count}) {
+        const std::string& file = files[series / place % count];
+        history += "then:\n" + file;
+        CAPTURE(history);
+        // A closed node accepts the name of a wrong file, because it keeps its rules and keys.
+        const bool applies = file == open || file == closed || (file != unprotected && !is_open);
+        const std::string other_change = "idempotency_keys = " + std::to_string(place);
+        REQUIRE(node.change(host + file + other_change).has_value() == applies);
+        if (applies) is_open = file == open;
+      }
+    }
+  }
 }
 
 TEST_CASE("a reload does not log the digest of the ZooKeeper super user") {
