@@ -4,6 +4,7 @@
 #include <doctest/doctest.h>
 
 #include <algorithm>
+#include <map>
 #include <string>
 
 namespace ticketd::cli {
@@ -33,6 +34,27 @@ TEST_CASE("each sequence above the clock needs a floor") {
   CHECK(mentions(obstacle_of(plan), "    (unnamed)  5001\n    high  5001\nGive each"));
   plan.set_floors({{"", 5'001}, {"high", 6'000}, {"lost", 7'000}});
   CHECK(obstacle_of(plan) == "");
+}
+
+TEST_CASE("a floor excuses only its own sequence from the clock") {
+  const std::vector<ticket::Found> all = {
+      {"", 5'001}, {"high", 6'000}, {"level", 5'000}, {"low", 7}, {"lost", std::nullopt}};
+  for (unsigned subset = 0; subset < 1U << all.size(); ++subset) {
+    CAPTURE(subset);
+    replica::RecoveryPlan plan = plan_to_clock(5);
+    plan.sequences.assign(all.begin(), all.end() - 1);
+    std::map<std::string, std::uint64_t> floors;
+    for (std::size_t i = 0; i < all.size(); ++i) {
+      if ((subset >> i & 1U) != 0) floors[all[i].sequence] = 9'000;
+    }
+    plan.set_floors(floors);
+    std::string lacking;
+    if (!floors.contains("")) lacking += "    (unnamed)  5001\n";
+    if (!floors.contains("high")) lacking += "    high  6000\n";
+    const std::string obstacle = obstacle_of(plan);
+    CHECK(obstacle.empty() == lacking.empty());
+    if (!lacking.empty()) CHECK(mentions(obstacle, ":\n" + lacking + "Give each"));
+  }
 }
 
 TEST_CASE("the clock is refused if new sequences begin above it") {
