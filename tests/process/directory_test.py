@@ -158,7 +158,7 @@ class Verify(ProcessTest):
     def test_summaries_name_series_and_locks_even_if_only_the_journal_has_them(self):
         for words in (["series", "create", "invoices"], ["series", "take", "invoices", "a"]):
             self.assert_exit(0, self.node.ticketd(*words))
-        taken = curl("-X", "POST", f"{self.node.url}lock/job?owner=me&ttl=1h")
+        taken = curl("-X", "POST", f"{self.node.url}lock/job?owner=me&ttl_ms=3600000")
         self.assertEqual(200, taken.status, taken.text)
         contents = "1 series with 1 number, 1 sequence, 0 idempotency keys, 1 held lock, "
         self.node.kill()

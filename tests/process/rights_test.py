@@ -136,7 +136,7 @@ class EveryRequest(ProcessTest):
             method, path = re.sub(r"{\w+}", "a", route.replace("{name}", f"of-{user}")).split()
             lock = {"POST": "?owner=ann", "GET": "", "HEAD": ""}.get(method, "?owner=ann&number=1")
             query = {"/seq/": "?key=a", "/lock/a": lock}.get(path, "")
-            body = b"7" if method == "PUT" else b""
+            body = b"7" if method == "PUT" and not path.startswith("/lock") else b""
             if path.startswith("/series"):
                 body = {"void": b"reason=a", "format": b"format=A{number}", "close": b"last=9",
                         "takes": b'{"takes":[{"reference":"a"}]}'}.get(
