@@ -22,6 +22,14 @@ Result<Invocation> parse(std::vector<std::string> arguments, const std::string& 
 void check(const std::string& file) {
   const Result<Invocation> run = parse({}, file);
   const Result<Invocation> shown = parse({"config"}, file);
+  if (!run && shown) {
+    // `config` also prints the options of a node that would be open by accident.
+    ENSURE(run.error().message.find("is not a loopback address") != std::string::npos);
+    const Result<Invocation> again = parse({}, std::get<ConfigCommand>(shown->command).text);
+    ENSURE(!again.ok());
+    ENSURE_EQ(run.error().message, again.error().message);
+    return;
+  }
   ENSURE_EQ(run.ok(), shown.ok());
   if (!run) {
     ENSURE_EQ(run.error().message, shown.error().message);
