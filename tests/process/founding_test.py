@@ -137,7 +137,9 @@ class StartLine(ProcessTest):
             node, *others = (cluster.add(node_id) for node_id in (1, 2, 3))
             for each in (node, *others):
                 each.security = keys[right]
-                each.start() if each is node else each.join(node)
+            node.start()
+            for other in others:
+                other.join(node)
             self.assertEqual(1, ticket(node))
             self.lose_disk(node)
             for wrong in sorted(set(keys) - {right}):
