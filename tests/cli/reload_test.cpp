@@ -149,8 +149,9 @@ TEST_CASE("after any series of reloads, an open node is closed only by files tha
         CAPTURE(history);
         // A closed node accepts the name of a wrong file, because it keeps its rules and keys.
         const bool applies = file == open || file == closed || (file != unprotected && !is_open);
-        const std::string other_change = "idempotency_keys = " + std::to_string(place);
-        REQUIRE(node.change(host + file + other_change).has_value() == applies);
+        std::string changed = host + file;
+        changed += "idempotency_keys = " + std::to_string(place);  // so that something changes
+        REQUIRE(node.change(changed).has_value() == applies);
         if (applies) is_open = file == open;
       }
     }
