@@ -82,8 +82,8 @@ class TcpTransport : public Transport {
   virtual void turn_away() = 0;
   /// Returns the greeting of the last member that was refused before start().
   virtual std::optional<Hello> early_hello() const = 0;
-  /// A caller with other keys or TLS settings may be a member. Returns the address of the last one
-  /// before start(), and the reason for refusing it. Returns an empty string if there was none.
+  /// A caller whose keys or TLS settings differ may be a member. Returns the address of the last
+  /// one before start(), and the reason for refusing it. Returns an empty string if there was none.
   virtual std::string early_mismatch() const = 0;
   /// Starts to accept and dial connections. `events` must remain valid until close() has returned.
   virtual void start(TransportEvents& events) = 0;
