@@ -144,7 +144,8 @@ void Connection::take_frames(std::size_t received_bytes) {
       warnings_->warn(reason.substr(0, reason.find(':')),
                       "closed the connection with " + remote_ + ": " + reason);
       if (!decoder_.is_peer_outdated()) return fail(reason);
-      encode_for_any_release({Refused::Reason::kWrongMember, 0, {}, reason}, gathering_);
+      encode(Refused{Refused::Reason::kWrongMember, 0, {}, reason}, gathering_,
+             kFirstProtocolVersion);
       return finish(Clock::now() + kGoodbye);
     }
     if (!*next) {

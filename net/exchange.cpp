@@ -1,6 +1,7 @@
 #include "net/exchange.h"
 
 #include <algorithm>
+#include <array>
 #include <asio/ip/tcp.hpp>
 #include <memory>
 #include <optional>
@@ -17,8 +18,12 @@ namespace {
 
 /// Maximum number of addresses to probe for one name.
 constexpr std::size_t kProbesMax = 16;
-/// Maximum number of connections for one handshake.
-constexpr int kHellosMax = 3;
+/// The versions of the connections for one handshake. The last release hangs up on the newest
+/// version, but so does a proxy that drops a connection. So each version gets a second chance.
+constexpr std::array kVersionsToTry{kProtocolVersion, kPreviousProtocolVersion, kProtocolVersion,
+                                    kPreviousProtocolVersion};
+/// The error if a node of this release has answered only in the previous version.
+constexpr const char* kDropped = "connections were dropped during the handshake";
 
 /// Advice for the user after a failed TLS handshake.
 const char* advice(const Security& security) {
@@ -37,12 +42,13 @@ Error handshake_timed_out(const std::string& name) {
 }
 
 /// Connects and completes the handshake, with or without TLS. Tries again if the peer hangs up on
-/// the hello, because a proxy may have dropped the connection.
+/// the hello.
 Status open(std::optional<Exchange>& exchange, const std::string& name,
             const asio::ip::tcp::endpoint& endpoint, std::optional<std::uint64_t> cluster_id,
             Patience patience, const Security& security, bool speaks_tls) {
-  for (int hello = 1;; ++hello) {
-    exchange.emplace(name, security, speaks_tls);
+  Status status;
+  for (const std::uint8_t version : kVersionsToTry) {
+    exchange.emplace(name, security, speaks_tls, version);
     if (Status connected = exchange->connect(endpoint, patience.next()); !connected) {
       return connected;
     }
@@ -51,10 +57,15 @@ Status open(std::optional<Exchange>& exchange, const std::string& name,
       return Error{"no TLS with the node at " + name + ": " + secured.error().message +
                    (exchange->is_refused() ? "" : advice(security))};
     }
-    const Status status = exchange->handshake(cluster_id, patience.next());
+    status = exchange->handshake(cluster_id, patience.next());
     if (exchange->timed_out()) return handshake_timed_out(name);
-    if (!exchange->hung_up() || exchange->is_refused() || hello == kHellosMax) return status;
+    if (status && version < kProtocolVersion && is_from_this_release(*exchange->welcome())) {
+      status = Error{"no handshake from the node at " + name + ": " + kDropped};
+    } else if (!exchange->hung_up() || exchange->is_refused()) {
+      break;
+    }
   }
+  return status;
 }
 
 /// Connects and completes the handshake. A caller with a token falls back to plain text if the node
@@ -88,12 +99,21 @@ Outcome request(std::shared_ptr<Exchange> connection, const Call& call,
 
 Result<Probed> probe_at(const std::string& name, const asio::ip::tcp::endpoint& endpoint,
                         Patience patience, const Security& security, const Probe& message) {
-  Exchange exchange(name, security, security.dials_tls());
-  if (const asio::error_code error = exchange.reach(endpoint, patience.next())) {
-    return Error{error.message()};
+  Result<Probed> probed = Error{kDropped};
+  for (const std::uint8_t version : kVersionsToTry) {
+    Exchange exchange(name, security, security.dials_tls(), version);
+    if (const asio::error_code error = exchange.reach(endpoint, patience.next())) {
+      return Error{error.message()};
+    }
+    if (Status secured = exchange.secure(patience.next()); !secured) return secured.error();
+    probed = exchange.probe(message, patience.next());
+    if (probed && version < kProtocolVersion && is_from_this_release(*probed)) {
+      probed = Error{kDropped};
+    } else if (!exchange.hung_up() || exchange.is_refused()) {
+      break;
+    }
   }
-  if (Status secured = exchange.secure(patience.next()); !secured) return secured.error();
-  return exchange.probe(message, patience.next());
+  return probed;
 }
 
 }  // namespace

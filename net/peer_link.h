@@ -116,7 +116,7 @@ class PeerLink : public ConnectionHandler, public std::enable_shared_from_this<P
       return connection_->send(message, queue_max);
     }
     const std::size_t before = backlog_.size();
-    encode(message, backlog_);
+    encode(message, backlog_, kPreviousProtocolVersion);
     if (backlog_.size() > queue_max) {
       backlog_.resize(before);
       return false;
@@ -140,7 +140,8 @@ class PeerLink : public ConnectionHandler, public std::enable_shared_from_this<P
   void resolved(Result<Endpoints> found);
   void resolved_late(Result<Endpoints> found);
   void connect_next();
-  void connected();
+  void connect(std::uint8_t version);
+  void connected(std::uint8_t version);
   void welcomed(const Welcome& welcome);
   void refused(const Refused& refused);
   void answered(Response response);
@@ -187,7 +188,7 @@ class PeerLink : public ConnectionHandler, public std::enable_shared_from_this<P
   /// The Hello that was sent in this attempt.
   Hello hello_;
 
-  /// Frames to send once the link is ready.
+  /// Raft messages to send once the link is ready, in the version that both releases read.
   std::string backlog_;
   std::shared_ptr<Connection> connection_;
   /// Number of bytes sent on earlier connections.

@@ -34,8 +34,17 @@ Session::Session(std::shared_ptr<TransportCore> core, asio::ip::tcp::socket sock
 void Session::on_frame(Frame frame) {
   if (core_->is_open()) {
     if (stage_ == Stage::kSilent) {
+      connection_->speak_as_heard();
+      const auto* hello = std::get_if<Hello>(&frame);
+      if (hello != nullptr && is_from_this_release(*hello) &&
+          connection_->version() < kProtocolVersion) {
+        // A lost connection has made the dialer take this node for the last release. Its next
+        // attempt begins with the newest version.
+        connection_->close();
+        return on_broken("the member has stepped down to an older protocol version by mistake");
+      }
       const Status allowed = core_->security().check_first_frame(connection_->channel(), frame);
-      if (!allowed && std::holds_alternative<Hello>(frame)) {
+      if (!allowed && hello != nullptr) {
         core_->note_mismatch(machine_ + " (" + allowed.error().message + ")");
       }
       if (!allowed) return refuse_unauthenticated(allowed.error().message, allowed.error().message);
@@ -166,7 +175,8 @@ Status Session::learn_rights(const ClientHello& hello) {
 
 void Session::take(const Probe& probe) {
   stage_ = Stage::kRefused;
-  if (const std::optional<Probed> answer = core_->probed(probe)) {
+  if (std::optional<Probed> answer = core_->probed(probe)) {
+    if (connection_->version() < kProtocolVersion) mark_as_this_release(*answer);
     connection_->send(*answer, kUnreadBytesMax);
   }
   connection_->finish(Clock::now() + Connection::kGoodbye);

@@ -20,6 +20,8 @@ inline constexpr LogFormat kSegmentsSince = 7;
 /// The format of the last release. A leader on older data activates it before it writes anything
 /// else. Old entries are still applied by their own rules.
 inline constexpr LogFormat kOldestWrittenLogFormat = 10;
-inline constexpr LogFormat kNewestLogFormat = 10;
+/// An idempotency key of a sequence belongs to its user.
+inline constexpr LogFormat kUsersOfKeysSince = 11;
+inline constexpr LogFormat kNewestLogFormat = 11;
 
 }  // namespace ticketd::raft

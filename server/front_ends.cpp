@@ -211,8 +211,8 @@ void FrontEnds::close(const std::function<void()>& closed) {
 }
 
 void FrontEnds::describe(net::MemberStatus& status) const {
-  if (!redis_) return;
-  status.counters_hash = redis_->options().counters.hash();
+  status.is_at_connection_limit = std::ranges::any_of(servers_, &serve::Server::is_at_limit);
+  if (redis_) status.counters_hash = redis_->options().counters.hash();
 }
 
 std::optional<std::uint16_t> FrontEnds::zookeeper_port() const {

@@ -54,7 +54,7 @@ class FrontEnds {
     allowed_round_trips_ = options.is_slow_request_given ? 0 : 2;
   }
 
-  /// Sets the field about Redis counters.
+  /// Sets the fields about Redis counters and client connections.
   void describe(net::MemberStatus& status) const;
 
   /// Unset if there is no port for ZooKeeper's clients.

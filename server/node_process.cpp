@@ -173,10 +173,9 @@ void NodeProcess::describe_certificates(net::MemberStatus& status) {
   status.certificate_misfits = redirects && clients && !covers_all_hosts(*clients, addresses);
   const bool is_alone =
       member_->replica().node().configuration().configuration.members().size() <= 1;
-  const bool is_rejected =
+  status.is_certificate_rejected =
       certificate_expiry_.is_any_premature(tls::now()) || (status.certificate_misfits && !is_alone);
-  status.certificate_end_s =
-      is_rejected ? net::kCertificateRejected : certificate_expiry_.earliest_s();
+  status.certificate_end_s = certificate_expiry_.earliest_s();
 }
 
 void NodeProcess::note_members() {

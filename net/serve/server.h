@@ -50,6 +50,8 @@ class Server : public Connection::Owner {
 
   /// Number of connections, including the ones that are being closed.
   std::size_t connections() const { return connections_.size(); }
+  /// Returns true if a new client must displace another one, or is refused.
+  bool is_at_limit() const { return connections_.size() >= limits_.connections; }
   /// Number of plain-text or TLS connections. A client that has sent nothing counts as plain text.
   std::size_t connections(Transport transport) const;
 

@@ -30,6 +30,7 @@ struct ChangeCall {
   /// How long the caller waits for the reply, in microseconds.
   std::uint64_t timeout_us = 0;
   std::optional<std::uint64_t> highest{};
+  std::uint64_t user = 0;
 
   bool operator==(const ChangeCall&) const = default;
 };
@@ -109,8 +110,6 @@ struct ServiceCall {
   std::string request;
   /// How long the caller waits for the reply, in microseconds.
   std::uint64_t timeout_us = 0;
-  /// The newest log format of the caller's release, which tells what replies it can decode.
-  raft::LogFormat newest_log_format = raft::kNewestLogFormat;
 
   bool operator==(const ServiceCall&) const = default;
 };
@@ -230,9 +229,6 @@ struct BackupReply {
   /// A chunk of at most kBackupPieceBytesMax. If total_bytes is 0, the snapshot file is still being
   /// created; retry later.
   raft::SnapshotChunk piece;
-  /// Part of the layout of protocol 9. The commands of 1.3.0 read a rate of tickets here, and this
-  /// value keeps them from estimating a distance with it.
-  std::uint64_t unused = ~std::uint64_t{0};
 
   bool operator==(const BackupReply&) const = default;
 };

@@ -13,25 +13,29 @@
 
 namespace ticketd::net {
 
-/// Appends the message to `out`, as a frame. Truncates human-readable text that is too long. Aborts
-/// the process if the message is invalid in any other way, that is, if decode() would reject it.
-void encode(const Hello& message, std::string& out);
-void encode(const ClientHello& message, std::string& out);
-void encode(const Welcome& message, std::string& out);
-void encode(const Refused& message, std::string& out);
-void encode(const Probe& message, std::string& out);
-void encode(const Probed& message, std::string& out);
-void encode(const raft::Message& message, std::string& out);
-void encode(const MemberStatus& message, std::string& out);
-void encode(const Request& message, std::string& out);
-void encode(const Response& message, std::string& out);
-void encode(const Frame& frame, std::string& out);
-/// Like encode(), in kFirstProtocolVersion. Use it only to tell a program that it is too old.
-void encode_for_any_release(const Refused& message, std::string& out);
+/// Appends the message to `out`, as a frame in the given protocol version. Truncates human-readable
+/// text that is too long. Aborts the process if the message is invalid in any other way, that is,
+/// if decode() would reject it.
+void encode(const Hello& message, std::string& out, std::uint8_t version = kProtocolVersion);
+void encode(const ClientHello& message, std::string& out, std::uint8_t version = kProtocolVersion);
+void encode(const Welcome& message, std::string& out, std::uint8_t version = kProtocolVersion);
+void encode(const Refused& message, std::string& out, std::uint8_t version = kProtocolVersion);
+void encode(const Probe& message, std::string& out, std::uint8_t version = kProtocolVersion);
+void encode(const Probed& message, std::string& out, std::uint8_t version = kProtocolVersion);
+void encode(const raft::Message& message, std::string& out,
+            std::uint8_t version = kProtocolVersion);
+void encode(const MemberStatus& message, std::string& out, std::uint8_t version = kProtocolVersion);
+void encode(const Request& message, std::string& out, std::uint8_t version = kProtocolVersion);
+void encode(const Response& message, std::string& out, std::uint8_t version = kProtocolVersion);
+void encode(const Frame& frame, std::string& out, std::uint8_t version = kProtocolVersion);
 
 /// Call this before encoding a call that contains user input. Fails if the call cannot be encoded.
 /// The error names the field.
-Status check(const Call& call);
+Status check(const Call& call, std::uint8_t version = kProtocolVersion);
+/// Returns the answer to give in place of the node at `address`, if that node speaks `version`, and
+/// only a newer version has this call. Requires a call that check() accepts in the newest version.
+std::optional<ErrorReply> refusal_if_too_new(const Call& call, std::uint8_t version,
+                                             const std::string& address);
 
 FrameType type_of(const Frame& frame);
 

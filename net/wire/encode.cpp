@@ -36,8 +36,7 @@ std::uint64_t number_in(const char* place, std::index_sequence<I...>) {
 
 /// Writes the payload first, because the header contains its length and checksum.
 template <class Message>
-void encode_message(const Message& message, std::string& out,
-                    std::uint8_t version = kProtocolVersion) {
+void encode_message(const Message& message, std::string& out, std::uint8_t version) {
   const std::size_t begin = out.size();
   out.append(kHeaderBytes, '\0');
   Writer writer(out, version);
@@ -60,36 +59,59 @@ void encode_message(const Message& message, std::string& out,
 
 }  // namespace
 
-void encode(const Hello& message, std::string& out) { encode_message(message, out); }
-void encode(const ClientHello& message, std::string& out) { encode_message(message, out); }
-void encode(const Welcome& message, std::string& out) { encode_message(message, out); }
-void encode(const Refused& message, std::string& out) { encode_message(message, out); }
-void encode(const Probe& message, std::string& out) { encode_message(message, out); }
-void encode(const Probed& message, std::string& out) { encode_message(message, out); }
-void encode(const MemberStatus& message, std::string& out) { encode_message(message, out); }
-void encode(const Request& message, std::string& out) { encode_message(message, out); }
-void encode(const Response& message, std::string& out) { encode_message(message, out); }
-
-void encode(const raft::Message& message, std::string& out) {
-  std::visit([&out](const auto& each) { encode_message(each, out); }, message);
+void encode(const Hello& message, std::string& out, std::uint8_t version) {
+  encode_message(message, out, version);
+}
+void encode(const ClientHello& message, std::string& out, std::uint8_t version) {
+  encode_message(message, out, version);
+}
+void encode(const Welcome& message, std::string& out, std::uint8_t version) {
+  encode_message(message, out, version);
+}
+void encode(const Refused& message, std::string& out, std::uint8_t version) {
+  encode_message(message, out, version);
+}
+void encode(const Probe& message, std::string& out, std::uint8_t version) {
+  encode_message(message, out, version);
+}
+void encode(const Probed& message, std::string& out, std::uint8_t version) {
+  encode_message(message, out, version);
+}
+void encode(const MemberStatus& message, std::string& out, std::uint8_t version) {
+  encode_message(message, out, version);
+}
+void encode(const Request& message, std::string& out, std::uint8_t version) {
+  encode_message(message, out, version);
+}
+void encode(const Response& message, std::string& out, std::uint8_t version) {
+  encode_message(message, out, version);
 }
 
-void encode(const Frame& frame, std::string& out) {
-  std::visit([&out](const auto& each) { encode(each, out); }, frame);
+void encode(const raft::Message& message, std::string& out, std::uint8_t version) {
+  std::visit([&out, version](const auto& each) { encode_message(each, out, version); }, message);
 }
 
-void encode_for_any_release(const Refused& message, std::string& out) {
-  encode_message(message, out, kFirstProtocolVersion);
+void encode(const Frame& frame, std::string& out, std::uint8_t version) {
+  std::visit([&out, version](const auto& each) { encode(each, out, version); }, frame);
 }
 
-Status check(const Call& call) {
+Status check(const Call& call, std::uint8_t version) {
   std::string bytes;
-  Writer writer(bytes);
+  Writer writer(bytes, version);
   writer.alternative("kind", call);
   if (!writer.ok()) {
     return Error{writer.fault()};
   }
   return {};
+}
+
+std::optional<ErrorReply> refusal_if_too_new(const Call& call, std::uint8_t version,
+                                             const std::string& address) {
+  if (version == kProtocolVersion || check(call, version)) return std::nullopt;
+  return ErrorReply{services::Reason::kRefused,
+                    "the node at " + address +
+                        " runs ticketd 1.3.0, which does not know this request: upgrade that node",
+                    ""};
 }
 
 FrameType type_of(const Frame& frame) {

@@ -12,9 +12,10 @@
 //   wire.list("name", values, max)     a list of messages, with its length
 //   wire.alternative("name", variant)  the index of the alternative (from 1), then its fields
 //   wire.require(condition, "why")     a condition between fields; a Reader fails if it is false
+//   wire.dropped("name", value)        a placeholder that only the last release's version has
 //
 // A field is inside `if (wire.since(VERSION))` if the last release sends its message in an earlier
-// version too.
+// version too. A call that the last release lacks has `wire.require(wire.since(VERSION), "why")`.
 #pragma once
 
 #include <cstddef>
@@ -108,6 +109,7 @@ void change_fields(A& wire, M& m) {
   wire("value", m.value);
   wire.text("key", m.key, ticket::kMaxKeyBytes);
   wire("highest", m.highest);
+  if (wire.since(10)) wire("user", m.user);
   wire.require(!m.highest || m.kind == ticket::Kind::kTake, "only a take may have a highest");
   wire.require(m.key.empty() || ticket::is_key(m.key), "key is not visible ASCII");
   wire.require(m.kind != ticket::Kind::kRaiseBeginning && m.kind != ticket::Kind::kCreate,
@@ -192,7 +194,7 @@ void fields(A& wire, M& m) {
   wire("service", m.service);
   wire.text("request", m.request, services::kMaxCallBytes);
   wire("timeout_us", m.timeout_us);
-  wire("newest_log_format", m.newest_log_format);
+  wire.dropped("newest_log_format", raft::kOldestWrittenLogFormat);
 }
 
 template <class A, Like<JoinCall> M>
@@ -293,7 +295,8 @@ void fields(A& wire, M& m) {
   wire.fixed("file_id", m.piece.file_id);
   wire("total_bytes", m.piece.total_bytes);
   wire("offset", m.piece.offset);
-  wire("unused", m.unused);
+  // This value keeps the commands of 1.3.0 from estimating a distance.
+  wire.dropped("tickets_per_second", ~std::uint64_t{0});
   wire.bytes("data", m.piece.data);
   wire.require(m.piece.data.size() <= kBackupPieceBytesMax,
                "the backup chunk is longer than 256 KiB");

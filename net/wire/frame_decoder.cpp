@@ -24,7 +24,7 @@ bool is_raft(FrameType type) {
 
 /// Returns true if a program of this release or the last one may send such a frame.
 bool is_current(std::uint8_t version, FrameType type) {
-  return version == kProtocolVersion ||
+  return version >= kPreviousProtocolVersion ||
          (version == kFirstProtocolVersion &&
           (is_raft(type) || type == FrameType::kRefused || type == FrameType::kMemberStatus));
 }
@@ -190,9 +190,9 @@ Status FrameDecoder::take(std::optional<Frame>& frame) {
                  " does not match: it was damaged in transit"};
   }
   // A report in the first version lacks most fields, and a complete one follows soon.
-  const std::uint8_t version = byte_at(bytes, kVersionOffset);
-  if (version != kFirstProtocolVersion || type != FrameType::kMemberStatus) {
-    if (Status status = decode(type, payload, version, frame); !status) {
+  version_ = byte_at(bytes, kVersionOffset);
+  if (version_ != kFirstProtocolVersion || type != FrameType::kMemberStatus) {
+    if (Status status = decode(type, payload, version_, frame); !status) {
       return status;
     }
   }

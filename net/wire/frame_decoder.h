@@ -56,6 +56,8 @@ class FrameDecoder {
   /// because the frame boundary is lost.
   Result<std::optional<Frame>> next();
 
+  /// The protocol version of the last complete frame.
+  std::uint8_t version() const { return version_; }
   /// Returns true if next() has failed because the other side is older than the last release.
   bool is_peer_outdated() const { return is_peer_outdated_; }
 
@@ -76,6 +78,7 @@ class FrameDecoder {
   std::size_t begin_ = 0;
   std::size_t end_ = 0;
   Expected expected_;
+  std::uint8_t version_ = 0;
   bool is_peer_outdated_ = false;
   std::optional<Error> fault_;
 };

@@ -125,4 +125,20 @@ struct Probed {
   bool operator==(const Probed&) const = default;
 };
 
+/// Returns true if the sender of this Hello or Welcome speaks kProtocolVersion.
+template <class Message>
+bool is_from_this_release(const Message& message) {
+  return message.newest_format > raft::kOldestWrittenLogFormat;
+}
+
+/// Probed has no `newest_format`. So if this release answers in kPreviousProtocolVersion, it puts
+/// this mark into the upper half of `process`.
+inline constexpr std::uint64_t kMarkOfThisRelease = 0x746b'7464;
+inline void mark_as_this_release(Probed& probed) {
+  probed.process = kMarkOfThisRelease << 32 | (probed.process & 0xffff'ffff);
+}
+inline bool is_from_this_release(const Probed& probed) {
+  return probed.process >> 32 == kMarkOfThisRelease;
+}
+
 }  // namespace ticketd::net

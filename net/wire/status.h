@@ -2,7 +2,6 @@
 #pragma once
 
 #include <algorithm>
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -74,10 +73,6 @@ struct FenceReport {
 };
 inline constexpr std::size_t kPrevailedOverMax = 256;
 
-/// The `certificate_end_s` of a member whose certificate is not valid yet, or does not match the
-/// host to which the other members redirect clients.
-inline constexpr std::uint64_t kCertificateRejected = 1;
-
 /// Sent to every member a few times a second.
 struct MemberStatus {
   raft::Index applied_index;
@@ -100,8 +95,6 @@ struct MemberStatus {
   /// Unix time of the last backup through any member, or 0 if it is not known. It is not stored on
   /// disk, so a restarted member learns it from the other members.
   std::uint64_t last_backup_s = 0;
-  /// Part of the layout of protocol 9. 1.3.0 sends statistics here.
-  std::array<std::uint64_t, 3> unused{};
   /// The sender's TLS settings. Unset if its transport has no TLS, as in the simulator.
   std::optional<TlsReport> tls{};
   /// Counts of the sender's answers to clients since it started.
@@ -109,15 +102,13 @@ struct MemberStatus {
   /// Fingerprint of the sender's access file: 8 hexadecimal digits, or "none" without such a file.
   std::string access{};
   /// Earliest expiration time of the sender's certificates, as Unix time. 0 if the sender has no
-  /// certificate. May be kCertificateRejected.
+  /// certificate.
   std::uint64_t certificate_end_s = 0;
   /// True if the sender's certificate does not match the host name that it advertises to clients.
   /// That alone stops no client, because the members may forward all requests.
   bool certificate_misfits = false;
   /// Fingerprint of the sender's --redis-counters. 0 if it has none.
   std::uint64_t counters_hash = 0;
-  /// Unused. Protocol 9 has this field, so remove it with the next version.
-  std::string mistaken_counter{};
   /// Unix time at which the sender last finished verifying all of its data. 0 if it never has.
   std::uint64_t verified_s = 0;
   /// The sender's --verify-interval. 0 if it never verifies its data.
@@ -147,6 +138,11 @@ struct MemberStatus {
   raft::Term doubted_term{};
   std::optional<FenceReport> fence{};
   bool is_stopping = false;
+  /// True if a certificate of the sender is not valid yet, or does not match the host to which the
+  /// other members redirect clients.
+  bool is_certificate_rejected = false;
+  /// True if a port of the sender has as many client connections as it accepts.
+  bool is_at_connection_limit = false;
 
   bool is_fenced() const { return fence && !fence->replacement.empty(); }
   const LinkReport* link_with(raft::MemberId member) const {
@@ -199,8 +195,6 @@ inline constexpr std::size_t kLocksShownMax = 20;
 struct ServiceStatus {
   std::uint8_t service = 0;
   std::string bytes;
-  /// The rest of `bytes`. Only release 1.3.0 splits them.
-  std::string added{};
 
   bool operator==(const ServiceStatus&) const = default;
 };
@@ -262,7 +256,7 @@ struct StatusReply {
   /// Returns an empty string if the service reports nothing.
   std::string status_of(std::uint8_t service) const {
     const auto found = std::ranges::find(services, service, &ServiceStatus::service);
-    return found == services.end() ? "" : found->bytes + found->added;
+    return found == services.end() ? "" : found->bytes;
   }
   bool operator==(const StatusReply&) const = default;
 };

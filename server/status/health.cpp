@@ -84,7 +84,7 @@ std::optional<Health> without_certificates(const StatusView& view) {
     if (!is_current(member, *view.leader)) continue;
     ++running;
     const std::uint64_t end_s = member.status->certificate_end_s;
-    if (end_s == net::kCertificateRejected) {
+    if (member.status->is_certificate_rejected) {
       faults.push_back(name_of(member) + " has a certificate that they reject");
     } else if (end_s != 0 && end_s <= view.node.time_s) {
       faults.push_back(name_of(member) + " has an expired certificate");

@@ -314,7 +314,7 @@ std::string certificate_text(const StatusView& view) {
   std::string text;
   for (const MemberRow& row : merged_members(view)) {
     const std::uint64_t end = row.status ? row.status->certificate_end_s : 0;
-    if (end <= net::kCertificateRejected || (first != 0 && first <= end)) continue;
+    if (end == 0 || (first != 0 && first <= end)) continue;
     first = end;
     text =
         "the first certificate expires at " + utc(end) + ", on node " + number(row.member.id.node);

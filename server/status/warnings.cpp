@@ -55,8 +55,7 @@ std::string backup_note(std::uint64_t last_s, std::uint64_t now_s) {
 std::string certificate_note(const std::string& node, const net::MemberStatus& status,
                              std::uint64_t now_s) {
   const std::uint64_t end_s = status.certificate_end_s;
-  if (end_s == net::kCertificateRejected) {
-    if (status.certificate_misfits) return {};
+  if (status.is_certificate_rejected && !status.certificate_misfits) {
     return "a certificate of node " + node + " is not valid yet: replace it, or set the clock";
   }
   if (end_s == 0 || end_s > now_s + kCertificateNearS) return {};
@@ -190,6 +189,11 @@ std::vector<std::string> warnings_of(const StatusView& view, std::uint64_t now_s
                       escaped(row.member.addresses.of("http")) +
                       ", but its certificate is for a different host: set --advertise to a host in "
                       "the certificate, or get a certificate for the advertised host");
+    }
+    if (row.status->is_at_connection_limit) {
+      notes.push_back("node " + node +
+                      " has reached its limit of client connections: close idle ones, use the "
+                      "other nodes too, or check its `ulimit -n`");
     }
     if (!row.status->version.empty()) versions[row.status->version].push_back(node);
     levels[to_string(row.status->durability)].push_back(node);

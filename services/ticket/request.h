@@ -39,6 +39,8 @@ struct Request {
   /// A number that the caller holds. The take is refused unless its first number is larger.
   /// Allowed only with kTake.
   std::optional<std::uint64_t> highest{};
+  /// The user to whom `key` belongs, as a hash of the name. 0 without a key or an access file.
+  std::uint64_t user = 0;
 
   bool operator==(const Request&) const = default;
 };

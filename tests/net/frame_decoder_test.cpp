@@ -100,7 +100,7 @@ TEST_CASE("an older version is refused, unless the last release sends that messa
       "Refused",         "MemberStatus",     "VoteRequest",      "VoteResponse",
       "AppendRequest",   "AppendResponse",   "HeartbeatRequest", "HeartbeatResponse",
       "SnapshotRequest", "SnapshotResponse", "TimeoutNowRequest"};
-  for (std::uint8_t version = 0; version < kProtocolVersion; ++version) {
+  for (std::uint8_t version = 0; version < kPreviousProtocolVersion; ++version) {
     for (const Sample& each : samples()) {
       CAPTURE(each.name);
       FrameDecoder decoder(Expected::kControl);
@@ -195,7 +195,7 @@ TEST_CASE("the decoder's buffer stays small, and shrinks again after a large fra
 TEST_CASE("a client may send the largest service call, and keeps no buffer of that size") {
   for (const std::size_t bytes : {kUsualRequestBytesMax, services::kMaxCallBytes}) {
     FrameDecoder decoder(Expected::kRequests);
-    decoder.feed(encoded(Request{~0ull, ServiceCall{'s', std::string(bytes, 'x'), ~0ull, 8}}));
+    decoder.feed(encoded(Request{~0ull, ServiceCall{'s', std::string(bytes, 'x'), ~0ull}}));
     CHECK(decoder.next()->has_value());
     CHECK_FALSE(decoder.next()->has_value());
     CHECK(decoder.capacity() == 0);

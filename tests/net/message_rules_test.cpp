@@ -120,21 +120,21 @@ TEST_CASE("an invalid change is refused by both the sender and the receiver") {
   }
   refused({Kind::kIncrement, "a", 0, "", 0}, "value is not in [1, 1000000]");
   refused({Kind::kRead, "a", 1, "", 0}, "a read must not have a value");
-  // The fields are id, kind, change, sequence, value, key, highest and timeout_us.
+  // The fields are id, kind, change, sequence, value, key, highest, user and timeout_us.
   const auto change = [](std::initializer_list<int> rest) {
     std::string payload = {5, 1};
     for (const int byte : rest) payload.push_back(static_cast<char>(byte));
     return fault(decode(FrameType::kRequest, payload));
   };
-  CHECK(change({1, 0, 1, 0, 0, 0}).empty());
-  CHECK(change({1, 0, 1, 0, 1, 7, 0}).empty());
-  CHECK(change({2, 0, 1, 0, 1, 7, 0}).find("only a take") != std::string::npos);
-  CHECK(change({0, 0, 1, 0, 0, 0}).find("change is 0") != std::string::npos);
-  CHECK(change({10, 0, 1, 0, 0, 0}).find("change is 10") != std::string::npos);
-  CHECK(change({1, 0, 0, 0, 0, 0}).find("value is not in") != std::string::npos);
-  CHECK(change({1, 0, 1, 1, 127, 0, 0}).find("key is not visible") != std::string::npos);
-  CHECK(change({3, 0, 0, 0, 0, 0}).find("unnamed sequence") != std::string::npos);
-  CHECK(change({3, 1, 'a', 1, 0, 0, 0}).find("a value or a key") != std::string::npos);
+  CHECK(change({1, 0, 1, 0, 0, 0, 0}).empty());
+  CHECK(change({1, 0, 1, 0, 1, 7, 0, 0}).empty());
+  CHECK(change({2, 0, 1, 0, 1, 7, 0, 0}).find("only a take") != std::string::npos);
+  CHECK(change({0, 0, 1, 0, 0, 0, 0}).find("change is 0") != std::string::npos);
+  CHECK(change({10, 0, 1, 0, 0, 0, 0}).find("change is 10") != std::string::npos);
+  CHECK(change({1, 0, 0, 0, 0, 0, 0}).find("value is not in") != std::string::npos);
+  CHECK(change({1, 0, 1, 1, 127, 0, 0, 0}).find("key is not visible") != std::string::npos);
+  CHECK(change({3, 0, 0, 0, 0, 0, 0}).find("unnamed sequence") != std::string::npos);
+  CHECK(change({3, 1, 'a', 1, 0, 0, 0, 0}).find("a value or a key") != std::string::npos);
 }
 
 TEST_CASE("a ForwardCall is refused if its requests are invalid or exceed one log entry") {

@@ -155,9 +155,9 @@ void BareSocket::write(std::string_view bytes) {
   socket_.non_blocking(true);
 }
 
-void BareSocket::write(const Frame& frame) {
+void BareSocket::write(const Frame& frame, std::uint8_t version) {
   std::string bytes;
-  encode(frame, bytes);
+  encode(frame, bytes, version);
   write(bytes);
 }
 

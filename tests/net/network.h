@@ -107,12 +107,14 @@ class BareSocket {
   static BareSocket dial(asio::io_context& loop, std::uint16_t port);
 
   void write(std::string_view bytes);
-  void write(const Frame& frame);
+  void write(const Frame& frame, std::uint8_t version = kProtocolVersion);
   void expect(Expected expected) { decoder_.expect(expected); }
   /// Reads the available data, up to `max` bytes. Never blocks.
   void read(std::size_t max = 1 << 20);
   /// Returns the next received frame, if any.
   std::optional<Frame> next();
+  /// The protocol version of the frame that next() has returned last.
+  std::uint8_t version() const { return decoder_.version(); }
   bool is_closed();
   std::size_t bytes_read() const { return bytes_read_; }
   void close() { socket_.close(); }

@@ -35,9 +35,9 @@ std::string file_name(std::string name) {
 }
 
 /// Encodes the frame as in a recorded file: version, type and payload.
-std::string recorded_form(const Frame& frame) {
+std::string recorded_form(const Frame& frame, std::uint8_t version = kProtocolVersion) {
   std::string bytes;
-  encode(frame, bytes);
+  encode(frame, bytes, version);
   return bytes.substr(kVersionOffset, 2) + bytes.substr(kHeaderBytes);
 }
 
@@ -68,6 +68,36 @@ TEST_CASE("the encoding of a message never changes within a protocol version") {
     CHECK_MESSAGE(read(file) == recorded_form(each.frame), "the layout of ", each.name,
                   " is not what it was: nodes of different builds would close their connections. "
                   "CONTRIBUTING.md says how to add a field to a peer message.");
+  }
+}
+
+TEST_CASE("in the last release's version, each of its messages keeps its layout") {
+  std::ptrdiff_t compared = 0;
+  const path folder = folder_of(kPreviousProtocolVersion);
+  for (const Sample& each : samples()) {
+    const path file = folder / file_name(each.name);
+    if (!std::filesystem::exists(file)) continue;
+    CAPTURE(each.name);
+    // The bytes differ in the placeholders, so compare what they mean.
+    const auto meaning = [&each](const std::string& bytes) {
+      const auto frame = decode(type_of(each.frame), bytes.substr(2), kPreviousProtocolVersion);
+      REQUIRE(frame);
+      return *frame;
+    };
+    CHECK(meaning(read(file)) == meaning(recorded_form(each.frame, kPreviousProtocolVersion)));
+    ++compared;
+  }
+  CHECK(compared == std::distance(std::filesystem::directory_iterator(folder), {}));
+}
+
+TEST_CASE("a call is refused in the last release's version exactly if that release lacks it") {
+  for (const Sample& each : samples()) {
+    const auto* request = std::get_if<Request>(&each.frame);
+    if (request == nullptr) continue;
+    CAPTURE(each.name);
+    CHECK(refusal_if_too_new(request->call, kPreviousProtocolVersion, "a:9000").has_value() !=
+          std::filesystem::exists(folder_of(kPreviousProtocolVersion) / file_name(each.name)));
+    CHECK(!refusal_if_too_new(request->call, kProtocolVersion, "a:9000"));
   }
 }
 

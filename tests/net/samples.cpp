@@ -47,14 +47,12 @@ MemberStatus member_status() {
           true,
           "0.1.0",
           1'700'000'000,
-          {3, 6'000, 7'000},
           TlsReport{tls::Mode::kPrefer, "ticketd-0a1b2c3d", true},
           {3, {40, 50, 6}},
           "5d3f2a10",
           1'800'000'000,
           true,
           0xc0ffee,
-          "invoices",
           1'700'000'100,
           86'400,
           3,
@@ -71,6 +69,8 @@ MemberStatus member_status() {
           Trouble::kNetwork,
           Term(7),
           std::nullopt,
+          true,
+          true,
           true};
 }
 
@@ -120,7 +120,7 @@ StatusReply status_reply() {
   m.locks[0].never_expires = true;
   m.majority_has_space = true;
   m.time_s = 1'798'000'000;
-  m.services = {{200, "\x2a", "\x2b"}};
+  m.services = {{200, "\x2a\x2b"}};
   return m;
 }
 
@@ -163,7 +163,7 @@ void add_calls(std::vector<Sample>& all) {
   const auto add = [&all](const std::string& name, Call call) {
     all.push_back({"Request " + name, Request{5, std::move(call)}});
   };
-  add("Change", ChangeCall{ticket::Kind::kTake, "orders", 17, "retry-1", 5'000'000, 41});
+  add("Change", ChangeCall{ticket::Kind::kTake, "orders", 17, "retry-1", 5'000'000, 41, 0xa11ce});
   add("Lookup", QueryCall{ticket::Lookup{{"orders", ""}}, true, 5'000'000});
   add("Listing", QueryCall{ticket::Listing{"or", "orders", 100}, false, 5'000'000});
   add("Status", StatusCall{});
@@ -173,11 +173,11 @@ void add_calls(std::vector<Sample>& all) {
   add("Transfer", TransferCall{raft::NodeId(2)});
   add("Leave", LeaveCall{});
   add("Upgrade", UpgradeCall{});
-  add("Service", ServiceCall{2, "count", 1'000'000, 8});
+  add("Service", ServiceCall{2, "count", 1'000'000});
   add("Backup", BackupCall{Index(190), raft::SnapshotId{Index(200), Term(5)}, 0xf1, 992, true});
   add("Overview", OverviewCall{});
   add("Forward", ForwardCall{{{.sequence = "orders", .times = 3, .highest = 41},
-                              {.value = 17, .key = "retry-1"}},
+                              {.value = 17, .key = "retry-1", .user = 0xa11ce}},
                              5'000'000,
                              CallId{0xa5, 12, Term(7)}});
 }
@@ -194,8 +194,7 @@ void add_replies(std::vector<Sample>& all) {
   add("Done", DoneReply{"removed member 2.40"});
   add("Error", ErrorReply{services::Reason::kNotLeader, "not the leader", "a:9000", false, true});
   add("Service", ServiceReply{"17"});
-  add("Backup",
-      BackupReply{{{Index(200), Term(5)}, 0xf1, 1000, 992, raft::Payload("the rest")}, 60});
+  add("Backup", BackupReply{{{Index(200), Term(5)}, 0xf1, 1000, 992, raft::Payload("the rest")}});
   add("Overview", OverviewReply{status_reply(), {{5, 0, 100, 0, 900}, {}}});
   add("Forward", ForwardReply{{ChangeReply{1000, 1, false, 3},
                                ErrorReply{services::Reason::kKeyReused, "reused", ""}}});

@@ -74,7 +74,8 @@ TEST_CASE("a message waits for the connection, but a report does not") {
 TEST_CASE("an older dialer is told to go through the last release, in a version that it reads") {
   asio::io_context loop;
   TestNode node(loop, 1);
-  for (std::uint8_t version = kFirstProtocolVersion; version < kProtocolVersion; ++version) {
+  for (std::uint8_t version = kFirstProtocolVersion; version < kPreviousProtocolVersion;
+       ++version) {
     for (const FrameType type : {FrameType::kHello, FrameType::kClientHello, FrameType::kProbe}) {
       BareSocket dialer = BareSocket::dial(loop, node.port());
       dialer.write(frame_in(version, type, ""));
@@ -82,22 +83,170 @@ TEST_CASE("an older dialer is told to go through the last release, in a version 
       REQUIRE(run_until(loop, [&] { return (answer = dialer.next()).has_value(); }));
       const Refused& refused = std::get<Refused>(*answer);
       CHECK(refused.message.ends_with(kUpgradeAdvice));
-      std::string first_version;
-      encode_for_any_release(refused, first_version);
-      CHECK(first_version[kVersionOffset] == 2);
-      CHECK(dialer.bytes_read() == first_version.size());
+      CHECK(dialer.version() == 2);
       CHECK(run_until(loop, [&] { return dialer.is_closed(); }));
     }
   }
 }
 
-void hang_up_on_hello(asio::io_context& loop, BareListener& listener) {
+Frame receive(asio::io_context& loop, BareSocket& socket) {
+  std::optional<Frame> frame;
+  REQUIRE(run_until(loop, [&] { return (frame = socket.next()).has_value(); }));
+  return *frame;
+}
+
+/// Accepts a connection, and reads its first frame.
+BareSocket accept_hello(asio::io_context& loop, BareListener& listener) {
   std::optional<BareSocket> dialer;
-  REQUIRE(run_until(loop, [&] {
-    if (!dialer) dialer = listener.accept();
-    return dialer && dialer->next().has_value();
-  }));
-  dialer->close();
+  REQUIRE(run_until(loop, [&] { return (dialer = listener.accept()).has_value(); }));
+  receive(loop, *dialer);
+  return *std::move(dialer);
+}
+
+/// Returns the version of the first frame.
+std::uint8_t hang_up_on_hello(asio::io_context& loop, BareListener& listener) {
+  return accept_hello(loop, listener).version();
+}
+
+/// Hangs up on the newest version, and welcomes the previous one.
+BareSocket welcome_as_last_release(asio::io_context& loop, BareListener& listener) {
+  CHECK(hang_up_on_hello(loop, listener) == kProtocolVersion);
+  BareSocket dialer = accept_hello(loop, listener);
+  CHECK(dialer.version() == kPreviousProtocolVersion);
+  dialer.write(Welcome{kCluster, member(2), raft::kOldestWrittenLogFormat, raft::Index(1)},
+               kPreviousProtocolVersion);
+  dialer.expect(Expected::kControl);
+  return dialer;
+}
+
+Outcome ask_at(std::uint16_t port, const Call& call) {
+  const Clock::time_point deadline = Clock::now() + std::chrono::seconds(10);
+  return ask(address_of(port), call, std::nullopt, deadline, deadline, Security(), deadline);
+}
+
+TEST_CASE("a member is spoken to in the version of its release, which may change at any time") {
+  asio::io_context loop;
+  BareListener listener(loop);
+  TestNode a(loop, 1);
+  a.transport().set_peers({{member(2), address_of(listener.port())}});
+  a.send(member(2), numbered(7));
+  bool is_first = true;
+  for (const bool is_upgraded : {false, true, false, false, true, true}) {
+    BareSocket peer =
+        is_upgraded ? *listener.welcome(loop, kWelcome) : welcome_as_last_release(loop, listener);
+    if (std::exchange(is_first, false)) {
+      CHECK(receive(loop, peer) == Frame(numbered(7)));
+      CHECK(peer.version() == kPreviousProtocolVersion);
+    }
+    REQUIRE(run_until(loop, [&] { return a.ready(); }));
+    a.transport().send(member(2), std::get<MemberStatus>(sample("MemberStatus")));
+    CHECK(std::holds_alternative<MemberStatus>(receive(loop, peer)));
+    CHECK(peer.version() == (is_upgraded ? kProtocolVersion : kPreviousProtocolVersion));
+    peer.close();
+    REQUIRE(run_until(loop, [&] { return a.ready(0); }));
+  }
+}
+
+TEST_CASE("a listener answers each first frame in the dialer's version") {
+  asio::io_context loop;
+  TestNode node(loop, 1);
+  node.transport().answer_probes([](const Probe&) { return Probed{}; });
+  for (const std::uint8_t version : {kPreviousProtocolVersion, kProtocolVersion}) {
+    Hello hello = node.hello();
+    if (version < kProtocolVersion) hello.newest_format = raft::kOldestWrittenLogFormat;
+    for (const Frame& first : {Frame(hello), Frame(ClientHello{}), Frame(Probe{})}) {
+      for (const bool refuses : {false, true}) {
+        node.refusal = refuses ? std::optional(Refused{}) : std::nullopt;
+        BareSocket dialer = BareSocket::dial(loop, node.port());
+        if (std::holds_alternative<Probe>(first)) dialer.expect(Expected::kProbeAnswer);
+        dialer.write(first, version);
+        const Frame answer = receive(loop, dialer);
+        CHECK(dialer.version() == version);
+        if (const auto* probed = std::get_if<Probed>(&answer)) {
+          CHECK(is_from_this_release(*probed) == (version < kProtocolVersion));
+        }
+      }
+    }
+  }
+}
+
+TEST_CASE("a Hello of this release in the previous version is neither heard nor answered") {
+  asio::io_context loop;
+  TestNode node(loop, 1);
+  BareSocket dialer = BareSocket::dial(loop, node.port());
+  dialer.write(node.hello(), kPreviousProtocolVersion);
+  REQUIRE(run_until(loop, [&] { return dialer.is_closed(); }));
+  CHECK(dialer.bytes_read() == 0);
+  CHECK(node.hellos.empty());
+}
+
+TEST_CASE("a probe accepts an answer in the previous version only from the last release") {
+  for (const bool is_this_release : {false, true}) {
+    asio::io_context loop;
+    BareListener listener(loop);
+    auto probed = std::async(std::launch::async, [address = address_of(listener.port())] {
+      return probe(address, Clock::now() + std::chrono::seconds(10), Security());
+    });
+    Probed answer;
+    answer.process = 9;
+    if (is_this_release) mark_as_this_release(answer);
+    CHECK(hang_up_on_hello(loop, listener) == kProtocolVersion);
+    accept_hello(loop, listener).write(answer, kPreviousProtocolVersion);
+    if (is_this_release) {
+      BareSocket dialer = accept_hello(loop, listener);
+      CHECK(dialer.version() == kProtocolVersion);
+      answer.process = 10;
+      dialer.write(answer);
+    }
+    CHECK(probed.get()->front().node->process == (is_this_release ? 10 : 9));
+  }
+}
+
+TEST_CASE("a command that has stepped down by mistake sends its call in the newest version") {
+  asio::io_context loop;
+  BareListener listener(loop);
+  auto called = std::async(std::launch::async, ask_at, listener.port(), StatusCall{});
+  const Welcome welcome{kCluster, member(2), raft::kNewestLogFormat, raft::Index(1)};
+  hang_up_on_hello(loop, listener);
+  accept_hello(loop, listener).write(welcome, kPreviousProtocolVersion);
+  BareSocket dialer = *listener.welcome(loop, welcome);
+  dialer.write(Response{std::get<Request>(receive(loop, dialer)).id, DoneReply{}});
+  CHECK(dialer.version() == kProtocolVersion);
+  CHECK(called.get().reply.ok());
+}
+
+TEST_CASE("each call of a member or a command reaches the last release, or is refused at once") {
+  for (const Sample& each : samples()) {
+    const auto* request = std::get_if<Request>(&each.frame);
+    if (request == nullptr) continue;
+    CAPTURE(each.name);
+    asio::io_context loop;
+    BareListener listener(loop);
+    const auto refusal =
+        refusal_if_too_new(request->call, kPreviousProtocolVersion, address_of(listener.port()));
+    const Reply expected = refusal ? Reply(*refusal) : Reply(DoneReply{"done"});
+    const auto serve = [&](BareSocket& peer) {
+      if (refusal) return;
+      peer.write(Response{std::get<Request>(receive(loop, peer)).id, expected}, peer.version());
+      CHECK(peer.version() == kPreviousProtocolVersion);
+    };
+
+    auto called = std::async(std::launch::async, ask_at, listener.port(), request->call);
+    BareSocket command = welcome_as_last_release(loop, listener);
+    serve(command);
+    CHECK(*called.get().reply == expected);
+
+    TestNode a(loop, 1);
+    a.transport().set_peers({{member(2), address_of(listener.port())}});
+    BareSocket peer = welcome_as_last_release(loop, listener);
+    REQUIRE(run_until(loop, [&] { return a.ready(); }));
+    std::optional<CallResult> result;
+    a.transport().call(member(2), request->call, 10'000'000,
+                       [&result](CallResult given) { result = std::move(given); });
+    serve(peer);
+    REQUIRE(run_until(loop, [&] { return result.has_value(); }));
+    CHECK(std::get<Reply>(*result) == expected);
+  }
 }
 
 TEST_CASE("if a member hangs up on the Hello, the reason names the release to go through") {
@@ -105,7 +254,8 @@ TEST_CASE("if a member hangs up on the Hello, the reason names the release to go
   BareListener listener(loop);
   TestNode a(loop, 1);
   a.transport().set_peers({{member(2), address_of(listener.port())}});
-  hang_up_on_hello(loop, listener);
+  CHECK(hang_up_on_hello(loop, listener) == kProtocolVersion);
+  CHECK(hang_up_on_hello(loop, listener) == kPreviousProtocolVersion);
   CHECK(run_until(loop, [&] {
     return a.transport().unreachable(member(2)).find(kUpgradeAdvice) != std::string::npos;
   }));
@@ -117,16 +267,15 @@ TEST_CASE("a member that has once sent a Welcome is not suspected of being older
   TestNode a(loop, 1);
   a.transport().set_peers({{member(2), address_of(listener.port())}});
   listener.welcome(loop, kWelcome)->close();
-  // The second Hello shows that the node has noticed the first failure.
-  hang_up_on_hello(loop, listener);
-  hang_up_on_hello(loop, listener);
+  // The third Hello shows that the node has noticed the failure of both versions.
+  for (int i = 0; i < 3; ++i) hang_up_on_hello(loop, listener);
   const std::string reason = a.transport().unreachable(member(2));
   CHECK(!reason.empty());
   CHECK(reason.find(kUpgradeAdvice) == std::string::npos);
 }
 
 TEST_CASE("a command survives dropped handshakes, and names the release if all are dropped") {
-  for (const int dropped : {1, 2, 3}) {
+  for (const int dropped : {1, 2, 3, 4}) {
     asio::io_context loop;
     BareListener listener(loop);
     auto called = std::async(std::launch::async, [address = address_of(listener.port())] {
@@ -134,10 +283,10 @@ TEST_CASE("a command survives dropped handshakes, and names the release if all a
       return ask(address, StatusCall{}, std::nullopt, deadline, deadline, Security(), deadline);
     });
     for (int i = 0; i < dropped; ++i) hang_up_on_hello(loop, listener);
-    if (dropped < 3) listener.welcome(loop, kWelcome)->close();
+    if (dropped < 4) listener.welcome(loop, kWelcome)->close();
     const std::string reason = called.get().reply.error().message;
-    CHECK(reason.starts_with("no reply") == (dropped < 3));
-    CHECK((reason.find(kUpgradeAdvice) != std::string::npos) == (dropped == 3));
+    CHECK(reason.starts_with("no reply") == (dropped < 4));
+    CHECK((reason.find(kUpgradeAdvice) != std::string::npos) == (dropped == 4));
   }
 }
 

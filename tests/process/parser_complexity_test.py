@@ -13,7 +13,6 @@ import resource
 import socket
 import time
 
-import releases
 from support import http_client, peer_client, redis_client, zookeeper_wire
 from support.figures import report
 from support.harness import SLOWDOWN, Cluster, ProcessTest, close_cleanly, main
@@ -67,7 +66,7 @@ def find_in_series(references):
     request_id, series_service, timeout_us, is_find = b"\1", b"s", varint(10**7), b"\x09"
     find = is_find + varint(len("a")) + b"a" + peer_list(references)
     call = bytes([SERVICE_CALL]) + series_service + varint(len(find)) + find + timeout_us
-    return peer_client.frame(REQUEST_FRAME, request_id + call + varint(releases.NEWEST_FORMAT))
+    return peer_client.frame(REQUEST_FRAME, request_id + call)
 
 
 # The columns: the name of the shape, the parser's limit in bytes, how the result must begin, and a

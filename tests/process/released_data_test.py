@@ -31,7 +31,7 @@ class DataTest(ProcessTest):
 
     def assert_all_features(self, node):
         """Uses features of each later log format, without `ticketd upgrade`."""
-        self.assertEqual(releases.NEWEST_FORMAT, node.status()["log_format"])
+        self.assertEqual(releases.LAST_FORMAT, node.status()["log_format"])
         self.assertRegex(put(node, "new"), "^200 ")
         self.assertEqual('200 {"numbers":["1","2"]}', post_batch(node, "new"))
         self.assert_exit(0, node.ticketd("series", "close", "new", "--last", 2, "--yes"))
@@ -48,7 +48,7 @@ class SingleNodes(DataTest):
                 with self.subTest(release=name, node=directory):
                     node = cluster.add(directory, directory=cluster.directory / directory)
                     self.assert_contents(node.rejoin(), contents)
-                    self.assertEqual(releases.NEWEST_FORMAT, node.status()["log_format"])
+                    self.assertEqual(releases.LAST_FORMAT, node.status()["log_format"])
                     node.kill()
                     self.assert_contents(node.rejoin(), contents)
                     self.assertEqual(0, node.stop())
@@ -169,7 +169,7 @@ class FullDisk(DataTest):
         contents["next"] += 1
         self.assertEqual(contents["next"], ticket(leader))
         self.assert_contents(leader, contents)
-        self.assertEqual(releases.NEWEST_FORMAT, leader.status()["log_format"])
+        self.assertEqual(releases.LAST_FORMAT, leader.status()["log_format"])
 
 
 class Disasters(DataTest):

@@ -11,8 +11,10 @@ from support.node import ROOT
 FOLDER = Path(__file__).parent / "released"
 # Names of the releases, oldest first. Each is the release's commit.
 NAMES = tuple((FOLDER / "commits").read_text("ascii").split())
-NEWEST_FORMAT = int(re.search(r"kNewestLogFormat = (\d+)",
-                              (ROOT / "raft/log_format.h").read_text("utf-8"))[1])
+_FORMATS = (ROOT / "raft/log_format.h").read_text("utf-8")
+NEWEST_FORMAT = int(re.search(r"kNewestLogFormat = (\d+)", _FORMATS)[1])
+# The log format of the last release. A leader activates it at once on older data.
+LAST_FORMAT = int(re.search(r"kOldestWrittenLogFormat = (\d+)", _FORMATS)[1])
 
 
 def last_program():

@@ -20,7 +20,8 @@ from support.series_takes import Takes, put
 from support.zookeeper_requests import Mode, Op
 from support.zookeeper_wire import Closed
 
-OLDER_VERSIONS = range(2, peer_client.VERSION)
+LAST_VERSION = peer_client.VERSION - 1
+OLDER_VERSIONS = range(2, LAST_VERSION)
 
 
 class Turns:
@@ -144,7 +145,7 @@ class RollingUpgrade(UpgradeTest):
             self.assertEqual(6, cluster.leader().status()["log_format"])
             new, = (node for node in cluster.running if node.program == TICKETD)
             self.assert_same_answers(cluster.lead(new), expected)
-            self.assertEqual(releases.NEWEST_FORMAT, new.status()["log_format"])
+            self.assertEqual(releases.LAST_FORMAT, new.status()["log_format"])
             for node in set(cluster.running) - {new}:
                 self.assert_same_answers(cluster.lead(node), expected)
                 wait_served()
@@ -167,7 +168,8 @@ class RollingUpgrade(UpgradeTest):
         away = cluster[3]
         self.assertEqual(0, away.stop())
         behind = cluster.leader().status()["last_index"]
-        with Pump(cluster, [f"{number:08}".encode().ljust(200, b"x") for number in range(500)]):
+        names = [f"{number:08}".encode().ljust(200, b"x") for number in range(500)]
+        with Pump(cluster, names, LAST_VERSION):
             wait_until(lambda: cluster.leader().status()["compacted_index"] > behind,
                        f"compaction past {behind}", 60)
         away.program = receiving_program
@@ -182,14 +184,17 @@ class Commands(UpgradeTest):
             with self.subTest(nodes=nodes_program):
                 cluster = self.new_cluster()
                 leader, follower = cluster.add(1), cluster.add(2)
+                leader.program = old  # so that the cluster has a log format that both can read
+                self.assertEqual(0, leader.start().stop())
                 leader.program = follower.program = nodes_program
-                follower.join(leader.start())
+                follower.join(leader.rejoin())
                 self.check_commands(follower, program)
                 joining = cluster.add(3)
                 joining.program = program
                 self.assertEqual(1, ticket(joining.join(follower)))
                 self.assert_exit(0, ticketd("leave", "--path", joining.directory, program=program))
                 cluster.wait_voters(1, 2)
+                self.assert_exit(0, follower.ticketd("upgrade", program=program))
 
     def check_commands(self, node, program):
         for name, text in (("counters", "moved\t41\n"), ("old", "reference,number\nx,1\n"),
@@ -205,7 +210,7 @@ class Commands(UpgradeTest):
                 ("series list bills --csv", 0, "4,4,"), ("series get none", 1, "no series"),
                 ("series close bills --last 4 --yes", 0, "SHA-256"),
                 ("series take bills d", 1, "closed"), ("lock job -- env", 0, "LOCK_NUMBER"),
-                ("status", 0, "1 declared"), ("backup saved", 0, ""), ("upgrade", 0, "already"),
+                ("status", 0, "1 declared"), ("backup saved", 0, ""),
                 ("transfer 2", 0, ""), ("status --check", 0, "healthy")):
             command, *arguments = words.split()
             answer = ticketd(command, "--peer", node.peer, *arguments, program=program,

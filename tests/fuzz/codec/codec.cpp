@@ -16,7 +16,8 @@ namespace {
 
 /// Returns `version` if it is supported, otherwise the newest version.
 std::uint8_t supported(std::uint8_t version) {
-  return version == kFirstProtocolVersion ? version : kProtocolVersion;
+  const bool is_older = version == kFirstProtocolVersion || version == kPreviousProtocolVersion;
+  return is_older ? version : kProtocolVersion;
 }
 
 void read(std::uint8_t version, FrameType type, std::string_view payload) {
@@ -28,12 +29,12 @@ void read(std::uint8_t version, FrameType type, std::string_view payload) {
   ENSURE(type_of(*frame) == type);
   // An accepted frame must survive a round trip through the encoder and the decoder.
   std::string written;
-  encode(*frame, written);
+  encode(*frame, written, version);
   const std::string_view bytes(written);
-  const Result<Frame> again = decode(type, bytes.substr(kHeaderBytes));
+  const Result<Frame> again = decode(type, bytes.substr(kHeaderBytes), version);
   ENSURE(again.ok());
   ENSURE(*again == *frame);
-  // Each frame has only one encoding.
+  // Each frame has only one encoding, apart from the placeholders of an earlier version.
   if (version == kProtocolVersion) ENSURE_EQ(bytes.substr(kHeaderBytes), payload);
 }
 

@@ -24,7 +24,9 @@ namespace {
 void correct_checksums(std::string& bytes) {
   for (std::size_t at = 0; at + kHeaderBytes <= bytes.size();) {
     char& written = bytes[at + kVersionOffset];
-    if (written != kFirstProtocolVersion) written = kProtocolVersion;
+    if (written != kFirstProtocolVersion && written != kPreviousProtocolVersion) {
+      written = kProtocolVersion;
+    }
     ByteReader in(std::string_view(bytes).substr(at + kVersionOffset));
     const std::uint8_t version = in.u8();
     const std::uint8_t type = in.u8();

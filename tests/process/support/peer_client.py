@@ -79,11 +79,12 @@ def varint(number):
     return bytes([*encoded, number])
 
 
-def take_request(request_id, name, count=1, timeout_us=5_000_000):
-    no_key = no_highest = varint(0)
-    call = (bytes([_TAKE]) + varint(len(name)) + name + varint(count) + no_key + no_highest +
-            varint(timeout_us))
-    return frame(_REQUEST, varint(request_id) + bytes([_CHANGE_CALL]) + call)
+def take_request(request_id, name, version):
+    count, no_key, no_highest, timeout_us = varint(1), varint(0), varint(0), varint(5_000_000)
+    no_user = varint(0) if version >= 10 else b""
+    call = (bytes([_TAKE]) + varint(len(name)) + name + count + no_key + no_highest + no_user +
+            timeout_us)
+    return frame(_REQUEST, varint(request_id) + bytes([_CHANGE_CALL]) + call, version)
 
 
 def announce_leaving(node):
@@ -102,9 +103,11 @@ class Pump:
     # Keeps every request id in one byte.
     WINDOW = 127
 
-    def __init__(self, cluster, names):
+    def __init__(self, cluster, names, version=VERSION):
         self._nodes = list(cluster.nodes.values())
-        self._frames = [take_request(number % 128, name) for number, name in enumerate(names)]
+        self._hello = frame(_CLIENT_HELLO, b"\0", version)
+        self._frames = [take_request(number % 128, name, version)
+                        for number, name in enumerate(names)]
         self._stopping = threading.Event()
         self._thread = threading.Thread(target=self._run, daemon=True)
         self.taken = 0
@@ -140,7 +143,7 @@ class Pump:
     def _converse(self, connection):
         """Sends requests until the server refuses one or closes the connection."""
         connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        connection.sendall(CLIENT_HELLO)
+        connection.sendall(self._hello)
         buffer, under_way, position, welcome = bytearray(), 0, 0, False
         while not self._stopping.is_set():
             if welcome and under_way <= self.WINDOW // 2:

@@ -45,23 +45,27 @@ TEST_CASE("a cluster with all voters up is healthy, and reports how many of them
 
 TEST_CASE("a cluster is not healthy if clients cannot connect to a running member") {
   constexpr std::uint64_t kTimeS = 1'000'000;
-  const std::pair<std::uint64_t, std::string> cases[] = {
-      {kTimeS, " has an expired certificate"},
-      {net::kCertificateRejected, " has a certificate that they reject"}};
-  for (const auto& [end_s, has] : cases) {
+  for (const bool is_rejected : {false, true}) {
+    const std::string has =
+        is_rejected ? " has a certificate that they reject" : " has an expired certificate";
+    const auto spoil = [is_rejected](net::MemberView& member) {
+      member.status->is_certificate_rejected = is_rejected;
+      member.status->certificate_end_s = is_rejected ? kTimeS + 1 : kTimeS;
+    };
     StatusView view = cluster_of(3);
     view.node.time_s = kTimeS;
     std::vector<net::MemberView>& members = view.leader->members;
     members[0].status->certificate_end_s = kTimeS + 1;
     members[0].status->certificate_misfits = true;
     CHECK(health_of(view).is_healthy());
-    members[1].status->certificate_end_s = end_s;
+    spoil(members[1]);
     CHECK(fault(view) == "some clients cannot connect: node 2" + has);
     members[1].member.voter = false;
     CHECK(health_of(view).level == Health::Level::kAtRisk);
     members[1].last_heard_us = kSilentUs;
     CHECK(health_of(view).is_healthy());
-    members[0].status->certificate_end_s = members[2].status->certificate_end_s = end_s;
+    spoil(members[0]);
+    spoil(members[2]);
     CHECK(fault(view).starts_with("clients cannot connect: node 1" + has));
     CHECK(health_of(view).level == Health::Level::kDown);
   }

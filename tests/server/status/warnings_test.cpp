@@ -174,9 +174,17 @@ TEST_CASE("a certificate is reported 14 days before it expires") {
   CHECK(ends(kNow) == Notes{"a certificate of node 2 expired 0 s ago: renew it"});
   CHECK(ends(kNow - 3 * kDay) == Notes{"a certificate of node 2 expired 3 d ago: renew it"});
   CHECK(status_text(view).find("on node 2\n") != std::string::npos);
-  CHECK(ends(net::kCertificateRejected) ==
+  change(view, 1, [](net::MemberView& each) { each.status->is_certificate_rejected = true; });
+  CHECK(ends(kNow + 90 * kDay) ==
         Notes{"a certificate of node 2 is not valid yet: replace it, or set the clock"});
-  CHECK(status_text(view).find("1970") == std::string::npos);
+}
+
+TEST_CASE("a member at its limit of client connections is reported") {
+  StatusView view = healthy();
+  change(view, 1, [](net::MemberView& each) { each.status->is_at_connection_limit = true; });
+  const Notes notes = warnings_of(view, kNow);
+  REQUIRE(notes.size() == 1);
+  CHECK(notes[0].starts_with("node 2 has reached its limit of client connections"));
 }
 
 TEST_CASE("a certificate that does not match the advertised host is reported") {
