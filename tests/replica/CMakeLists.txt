@@ -10,7 +10,7 @@ ticketd_test(replica GROUP replica SLOW_CASES
           replica_leader_calls_test.cpp replica_locks_test.cpp replica_members_test.cpp replica_operations_test.cpp replica_sequences_test.cpp
           replica_disk_reads_test.cpp replica_test.cpp replica_groups_test.cpp round_trips_test.cpp space_advice_test.cpp
           applier_test.cpp fence_test.cpp distance_test.cpp handover_test.cpp link_trial_test.cpp
-          replica_batches_test.cpp
+          replica_batches_test.cpp search_test.cpp
           machine_test.cpp reply_conversion_test.cpp slots_test.cpp standing_test.cpp verifier_test.cpp
   LINKS replica_fixture)
 

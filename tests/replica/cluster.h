@@ -79,7 +79,8 @@ class Cluster {
   raft::LogFormat oldest_written_format = raft::kOldestWrittenLogFormat;
   std::optional<raft::Micros> upgrade_after;
   raft::Micros verify_interval = 0;
-  raft::Micros search_time = 0;
+  /// The server's value.
+  raft::Micros search_time = 2'000'000;
   std::size_t verify_step_records = 256;
   std::size_t verify_step_bytes = 64 << 10;
   std::size_t applied_bytes_per_turn = ReplicaOptions().applied_bytes_per_turn;

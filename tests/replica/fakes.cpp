@@ -282,36 +282,68 @@ void FakeTransport::start(net::TransportEvents& events) {
   network_.listening[address_] = this;
 }
 
-std::optional<std::string> FakeTransport::address_of(raft::MemberId peer) const {
-  for (const net::Peer& known : peers_) {
-    if (known.id == peer) return known.address;
+void FakeTransport::set_peers(std::vector<net::Peer> peers) {
+  peers_ = std::move(peers);
+  const auto before = std::exchange(links_, {});
+  for (const net::Peer& peer : peers_) {
+    const auto known = before.find(peer.id);
+    if (known != before.end() && known->second->address == peer.address) {
+      links_.insert(*known);
+    } else {
+      links_.emplace(peer.id, std::make_shared<Link>(Link{peer.address}));
+      reach(peer.id, [](FakeTransport&) {});
+    }
   }
-  return std::nullopt;
+}
+
+bool FakeTransport::is_connected(raft::MemberId peer) const {
+  const auto found = links_.find(peer);
+  return found != links_.end() && found->second->is_connected;
+}
+
+bool FakeTransport::has_failed_to_dial(raft::MemberId peer, raft::Micros within) const {
+  const auto found = links_.find(peer);
+  if (found == links_.end() || !found->second->failed_dial_at) return false;
+  return network_.world().now() - *found->second->failed_dial_at <= within;
+}
+
+void FakeTransport::Link::fail(raft::Time sent, bool was_dial) {
+  if (accepted_at > sent) return;
+  is_connected = false;
+  if (was_dial && failed_dial_at < sent) failed_dial_at = sent;
 }
 
 bool FakeTransport::reach(raft::MemberId to, std::function<void(FakeTransport&)> deliver) {
-  const auto address = address_of(to);
-  if (!address) return false;
+  const auto found = links_.find(to);
+  if (found == links_.end()) return false;
   net::Hello hello = self_;
   hello.to = to;
   const raft::Micros delay =
       network_.delay + network_.distance(self_.from.node.value, to.node.value);
-  network_.world().after(delay, [&network = network_, from = address_, to = *address, hello,
+  network_.world().after(delay, [&network = network_, from = address_, link = found->second, hello,
+                                 sent = network_.world().now(), is_dial = !is_connected(to),
                                  deliver = std::move(deliver)] {
+    const auto fail = [link, sent, is_dial] { link->fail(sent, is_dial); };
+    const auto time_out = [&] { network.world().after(kDialTimeout, fail); };
     const auto sender = network.listening.find(from);
-    const auto receiver = network.listening.find(to);
-    if (sender == network.listening.end() || receiver == network.listening.end()) return;
-    if (!network.connected(hello.from.node, hello.to.node)) return;
+    const auto receiver = network.listening.find(link->address);
+    if (sender == network.listening.end()) return;
+    if (!network.connected(hello.from.node, hello.to.node)) return time_out();
+    if (receiver == network.listening.end()) return fail();
     FakeTransport& peer = *receiver->second;
     if (peer.freezer.is_frozen()) {
-      const bool is_connected = hello.cluster_id == peer.self_.cluster_id;
-      if (is_connected) peer.freezer.run([deliver, &peer] { deliver(peer); });
+      const bool is_member = hello.cluster_id == peer.self_.cluster_id;
+      if (is_member) peer.freezer.run([deliver, &peer] { deliver(peer); });
+      if (is_dial || !is_member) time_out();
       return;
     }
     if (const auto refused = peer.events_->check_hello(hello)) {
+      fail();
       if (sender->second->freezer.is_frozen()) return;  // its handshake times out
       return sender->second->events_->on_refused(hello.to, *refused);
     }
+    link->is_connected = true;
+    link->accepted_at = sent;
     deliver(peer);
   });
   return true;

@@ -231,18 +231,25 @@ class FakeNetwork {
   std::set<std::pair<raft::NodeId, raft::NodeId>> cut_links_;
 };
 
+/// Dials each new peer once. After that, each message to an unconnected peer is another attempt. An
+/// attempt fails at once if the peer refuses it or nothing listens. If the link is cut or the peer
+/// is frozen, it fails after kDialTimeout.
 class FakeTransport : public net::Transport {
  public:
+  /// A connection also breaks after this long on a link that is cut.
+  static constexpr raft::Micros kDialTimeout = raft::Options().election_timeout_max;
+
   FakeTransport(FakeNetwork& network, std::string address)
       : network_(network), address_(std::move(address)) {}
   ~FakeTransport() override;
 
   void start(net::TransportEvents& events);
   void set_self(net::Hello prototype) override { self_ = std::move(prototype); }
-  void set_peers(std::vector<net::Peer> peers) override { peers_ = std::move(peers); }
+  void set_peers(std::vector<net::Peer> peers) override;
   void send(const raft::Envelope& envelope) override;
   void send(raft::MemberId to, const net::MemberStatus& status) override;
-  bool is_connected(raft::MemberId /*peer*/) const override { return true; }
+  bool is_connected(raft::MemberId peer) const override;
+  bool has_failed_to_dial(raft::MemberId peer, raft::Micros within) const override;
   void call(raft::MemberId to, net::Call call, raft::Micros timeout,
             std::function<void(net::CallResult)> done) override;
   void close() override {}
@@ -252,15 +259,26 @@ class FakeTransport : public net::Transport {
   Freezer freezer;
 
  private:
+  struct Link {
+    /// Records that a message of that time was not accepted.
+    void fail(raft::Time sent, bool was_dial);
+
+    std::string address;
+    bool is_connected = false;
+    /// When the last accepted message was sent, and when the last failed attempt began.
+    std::optional<raft::Time> accepted_at{}, failed_dial_at{};
+  };
+
   /// Runs `deliver` on the peer, after a handshake, unless the peer cannot be reached.
   bool reach(raft::MemberId to, std::function<void(FakeTransport&)> deliver);
-  std::optional<std::string> address_of(raft::MemberId peer) const;
 
   FakeNetwork& network_;
   std::string address_;
   net::TransportEvents* events_ = nullptr;
   net::Hello self_;
   std::vector<net::Peer> peers_;
+  /// One for each peer. Messages in transit share the link, because they may outlive this object.
+  std::map<raft::MemberId, std::shared_ptr<Link>> links_;
 };
 
 }  // namespace ticketd::replica::testing

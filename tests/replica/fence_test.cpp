@@ -106,11 +106,10 @@ TEST_CASE_FIXTURE(TwoSites,
   for (const std::uint64_t id : kVoters) network.cut(raft::NodeId(id));
   SUBCASE("their processes have survived") {}
   SUBCASE("they have started before their network") { reboot_old_site(); }
-  network.listening.erase(at(kNew).address);
   world.run_for(9 * kSecond);
   REQUIRE(issues(kNew));
   network.heal();
-  world.after(3 * kSecond / 2, [this] { reboot(kNew); });
+  network.distance = [](std::uint64_t, std::uint64_t to) { return to == 4 ? 3 * kSecond / 2 : 0; };
   CHECK_FALSE(issues(old_leader()));
   CHECK(fenced() == 3);
 }
@@ -306,6 +305,11 @@ TEST_CASE_FIXTURE(TwoSites, "a cluster that cannot store another verdict still g
 
 TEST_CASE_FIXTURE(TwoSites,
                   "after a cold start, a leader waits for a member's search, but not long") {
+  // The learner accepts connections, but none of its own reports arrives.
+  crash(kNew);
+  network.heal();
+  network.distance = [](std::uint64_t from, std::uint64_t) { return from == 4 ? 99 * kSecond : 0; };
+  restart(4);
   for (const bool ends : {true, false}) {
     reboot_old_site();
     const std::uint64_t leader = old_leader();

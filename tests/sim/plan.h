@@ -133,6 +133,8 @@ struct Knobs {
   /// The options of all nodes, except for `self` and `seed`, which each node sets itself.
   raft::Options raft;
   Micros request_timeout = 5'000'000;
+  /// See replica::ReplicaOptions. This is the server's value.
+  Micros search_time = 2'000'000;
   std::uint64_t key_age_us = 3'600'000'000;
   std::uint64_t keys_max = 1'000'000;
 

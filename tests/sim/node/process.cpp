@@ -184,6 +184,7 @@ void Process::make_member() {
   options.cluster_id = durable_->identity.cluster_id;
   options.addresses = addresses();
   options.request_timeout = simulation_.knobs.request_timeout;
+  options.search_time = simulation_.knobs.search_time;
   options.durability = simulation_.knobs.durability;
   options.processor_us = [this] { return jumped_; };  // only pauses count as starvation
   options.version = "simulated";

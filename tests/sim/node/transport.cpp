@@ -102,6 +102,7 @@ Micros SimulatedTransport::round_trip_to(const std::string& address) const {
 }
 
 void SimulatedTransport::dial(Link& link) {
+  link.dialed_at = process_.local_now();
   const auto session = simulation_.network.dial(process_, link.peer.address, link.peer.id);
   if (!session) {
     // Nothing listens at the address, so the peer counts as dead once its machine has said so.
@@ -140,6 +141,7 @@ void SimulatedTransport::watch(const Link& link) {
 void SimulatedTransport::attempt_failed(Link& link) {
   const Micros longest = dial_timeout() / 2;
   link.backlog.clear();
+  link.failed_dial_at = link.dialed_at;
   link.backoff = std::min(std::max(2 * link.backoff, kFirstBackoff), longest);
   link.state = Link::State::kWaiting;
   link.until = simulation_.events.now() + link.backoff / 2 +
@@ -149,6 +151,13 @@ void SimulatedTransport::attempt_failed(Link& link) {
     link.lost_at.reset();
     later([this, peer = link.peer.id] { lost(peer); });
   }
+}
+
+bool SimulatedTransport::has_failed_to_dial(raft::MemberId peer, Micros within) const {
+  return std::ranges::any_of(links_, [&](const Link& each) {
+    return each.peer.id == peer && each.failed_dial_at &&
+           process_.local_now() - *each.failed_dial_at <= within;
+  });
 }
 
 void SimulatedTransport::welcomed(SessionId session, const net::Welcome& welcome) {

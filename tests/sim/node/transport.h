@@ -44,6 +44,7 @@ class SimulatedTransport : public net::Transport {
   bool is_connected(raft::MemberId peer) const override;
   void call(raft::MemberId to, net::Call call, raft::Micros timeout,
             std::function<void(net::CallResult)> done) override;
+  bool has_failed_to_dial(raft::MemberId peer, raft::Micros within) const override;
   void close() override;
 
  private:
@@ -63,6 +64,8 @@ class SimulatedTransport : public net::Transport {
     /// In state kGreeting: when the attempt times out. In state kWaiting: when to dial again.
     Micros until = 0;
     Micros backoff = 0;
+    /// When the current attempt began, and the last one that failed, by the process's clock.
+    std::optional<raft::Time> dialed_at, failed_dial_at;
     /// The time at which the peer will count as dead unless it reconnects. Set when its last
     /// connection closes.
     std::optional<Micros> lost_at;

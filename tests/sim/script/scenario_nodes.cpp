@@ -38,6 +38,7 @@ Knobs knobs_of(Arguments& arguments) {
     knobs.clock_origin = kMillisecondsWrap - 2'000'000;
   }
   knobs.dial_timeout = kDialTimeout;
+  knobs.search_time = 0;  // scenarios cut links before the first reports have arrived
   knobs.restarts_crashed = false;
   return knobs;
 }
