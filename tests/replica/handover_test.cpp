@@ -167,6 +167,27 @@ TEST_CASE("a leader rests equally long after any trouble of its machine") {
   }
 }
 
+TEST_CASE("a leader waits for a voter that rests after the same trouble, but not if it is gone") {
+  enum class Fate : std::uint8_t { kRuns, kKilled, kLosesPower, kCutOff, kRestarts };
+  using enum Fate;
+  for (const Flaw trouble : {Flaw::kStarved, Flaw::kSlowReads}) {
+    for (const Fate fate : {kRuns, kKilled, kLosesPower, kCutOff, kRestarts}) {
+      INFO("trouble ", trouble, ", fate ", fate);
+      Handovers cluster;
+      cluster.hand_over_for(trouble);
+      REQUIRE(cluster.leader_after(kSecond / 2) == 2);
+      if (fate == kKilled || fate == kRestarts) cluster.kill(1);
+      if (fate == kLosesPower) cluster.crash(1);
+      if (fate == kCutOff) cluster.network.cut(raft::NodeId(1));
+      if (fate == kRestarts) cluster.restart(1);
+      cluster.world.run_for(2 * kSecond);
+      cluster.afflict(2, trouble);
+      if (trouble == Flaw::kSlowReads) cluster.take(2);
+      CHECK((cluster.leader_after(5 * kSecond) == 2) == (fate == kRuns));
+    }
+  }
+}
+
 TEST_CASE("a successor knows of the trouble at once, whenever the next report is due") {
   for (const raft::Micros offset : {raft::Micros{0}, kSecond / 10, kSecond / 5}) {
     Handovers cluster;
