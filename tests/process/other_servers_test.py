@@ -204,6 +204,36 @@ class ForeignData(ProcessTest):
                 self.assert_refused(author, node, "start", "--id", 1, extra)
             self.assert_refused(author, node, "--cluster", node.peer)
 
+    def test_a_list_without_an_open_cluster_does_not_hide_foreign_data(self):
+        cluster = self.new_cluster()
+        node, *others = (cluster.add(node_id) for node_id in (1, 2, 3))
+        write_go_data(node.directory)
+        # Keep the other nodes out of the files that must not change.
+        elsewhere = self.new_cluster().directory
+        for other in others:
+            other.directory = elsewhere / other.directory.name
+
+        def assert_refused_at_each_place():
+            for place in range(3):
+                peers = [other.peer for other in others]
+                peers.insert(place, node.peer)
+                self.assert_refused("tidwall", node, "--cluster", ",".join(peers),
+                                    "--found", "yes")
+
+        assert_refused_at_each_place()
+        listed = ",".join(each.peer for each in (node, *others))
+        for other in others:
+            other.rejoin("--cluster", listed, wait=False).wait_line("waiting for ")
+            assert_refused_at_each_place()
+
+    def test_one_open_member_on_the_list_lets_a_node_join_beside_foreign_files(self):
+        cluster = self.new_cluster(1)
+        node, absent = cluster.add(2), cluster.add(3)
+        self.assertEqual(1, ticket(cluster[1]))
+        write_go_data(node.directory)
+        node.rejoin("--cluster", f"{absent.peer},{node.peer},{cluster[1].peer}").wait_line(VOTER)
+        self.assertEqual(2, ticket(node))
+
     def test_a_start_line_notices_the_old_data_of_any_id(self):
         for old_id in ("1", "east"):
             node = GoNode(self.new_cluster(), 1)
