@@ -82,5 +82,7 @@ def build_java():
     (built / "Page.java").write_text(JAVA_PAGE % _code_of_page("java", "System.getenv"), "utf-8")
     output_of("javac", "-J-XX:TieredStopAtLevel=1", "-Xlint", "-Werror", "-d", built,
               *built.rglob("*.java"), DRIVERS / "IdsAndLocks.java")
-    java = ["java", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-cp", built]
+    # With fewer than three processors, the JDK bypasses its common pool of threads.
+    java = ["java", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-XX:ActiveProcessorCount=4",
+            "-cp", built]
     return Commands([*java, "IdsAndLocks"], [*java, "Page"])
