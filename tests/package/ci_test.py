@@ -17,7 +17,7 @@ REAL = (".ci/run", "CMakePresets.json", "cmake/Tests.cmake", "scripts/search", "
         "tests/process/support/packages.py", "tests/process/support/isolation.py",
         "tests/process/support/pace.py", "tests/run_cases.py")
 GATE_STEPS = ("demo", "setup", "last-release", "lint", "fault-run")
-FURTHER_STEPS = ("applications", "tryton", "jepsen", "planted-bugs")
+FURTHER_STEPS = ("applications", "tryton", "jepsen", "planted-bugs", "kubernetes")
 RECORD = """#!/bin/sh
 echo "${0##*/}" "$@" >>"$CALLS"
 [ "${0##*/}" != "$FAILING" ] || exit 1
