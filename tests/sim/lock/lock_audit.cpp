@@ -22,12 +22,6 @@ bool is_from_client(const lock::Request& request) {
          !std::holds_alternative<lock::Sweep>(request);
 }
 
-/// Omits Take::poll, which members drop while the log format is older.
-std::string identity_of(lock::Request request) {
-  if (auto* take = std::get_if<lock::Take>(&request)) take->poll = 0;
-  return lock::encode(request);
-}
-
 }  // namespace
 
 void LockAudit::committed(const services::Command& command) {
@@ -57,18 +51,18 @@ void LockAudit::record(const lock::Request& request, const lock::Outcome& outcom
   const bool is_refused_commit =
       std::holds_alternative<lock::Commit>(request) && outcome.verdict != Verdict::kDone;
   if (is_refused_commit || !is_from_client(request)) return;
-  Change& change = changes_[identity_of(request)];
+  Change& change = changes_[lock::encode(request)];
   change.outcomes.push_back(outcome);
   check_count(request, change);
 }
 
 void LockAudit::sent(const lock::Request& request) {
-  if (lock::is_change(request)) ++changes_[identity_of(request)].times_sent;
+  if (lock::is_change(request)) ++changes_[lock::encode(request)].times_sent;
 }
 
 void LockAudit::not_done(const lock::Request& request) {
   if (!lock::is_change(request)) return;
-  Change& change = changes_.at(identity_of(request));
+  Change& change = changes_.at(lock::encode(request));
   --change.times_sent;
   check_count(request, change);
 }
@@ -111,7 +105,7 @@ void LockAudit::check_change(const lock::Request& request, std::uint64_t committ
     return logged.index == outcome.index && logged.time_us == outcome.time_us &&
            logged.verdict == outcome.verdict && logged.locks == outcome.locks;
   };
-  const std::vector<lock::Outcome>& in_log = changes_.at(identity_of(request)).outcomes;
+  const std::vector<lock::Outcome>& in_log = changes_.at(lock::encode(request)).outcomes;
   if (std::ranges::any_of(in_log, explains)) return;
   const bool is_logged = !in_log.empty() && in_log.back().index > committed;
   fail("a lock request of kind ", request.index(), " is answered as of entry ", outcome.index,

@@ -146,9 +146,22 @@ void LockClients::take(Client& client) {
     const std::uint64_t wait_ms = random_.chance(1, 4) ? 0 : log_uniform(random_, 1, kWaitMsMax);
     lock::Take take{client.name, client.owner, client.ttl_ms, wait_ms, std::to_string(++last_id_)};
     if (client.ttl_ms % 2 == 0) take.poll = last_id_;  // half of the owners count their requests
+    if (take.poll != 0 && wait_ms != 0 && random_.chance(1, 3)) send_closed_poll(take);
     call.request = std::move(take);
   }
   ask_to_hold(client, std::move(call), client.ttl_ms);
+}
+
+/// Soon sends the poll that follows `take` to a random member, and closes it. That member then
+/// abandons the owner's place or lock, while the client may still believe the answer to `take`.
+void LockClients::send_closed_poll(lock::Take take) {
+  take.poll = ++last_id_;
+  const auto call = std::make_shared<LockCall>(LockCall{.request = take, .has_left = true});
+  simulation_.events.after(log_uniform(random_, 1, take.wait_ms * 500), [this, call] {
+    const auto& processes = simulation_.processes();
+    Process& process = *processes[random_.below(processes.size())];
+    if (process.up() && !is_stopped_) calls_.send(process, call);
+  });
 }
 
 /// Leaves the lock's queue. If the client was granted the lock in the meantime, it later repeats

@@ -48,6 +48,7 @@ class LockClients {
   std::string draw_name();
   void choose_lock(Client& client);
   void take(Client& client);
+  void send_closed_poll(lock::Take take);
   void leave(Client& client);
   void work(Client& client);
   void renew(Client& client);
