@@ -214,6 +214,7 @@ void draw_network(const Plan& plan, Knobs& knobs) {
   Random drains = stream(plan.seed, "drains");
   knobs.drain_permille = kDrains[drains.below(std::size(kDrains))];
   knobs.reports_disconnects = stream(plan.seed, "deaths").chance(3, 4);
+  knobs.copies_heartbeats = stream(plan.seed, "copies").chance(1, 2);
   Random breaks = stream(plan.seed, "breaks");
   if (plan.faults.has(Fault::kBreaks)) knobs.break_permille = permille(breaks, 10);
   constexpr unsigned kAbandons[] = {0, 500, 1'000};

@@ -149,6 +149,9 @@ struct Knobs {
   /// repeated these requests in the meantime.
   unsigned abandon_permille = 0;
   bool ordered = true;
+  /// If true, any frame on its way counts as congestion, so heartbeats get a copy on the bulk lane.
+  /// Simulated entries are too small to reach the server's limit.
+  bool copies_heartbeats = false;
   /// Share of connections that still deliver their frames after the sending process has died.
   unsigned drain_permille = 0;
   /// If true, nodes notice when a peer closes its last connection. If false, every crash acts like

@@ -28,7 +28,8 @@ void ElectionChecks::received(std::uint32_t process, const raft::Envelope& envel
                               raft::Term term, raft::Time now) {
   ProcessState& self = state(process);
   if (const auto* heartbeat = std::get_if<raft::HeartbeatRequest>(&envelope.message)) {
-    if (heartbeat->term >= term) self.contact = LeaderContact{envelope.from, heartbeat->term, now};
+    if (heartbeat->term < term || envelope.has_overtaken) return;
+    self.contact = LeaderContact{envelope.from, heartbeat->term, now};
   } else if (const auto* request = std::get_if<raft::VoteRequest>(&envelope.message)) {
     if (!request->leadership_transfer && has_live_leader(self, term, now)) return;
     raft::Term& newest = may_grant_[{process, envelope.from}];

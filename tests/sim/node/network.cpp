@@ -98,6 +98,11 @@ bool Network::has_connection_from(const Process& listener, raft::MemberId member
   });
 }
 
+bool Network::has_frames_in_transit(SessionId id) const {
+  return sessions_[id]->dialer_until > simulation_.events.now() ||
+         queues_.contains({id, Lane::kControl});
+}
+
 void Network::process_died(const Process& process) {
   forget_closed();
   for (const SessionId id : open_) {
@@ -311,7 +316,7 @@ void Network::arrive(std::uint32_t slot) {
   if (lane == Lane::kAnswers) {
     received_by_dialer(id, session, std::move(**frame));
   } else {
-    received_by_listener(id, session, std::move(**frame));
+    received_by_listener(id, session, lane, std::move(**frame));
   }
 }
 

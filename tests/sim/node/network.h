@@ -92,6 +92,8 @@ class Network {
   void closed_at_dialer(SessionId id);
   /// Returns true if the member has an open connection to the process.
   bool has_connection_from(const Process& listener, raft::MemberId member) const;
+  /// Returns true if a frame of the dialer has not arrived yet.
+  bool has_frames_in_transit(SessionId id) const;
   /// Ends all connections of the dead process. Frames in transit are either lost, or arrive before
   /// the other end sees the close. Both happen with a real kernel: it normally sends the remaining
   /// data, but resets a connection that has unread input. Client connections are always reset.
@@ -180,7 +182,7 @@ class Network {
   Micros draw_delay(std::uint32_t from);
   void record_fault(Fault fault, std::uint32_t sender);
   void damage(std::string& bytes);
-  void received_by_listener(SessionId id, Session& session, net::Frame&& frame);
+  void received_by_listener(SessionId id, Session& session, Lane lane, net::Frame&& frame);
   void received_by_dialer(SessionId id, Session& session, net::Frame&& frame);
   void greet(SessionId id, Session& session, const net::Hello& hello);
   void request(SessionId id, Session& session, net::Request request);

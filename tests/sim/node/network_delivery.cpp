@@ -21,7 +21,7 @@ bool reads(const Process& process, const raft::Message& message) {
 
 }  // namespace
 
-void Network::received_by_listener(SessionId id, Session& session, net::Frame&& frame) {
+void Network::received_by_listener(SessionId id, Session& session, Lane lane, net::Frame&& frame) {
   Process& listener = simulation_.process(session.listener);
   if (session.abandoned) {
     if (!std::holds_alternative<net::Request>(frame)) return;
@@ -32,7 +32,9 @@ void Network::received_by_listener(SessionId id, Session& session, net::Frame&& 
       close(id);
       return simulation_.operators.upgrade_outdated(listener);
     }
-    listener.transport().received({session.from, session.to, std::move(*message)});
+    const bool has_overtaken =
+        lane == Lane::kBulk && std::holds_alternative<raft::HeartbeatRequest>(*message);
+    listener.transport().received({session.from, session.to, std::move(*message), has_overtaken});
   } else if (const auto* status = std::get_if<net::MemberStatus>(&frame)) {
     if (status->space_low) simulation_.refusals.note_low_space();
     simulation_.upgrades.heard(listener, session.from, status->newest_format);

@@ -261,7 +261,17 @@ void SimulatedTransport::send(const raft::Envelope& envelope) {
   simulation_.election_checks.sent(process_.index(), envelope,
                                    process_.replica().node().configuration().configuration);
   const bool bulk = std::holds_alternative<raft::SnapshotRequest>(envelope.message);
+  const bool needs_copy = simulation_.knobs.copies_heartbeats &&
+                          std::holds_alternative<raft::HeartbeatRequest>(envelope.message) &&
+                          is_congested(envelope.to);
   send(envelope.to, bulk ? Lane::kBulk : Lane::kControl, envelope.message);
+  if (needs_copy) send(envelope.to, Lane::kBulk, envelope.message);
+}
+
+bool SimulatedTransport::is_congested(raft::MemberId peer) {
+  const Link* link = find(peer);
+  return link != nullptr && link->state == Link::State::kReady &&
+         simulation_.network.has_frames_in_transit(link->session);
 }
 
 void SimulatedTransport::send(raft::MemberId to, const net::MemberStatus& status) {

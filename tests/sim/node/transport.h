@@ -89,6 +89,7 @@ class SimulatedTransport : public net::Transport {
   void watch(const Link& link);
   void attempt_failed(Link& link);
   bool is_stalled(Link& link);
+  bool is_congested(raft::MemberId peer);
   void fail(std::vector<Pending> pending);
   void fail_later(std::function<void(net::CallResult)> done, net::CallFailure why);
   void later(std::function<void()> action);
