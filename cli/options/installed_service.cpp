@@ -54,12 +54,13 @@ std::optional<User> user_of(const Directory& directory) {
   return User{user->pw_name, user->pw_uid, user->pw_gid};
 }
 
-bool is_closed(const std::string& path, int right) {
+/// `right` is R_OK or X_OK. Returns false if the path does not exist.
+bool is_denied(const std::string& path, int right) {
   return ::faccessat(AT_FDCWD, path.c_str(), right, AT_EACCESS) != 0 && errno == EACCES;
 }
 
 /// Returns a shell command that gives the user permission to read a file or to enter a directory.
-std::string mended(const std::string& path, const User& user, bool is_file) {
+std::string command_to_allow(const std::string& path, const User& user, bool is_file) {
   struct stat status {};
   const mode_t right = is_file ? S_IRGRP : S_IXGRP;
   const ::group* owners =
@@ -74,18 +75,19 @@ std::string mended(const std::string& path, const User& user, bool is_file) {
                  : "chmod a+x " + word;
 }
 
-Error closed(const std::string& what, const std::string& path, const User& user, bool is_file) {
+Error access_error(const std::string& what, const std::string& path, const User& user,
+                   bool is_file) {
   return Error{"the node runs as user " + user.name + ". That user cannot " + what + ": `" +
-               mended(path, user, is_file) + "`"};
+               command_to_allow(path, user, is_file) + "`"};
 }
 
 Status check_file(const std::string& file, const User& user) {
   for (std::size_t end = file.find('/', 1); end != std::string::npos;
        end = file.find('/', end + 1)) {
     const std::string above = file.substr(0, end);
-    if (is_closed(above, X_OK)) return closed("enter " + above, above, user, false);
+    if (is_denied(above, X_OK)) return access_error("enter " + above, above, user, false);
   }
-  return is_closed(file, R_OK) ? closed("read " + file, file, user, true) : Status();
+  return is_denied(file, R_OK) ? access_error("read " + file, file, user, true) : Status();
 }
 
 }  // namespace
@@ -112,7 +114,7 @@ bool holds_node(const std::string& directory) {
   if (store::DirectoryLock::holder(directory) || store::is_half_restored(directory)) return true;
   const std::string journal = store::in_directory(directory, store::kJournalFile);
   const std::string database = store::in_directory(directory, store::kDatabaseFile);
-  if (is_closed(journal, R_OK) || is_closed(database, R_OK)) return true;
+  if (is_denied(journal, R_OK) || is_denied(database, R_OK)) return true;
   if (!store::holds_data(directory)) return false;
   const Result<store::File> file = store::File::open(journal, store::File::Mode::kRead);
   std::string beginning(8, '\0');

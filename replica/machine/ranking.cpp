@@ -69,8 +69,10 @@ Ranking::Ranking(const std::vector<Voter>& voters) {
   for (Ranked& each : ranked_) {
     for (const Ranked& rival : ranked_) {
       if ((rival.flaws & (kRests | kTroubled)) != 0) continue;
-      if (is_much_shorter(rival.now, each.now)) each.flaws |= kFar;
-      if (is_much_shorter(rival.once_all_run, each.once_all_run)) each.flaws |= kFarOnceAllRun;
+      if (is_much_shorter(rival.round_trip, each.round_trip)) each.flaws |= kFar;
+      if (is_much_shorter(rival.round_trip_once_all_run, each.round_trip_once_all_run)) {
+        each.flaws |= kFarOnceAllRun;
+      }
     }
   }
 }
@@ -83,7 +85,7 @@ Ranking::Ranked Ranking::find(raft::MemberId member) const {
 std::uint8_t Ranking::rank(raft::MemberId member) const { return find(member).flaws; }
 
 bool Ranking::is_much_nearer(raft::MemberId one, raft::MemberId other) const {
-  return is_much_shorter(find(one).now, find(other).now);
+  return is_much_shorter(find(one).round_trip, find(other).round_trip);
 }
 
 }  // namespace ticketd::replica

@@ -35,13 +35,16 @@ OpenSeries::OpenSeries(std::string_view its_name, StoredSeries record)
     : name(its_name), stored(std::move(record)), numbering(stored.definition, stored.earlier) {}
 
 Summary OpenSeries::summary(const Totals& totals) const {
-  const bool has_last = stored.highest && stored.last_period.empty() != numbering.has_periods();
+  // A Correct that removes the current period leaves its label empty, and `last` without meaning.
+  const bool is_period_known = numbering.has_periods() == !stored.last_period.empty();
+  const bool has_last_number = stored.highest.has_value() && is_period_known;
   return {.name = std::string(name),
           .definition = stored.definition,
           .counts = stored.counts,
           .last_period = stored.last_period,
-          .last_text =
-              has_last ? numbering.text(stored.last_period, stored.last, stored.last_imprint) : "",
+          .last_text = has_last_number
+                           ? numbering.text(stored.last_period, stored.last, stored.last_imprint)
+                           : "",
           .is_paused = stored.is_paused(totals),
           .is_paused_by_operator = stored.is_paused_by_operator,
           .earlier = stored.earlier,
@@ -199,12 +202,16 @@ std::optional<Outcome> OpenSeries::refuse_period_of_take(std::string_view period
       !state.may_have_between(link_key(id, takes[0]), link_key(id, takes[takes.size() - 1]))) {
     return {};
   }
+  // A batch has thousands of takes, so their keys share one buffer instead of a string each. The
+  // buffer is large enough, because the references are a part of takes.bytes().
   std::string memory(takes.size() * prefix.size() + takes.bytes().size(), '\0');
   std::vector<std::string_view> keys(takes.size());
   char* next = memory.data();
-  for (std::size_t i = 0; std::string_view & key : keys) {
-    char* const end = copy_bytes(takes.reference(i++), copy_bytes(prefix, next));
-    key = {std::exchange(next, end), end};
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    char* const begin = next;
+    next = copy_bytes(prefix, next);
+    next = copy_bytes(takes.reference(i), next);
+    keys[i] = {begin, next};
   }
   return state.select_possible(keys);
 }

@@ -7,6 +7,7 @@ To add a state, add a row to STATES and to TRANSITIONS."""
 import contextlib
 import itertools
 import logging
+from typing import NamedTuple
 from unittest import mock
 
 from support import claiming
@@ -14,17 +15,27 @@ from support.claiming import DATE, Job, claims, ticketd
 from support.harness import Cluster, ProcessTest, close_cleanly, main
 from support.postgres import Postgres
 
-# The steps that lead to each state. Then its claim, whether the job lists it, and its state in the
-# register.
-STATES = {"open": ("", None, False, "issued"),
-          "slow": ("wait", None, True, "issued"),
-          "used": ("commit", "used", False, "issued"),
-          "late": ("wait commit", "used", True, "issued"),
-          "unread": ("rollback", None, False, "issued"),
-          "waiting": ("rollback wait", None, True, "issued"),
-          "doubtful": ("rollback restart wait", "doubtful", True, "issued"),
-          "unsent": ("rollback fail", "void", True, "issued"),
-          "void": ("rollback settle", "void", False, "void")}
+
+class State(NamedTuple):
+    """What the database and the register show of a number, and the steps that lead there."""
+    steps: str
+    claim: str | None = None
+    is_unsettled: bool = False
+    in_register: str = "issued"
+
+    def shown(self):
+        return self.claim, self.is_unsettled, self.in_register
+
+
+STATES = {"open": State(""),
+          "slow": State("wait", is_unsettled=True),
+          "used": State("commit", claim="used"),
+          "late": State("wait commit", claim="used", is_unsettled=True),
+          "unread": State("rollback"),
+          "waiting": State("rollback wait", is_unsettled=True),
+          "doubtful": State("rollback restart wait", claim="doubtful", is_unsettled=True),
+          "unsent": State("rollback fail", claim="void", is_unsettled=True),
+          "void": State("rollback settle", claim="void", in_register="void")}
 # `wait` is a run of the job that still waits for another attempt. A dash is a refusal.
 TRANSITIONS = """
               wait      settle    keep  void  restart+settle
@@ -37,7 +48,10 @@ TRANSITIONS = """
     doubtful  doubtful  doubtful  used  void  doubtful
     unsent    void      void      used  void  void
     void      void      void      -     -     void"""
+# A place is one of the two series, and a period.
 PLACES = list(itertools.product((0, 1), "xy"))
+# How the transaction of a take ends.
+USED, UNCLAIMED = "commit", "rollback"
 DOWN = ticketd.Unavailable("down")
 
 
@@ -76,11 +90,11 @@ class TwinSeries(ProcessTest):
     def take(self, twin=0, period="x", **options):
         return claims.take(self.cursor, self.twins[twin], period=period, **options)
 
-    def post(self, outcomes, *place):
-        """Takes a number for each letter: c is committed, and r is rolled back."""
+    def post(self, outcomes, twin=0, period="x"):
+        """Takes a number for each outcome, in a transaction of its own."""
         for outcome in outcomes:
-            self.take(*place)
-            self.step("commit" if outcome == "c" else "rollback")
+            self.take(twin, period)
+            self.step(outcome)
 
     def settle(self, wait_seconds=0, **options):
         return self.job.settle([each.name for each in self.twins], wait_seconds, **options)
@@ -124,7 +138,7 @@ class Claims(TwinSeries):
             with self.noting(f"{operation} of a number that is {first}"):
                 self.begin_again()
                 self.assertEqual(["x-1", "x-1"], [self.take(twin, draft=1).text for twin in (0, 1)])
-                for step in STATES[first][0].split():
+                for step in STATES[first].steps.split():
                     self.step(step)
                 state = first
                 for _ in range(2):
@@ -134,10 +148,10 @@ class Claims(TwinSeries):
                         state = results[state][operation]
                         for step in operation.split("+"):
                             self.step(step)
-                    self.assertEqual(STATES[state][1:], self.state_of(1))
+                    self.assertEqual(STATES[state].shown(), self.state_of(1))
                 if operation in ("keep", "void"):
                     state = "void" if first == "unsent" else first
-                self.assertEqual(STATES[state][1:], self.state_of(0))
+                self.assertEqual(STATES[state].shown(), self.state_of(0))
 
     def test_only_the_same_series_draft_date_and_period_get_a_reference_again(self):
         draft = claims.Draft(0, DATE, "x")
@@ -200,8 +214,10 @@ class Claims(TwinSeries):
             self.assertEqual([], self.sql("""SELECT reference FROM ticketd.claims
                 WHERE state = 'used' AND reference <> ALL (%s)""", faster), position)
             return None
-        self.assertEqual(["x-2", "x-3"],
-                         next(filter(None, map(take_with_a_failure_at, itertools.count()))))
+        for position in itertools.count():
+            if numbers := take_with_a_failure_at(position):
+                self.assertEqual(["x-2", "x-3"], numbers)
+                break
 
     def test_a_failure_or_another_job_at_any_request_changes_no_result(self):
         ask, other = self.client.cluster.ask, Job(self.connect(), self.client)
@@ -224,8 +240,8 @@ class Claims(TwinSeries):
             for position in itertools.count():
                 self.begin_again()
                 for _ in range(2):
-                    self.post("rc", 0)
-                    self.post("cr", 1)
+                    self.post([UNCLAIMED, USED], twin=0)
+                    self.post([USED, UNCLAIMED], twin=1)
                     has_happened = settle_with(trouble, position)
                 self.settle()
                 self.assertEqual(["x-1 x-3", "x-2 x-4"], self.voids(), position)
@@ -235,10 +251,10 @@ class Claims(TwinSeries):
                     break
 
     def test_a_series_or_number_that_is_stuck_holds_up_no_later_one(self):
-        self.post("r")
+        self.post([UNCLAIMED])
         self.step("restart")
         claims.take(self.connect().cursor(), self.twins[0], period="x")
-        self.post("crr")
+        self.post([USED, UNCLAIMED, UNCLAIMED])
         closed = ticketd.errors.PeriodClosed({"status": 409})
         with mock.patch.object(ticketd.Series, "void", side_effect=[closed, "the next"]):
             report = self.job.settle(["missing"], 0)
@@ -246,24 +262,34 @@ class Claims(TwinSeries):
                                         len(report.voided)))
 
     def test_unclaimed_numbers_are_in_a_row_only_within_one_period_of_one_series(self):
-        for outcomes, is_sign in ((("rr", "rr", "rr", "rr"), False), (("rrcrr",), False),
-                                  (("rr", "ccrr", "ccrr", "ccccrr"), False),
-                                  (("r", "r", "r", "rrr"), True), (("rrr", "r", "r", "r"), True),
-                                  (("rcrrr", "crr", "crr"), True)):
+        """Three unclaimed numbers in a row are a sign of a restore, which makes all doubtful."""
+        one, two, three, used = [UNCLAIMED], 2 * [UNCLAIMED], 3 * [UNCLAIMED], [USED]
+        # Each case has the outcomes in each of PLACES, and says whether they are such a sign.
+        cases = {
+            "two in each place": ([two, two, two, two], False),
+            "a used number in between": ([two + used + two], False),
+            "numbers that continue in the next place":
+                ([two, 2 * used + two, 2 * used + two, 4 * used + two], False),
+            "three in the last place": ([one, one, one, three], True),
+            "three in the first place": ([three, one, one, one], True),
+            "three after a used number": ([one + used + three, used + two, used + two], True)}
+        for name, (outcomes_by_place, is_sign) in cases.items():
             self.begin_again()
-            for place, letters in zip(PLACES, outcomes):
-                self.post(letters[:-1], *place)
+            # The job reads the last number of each place in a later run than the others.
+            for place, outcomes in zip(PLACES, outcomes_by_place):
+                self.post(outcomes[:-1], *place)
             self.step("wait")
-            for place, letters in zip(PLACES, outcomes):
-                self.post(letters[-1], *place)
-            report, unclaimed = self.settle(in_a_row=3), "".join(outcomes).count("r")
-            self.assertEqual((0, unclaimed) if is_sign else (unclaimed, 0),
-                             (len(report.voided), len(report.doubtful)), outcomes)
+            for place, outcomes in zip(PLACES, outcomes_by_place):
+                self.post(outcomes[-1:], *place)
+            report = self.settle(in_a_row=3)
+            unclaimed = sum(outcomes.count(UNCLAIMED) for outcomes in outcomes_by_place)
+            self.assertEqual(0 if is_sign else unclaimed, len(report.voided), name)
+            self.assertEqual(unclaimed if is_sign else 0, len(report.doubtful), name)
 
     def test_a_lost_claim_is_noticed_each_time_and_in_each_place(self):
         for twin, period in PLACES + PLACES[-1:]:
             for place in PLACES:
-                self.post("c", *place)
+                self.post([USED], *place)
             lost = self.take(twin, period)
             self.step("commit")
             self.step("settle")
@@ -276,7 +302,7 @@ class Claims(TwinSeries):
 
     def test_a_register_that_differs_in_any_place_or_field_is_read_again(self):
         for place in PLACES:
-            self.post("rc", *place)
+            self.post([UNCLAIMED, USED], *place)
         self.settle()
         changes = ["last_void = 'unknown'", "last_void = last_line ->> 'reference'",
                    *(f"last_line = last_line || jsonb_build_object('{field}', 'x-9')"
@@ -309,13 +335,13 @@ class Claims(TwinSeries):
                 self.assertEqual([(day + days,)], self.sql("SELECT day FROM ticketd.application"))
 
     def test_a_time_in_the_future_does_not_make_a_number_wait_longer(self):
-        self.post("r")
+        self.post([UNCLAIMED])
         lines = [line._replace(time="2999-01-01T00:00:00Z") for line in self.twins[0].register()]
         with mock.patch.object(ticketd.Series, "register", return_value=lines):
             self.assertEqual(1, len(self.settle().voided))
 
     def test_no_missing_or_single_value_voids_more_than_was_named(self):
-        self.post("rrrrr")
+        self.post(5 * [UNCLAIMED])
         self.settle(wait_seconds=None)
         self.assertEqual(5, len(self.settle(in_a_row=None).doubtful))
         name = self.twins[0].name

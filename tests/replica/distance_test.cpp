@@ -12,59 +12,61 @@ namespace {
 
 /// Node 1 leads three members.
 struct Sites : Three {
+  static constexpr raft::Micros kMillisecond = 1'000;
+
   Sites() {
     world.run_for(2 * kSecond);
     REQUIRE(await_leader() == 1);
   }
   /// Puts the nodes on a line. The difference of two places is their round trip in milliseconds.
-  void place(const std::vector<raft::Micros>& places) {
-    network.distance = [places](std::uint64_t from, std::uint64_t to) {
-      const auto [low, high] = std::minmax(places[from - 1], places[to - 1]);
-      return (high - low) * 500;
+  void place(const std::vector<std::uint64_t>& places_ms) {
+    network.distance = [places_ms](std::uint64_t from, std::uint64_t to) {
+      const auto [low, high] = std::minmax(places_ms[from - 1], places_ms[to - 1]);
+      return (high - low) * kMillisecond / 2;
     };
   }
-  std::uint64_t leader_after(raft::Micros seconds) {
+  std::uint64_t leader_after(unsigned seconds) {
     world.run_for(seconds * kSecond);
     return await_leader();
   }
   /// Lets the time pass while long messages flow from one node to another.
-  void stream(std::uint64_t from, std::uint64_t to, raft::Micros seconds,
+  void stream(std::uint64_t from, std::uint64_t to, unsigned seconds,
               std::size_t bytes_each = 10'000) {
-    for (raft::Micros step = 0; step < 4 * seconds; ++step) {
+    for (unsigned step = 0; step < 4 * seconds; ++step) {
       at(to).replica->on_receiving(node(from).self(), bytes_each);
       world.run_for(kSecond / 4);
     }
   }
   const raft::Node& node(std::uint64_t id) { return at(id).replica->node(); }
   std::uint64_t reported_ms(std::uint64_t from, std::uint64_t to) {
-    return own_report(from).link_with(node(to).self())->round_trip_us.value() / 1'000;
+    return own_report(from).link_with(node(to).self())->round_trip_us.value() / kMillisecond;
   }
 };
 
 TEST_CASE_FIXTURE(Sites,
                   "round trips follow the network, and lengthen only the timeouts of far nodes") {
   const raft::Micros usual = node(1).options().election_timeout_max;
-  for (const raft::Micros far : {150U, 20U, 300U, 0U}) {
-    place({0, 0, far});
+  for (const std::uint64_t far_ms : {150U, 20U, 300U, 0U}) {
+    place({0, 0, far_ms});
     REQUIRE(leader_after(3) == 1);
-    CHECK(reported_ms(1, 3) == far);
-    CHECK(reported_ms(3, 2) == far);
+    CHECK(reported_ms(1, 3) == far_ms);
+    CHECK(reported_ms(3, 2) == far_ms);
     CHECK(reported_ms(1, 2) == 0);
     CHECK(node(1).election_timeout() == usual);
     CHECK(node(2).election_timeout() == usual);
-    CHECK((node(3).election_timeout() - usual) / 1'000 == 2 * far);
+    CHECK((node(3).election_timeout() - usual) / kMillisecond == 2 * far_ms);
   }
   place({0, 0, 100});
   crash(2);
   REQUIRE(leader_after(3) == 1);
-  CHECK((node(1).election_timeout() - usual) / 1'000 == 200);
+  CHECK((node(1).election_timeout() - usual) / kMillisecond == 200);
 }
 
 TEST_CASE("a leader hands over only to a voter that is much nearer to a majority" *
           doctest::test_suite("slow")) {
-  const auto leader_with = [](const std::vector<raft::Micros>& places) {
+  const auto leader_with = [](const std::vector<std::uint64_t>& places_ms) {
     Sites sites;
-    sites.place(places);
+    sites.place(places_ms);
     CHECK(sites.leader_after(3) == 1);
     const std::uint64_t leader = sites.leader_after(4);
     CHECK(sites.leader_after(20) == leader);
@@ -134,11 +136,11 @@ TEST_CASE_FIXTURE(Sites, "a deposed leader gets leadership back for its place on
     return from == 1 || to == 1 ? 25'000U : 50'000U;
   };
   REQUIRE(leader_after(5) == 1);
-  for (const raft::Micros rest : {3U, 6U, 12U}) {
+  for (const unsigned rest_s : {3U, 6U, 12U}) {
     network.cut(raft::NodeId(1));
     world.run_for(2 * kSecond);
     network.heal();
-    CHECK(leader_after(rest) != 1);
+    CHECK(leader_after(rest_s) != 1);
     REQUIRE(leader_after(4) == 1);
   }
 }
@@ -246,7 +248,7 @@ TEST_CASE("a pause doubles up to a limit, and starts over after a long time") {
   Backoff backoff(kSecond);
   raft::Time now;
   for (int round = 0; round < 2; ++round) {
-    for (const raft::Micros seconds : {1U, 2U, 4U, 8U, 16U, 16U}) {
+    for (const unsigned seconds : {1U, 2U, 4U, 8U, 16U, 16U}) {
       backoff.begin(now);
       now = now + seconds * kSecond;
       CHECK((backoff.lasts(now - 1) && !backoff.lasts(now)));
