@@ -9,6 +9,7 @@
 #include <thread>
 #include <utility>
 
+#include "base/thread_name.h"
 #include "net/client_exchange.h"
 #include "net/sockets.h"
 
@@ -139,7 +140,10 @@ Result<std::vector<ProbedAt>> probe(const std::string& address, Clock::time_poin
       node = probe_at(address, endpoint, patience, security, message);
     };
     try {
-      threads.emplace_back(ask_there);
+      threads.emplace_back([ask_there] {
+        name_this_thread("probe");
+        ask_there();
+      });
     } catch (const std::system_error&) {
       ask_there();
     }

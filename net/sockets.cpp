@@ -14,6 +14,8 @@
 #include <system_error>
 #include <thread>
 
+#include "base/thread_name.h"
+
 namespace ticketd::net {
 
 using asio::ip::tcp;
@@ -110,7 +112,10 @@ Result<Endpoints> resolve(const Address& address) {
 
 void resolve_on_thread(const Address& address, std::function<void(Result<Endpoints>)> done) {
   try {
-    std::thread([address, done] { done(resolve(address)); }).detach();
+    std::thread([address, done] {
+      name_this_thread("resolver");
+      done(resolve(address));
+    }).detach();
   } catch (const std::system_error& error) {
     done(Error{std::string("cannot start a thread to resolve a host name: ") + error.what()});
   }

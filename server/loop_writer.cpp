@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/thread_name.h"
 
 namespace ticketd::server {
 namespace {
@@ -23,7 +24,10 @@ LoopWriter::LoopWriter(asio::io_context& loop, Limits limits)
   if (timer_ < 0) {
     throw std::system_error(errno, std::generic_category(), "timerfd_create");
   }
-  standby_ = std::thread([this] { stand_by(); });
+  standby_ = std::thread([this] {
+    name_this_thread("standby");
+    stand_by();
+  });
 }
 
 LoopWriter::~LoopWriter() {

@@ -86,7 +86,7 @@ class LoopWriter final : public store::Executor {
   bool stopping_ = false;
   std::chrono::nanoseconds average_{0};
 
-  store::Worker worker_;
+  store::Worker worker_{"journal"};
   std::thread standby_;
 };
 

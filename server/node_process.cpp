@@ -6,6 +6,7 @@
 
 #include "base/log/log_event.h"
 #include "base/log/logger.h"
+#include "base/thread_name.h"
 #include "net/tls/validity.h"
 #include "replica/members/old_members.h"
 #include "server/join/admission.h"
@@ -89,6 +90,7 @@ void NodeProcess::run_aside(const std::function<void()>& job) {
   bool done = false;
   std::packaged_task<void()> task(job);
   std::thread thread([&] {
+    name_this_thread("admission");
     task();
     asio::post(context_, [&done] { done = true; });
   });

@@ -16,6 +16,7 @@
 
 #include "base/log/logger.h"
 #include "base/text/ascii.h"
+#include "base/thread_name.h"
 
 namespace ticketd::server {
 namespace {
@@ -83,6 +84,7 @@ std::jthread ServiceManager::keep_asking_for_time(std::chrono::microseconds limi
   if (!listens()) return {};
   const auto deadline = std::chrono::steady_clock::now() + limit;
   return std::jthread([this, deadline](const std::stop_token& stop) {
+    name_this_thread("systemd");
     std::mutex mutex;
     std::condition_variable_any stopped;
     std::unique_lock lock(mutex);

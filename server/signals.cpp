@@ -11,6 +11,7 @@
 #include "base/check.h"
 #include "base/log/log_event.h"
 #include "base/log/logger.h"
+#include "base/thread_name.h"
 #include "store/files/restart.h"
 
 namespace ticketd::server {
@@ -63,9 +64,10 @@ void hold_signals() {
 }
 
 Signals::Signals(Handlers handlers)
-    : handlers_(std::move(handlers)),
-      descriptor_(open_signal_descriptor()),
-      thread_([this] { listen(); }) {
+    : handlers_(std::move(handlers)), descriptor_(open_signal_descriptor()), thread_([this] {
+        name_this_thread("signals");
+        listen();
+      }) {
   // Wait for the thread to start. A fork() during its startup could leave a sanitizer's allocator
   // locked in the child.
   running_.wait();

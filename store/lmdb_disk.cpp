@@ -141,9 +141,9 @@ class Impl final : public LmdbDisk {
 
   // The executors are declared last, because their threads use all members above.
   std::unique_ptr<Executor> writer_;
-  Worker checkpointer_{true};
-  Worker reader_{true};
-  Worker prefetcher_{true};
+  Worker checkpointer_{"checkpoint", true};
+  Worker reader_{"reader", true};
+  Worker prefetcher_{"prefetcher", true};
 };
 
 Impl::Impl(DirectoryLock lock, DiskOptions options, Post post, const MakeWriter& make_writer,
@@ -152,7 +152,7 @@ Impl::Impl(DirectoryLock lock, DiskOptions options, Post post, const MakeWriter&
       options_(std::move(options)),
       faults_(std::move(faults)),
       store_(std::move(store)),
-      writer_(make_writer ? make_writer() : std::make_unique<Worker>()) {
+      writer_(make_writer ? make_writer() : std::make_unique<Worker>("journal")) {
   const Environment& environment = *store_->environment;
   unchecked_.emplace(environment, store_->tables, *store_->checkpointer, checkpointer_,
                      options_.path, options_.steps);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/thread_name.h"
 #include "store/files/durable.h"
 #include "store/files/restart.h"
 #include "store/lmdb/database.h"
@@ -35,9 +36,10 @@ void do_or_end(const Executor::Job& job) {
   }
 }
 
-Worker::Worker(bool reads_database) {
+Worker::Worker(const char* name, bool reads_database) {
   const SignalsBlocked blocked;  // the new thread inherits the signal mask
-  thread_ = std::thread([this, reads_database] {
+  thread_ = std::thread([this, name, reads_database] {
+    name_this_thread(name);
     std::optional<RestartOnCrash> guard;
     if (reads_database) guard.emplace();
     loop();

@@ -37,8 +37,9 @@ class Worker final : public Executor {
   /// Maximum number of pending jobs. Exceeding it is a programming error.
   static constexpr std::size_t kJobsMax = 1024;
 
-  /// If `reads_database` is set, jobs run with RestartOnCrash.
-  explicit Worker(bool reads_database = false);
+  /// `name` is a literal that names the thread. If `reads_database` is set, jobs run with
+  /// RestartOnCrash.
+  explicit Worker(const char* name, bool reads_database = false);
   /// Stops the worker.
   ~Worker() override;
   Worker(const Worker&) = delete;

@@ -13,6 +13,8 @@
 #include <string>
 #include <utility>
 
+#include "base/thread_name.h"
+
 namespace ticketd {
 namespace {
 
@@ -149,7 +151,10 @@ void LogWriter::Shared::write_batch() {
 
 LogWriter::LogWriter(int descriptor, LostNote lost_note)
     : shared_(std::make_shared<Shared>(descriptor, std::move(lost_note))),
-      thread_([shared = shared_] { shared->run(); }) {
+      thread_([shared = shared_] {
+        name_this_thread("log");
+        shared->run();
+      }) {
   // Wait until the thread is running. Starting a thread allocates memory, and under a sanitizer a
   // concurrent fork() would leave the allocator locked in the child.
   shared_->running.wait();

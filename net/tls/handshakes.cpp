@@ -4,6 +4,8 @@
 #include <system_error>
 #include <utility>
 
+#include "base/thread_name.h"
+
 namespace ticketd::tls {
 
 namespace {
@@ -36,7 +38,10 @@ void Handshakes::take(std::unique_ptr<Channel> channel, std::string received, Do
   changed_.notify_one();
   if (thread_.joinable()) return;
   try {
-    thread_ = std::thread([this] { work(); });
+    thread_ = std::thread([this] {
+      name_this_thread("handshakes");
+      work();
+    });
   } catch (const std::system_error&) {
     // The thread could not start. The job stays queued, and the next take() tries again.
   }

@@ -4,6 +4,7 @@
 #include <system_error>
 #include <utility>
 
+#include "base/thread_name.h"
 #include "net/exchange.h"
 
 namespace ticketd::server {
@@ -51,6 +52,7 @@ std::vector<replica::ProbeResult> probe_all(const std::vector<std::string>& list
   for (std::size_t i = 0; i < list.size(); ++i) {
     try {
       threads.emplace_back([&result = results[i], &address = list[i], &security, self] {
+        name_this_thread("probe");
         result = probe_one(address, security, self);
       });
     } catch (const std::system_error& error) {
@@ -86,6 +88,7 @@ void Prober::probe(const std::vector<std::string>& list) {
   if (thread_.joinable()) thread_.join();  // its results were posted already
   try {
     thread_ = std::jthread([this, list] {
+      name_this_thread("probe");
       asio::post(loop_, [this, results = probe_all(list, security_.now(), self_)] {
         if (stopped_) return;
         seen_(results);

@@ -5,11 +5,15 @@
 #include <utility>
 
 #include "base/log/logger.h"
+#include "base/thread_name.h"
 
 namespace ticketd::server {
 
 Reloads::Reloads(std::chrono::milliseconds interval)
-    : interval_(interval), thread_([this] { run(); }) {}
+    : interval_(interval), thread_([this] {
+        name_this_thread("reloads");
+        run();
+      }) {}
 
 Reloads::~Reloads() {
   {

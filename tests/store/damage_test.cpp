@@ -95,7 +95,7 @@ TEST_CASE_FIXTURE(Filled, "damage: the database is verified before the writer th
         **DirectoryLock::acquire(options.path, false), options, [](const auto&) {},
         [&]() -> std::unique_ptr<Executor> {
           ++writers;
-          return std::make_unique<Worker>();
+          return std::make_unique<Worker>("journal");
         });
   };
   CHECK(open().ok());

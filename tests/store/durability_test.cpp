@@ -85,7 +85,7 @@ class AlarmedWriter final : public Executor {
 
  private:
   std::vector<std::chrono::microseconds>& alarms_;
-  Worker worker_;
+  Worker worker_{"journal"};
 };
 
 /// Returns the header of the newest record in the journal, from any epoch.

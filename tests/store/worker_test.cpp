@@ -13,7 +13,7 @@ namespace ticketd::store::testing {
 TEST_CASE("worker threads block the signals that the main thread handles") {
   sigset_t here_before;
   REQUIRE(pthread_sigmask(SIG_SETMASK, nullptr, &here_before) == 0);
-  Worker worker;
+  Worker worker("test");
   sigset_t there;
   sigemptyset(&there);
   worker.run([&] { pthread_sigmask(SIG_SETMASK, nullptr, &there); });
@@ -33,7 +33,7 @@ TEST_CASE("a worker runs an alarm ahead of queued jobs only if the alarm is due"
   for (const auto& [delay, order] : cases) {
     std::string done;  // declared before the worker, which uses it until it stops
     std::promise<void> begin;
-    Worker worker;
+    Worker worker("test");
     worker.post([begun = begin.get_future().share()] { begun.wait(); });
     for (int i = 0; i < 3; ++i) {
       worker.post([&] { done += 'j'; });
