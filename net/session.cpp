@@ -58,7 +58,7 @@ void Session::on_receiving(std::size_t bytes) {
 }
 
 void Session::on_broken(const std::string& reason) {
-  logger::debug("the connection from {} ended: {}", connection_->remote(), reason);
+  LOG_DEBUG("the connection from {} ended: {}", connection_->remote(), reason);
   core_->ended(shared_from_this());
 }
 

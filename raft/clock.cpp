@@ -31,17 +31,21 @@ void Node::State::tick() {
 }
 
 void Node::State::tick_leader() {
+  using Why = decision::SteppedDown::Why;
   // If a leader cannot commit entries, it steps down, so that another node can take over.
   if (elapsed(majority_heard_at()) >= timeout_max()) {  // CheckQuorum
+    record_stepping_down(Why::kNoMajority);
     become_follower(current_term(), std::nullopt);
     return;
   }
   if (disk_hangs || disk_lags()) {
+    record_stepping_down(disk_hangs ? Why::kDiskHangs : Why::kDiskLags);
     left_for_disk_in = current_term();
     leave_leadership();
     return;
   }
   if (leading->transfer && now >= leading->transfer->gives_up_at) {
+    record_transfer(decision::Transferred::Step::kTimedOut, leading->transfer->target);
     leading->transfer.reset();
   }
   if (now >= leading->heartbeat_due) {
@@ -52,6 +56,7 @@ void Node::State::tick_leader() {
   }
   for (Progress& follower : leading->followers) {
     if (follower.snapshot.due && now >= *follower.snapshot.due) {
+      if (records) record(decision::Resent{decision::Resent::What::kSnapshot, follower.id});
       resend_chunk(follower);
     }
   }

@@ -50,6 +50,7 @@ void Node::State::count_refusal() {
 // time.
 void Node::State::suspect(MemberId member) {
   if (leader != member || distances.to(member).round_trip == 0) return;
+  if (records) record(decision::SuspectedLeader{member});
   election_timed_out();
   suspected = member;
 }
@@ -66,6 +67,7 @@ void Node::State::disconnected(MemberId member) {
     suspected.reset();
     fast_retry = 2 * step;
     hurry();
+    if (records) record(decision::LostLeader{member, std::max(election_due, now) - now});
     return count_votes();
   }
   if (leader != member) {
@@ -78,13 +80,17 @@ void Node::State::disconnected(MemberId member) {
   });
   fast_retry = 2 * step;
   election_due = now + static_cast<Micros>(before) * step;
+  if (records) record(decision::LostLeader{member, election_due - now});
 }
 
 void Node::State::election_timed_out() {
   suspected.reset();
+  std::optional<Obstacle> obstacle = obstacle_to_campaign();
+  if (!obstacle && hard.has_voted && !gate.is_durable(hard)) obstacle = Obstacle::kUnsavedVote;
+  if (records) record(decision::TimedOut{role, leader, elapsed(leader_heard_at), obstacle});
   if (role == Role::kCandidate && !gate.is_durable(hard) && !disk_hangs) {
     arm_election_timer();  // our vote requests are still waiting for the disk, so keep waiting
-  } else if (may_campaign() && (gate.is_durable(hard) || !hard.has_voted)) {
+  } else if (!obstacle) {
     become_pre_candidate();
   } else {
     become_follower(current_term(), std::nullopt);
@@ -95,14 +101,16 @@ void Node::State::election_timed_out() {
 // A server that is being removed may campaign until its removal is committed. It may be the only
 // server that can win: if no other server has the removal entry, this server has the longest log
 // and refuses to vote for them (thesis 4.2.2).
-bool Node::State::may_campaign() const {
+std::optional<Obstacle> Node::State::obstacle_to_campaign() const {
   const bool leaving = log.configuration().index > commit_index() &&
                        committed_configuration().configuration.is_voter(self());
   const bool is_stuck =
       disk_hangs || elapsed(gate.outstanding_since().value_or(now)) >= options.election_timeout_max;
-  if (is_stopping) return false;
-  return (configuration().is_voter(self()) || leaving) && !is_stuck &&
-         reception.install == SnapshotReception::Install::kNone;
+  if (is_stopping) return Obstacle::kStopping;
+  if (!configuration().is_voter(self()) && !leaving) return Obstacle::kNotVoter;
+  if (is_stuck) return Obstacle::kDiskStuck;
+  if (reception.install != SnapshotReception::Install::kNone) return Obstacle::kInstalling;
+  return std::nullopt;
 }
 
 bool Node::State::has_live_leader() const {
@@ -131,6 +139,9 @@ bool Node::State::election_won() const {
 
 void Node::State::count_votes() {
   if (role == Role::kPreCandidate && !suspected && election_won()) {
+    if (records) {
+      record(decision::Won{true, current_term() + 1, granted, configuration().voter_count()});
+    }
     become_candidate(false);
   } else if (role == Role::kCandidate && gate.is_durable(hard) && election_won()) {
     become_leader();
@@ -144,22 +155,30 @@ bool Node::State::yields_to(MemberId candidate, const VoteRequest& request) cons
   return has_newer_log || distances.precedes(candidate, self());
 }
 
-bool Node::State::grants(MemberId candidate, const VoteRequest& request) const {
+Ballot Node::State::judge(MemberId candidate, const VoteRequest& request) const {
   // A joining node that has not heard from its cluster cannot judge whether a candidate's log is up
   // to date.
-  if (configuration().empty() ||
-      !log.is_up_to_date(request.last_log_index, request.last_log_term)) {
-    return false;
-  }
+  if (configuration().empty()) return Ballot::kNoConfiguration;
+  if (!log.is_up_to_date(request.last_log_index, request.last_log_term)) return Ballot::kOlderLog;
   if (request.pre_vote) {
-    return request.term > current_term() && !has_live_leader();
+    if (request.term <= current_term()) return Ballot::kOldTerm;
+    return has_live_leader() ? Ballot::kHasLeader : Ballot::kGranted;
   }
   ENSURE_EQ(request.term, current_term());
-  return hard.has_voted ? hard.voted_for == candidate : !leader;
+  if (!hard.has_voted) return leader ? Ballot::kHasLeader : Ballot::kGranted;
+  return hard.voted_for == candidate ? Ballot::kGranted : Ballot::kVotedForAnother;
+}
+
+void Node::State::record_vote(MemberId candidate, const VoteRequest& request, Ballot ballot) {
+  if (!records) return;
+  record(
+      decision::Voted{candidate, request, ballot, hard, leader, log.last_index(), log.last_term()});
 }
 
 void Node::State::handle(MemberId from, const VoteRequest& request) {
-  const bool granted_now = grants(from, request);
+  const Ballot ballot = judge(from, request);
+  record_vote(from, request, ballot);
+  const bool granted_now = ballot == Ballot::kGranted;
   if (granted_now && !request.pre_vote) {
     // A real vote, unlike a pre-vote, postpones our own next campaign (thesis 9.6).
     if (role == Role::kPreCandidate) {
@@ -173,6 +192,7 @@ void Node::State::handle(MemberId from, const VoteRequest& request) {
     election_due = election_due + (std::max(margin(from), margin()) - margin());
   } else if (granted_now && role == Role::kPreCandidate && yields_to(from, request)) {
     // Otherwise both could win their pre-votes, and then split the votes.
+    if (records) record(decision::Yielded{from});
     become_follower(current_term(), std::nullopt);
     if (fast_retry) {
       arm_next_attempt();  // our own attempt is over, so schedule the next one
@@ -193,6 +213,7 @@ void Node::State::handle(MemberId from, const VoteResponse& response) {
   if (role != asked || response.term != asked_term || !knows(from)) {
     return;
   }
+  if (records) record(decision::CountedVote{from, response});
   if (!response.granted) {
     count_refusal();
     return;

@@ -77,6 +77,7 @@ void Node::State::handle(MemberId from, const HeartbeatResponse& response) {
   if (follower->state == ReplicationState::kReplicate && !follower->window.empty() &&
       elapsed(follower->changed_at) >= options.election_timeout_min + margin(from)) {
     // The follower is alive but does not answer the appends in flight.
+    if (records) record(decision::Resent{decision::Resent::What::kEntries, from});
     follower->become_probe(follower->match_index, now);
     follower->probe_empty = true;
   }

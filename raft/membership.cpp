@@ -259,6 +259,7 @@ void Node::State::configuration_committed() {
   if (leading->self_votes) {
     refresh_followers();
   } else {
+    record_stepping_down(decision::SteppedDown::Why::kNotVoter);
     leave_leadership();
   }
 }
@@ -267,6 +268,7 @@ void Node::State::leave_leadership() {
   // If a successor campaigns immediately, the cluster need not wait for an election timeout.
   for (const Progress* successor : successors()) {
     if (successor->match_index != log.last_index()) continue;
+    record_transfer(decision::Transferred::Step::kAskedToCampaign, successor->id);
     send(successor->id, TimeoutNowRequest{current_term()});
     break;
   }

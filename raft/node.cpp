@@ -212,6 +212,8 @@ void Node::recycle(Ready& ready) {
   ready.clear();
 }
 
+void Node::record_decisions(bool records) { state_->records = records; }
+
 MemberId Node::self() const { return state_->self(); }
 Role Node::role() const { return state_->role; }
 Term Node::current_term() const { return state_->current_term(); }

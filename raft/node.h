@@ -210,6 +210,8 @@ class Node {
   Ready take_ready();
   /// Empties a Ready that was carried out, and keeps some of its memory for later ones.
   void recycle(Ready& ready);
+  /// Turns Ready::decisions on or off. They are off at first, and change nothing else.
+  void record_decisions(bool records);
 
   // --- Views (references are valid until the next non-const call) --------------------------------
   MemberId self() const;

@@ -44,6 +44,7 @@ void Node::State::take_ready(Ready& ready) {
   ready.reads.swap(read_answers);
   ready.fetch_entries.swap(fetch_entries);
   ready.fetch_chunks.swap(fetch_chunks);
+  ready.decisions.swap(decisions);
 }
 
 Entries Node::State::take_committed() {

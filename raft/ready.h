@@ -4,6 +4,7 @@
 #include <optional>
 #include <vector>
 
+#include "raft/decision.h"
 #include "raft/message.h"
 #include "raft/storage.h"
 
@@ -39,8 +40,10 @@ struct Ready {
   /// The snapshot file is complete. Verify it, replace log and state with it, then call
   /// Node::installed() or Node::install_failed().
   std::optional<SnapshotId> install;
+  /// Empty unless Node::record_decisions() is on. Oldest first.
+  std::vector<Decision> decisions;
 
-  bool empty() const { return messages.empty() && nothing_but_messages(); }
+  bool empty() const { return messages.empty() && decisions.empty() && nothing_but_messages(); }
   bool nothing_but_messages() const {
     return !save && committed.empty() && reads.empty() && fetch_entries.empty() &&
            fetch_chunks.empty() && !stage && !install;
@@ -55,6 +58,7 @@ struct Ready {
     fetch_chunks.clear();
     stage.reset();
     install.reset();
+    decisions.clear();
   }
 };
 

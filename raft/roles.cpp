@@ -65,6 +65,7 @@ void Node::State::become_leader() {
   ENSURE(hard.has_voted && hard.voted_for == self());
   ENSURE(gate.is_durable(hard));
   ENSURE(reception.install == SnapshotReception::Install::kNone);
+  if (records) record(decision::Won{false, current_term(), granted, configuration().voter_count()});
   drop_reception();
   role = Role::kLeader;
   leader = self();
@@ -80,6 +81,10 @@ void Node::State::become_leader() {
   // no-op, those entries, reads and membership changes might have to wait for the next proposal of
   // a client.
   leading->first_index = append_entry(EntryType::kNoop, {});
+}
+
+void Node::State::record_stepping_down(decision::SteppedDown::Why why) {
+  if (records) record(decision::SteppedDown{why, elapsed(majority_heard_at())});
 }
 
 }  // namespace ticketd::raft

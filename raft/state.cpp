@@ -71,4 +71,6 @@ void Node::State::send(MemberId to, Message message, Index promised) {
   outbox.post(Envelope{self(), to, std::move(message)}, gate.needed(hard, promised));
 }
 
+void Node::State::record(Decision decision) { decisions.push_back(std::move(decision)); }
+
 }  // namespace ticketd::raft

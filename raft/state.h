@@ -172,6 +172,9 @@ struct Node::State {
   std::vector<FetchEntries> fetch_entries;
   std::vector<FetchChunk> fetch_chunks;
   ReadId last_read;
+  /// Test `records` before building a decision, so that it costs nothing while nobody reads it.
+  std::vector<Decision> decisions;
+  bool records = false;
 
   Term left_for_disk_in;        // see Node::left_for_disk()
   Term deposed_in;              // see Node::deposed_in()
@@ -200,12 +203,14 @@ struct Node::State {
   bool disk_lags() const;
   /// Sends a message once the term, the vote, and the log up to `promised` are durable.
   void send(MemberId to, Message message, Index promised = Index(0));
+  [[gnu::cold]] void record(Decision decision);
 
   // roles.cpp: all changes of role
   void become_follower(Term term, std::optional<MemberId> of_leader);
   void become_pre_candidate();
   void become_candidate(bool transfer);
   void become_leader();
+  void record_stepping_down(decision::SteppedDown::Why why);
 
   // election.cpp (Raft 5.2, 5.4.1; thesis 4.2.2, 4.2.3, 6.2, 9.6)
   void arm_election_timer();
@@ -219,13 +224,14 @@ struct Node::State {
   void election_timed_out();
   void suspect(MemberId member);
   void disconnected(MemberId member);
-  bool may_campaign() const;
+  std::optional<Obstacle> obstacle_to_campaign() const;
   bool has_live_leader() const;
   void request_votes(const VoteRequest& request);
   bool election_won() const;
   void count_votes();
   bool yields_to(MemberId candidate, const VoteRequest& request) const;
-  bool grants(MemberId candidate, const VoteRequest& request) const;
+  Ballot judge(MemberId candidate, const VoteRequest& request) const;
+  void record_vote(MemberId candidate, const VoteRequest& request, Ballot ballot);
   void handle(MemberId from, const VoteRequest& request);
   void handle(MemberId from, const VoteResponse& response);
 
@@ -314,6 +320,7 @@ struct Node::State {
   std::vector<const Progress*> successors() const;
   void replace_unfit_target();
   void push_transfer();
+  void record_transfer(decision::Transferred::Step step, MemberId target);
   void handle(MemberId from, const TimeoutNowRequest& request);
 
   // snapshot_send.cpp (Raft 7)

@@ -51,6 +51,7 @@ bool Node::State::meet_newer_term(MemberId from, const Message& message) {
       return true;  // a pre-vote only proposes a term, so do not adopt it
     }
     if (!request->leadership_transfer && has_live_leader()) {
+      record_vote(from, *request, Ballot::kHasLeader);
       return false;  // a removed or isolated member cannot depose a working leader
     }
   } else if (const auto* response = std::get_if<VoteResponse>(&message);
@@ -63,6 +64,7 @@ bool Node::State::meet_newer_term(MemberId from, const Message& message) {
   } else {
     new_leader = from;  // all remaining message types come from a leader
   }
+  if (records) record(decision::AdoptedTerm{from, term_of(message), role});
   become_follower(term_of(message), new_leader);
   return true;
 }
@@ -73,6 +75,7 @@ bool Node::State::meet_newer_term(MemberId from, const Message& message) {
 void Node::State::answer_older_term(MemberId from, const Message& message) {
   const Term term = current_term();
   if (const auto* vote = std::get_if<VoteRequest>(&message)) {
+    record_vote(from, *vote, Ballot::kOldTerm);
     send(from, VoteResponse{.term = term, .pre_vote = vote->pre_vote, .granted = false});
   } else if (const auto* append = std::get_if<AppendRequest>(&message)) {
     send(from, AppendResponse{.term = term,

@@ -8,6 +8,8 @@
 
 namespace ticketd::raft {
 
+using TransferStep = decision::Transferred::Step;
+
 Answer<MemberId> Node::State::transfer_leadership(std::optional<MemberId> target,
                                                   bool by_operator) {
   if (!leading) {
@@ -30,6 +32,7 @@ Answer<MemberId> Node::State::transfer_leadership(std::optional<MemberId> target
   }
   const Micros limit = options.election_timeout_max + margin(*target) + time_for_slow_votes();
   leading->transfer = Transfer{*target, now + limit, by_operator, to_anyone};
+  record_transfer(TransferStep::kBegun, *target);
   push_transfer();
   return *target;
 }
@@ -60,6 +63,7 @@ void Node::State::replace_unfit_target() {
   const auto best = successors();
   if (best.empty() || !is_fit(*best.front())) return;
   transfer.target = best.front()->id;
+  record_transfer(TransferStep::kNewTarget, transfer.target);
   push_transfer();
 }
 
@@ -72,17 +76,25 @@ void Node::State::push_transfer() {
   }
   const Progress* target = find_follower(leading->transfer->target);
   if (target == nullptr || !target->voter) {
+    record_transfer(TransferStep::kTargetGone, leading->transfer->target);
     leading->transfer.reset();
   } else if (target->match_index == log.last_index()) {
+    record_transfer(TransferStep::kAskedToCampaign, target->id);
     send(target->id, TimeoutNowRequest{current_term(), leading->transfer->by_operator});
   }
 }
 
-void Node::State::handle(MemberId, const TimeoutNowRequest& request) {
-  if (role != Role::kLeader && may_campaign()) {
-    become_candidate(true);
-    if (request.by_operator) appointed_in = current_term();
-  }
+void Node::State::record_transfer(TransferStep step, MemberId target) {
+  if (records) record(decision::Transferred{step, target});
+}
+
+void Node::State::handle(MemberId from, const TimeoutNowRequest& request) {
+  if (role == Role::kLeader) return;
+  const std::optional<Obstacle> obstacle = obstacle_to_campaign();
+  if (records) record(decision::AskedToLead{from, obstacle});
+  if (obstacle) return;
+  become_candidate(true);
+  if (request.by_operator) appointed_in = current_term();
 }
 
 }  // namespace ticketd::raft

@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "base/check.h"
+#include "base/log/logger.h"
 #include "net/wire/retry_rules.h"
 #include "services/service.h"
 
@@ -24,6 +25,11 @@ void set_timeout(net::Call& call, raft::Micros timeout) {
         if constexpr (requires { typed.timeout_us; }) typed.timeout_us = timeout;
       },
       call);
+}
+
+const char* call_name(const net::Call& call) {
+  return std::holds_alternative<net::ForwardCall>(call) ? "a forwarded change"
+                                                        : "a call to the leader";
 }
 
 constexpr const char* kAnswerLost = "the connection to the leader broke before the reply arrived";
@@ -258,6 +264,13 @@ void LeaderCalls::attempted(const std::shared_ptr<PendingCall>& pending, net::Re
   if (!repeats || context_.has_ended() || now >= pending->deadline || retries_.size() >= kMax) {
     return finish(*pending, std::move(reply));
   }
+  if (logger::is_debugging() && pending->logged_reason != error->message) {
+    pending->logged_reason = error->message;
+    logger::debug("retrying {}: {}; {}", call_name(pending->call), error->message,
+                  !is_unknown           ? "this attempt did nothing"
+                  : pending->idempotent ? "it is safe to do twice"
+                                        : "the same leader would recognize the copy");
+  }
   if (is_unknown) {
     pending->may_be_done = true;
     pending->has_lost_reply = is_lost;
@@ -284,6 +297,11 @@ void LeaderCalls::finish(const PendingCall& pending, net::Reply reply) {
   if (pending.may_be_done && pending.idempotent && forwarded != nullptr) {
     for (auto& answer : forwarded->answers) doubt(std::get_if<net::ErrorReply>(&answer));
   }
+  const auto* error = std::get_if<net::ErrorReply>(&reply);
+  if (error != nullptr && (error->code == Reason::kUnknown || error->code == Reason::kNoLeader)) {
+    LOG_DEBUG("giving up {}: {}; {}", call_name(pending.call), error->message,
+              error->code == Reason::kUnknown ? "it may have been done" : "it was not done");
+  }
   pending.done(std::move(reply));
 }
 
@@ -291,6 +309,7 @@ void LeaderCalls::expire(raft::Time now) {
   while (!searches_.empty() && searches_.front().deadline <= now) {
     const auto done = std::move(searches_.front().done);
     searches_.pop_front();
+    LOG_DEBUG("a request has timed out while waiting for an election");
     done(services::NoLeader{});
   }
   if (gives_up_at_ && *gives_up_at_ <= now) give_up_on_former_leaders();

@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "net/transport.h"
@@ -75,6 +76,8 @@ class LeaderCalls {
     bool has_lost_reply = false;
     /// The key in sent_ of the attempt whose reply counts, or 0.
     std::uint64_t awaited = 0;
+    /// The reason for the last retry. Only set for the debug log, which omits repetitions.
+    std::string logged_reason{};
   };
   struct Sent {
     std::shared_ptr<PendingCall> pending;

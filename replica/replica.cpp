@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/log/log_event.h"
 #include "base/log/logger.h"
+#include "replica/decisions.h"
 
 namespace ticketd::replica {
 
@@ -91,6 +92,7 @@ void Replica::wake() {
 
 void Replica::turn() {
   turn_scheduled_ = false;
+  node_.record_decisions(logger::is_debugging());
   callbacks_.send_batched();
   for (bool more = true; more && !context_.has_ended();) {
     lead();
@@ -125,6 +127,7 @@ void Replica::lead() {
 }
 
 void Replica::carry_out(raft::Ready& ready) {
+  for (const raft::Decision& decision : ready.decisions) LOG_DEBUG("{}", explain(decision));
   // The disk and the peers work in parallel. The node withholds the messages that must wait for the
   // disk.
   if (ready.save) {
@@ -151,7 +154,6 @@ void Replica::carry_out(raft::Ready& ready) {
 void Replica::begin_save() {
   if (next_save_->may_wait && applier_.waiting_bytes() > options_.unapplied_bytes_max) return;
   raft::Save save = *std::exchange(next_save_, std::nullopt);
-  ENSURE(!machine_.disk().is_saving());
   machine_.disk().begin_save();
   applier_.begin_save(save.entries);
   auto saved = then_wake([this, id = save.id, last = node_.last_index()] { on_saved(id, last); });
@@ -427,6 +429,7 @@ void Replica::check_invariants() const {
   waits_.check_invariants();
   leader_calls_.check_invariants();
   reads_.check_invariants();
+  machine_.check_invariants();
 }
 
 bool Replica::holds_nothing() const {

@@ -18,6 +18,9 @@ struct Level {
   }
 };
 
+/// Returns true if debug lines are logged. A reload of the options can change that.
+bool is_debugging();
+
 inline constexpr Level<spdlog::level::debug> debug;
 inline constexpr Level<spdlog::level::info> info;
 inline constexpr Level<spdlog::level::warn> warn;
@@ -25,3 +28,7 @@ inline constexpr Level<spdlog::level::err> error;
 inline constexpr Level<spdlog::level::critical> critical;
 
 }  // namespace ticketd::logger
+
+/// Like logger::debug(), but evaluates its arguments only if the line is logged.
+#define LOG_DEBUG(...) \
+  (::ticketd::logger::is_debugging() ? ::ticketd::logger::debug(__VA_ARGS__) : static_cast<void>(0))

@@ -18,6 +18,8 @@ class Backoff {
     until_ = now + length_;
   }
   bool lasts(raft::Time now) const { return now < until_; }
+  /// Returns the length of the last pause.
+  raft::Micros length() const { return length_; }
 
  private:
   static constexpr raft::Micros kGrowthMax = 16;

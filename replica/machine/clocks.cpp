@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/log/log_event.h"
 #include "base/log/logger.h"
 #include "base/text/times.h"
@@ -79,6 +80,13 @@ void Clocks::compare() {
   } else if (error_s_ == 0 && was_wrong) {
     logger::info("this machine's clock agrees with the others again");
   }
+}
+
+void Clocks::check_invariants(raft::Time now) const {
+  // A reading from the future would wrap around in shown_at().
+  for (const auto& [member, reading] : readings_) ENSURE_LE(reading.at, now);
+  ENSURE(!confirmed_ || confirmed_->at <= now);
+  ENSURE(error_s_ == 0 || disagreements_ >= kReportsToWait);
 }
 
 }  // namespace ticketd::replica

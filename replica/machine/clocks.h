@@ -33,6 +33,7 @@ class Clocks {
   bool is_settled() const;
   /// See net::MemberStatus::clock_error_s.
   std::uint64_t error_s() const { return error_s_; }
+  void check_invariants(raft::Time now) const;
 
  private:
   /// Reports that were held up look like wrong clocks, so a verdict waits for this many new ones.

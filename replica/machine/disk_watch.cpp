@@ -3,11 +3,29 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/log/log_event.h"
 #include "base/log/logger.h"
 #include "services/service.h"
 
 namespace ticketd::replica {
+
+void DiskWatch::end_read(raft::Time began) {
+  const auto read = reads_.find(began);
+  ENSURE(read != reads_.end());
+  reads_.erase(read);
+}
+
+void DiskWatch::begin_save() {
+  ENSURE(!is_saving());
+  saving_since_ = context_.now();
+}
+
+void DiskWatch::end_save(raft::Time now) {
+  ENSURE(is_saving());
+  saving_since_.reset();
+  idle_since_ = now;
+}
 
 std::optional<raft::Time> DiskWatch::reading_since() const {
   if (reads_.empty()) return applier_.caching_since();
@@ -73,6 +91,13 @@ void DiskWatch::expire(raft::Time now) {
   const LogEvent event("disk_silent");
   logger::warn("a disk {} has taken longer than --request-timeout; {}", is_read ? "read" : "write",
                context_.host.leads() ? "transferring leadership" : "check the disk");
+}
+
+void DiskWatch::check_invariants(raft::Time now) const {
+  ENSURE(reads_.empty() || *reads_.rbegin() <= now);
+  ENSURE_LE(checkpoint_began_, overdue_since_.value_or(now));
+  ENSURE_LE(caught_up_at_, checkpoint_began_);
+  ENSURE(checkpoint_ != 0 || !overdue_since_);
 }
 
 }  // namespace ticketd::replica

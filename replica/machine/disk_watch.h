@@ -22,12 +22,10 @@ class DiskWatch {
 
   /// Pass the result to end_read().
   raft::Time begin_read() { return *reads_.insert(context_.now()); }
-  void end_read(raft::Time began) { reads_.erase(reads_.find(began)); }
-  void begin_save() { saving_since_ = context_.now(); }
-  void end_save(raft::Time now) {
-    saving_since_.reset();
-    idle_since_ = now;
-  }
+  void end_read(raft::Time began);
+  /// Only one save may run at a time.
+  void begin_save();
+  void end_save(raft::Time now);
 
   /// Call this after each turn of the event loop.
   void follow_checkpoints();
@@ -43,6 +41,7 @@ class DiskWatch {
   bool is_outdone_by(const net::MemberStatus& other, raft::Time now) const;
   /// See net::MemberStatus::checkpoint_us.
   raft::Micros slowest_checkpoint(raft::Time now) const;
+  void check_invariants(raft::Time now) const;
   bool holds_nothing() const { return reads_.empty() && !saving_since_ && !pinging_since_; }
 
  private:

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "base/check.h"
 #include "base/log/log_event.h"
 #include "base/log/logger.h"
 
@@ -44,7 +45,11 @@ void LinkTrial::follow() {
   }
   const bool doubts = run_ && has_leader_failed(now);
   const raft::Term doubted = doubts ? run_->term : raft::Term(0);
-  if (std::exchange(doubted_, doubted) != doubted) report_();
+  if (std::exchange(doubted_, doubted) != doubted) {
+    LOG_DEBUG("{}", doubts ? "doubting the leader: data reaches the other voters much faster"
+                           : "withdrawing the doubts about the leader's network");
+    report_();
+  }
   if (doubts && does_majority_doubt()) depose_leader(now);
 }
 
@@ -70,6 +75,7 @@ void LinkTrial::begin(raft::Time now) {
 }
 
 void LinkTrial::send_padding(raft::MemberId member) {
+  ENSURE(run_.has_value());
   if (member == run_->leader) run_->to_leader = Run::Padding::kSent;
   const auto done = [this, member, began = run_->began](const net::CallResult& result) {
     if (!run_ || run_->began != began) return;
@@ -125,6 +131,8 @@ bool LinkTrial::awaits_successor(raft::Time now) const {
 }
 
 void LinkTrial::depose_leader(raft::Time now) {
+  ENSURE(run_.has_value());
+  ENSURE_EQ(run_->term, doubted_);
   deposed_ = std::exchange(run_, std::nullopt)->leader;
   deposed_at_ = now;
   after_deposing_.begin(now);
@@ -134,6 +142,16 @@ void LinkTrial::depose_leader(raft::Time now) {
       "electing another leader. Check that node's network, and its MTU",
       deposed_->node.value);
   context_.node.disconnected(now, *deposed_);
+}
+
+void LinkTrial::check_invariants(raft::Time now) const {
+  ENSURE(doubted_ == raft::Term(0) || deposed_ || (run_ && run_->term == doubted_));
+  ENSURE_LE(deposed_at_, now);
+  if (!run_) return;
+  ENSURE_LE(run_->term, context_.node.current_term());
+  ENSURE_LE(run_->began, run_->next_check);
+  ENSURE_LE(run_->began + run_->majority_took.value_or(0), now);
+  ENSURE(run_->reached > 1 || !run_->majority_took);
 }
 
 }  // namespace ticketd::replica

@@ -37,6 +37,7 @@ class LinkTrial {
   raft::Term doubted_term() const { return doubted_; }
   /// Returns true if the member's Raft messages must be dropped, so that another one is elected.
   bool ignores(raft::MemberId member) const { return deposed_ == member; }
+  void check_invariants(raft::Time now) const;
 
  private:
   struct Run {
@@ -66,6 +67,7 @@ class LinkTrial {
   const std::function<void()> report_;
   std::optional<Run> run_;
   Backoff after_run_, after_deposing_;
+  /// The term of the doubted leader, or 0. Doubts last only during a run, or while deposing.
   raft::Term doubted_;
   std::optional<raft::MemberId> deposed_;
   raft::Time deposed_at_;

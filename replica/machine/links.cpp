@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "replica/machine/starvation.h"
 
 namespace ticketd::replica {
@@ -116,6 +117,18 @@ std::uint64_t Links::streamed_on_all_links() const {
     total += link.ours.streamed_bytes + link.streamed_to_member;
   }
   return total;
+}
+
+void Links::check_invariants(raft::Time now) const {
+  for (const auto& [member, link] : links_) {
+    ENSURE_LE(link.period.began, link.reported_at);
+    ENSURE_LE(link.reported_at, now);
+    ENSURE_EQ(link.recent.has_value(), link.ours.round_trip_us.has_value());
+    ENSURE(link.recent || !link.was_ever_idle);
+    // Both are minimums that include the latest sample. lateness() subtracts one of them from it.
+    ENSURE_LE(link.recent.value_or(0), link.latest);
+    ENSURE_LE(link.ours.round_trip_us.value_or(0), link.latest);
+  }
 }
 
 }  // namespace ticketd::replica

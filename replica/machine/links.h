@@ -34,6 +34,7 @@ class Links {
   bool has_echoed(raft::MemberId member, raft::Time time) const;
   /// Returns net::LinkReport::streamed_bytes for both directions together.
   std::uint64_t streamed_bytes(raft::MemberId member) const;
+  void check_invariants(raft::Time now) const;
 
  private:
   /// The samples of about a second.

@@ -1,9 +1,12 @@
 #include "replica/machine/machine.h"
 
 #include <algorithm>
+#include <array>
+#include <string>
 #include <utility>
 #include <vector>
 
+#include "base/check.h"
 #include "base/log/log_event.h"
 #include "base/log/logger.h"
 #include "replica/machine/space.h"
@@ -17,6 +20,27 @@ namespace {
 /// Long enough for all members to have measured a change of the network.
 constexpr raft::Micros kFarForAtLeast = 3'000'000, kFarForReportsMin = 12;
 constexpr raft::Micros kTimeoutsOfShortRest = 6;
+/// The troubles for which a leader hands over, the most urgent first.
+constexpr std::array kCausesOfHandover{Trouble::kDisk, Trouble::kProcessor, Trouble::kSpace,
+                                       Trouble::kDistance};
+
+const char* in_words(Trouble trouble) {
+  switch (trouble) {
+    case Trouble::kDisk:
+      return "a slow disk";
+    case Trouble::kProcessor:
+      return "a lack of processor time";
+    case Trouble::kSpace:
+      return "a lack of space";
+    case Trouble::kNetwork:
+      return "a loss of contact";
+    case Trouble::kDistance:
+      return "the distance to a majority";
+    case Trouble::kNone:
+      break;
+  }
+  UNREACHABLE("no trouble");
+}
 
 }  // namespace
 
@@ -38,6 +62,7 @@ void Machine::measure(raft::Time due) {
   clocks_.compare();
   starvation_.update(due, context_.now(), context_.options.processor_us());
   links_.forget_former_members();
+  check_invariants();
 }
 
 void Machine::describe(net::MemberStatus& status) const {
@@ -129,12 +154,23 @@ void Machine::expire(raft::Time now) {
   if (!context_.node.ready_to_serve()) return;
   // A successor might not know that no numbers may be issued.
   if (!peers_.held_back().empty()) return;
-  for (const Trouble trouble :
-       {Trouble::kDisk, Trouble::kProcessor, Trouble::kSpace, Trouble::kDistance}) {
+  for (const Trouble trouble : kCausesOfHandover) {
     if (!has(trouble, now) || must_wait(trouble, now)) continue;
     if (const auto successor = better_voter(trouble, now))
       return hand_over(trouble, *successor, now);
   }
+  if (logger::is_debugging()) log_why_it_stays(now);
+}
+
+void Machine::log_why_it_stays(raft::Time now) {
+  const auto* trouble =
+      std::ranges::find_if(kCausesOfHandover, [&](Trouble each) { return has(each, now); });
+  if (trouble == kCausesOfHandover.end()) return logged_stay_.clear();
+  const std::string line =
+      fmt::format("keeping leadership despite {}: {}", in_words(*trouble),
+                  must_wait(*trouble, now) ? "the last handover was too recent"
+                                           : "no other voter would do much better");
+  if (std::exchange(logged_stay_, line) != line) logger::debug("{}", line);
 }
 
 bool Machine::has(Trouble trouble, raft::Time now) const {
@@ -175,6 +211,9 @@ std::optional<raft::MemberId> Machine::better_voter(Trouble trouble, raft::Time 
 }
 
 void Machine::hand_over(Trouble trouble, raft::MemberId successor, raft::Time now) {
+  ENSURE(context_.node.ready_to_serve());
+  ENSURE_NE(successor, context_.self());
+  ENSURE(context_.members().is_voter(successor));
   if (!context_.node.transfer_leadership(now, successor)) return;
   rest(trouble, now);
   report_();  // otherwise the successor could hand back before it knows of the trouble
@@ -193,8 +232,29 @@ void Machine::hand_over(Trouble trouble, raft::MemberId successor, raft::Time no
 }
 
 void Machine::rest(Trouble trouble, raft::Time now) {
-  (trouble == Trouble::kNetwork ? short_rest_ : rest_).begin(now);
+  Backoff& backoff = trouble == Trouble::kNetwork ? short_rest_ : rest_;
+  backoff.begin(now);
   rests_after_ = trouble;
+  LOG_DEBUG("preferring other leaders for {} ms, because of {} as the leader",
+            backoff.length() / 1'000, in_words(trouble));
+}
+
+void Machine::check_invariants() const {
+  const raft::Time now = context_.now();
+  ENSURE_LE(deposed_in_, context_.node.deposed_in());
+  ENSURE(rests_after_ != Trouble::kNone || !(rest_.lasts(now) || short_rest_.lasts(now)));
+  ENSURE(rests_after_ != Trouble::kNone || !awaits_successor_);
+  ENSURE_LE(pause_ends_at_,
+            now + kTimeoutsBetweenHandovers * context_.options.raft.election_timeout_max);
+  ENSURE_LE(sent_.doubted_term, context_.node.current_term());
+  // All members must arrive at the same order, so the Raft core has the ranks of the last reports.
+  for (const raft::Distances::To& to : context_.node.distances().members) {
+    ENSURE_EQ(to.rank, ranking_.rank(to.member));
+  }
+  disk_.check_invariants(now);
+  clocks_.check_invariants(now);
+  links_.check_invariants(now);
+  trial_.check_invariants(now);
 }
 
 }  // namespace ticketd::replica

@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <optional>
+#include <string>
 
 #include "net/wire/status.h"
 #include "replica/applier.h"
@@ -46,6 +47,8 @@ class Machine {
   LinkTrial& trial() { return trial_; }
   const LinkTrial& trial() const { return trial_; }
   const Clocks& clocks() const { return clocks_; }
+  /// Aborts if this object or one of its parts is inconsistent. measure() calls it too.
+  void check_invariants() const;
   bool holds_nothing() const { return disk_.holds_nothing(); }
 
  private:
@@ -56,6 +59,7 @@ class Machine {
   bool must_wait(net::Trouble trouble, raft::Time now) const;
   std::optional<raft::MemberId> better_voter(net::Trouble trouble, raft::Time now) const;
   void hand_over(net::Trouble trouble, raft::MemberId successor, raft::Time now);
+  void log_why_it_stays(raft::Time now);
   void rest(net::Trouble trouble, raft::Time now);
 
   const Context& context_;
@@ -72,12 +76,16 @@ class Machine {
   std::optional<raft::Time> too_far_at_;
   /// A lost contact is often a single stall, so the rest after it is shorter.
   Backoff rest_, short_rest_;
+  /// Never kNone while a rest lasts, or the other voters would not hear of the rest.
   net::Trouble rests_after_ = net::Trouble::kNone;
   /// Unlike a rest, the pause after a handover does not grow, because requests may be waiting.
   raft::Time pause_ends_at_;
   /// True from the start of a handover until another member leads.
   bool awaits_successor_ = false;
+  /// Follows raft::Node::deposed_in(), so that each loss of leadership begins one rest.
   raft::Term deposed_in_;
+  /// The last line of log_why_it_stays(), which is not repeated.
+  std::string logged_stay_;
 };
 
 }  // namespace ticketd::replica

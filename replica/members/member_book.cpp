@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/address.h"
+#include "base/check.h"
 
 namespace ticketd::replica {
 
@@ -192,7 +193,9 @@ std::optional<bool> DigestHistory::agrees(raft::Index index, std::uint64_t diges
   if (digests_.empty() || index < digests_.front().first || index > digests_.back().first) {
     return std::nullopt;
   }
-  return digests_[index - digests_.front().first].second == digest;
+  const auto& [its_index, own_digest] = digests_[index - digests_.front().first];
+  ENSURE_EQ(its_index, index);
+  return own_digest == digest;
 }
 
 }  // namespace ticketd::replica

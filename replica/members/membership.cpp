@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/address.h"
+#include "base/check.h"
 #include "base/log/log_event.h"
 #include "base/log/logger.h"
 #include "replica/members/founding.h"
@@ -115,6 +116,7 @@ void Membership::answer(const net::RemoveCall& call, const net::Responder& respo
 
 void Membership::begin_removal(const raft::Member& member, raft::Index expected,
                                const net::Responder& respond) {
+  ENSURE(context_.host.leads());
   if (waits_.refuse(respond)) return;
   const raft::Configuration& configuration = context_.members();
   if (!configuration.is_open()) {
@@ -152,6 +154,7 @@ void Membership::begin_removal(const raft::Member& member, raft::Index expected,
 void Membership::hand_over_before_removal(const net::Responder& respond) {
   const auto chosen = context_.node.transfer_leadership(context_.now(), std::nullopt);
   if (!chosen) return respond(leader_.refusal(chosen.refusal(), context_.self().node));
+  LOG_DEBUG("transferring leadership, because an operator removes this node");
   const auto ask_again = [respond] {
     respond(error(Reason::kBusy,
                   "this node is the leader, and must transfer leadership first; try again"));
@@ -167,6 +170,8 @@ void Membership::hand_over_before_removal(const net::Responder& respond) {
 
 bool Membership::heard_majority_since(const raft::Configuration& next, raft::Time since) const {
   const raft::Time now = context_.now();
+  ENSURE(context_.host.leads());
+  ENSURE_LE(since, now);
   std::size_t heard = next.is_voter(context_.self()) ? 1 : 0;
   for (const raft::FollowerStatus& follower : context_.node.followers(now)) {
     const bool voter = next.is_voter(follower.id);
@@ -218,6 +223,7 @@ void Membership::answer(const net::TransferCall& call, const net::Responder& res
   if (!chosen) {
     return respond(leader_.refusal(chosen.refusal(), target ? target->node : context_.self().node));
   }
+  LOG_DEBUG("transferring leadership, because an operator has asked for it");
   waits_.add(
       [this, respond] {
         const auto leader = context_.node.leader();

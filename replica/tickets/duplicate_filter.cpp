@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
+
 namespace ticketd::replica {
 
 DuplicateFilter::Asker* DuplicateFilter::find(std::uint64_t id) {
@@ -22,6 +24,7 @@ DuplicateFilter::Asker& DuplicateFilter::admit(std::uint64_t id) {
 
 bool DuplicateFilter::begin(const net::ForwardCall& call, const net::Responder& respond) {
   const net::CallId& id = call.id;
+  ENSURE_GE(id.term, term_);
   if (std::exchange(term_, id.term) != id.term) askers_.clear();
   Asker* known = find(id.asker);
   Asker& asker = known != nullptr ? *known : admit(id.asker);
@@ -40,6 +43,8 @@ bool DuplicateFilter::begin(const net::ForwardCall& call, const net::Responder& 
       asker.forgotten = oldest.key();
       asker.weight -= oldest.mapped().weight;
     }
+    ENSURE_EQ(asker.calls.empty(), asker.weight == 0);
+    ENSURE(asker.calls.empty() || asker.forgotten < asker.calls.begin()->first);
   } else if (const auto& reply = first->second.reply) {
     respond(*reply);
   } else {

@@ -5,6 +5,7 @@
 #include <utility>
 #include <variant>
 
+#include "base/check.h"
 #include "replica/tickets/reply_conversion.h"
 
 namespace ticketd::replica {
@@ -67,6 +68,7 @@ void Forwarder::make_room(std::size_t size, Terms terms) {
 
 void Forwarder::append(ticket::Request request, ticket::Waiter waiter) {
   std::vector<ticket::Request>& requests = batch_.requests;
+  ENSURE_GT(request.times, 0);
   batch_.size += request.times;
   std::uint32_t offset = 0;
   if (!requests.empty() && continues_run(requests.back(), request)) {
@@ -80,16 +82,40 @@ void Forwarder::append(ticket::Request request, ticket::Waiter waiter) {
 
 void Forwarder::send() {
   if (batch_.size == 0) return;
+  check_invariants();
   const auto batch = std::make_shared<const Batch>(std::exchange(batch_, {}));
   const raft::Time now = std::min(replica_.now(), batch->deadline);
   replica_.ask_leader(net::ForwardCall{batch->requests}, batch->deadline - now,
                       [batch](const net::Reply& reply) { answer(*batch, reply); });
 }
 
+/// Two callers with overlapping shares would get the same number, so every batch is checked before
+/// it is sent.
+void Forwarder::check_invariants() const {
+  ENSURE_LE(batch_.size, ticket::kMaxGroup);
+  auto caller = batch_.callers.begin();
+  std::size_t size = 0;
+  for (std::size_t i = 0; i < batch_.requests.size(); ++i) {
+    const ticket::Request& run = batch_.requests[i];
+    ENSURE_LE(run.times, ticket::kMaxTimes);
+    ENSURE(has_key(run) || !batch_.terms.has_keys);
+    std::uint32_t shared_out = 0;
+    for (; caller != batch_.callers.end() && caller->request == i; ++caller) {
+      ENSURE_EQ(caller->offset, shared_out);
+      shared_out += caller->waiter.times;
+    }
+    ENSURE_EQ(shared_out, run.times);
+    size += run.times;
+  }
+  ENSURE(caller == batch_.callers.end());
+  ENSURE_EQ(size, batch_.size);
+}
+
 // --- Answering -----------------------------------------------------------------------------------
 
 void Forwarder::answer(const Batch& batch, const net::Reply& reply) {
   const std::vector<ticket::Answer> answers = to_answers(reply, batch.requests.size());
+  ENSURE_EQ(answers.size(), batch.requests.size());
   for (const Caller& caller : batch.callers) {
     caller.waiter.done(part_of(answers[caller.request], caller.offset, caller.waiter.times));
   }

@@ -23,8 +23,9 @@ class Forwarder {
   /// `replica` must outlive this object.
   explicit Forwarder(Replica& replica) : replica_(replica) {}
 
+  /// Requires 1 to ticket::kMaxTimes as the request's `times`.
   void add(ticket::Request request, raft::Micros timeout, ticket::AnswerDone done);
-  /// Adds requests that the leader carries out in order, in one log entry.
+  /// Adds 1 to ticket::kMaxGroup requests that the leader carries out in order, in one log entry.
   void add(std::vector<ticket::Request> requests, raft::Micros timeout, ticket::GroupDone done);
   /// Sends what has been added since the last call.
   void send();
@@ -49,6 +50,7 @@ class Forwarder {
   };
   struct Batch {
     std::vector<ticket::Request> requests;
+    /// In the order of `requests`. Their shares cover each run exactly once.
     std::vector<Caller> callers;
     /// Number of requests before merging (the sum of ticket::Request::times).
     std::size_t size = 0;
@@ -58,6 +60,7 @@ class Forwarder {
 
   void make_room(std::size_t size, Terms terms);
   void append(ticket::Request request, ticket::Waiter waiter);
+  void check_invariants() const;
   static void answer(const Batch& batch, const net::Reply& reply);
 
   Replica& replica_;

@@ -4,6 +4,8 @@
 #include <cstddef>
 #include <vector>
 
+#include "base/check.h"
+
 namespace ticketd::replica {
 
 /// Holds values that are released in any order. A callback can capture the number of a slot instead
@@ -25,6 +27,8 @@ class SlotPool {
   Value& operator[](std::size_t slot) { return values_[slot]; }
   /// Frees the slot. Releasing the last slot of a large burst also frees the memory.
   void release(std::size_t slot) {
+    ENSURE_LT(slot, values_.size());
+    ENSURE_LT(free_.size(), values_.size());
     free_.push_back(slot);
     if (free_.size() > kKept && free_.size() == values_.size()) *this = SlotPool();
   }

@@ -4,6 +4,8 @@
 #include <type_traits>
 #include <utility>
 
+#include "base/check.h"
+#include "base/log/logger.h"
 #include "replica/tickets/reply_conversion.h"
 
 namespace ticketd::replica {
@@ -88,6 +90,7 @@ void Tickets::find_leader(ticket::IfFollower if_follower, std::function<void(Ans
   ++finding_leader_;
   replica_.find_leader([this, alive = lifetime_.token(), if_follower, began, done = std::move(done),
                         go_on = std::move(go_on)](const services::Leader& leader) mutable {
+    ENSURE(!alive || finding_leader_ > 0);
     if (alive) --finding_leader_;
     const bool is_here = std::holds_alternative<services::LeaderHere>(leader);
     const bool is_forwarded = std::holds_alternative<services::LeaderThere>(leader) &&
@@ -119,6 +122,7 @@ void Tickets::issue(Change& asked, const Attempt& attempt, std::function<void(An
   const std::size_t slot = slots.acquire();
   Pending<Change, Answer>& pending = slots[slot];
   if (attempt.if_follower == ticket::IfFollower::kForward) pending.asked = asked;
+  ENSURE_MSG(pending.done == nullptr, "the slot belongs to an unanswered change");
   pending.done.swap(done);
   pending.attempt = attempt;
   issuer_.change(attempt.found, std::move(asked), attempt.timeout,
@@ -133,8 +137,10 @@ void Tickets::on_answer(std::size_t slot, Answer& answer) {
   Pending<Change, Answer>& pending = slots[slot];
   std::function<void(Answer)> done;
   done.swap(pending.done);
+  ENSURE_MSG(done != nullptr, "the issuer has answered a change twice");
   const Attempt attempt = pending.attempt;
   if (attempt.if_follower == ticket::IfFollower::kForward && lacks_leader(answer)) {
+    LOG_DEBUG("forwarding a change: this node has lost leadership, and has not carried it out");
     Change asked = std::move(pending.asked);
     slots.release(slot);
     const raft::Micros waited = std::min(replica_.now() - attempt.found, attempt.timeout);

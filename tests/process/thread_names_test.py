@@ -14,13 +14,14 @@ from support.node import ROOT
 FOLDERS = ("base", "cli/daemon", "http", "net", "redis", "replica", "server", "services", "store",
            "zookeeper")
 # The start of a thread, and its first statement.
-START = re.compile(r"(?:std::j?thread(?: \w+(?=\(\[))?|\bthread_|\bthreads\.emplace_back|std::async)"
-                   r"\((?!\))([^;]*;)")
+START = re.compile(r"(?:std::j?thread(?: \w+(?=\(\[))?|\bthread_|\bthreads\.emplace_back|"
+                   r"std::async)\((?!\))([^;]*;)")
 
 
 def documented_names():
     page = (ROOT / "docs/internals/architecture.md").read_text("utf-8")
-    return set(re.findall(r"(?m)^\| `(\w+)`", page.partition("## Threads")[2].partition("\n## ")[0]))
+    section = page.partition("## Threads")[2].partition("\n## ")[0]
+    return set(re.findall(r"(?m)^\| `(\w+)`", section))
 
 
 def unnamed_starts(source):

@@ -142,6 +142,7 @@ void Stage::carry_out() {
     gather(sent, ready.messages);
     gather(applied, ready.committed);
     gather(reads, ready.reads);
+    gather(decisions, ready.decisions);
     gather(fetch_entries, ready.fetch_entries);
     gather(fetch_chunks, ready.fetch_chunks);
     if (ready.stage) {

@@ -120,6 +120,7 @@ class Stage {
   std::vector<FetchChunk> fetch_chunks;
   std::vector<SnapshotChunk> staged;
   std::vector<SnapshotId> installs;
+  std::vector<Decision> decisions;
 
  private:
   Start start_;

@@ -11,6 +11,7 @@ ticketd_test(replica GROUP replica SLOW_CASES
           replica_disk_reads_test.cpp replica_test.cpp replica_groups_test.cpp round_trips_test.cpp space_advice_test.cpp
           applier_test.cpp fence_test.cpp distance_test.cpp handover_test.cpp link_trial_test.cpp
           replica_batches_test.cpp search_test.cpp
+          debug_log_test.cpp preconditions_test.cpp
           machine_test.cpp reply_conversion_test.cpp slots_test.cpp standing_test.cpp verifier_test.cpp
   LINKS replica_fixture)
 

@@ -36,12 +36,12 @@ BUGS = (
         Edit("raft/roles.cpp", "leading->first_index = append_entry(EntryType::kNoop, {});",
              "leading->first_index = log.last_index() + 1;"),)),
     Bug("two-votes-in-a-term", "a second candidate of the same term also gets a vote", (
-        Edit("raft/election.cpp", "return hard.has_voted ? hard.voted_for == candidate : !leader;",
-             "return true;"),), mix(LATE_MESSAGES, nodes=5),
+        Edit("raft/election.cpp", "  if (!hard.has_voted) return leader ? Ballot::kHasLeader : ",
+             "  if (candidate != self()) return "),), mix(LATE_MESSAGES, nodes=5),
         harness=("--nemesis", "restarts", "--nodes", "5", "--clients", "300")),
     Bug("pre-vote-granted-beside-a-leader", "a node grants pre-votes while it has a live leader", (
-        Edit("raft/election.cpp", "return request.term > current_term() && !has_live_leader();",
-             "return request.term > current_term();"),)),
+        Edit("raft/election.cpp", "return has_live_leader() ? Ballot::kHasLeader : ",
+             "return "),)),
     Bug("lost-connection-deposes", "a node that loses the leader campaigns without a pre-vote", (
         Edit("raft/election.cpp", "    become_pre_candidate();\n",
              "    fast_retry ? become_candidate(false) : become_pre_candidate();\n"),)),
@@ -56,16 +56,14 @@ BUGS = (
              "      from.node.value == ~std::uint64_t{0}"),)),
     Bug("log-not-compared", "a vote is granted without comparing the candidate's log", (
         Edit("raft/election.cpp",
-             "configuration().empty() ||\n"
-             "      !log.is_up_to_date(request.last_log_index, request.last_log_term)",
-             "configuration().empty()"),), mix(TRUNCATIONS)),
+             "!log.is_up_to_date(request.last_log_index, request.last_log_term)",
+             "false"),), mix(TRUNCATIONS)),
     Bug("quorum-of-a-half", "half of an even number of voters is enough to be elected", (
         Edit("raft/election.cpp", "return votes >= configuration().quorum_size();",
              "return votes >= (configuration().voter_count() + 1) / 2;"),)),
     Bug("campaign-while-installing", "a node campaigns while its log is being replaced", (
         Edit("raft/election.cpp",
-             "!is_stuck &&\n         reception.install == SnapshotReception::Install::kNone;",
-             "!is_stuck;"),
+             "reception.install != SnapshotReception::Install::kNone", "false"),
         Edit("raft/snapshot_receive.cpp",
              "    if (role != Role::kFollower) {  // do not campaign with an outdated log\n"
              "      become_follower(current_term(), std::nullopt);\n    }\n", ""),),
