@@ -22,6 +22,8 @@ inline constexpr LogFormat kSegmentsSince = 7;
 inline constexpr LogFormat kOldestWrittenLogFormat = 10;
 /// An idempotency key of a sequence belongs to its user.
 inline constexpr LogFormat kUsersOfKeysSince = 11;
+/// A recovery raises the tree's zxids to the clock.
+inline constexpr LogFormat kZxidsFromClockSince = 11;
 inline constexpr LogFormat kNewestLogFormat = 11;
 
 }  // namespace ticketd::raft

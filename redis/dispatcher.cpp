@@ -101,6 +101,7 @@ void Dispatcher::carry_out(const Command& command, Arguments arguments, std::str
     auto asked = command.parse(arguments);
     if (!asked) return refuse(command, asked.error().message);
     if (auto* request = std::get_if<ticket::Request>(&asked->what)) {
+      if (!request->key.empty()) request->user = ticket::user_number(principal_.user_name());
       connection_.add(std::move(*request), asked->shape, input);
     } else {
       connection_.add(sequences_call(std::move(*asked)));
@@ -305,7 +306,10 @@ void Dispatcher::end_transaction(CommandId id) {
   if (transaction->uses_locks()) {
     return start(lock_exec_call({principal_, std::move(watches)}, transaction));
   }
-  if (transaction->uses_sequences()) return start(exec_call(transaction));
+  if (transaction->uses_sequences()) {
+    transaction->give_keys_to(ticket::user_number(principal_.user_name()));
+    return start(exec_call(transaction));
+  }
   connection_.reply([&](ReplyWriter& writer) { transaction->reply({}, {}, writer); });
 }
 

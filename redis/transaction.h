@@ -48,6 +48,10 @@ class Transaction {
   /// Upper bound for the memory of the commands and their reply.
   std::size_t reply_bytes_at_most() const { return reply_bytes_; }
 
+  /// Sets ticket::Request::user in the requests that have an idempotency key.
+  void give_keys_to(std::uint64_t user) {
+    for (ticket::Request& request : requests_) request.user = request.key.empty() ? 0 : user;
+  }
   /// Moves the requests for sequences out of this object.
   Requests take_requests() { return std::exchange(requests_, {}); }
   const Requests& requests() const { return requests_; }

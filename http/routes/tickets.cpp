@@ -127,6 +127,7 @@ class Handler {
     if (waits && !exchange.begin_waiting()) return exchange.answer(no_room_to_wait());
     auto* change = std::get_if<ticket::Request>(&asked.what);
     const bool has_key = change != nullptr && !change->key.empty();
+    if (has_key) change->user = ticket::user_number(exchange.principal().user_name());
     const Reply reply = exchange.later(waits ? nullptr : route_.counted, bytes_at_most(asked));
     std::string ignored = log_.report(unknown);
     if (change != nullptr && asked.shape == Shape::kNumber && !redirects && ignored.empty()) {

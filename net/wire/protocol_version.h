@@ -14,7 +14,7 @@ inline constexpr std::uint8_t kPreviousProtocolVersion = 9;
 /// connection, such as a snapshot's first chunk, and for some refusals.
 inline constexpr std::uint8_t kFirstProtocolVersion = 2;
 
-/// What to do about a program that is older than the last release.
+/// Advice for users of a program that is older than the last release.
 inline constexpr std::string_view kUpgradeAdvice =
     "members and commands must run ticketd 1.3.0 or later, so upgrade an older cluster to 1.3.0 "
     "first";

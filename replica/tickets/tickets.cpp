@@ -25,7 +25,7 @@ void Tickets::answer(const net::Call& call, net::Responder respond) {
 void Tickets::answer(const net::ChangeCall& call, net::Responder respond) {
   if (auto refusal = replica_.not_leading()) return respond(*refusal);
   issuer_.change(
-      replica_.now(), {call.kind, call.sequence, call.value, call.key, 1, call.highest},
+      replica_.now(), {call.kind, call.sequence, call.value, call.key, 1, call.highest, call.user},
       std::min<raft::Micros>(call.timeout_us, replica_.timeout()),
       [respond = std::move(respond)](const ticket::Answer& answer) { respond(to_reply(answer)); });
 }

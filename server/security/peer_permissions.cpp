@@ -85,7 +85,8 @@ class PrincipalRights final : public net::CallerRights {
     return principal_.authorize(permission, subject);
   }
 
-  Refused authorize(const net::ChangeCall& call) {
+  Refused authorize(net::ChangeCall& call) {
+    call.user = ticket::user_number(principal_.user_name());
     return needs(permission_of(call.kind), {call.sequence});
   }
   Refused authorize(const net::QueryCall& call) {

@@ -38,15 +38,19 @@ GroupAnswer as_one(std::vector<Answer> answers) {
 }  // namespace
 
 [[gnu::flatten]] Batch& BatchBuilder::build(Proposer::Group& group, std::uint64_t stamp_us,
-                                            KeyLimits limits) {
+                                            KeyLimits limits, raft::LogFormat format) {
   batch_.operations.clear();
   batch_.operations.reserve(group.requests.size());
   batch_.stamp_us = stamp_us;
   batch_.limits = {};
+  batch_.keys_have_users = false;
   operation_of_.clear();
   for (std::size_t i = 0; i < group.requests.size(); ++i) {
     ENSURE_EQ(group.requests[i].times, group.waiters[i].times);
-    if (!group.requests[i].key.empty()) batch_.limits = limits;
+    if (!group.requests[i].key.empty()) {
+      batch_.limits = limits;
+      batch_.keys_have_users = format >= raft::kUsersOfKeysSince;
+    }
     operation_of_.push_back(add(group.requests[i]));
   }
   if (!open_.empty()) open_.clear();  // clear() visits all buckets, even if they are empty
@@ -83,6 +87,7 @@ std::size_t BatchBuilder::add(Request& request) {
   operation.kind = request.kind;
   operation.sequence = std::move(request.sequence);
   operation.key = std::move(request.key);
+  if (!operation.key.empty() && batch_.keys_have_users) operation.user = request.user;
   return merge_into(operations.size() - 1);
 }
 

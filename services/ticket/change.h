@@ -50,5 +50,8 @@ constexpr bool is_for_counters(Kind kind) { return kind >= Kind::kIncrement; }
 Status check_name(std::string_view name);
 /// Returns true if the text consists of 1 to kMaxKeyBytes visible ASCII characters.
 bool is_key(std::string_view text);
+/// Returns the number that stands for a user of the access file in idempotency keys: a hash of the
+/// name, or 0 for the empty name. It is stored, so it must never change.
+std::uint64_t user_number(std::string_view name);
 
 }  // namespace ticketd::ticket

@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "base/hash.h"
 #include "base/utf8.h"
 
 namespace ticketd::ticket {
@@ -17,15 +18,23 @@ constexpr std::uint8_t kVersion = 3;
 constexpr std::uint8_t kVersionWithHighest = 4;
 constexpr std::uint8_t kKeyed = 0x80;
 constexpr std::uint8_t kWithHighest = 0x40;
+constexpr std::uint8_t kWithUser = 0x20;
 
 bool has_keys(const Batch& batch) {
   return std::any_of(batch.operations.begin(), batch.operations.end(),
                      [](const Operation& operation) { return !operation.key.empty(); });
 }
 
+/// Returns false if an operation has a user, although the batch's keys have none.
+bool has_valid_users(const Batch& batch) {
+  return batch.keys_have_users ||
+         std::ranges::all_of(batch.operations, [](const auto& each) { return each.user == 0; });
+}
+
 /// Returns true if the operation is valid. Does not check whether it has too many values.
 bool is_valid(const Operation& operation) {
-  const auto& [kind, sequence, values, key, highest] = operation;
+  const auto& [kind, sequence, values, key, highest, user] = operation;
+  if (user != 0 && key.empty()) return false;
   if (!highest.empty() && (kind != Kind::kTake || highest.size() != values.size())) {
     return false;
   }
@@ -61,7 +70,8 @@ bool is_valid(const Operation& operation) {
 void write(ByteWriter& out, const Operation& operation) {
   ENSURE(is_valid(operation));
   const bool keyed = !operation.key.empty();
-  const int flags = (keyed ? kKeyed : 0) | (operation.highest.empty() ? 0 : kWithHighest);
+  const int flags = (keyed ? kKeyed : 0) | (operation.highest.empty() ? 0 : kWithHighest) |
+                    (operation.user == 0 ? 0 : kWithUser);
   out.u8(static_cast<std::uint8_t>(static_cast<std::uint8_t>(operation.kind) | flags));
   out.string(operation.sequence);
   if (takes_numbers(operation.kind)) {
@@ -77,6 +87,7 @@ void write(ByteWriter& out, const Operation& operation) {
   }
   if (keyed) {
     out.string(operation.key);
+    if (operation.user != 0) out.u64(operation.user);
   }
 }
 
@@ -84,7 +95,7 @@ void write(ByteWriter& out, const Operation& operation) {
 /// `requests_left`. Fails if the operation has more than `requests_left` requests.
 void read_operation(ByteReader& in, Operation& operation, std::size_t& requests_left) {
   const std::uint8_t kind = in.u8();
-  operation.kind = static_cast<Kind>(kind & ~(kKeyed | kWithHighest));
+  operation.kind = static_cast<Kind>(kind & ~(kKeyed | kWithHighest | kWithUser));
   operation.sequence.append(in.string(kMaxNameBytes));
   const std::uint64_t count = takes_numbers(operation.kind) ? in.varint() : 1;
   // Each value takes at least one byte, so an invalid count is rejected before memory is allocated.
@@ -107,6 +118,10 @@ void read_operation(ByteReader& in, Operation& operation, std::size_t& requests_
       in.fail();
     }
   }
+  if ((kind & kWithUser) != 0) {
+    operation.user = in.u64();
+    if (operation.user == 0) in.fail();
+  }
   if (in.ok() && !is_valid(operation)) {
     in.fail();
   }
@@ -117,13 +132,14 @@ void read_operation(ByteReader& in, Operation& operation, std::size_t& requests_
   batch.stamp_us = in.varint();
   if (has_highest) batch.wall_clock_s = in.varint();
   const std::uint8_t has_limits = in.u8();
-  if (has_limits == 1) {
+  batch.keys_have_users = has_limits == 2;
+  if (has_limits != 0) {
     batch.limits.age_us = in.varint();
     batch.limits.keys = in.varint();
   }
   const std::uint64_t operations = in.varint();
   std::size_t requests_left = kMaxRequestsPerBatch;
-  if (operations == 0 || operations > requests_left || has_limits > 1) {
+  if (operations == 0 || operations > requests_left || has_limits > 2) {
     in.fail();
   }
   // The count is not verified yet, but each operation takes at least two bytes.
@@ -131,7 +147,8 @@ void read_operation(ByteReader& in, Operation& operation, std::size_t& requests_
   for (std::uint64_t i = 0; i < operations && in.ok(); ++i) {
     read_operation(in, batch.operations.emplace_back(), requests_left);
   }
-  if (in.ok() && (has_keys(batch) != (has_limits == 1) || batch.has_highest() != has_highest)) {
+  if (in.ok() && (has_keys(batch) != (has_limits != 0) || batch.has_highest() != has_highest ||
+                  (has_limits == 1 && !has_valid_users(batch)))) {
     in.fail();
   }
   if (!in.at_end()) {
@@ -169,6 +186,10 @@ bool is_key(std::string_view text) {
   return std::all_of(text.begin(), text.end(), [](char c) { return c > ' ' && c < 0x7f; });
 }
 
+std::uint64_t user_number(std::string_view name) {
+  return name.empty() ? 0 : std::max<std::uint64_t>(hash64(name), 1);
+}
+
 std::size_t Batch::requests() const {
   std::size_t requests = 0;
   for (const Operation& operation : operations) {
@@ -191,8 +212,9 @@ std::string encode(const Batch& batch) {
   out.varint(batch.stamp_us);
   if (has_highest) out.varint(batch.wall_clock_s);
   const bool keyed = has_keys(batch);
-  out.u8(keyed ? 1 : 0);
+  out.u8(keyed ? (batch.keys_have_users ? 2 : 1) : 0);
   if (keyed) {
+    ENSURE(has_valid_users(batch));
     out.varint(batch.limits.age_us);
     out.varint(batch.limits.keys);
   }

@@ -35,6 +35,8 @@ struct Operation {
   std::string key;
   /// Empty, or the Request::highest for each value. Allowed only for kTake.
   std::vector<std::uint64_t> highest{};
+  /// See Request::user. Must be 0 without a key, and unless Batch::keys_have_users.
+  std::uint64_t user = 0;
 
   bool operator==(const Operation&) const = default;
 };
@@ -60,6 +62,8 @@ struct Batch {
   /// The leader's clock in seconds since 1970, so that a member that catches up does not report old
   /// refusals. Not encoded unless has_highest().
   std::uint64_t wall_clock_s = 0;
+  /// False before raft::kUsersOfKeysSince, and if no operation has a key.
+  bool keys_have_users = false;
 
   /// Returns the number of requests in all operations. Applying the batch yields one outcome per
   /// request.
@@ -73,15 +77,16 @@ struct Batch {
 ///
 ///   u8 type (1), u8 version (4 if has_highest(), otherwise 3), varint stamp_us
 ///   in version 4: varint wall_clock_s
-///   u8 has_limits: 1 if any operation has a key, otherwise 0
+///   u8 has_limits: 0 if no operation has a key, otherwise 1, or 2 if keys_have_users
 ///   if has_limits: varint age_us, varint keys
 ///   varint number of operations, then for each operation:
-///     u8 kind, plus 128 if it has a key, plus 64 if it has `highest`
+///     u8 kind, plus 128 if it has a key, plus 64 if it has `highest`, plus 32 if it has a user
 ///     string sequence
 ///     kTake, kIncrement: varint number of values, then each value as a varint
 ///     other kinds, except kRemove: varint value
 ///     a varint for each element of `highest`
 ///     string key, if it has one
+///     u64 user, if it has one
 std::string encode(const Batch& batch);
 /// Decodes a batch. Fails for bytes that encode() cannot have written, and for an unknown type or
 /// version, because the node must not skip an entry that it does not understand.

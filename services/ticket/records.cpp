@@ -15,6 +15,11 @@ namespace {
 constexpr char kBeginning = 'b';
 /// The numbers and lengths in a KeyRecord rarely take more bytes than this.
 constexpr std::size_t kUsualNumberBytes = 20;
+/// Added to the kind of a KeyRecord whose user is known. That user follows at the end, unless it
+/// is 0.
+constexpr std::uint8_t kUserIsKnown = 0x80;
+/// Precedes the user in the key of a record. No idempotency key contains it.
+constexpr char kBeforeUser = ' ';
 
 std::string prefixed(char kind, std::string_view rest) {
   std::string key(1 + rest.size(), kind);
@@ -25,6 +30,13 @@ std::string prefixed(char kind, std::string_view rest) {
 bool may_be_remembered(Outcome::Result result) {
   return result == Outcome::Result::kDone || result == Outcome::Result::kOverflow ||
          result == Outcome::Result::kBehind;
+}
+
+/// Returns true for an idempotency key, which a user may follow.
+bool is_key_with_user(std::string_view text) {
+  const std::size_t end = text.find(kBeforeUser);
+  return is_key(text.substr(0, end)) &&
+         (end == std::string_view::npos || decode_last(text.substr(end + 1)).value_or(0) != 0);
 }
 
 }  // namespace
@@ -38,7 +50,11 @@ std::optional<std::string_view> sequence_name(std::string_view record_key) {
   return record_key.substr(1);
 }
 
-std::string idempotency_key(std::string_view key) { return prefixed(kIdempotencyKey, key); }
+std::string idempotency_key(std::string_view key, std::uint64_t user) {
+  std::string record_key = prefixed(kIdempotencyKey, key);
+  if (user != 0) record_key += kBeforeUser + encode_last(user);
+  return record_key;
+}
 
 std::string ordinal_key(std::uint64_t ordinal) {
   return prefixed(kOrdinal, encode_ordinal(ordinal));
@@ -63,13 +79,15 @@ std::string encode_key_record(const KeyRecord& record) {
   ByteWriter out;
   out.reserve(record.sequence.size() + record.key.size() + kUsualNumberBytes);
   out.varint(record.expires_us);
-  out.u8(static_cast<std::uint8_t>(record.kind));
+  const int flags = record.user ? kUserIsKnown : 0;
+  out.u8(static_cast<std::uint8_t>(static_cast<std::uint8_t>(record.kind) | flags));
   out.string(record.sequence);
   out.varint(record.value);
   out.string(record.key);
   out.u8(static_cast<std::uint8_t>(record.outcome.result));
   out.varint(record.outcome.first);
   out.varint(record.outcome.count);
+  if (record.user.value_or(0) != 0) out.u64(*record.user);
   ENSURE_LE(out.size(), kMaxRecordValueBytes);
   return out.take();
 }
@@ -91,13 +109,19 @@ std::optional<KeyRecord> decode_key_record(std::string_view value) {
   ByteReader in(value);
   KeyRecord record;
   record.expires_us = in.varint();
-  record.kind = static_cast<Kind>(in.u8());
+  const std::uint8_t kind = in.u8();
+  record.kind = static_cast<Kind>(kind & ~kUserIsKnown);
   record.sequence = in.string(kMaxNameBytes);
   record.value = in.varint();
   record.key = in.string(kMaxKeyBytes);
   record.outcome.result = static_cast<Outcome::Result>(in.u8());
   record.outcome.first = in.varint();
   record.outcome.count = in.varint();
+  if ((kind & kUserIsKnown) != 0) {
+    const bool has_user = in.remaining() > 0;
+    record.user = has_user ? in.u64() : 0;
+    if (has_user && record.user == 0U) in.fail();
+  }
   const bool valid = in.at_end() && is_key(record.key) &&
                      may_be_remembered(record.outcome.result) &&
                      (record.kind == Kind::kTake || record.kind == Kind::kAdvance);
@@ -114,7 +138,7 @@ bool is_record(std::string_view record_key, std::string_view value) {
     case kSequence:
       return decode_last(value).has_value();
     case kIdempotencyKey:
-      return is_key(rest) && decode_ordinal(value).has_value();
+      return is_key_with_user(rest) && decode_ordinal(value).has_value();
     case kOrdinal:
       return decode_ordinal(rest).has_value() && decode_key_record(value).has_value();
     default:

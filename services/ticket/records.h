@@ -2,6 +2,7 @@
 //
 //   's' name             -> u64 little-endian: the last number issued
 //   'k' idempotency key  -> u64 big-endian: the key's ordinal
+//   'k' key ' ' user     -> the same for a key of a user, who is a u64
 //   'o' ordinal          -> the KeyRecord with that ordinal
 //
 // Idempotency keys get increasing ordinals, so the first 'o' record belongs to the oldest key.
@@ -71,6 +72,9 @@ struct KeyRecord {
   std::string key;
   /// The outcome of the original request. Its result is kDone, kOverflow or kBehind.
   Outcome outcome;
+  /// The owner of the key, or 0 for all clients that are no user. Unset before
+  /// raft::kUsersOfKeysSince: such a key may be anybody's.
+  std::optional<std::uint64_t> user{};
 
   bool operator==(const KeyRecord&) const = default;
 };
@@ -78,7 +82,7 @@ struct KeyRecord {
 std::string sequence_key(std::string_view name);
 /// Returns the name of the sequence, or nullopt if the key is not the key of a sequence.
 std::optional<std::string_view> sequence_name(std::string_view record_key);
-std::string idempotency_key(std::string_view key);
+std::string idempotency_key(std::string_view key, std::uint64_t user = 0);
 std::string ordinal_key(std::uint64_t ordinal);
 
 std::string encode_last(std::uint64_t last);

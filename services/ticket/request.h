@@ -39,7 +39,7 @@ struct Request {
   /// A number that the caller holds. The take is refused unless its first number is larger.
   /// Allowed only with kTake.
   std::optional<std::uint64_t> highest{};
-  /// The user to whom `key` belongs, as a hash of the name. 0 without a key or an access file.
+  /// The owner of `key`, as a user_number(). 0 without a key or a user.
   std::uint64_t user = 0;
 
   bool operator==(const Request&) const = default;

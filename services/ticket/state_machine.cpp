@@ -53,11 +53,11 @@ class Execution {
   };
 
   void apply(const Operation& operation, std::vector<Outcome>& outcomes);
-  void apply_once(const Operation& operation, const KeyLimits& limits,
-                  std::vector<Outcome>& outcomes);
+  void apply_once(const Operation& operation, const Batch& batch, std::vector<Outcome>& outcomes);
+  std::optional<KeyRecord> remembered_without_user(const Operation& operation) const;
   std::optional<KeyRecord> remembered(std::string_view record_key) const;
   void forget_old_keys();
-  void remember(std::string_view record_key, const Operation& operation, const KeyLimits& limits,
+  void remember(std::string_view record_key, const Operation& operation, const Batch& batch,
                 const Outcome& outcome);
   void take(const Operation& operation, std::vector<Outcome>& outcomes);
   Outcome advance(const Operation& operation);
@@ -88,7 +88,7 @@ std::vector<Outcome> Execution::run(const Batch& batch) {
     if (operation.key.empty()) {
       apply(operation, outcomes);
     } else {
-      apply_once(operation, batch.limits, outcomes);
+      apply_once(operation, batch, outcomes);
     }
   }
   write_sequence();
@@ -123,10 +123,12 @@ void Execution::apply(const Operation& operation, std::vector<Outcome>& outcomes
 
 // --- Idempotency keys ----------------------------------------------------------------------------
 
-void Execution::apply_once(const Operation& operation, const KeyLimits& limits,
+void Execution::apply_once(const Operation& operation, const Batch& batch,
                            std::vector<Outcome>& outcomes) {
-  const std::string record_key = idempotency_key(operation.key);
-  if (const std::optional<KeyRecord> before = remembered(record_key)) {
+  const std::string record_key = idempotency_key(operation.key, operation.user);
+  std::optional<KeyRecord> before = remembered(record_key);
+  if (!before && operation.user != 0) before = remembered_without_user(operation);
+  if (before) {
     if (before->kind != operation.kind || before->sequence != operation.sequence ||
         before->value != operation.values.front()) {
       return outcomes.push_back({.result = Outcome::Result::kKeyReused});
@@ -135,13 +137,13 @@ void Execution::apply_once(const Operation& operation, const KeyLimits& limits,
     return;
   }
   forget_old_keys();
-  if (counters_.keys() >= limits.keys) {
+  if (counters_.keys() >= batch.limits.keys) {
     return outcomes.push_back({.result = Outcome::Result::kKeysFull});
   }
   apply(operation, outcomes);
   // A retry with this key must succeed after an operator has moved the sequence.
   if (outcomes.back().result == Outcome::Result::kSequenceBehind) return;
-  remember(record_key, operation, limits, outcomes.back());
+  remember(record_key, operation, batch, outcomes.back());
 }
 
 std::optional<KeyRecord> Execution::remembered(std::string_view record_key) const {
@@ -150,6 +152,13 @@ std::optional<KeyRecord> Execution::remembered(std::string_view record_key) cons
   const std::optional<std::uint64_t> ordinal = decode_ordinal(*stored);
   ENSURE(ordinal);
   return key_record(state_.find(ordinal_key(*ordinal)));
+}
+
+/// A key from before raft::kUsersOfKeysSince may be this user's, so it counts until it expires.
+std::optional<KeyRecord> Execution::remembered_without_user(const Operation& operation) const {
+  std::optional<KeyRecord> record = remembered(idempotency_key(operation.key));
+  if (record && (record->user || record->expires_us <= state_.position().time_us)) record.reset();
+  return record;
 }
 
 void Execution::forget_old_keys() {
@@ -162,23 +171,25 @@ void Execution::forget_old_keys() {
       return;
     }
     state_.change(oldest, stored, std::nullopt);
-    state_.change(idempotency_key(record.key), encode_ordinal(counters_.oldest_key), std::nullopt);
+    state_.change(idempotency_key(record.key, record.user.value_or(0)),
+                  encode_ordinal(counters_.oldest_key), std::nullopt);
     ++counters_.oldest_key;
   }
 }
 
 void Execution::remember(std::string_view record_key, const Operation& operation,
-                         const KeyLimits& limits, const Outcome& outcome) {
+                         const Batch& batch, const Outcome& outcome) {
   const std::uint64_t ordinal = counters_.next_key++;
   state_.change(record_key, std::nullopt, encode_ordinal(ordinal));
-  state_.change(
-      ordinal_key(ordinal), std::nullopt,
-      encode_key_record({.expires_us = saturating_sum(state_.position().time_us, limits.age_us),
-                         .kind = operation.kind,
-                         .sequence = operation.sequence,
-                         .value = operation.values.front(),
-                         .key = operation.key,
-                         .outcome = outcome}));
+  const KeyRecord record{
+      .expires_us = saturating_sum(state_.position().time_us, batch.limits.age_us),
+      .kind = operation.kind,
+      .sequence = operation.sequence,
+      .value = operation.values.front(),
+      .key = operation.key,
+      .outcome = outcome,
+      .user = batch.keys_have_users ? std::optional(operation.user) : std::nullopt};
+  state_.change(ordinal_key(ordinal), std::nullopt, encode_key_record(record));
 }
 
 // --- Sequences -----------------------------------------------------------------------------------
@@ -351,8 +362,12 @@ void BatchCommand::missing(const services::StateStore& state,
     }
   };
   std::vector<std::string> record_keys;  // of the operations that have an idempotency key
+  std::uint64_t old_keys = 0;
   for (const Operation& operation : batch_.operations) {
-    if (!operation.key.empty()) record_keys.push_back(idempotency_key(operation.key));
+    if (operation.key.empty()) continue;
+    old_keys += kForgottenForEach;
+    record_keys.push_back(idempotency_key(operation.key));
+    if (operation.user != 0) record_keys.push_back(idempotency_key(operation.key, operation.user));
   }
   const std::string* previous = nullptr;
   for (const Operation& operation : batch_.operations) {
@@ -364,7 +379,6 @@ void BatchCommand::missing(const services::StateStore& state,
     }
     previous = &operation.sequence;
   }
-  const std::uint64_t old_keys = kForgottenForEach * record_keys.size();
   for (std::string& key : record_keys) {
     if (!state.is_cached(key)) {
       keys.push_back(std::move(key));

@@ -321,6 +321,7 @@ class Refusals(RefusalTest):
         while self.redis(node, "PING").reply() == "PONG":
             pass
         self.check_cases(node, observer=observer)
+        self.assertIn("node 1 has reached its limit of client", node.ticketd("status").out)
 
     def test_refusals_without_a_leader(self):
         leader = self.add().start()

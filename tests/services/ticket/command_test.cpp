@@ -46,6 +46,18 @@ TEST_CASE("a batch is encoded as documented in the header") {
         bytes({1, 3, 0, 0, 1, 4, 0, 0xe8, 7}));
 }
 
+TEST_CASE("keys with users are encoded as documented in the header") {
+  Batch batch{0, {.age_us = 5, .keys = 6}, {take("", {1}, "K"), take("", {1}, "K")}};
+  batch.keys_have_users = true;
+  batch.operations.back().user = 258;
+  const std::string head = bytes({1, 3, 0, 2, 5, 6, 2, 0x81, 0, 1, 1, 1, 'K'});
+  CHECK(encode(batch) == head + bytes({0xa1, 0, 1, 1, 1, 'K', 2, 1, 0, 0, 0, 0, 0, 0}));
+  CHECK(decode_batch(encode(batch)).value() == batch);
+  refusal(head + bytes({0xa1, 0, 1, 1, 1, 'K', 0, 0, 0, 0, 0, 0, 0, 0}));  // the user is 0
+  refusal(head + bytes({0x21, 0, 1, 1, 2, 1, 0, 0, 0, 0, 0, 0}));          // there is no key
+  refusal(encode(batch).replace(3, 1, "\1"));  // the keys of this batch have no users
+}
+
 TEST_CASE("a batch that reaches every limit survives encoding and decoding") {
   Batch batch{.stamp_us = kMax, .limits = {kMax, kMax}, .operations = {}};
   batch.operations.push_back(take(std::string(kMaxNameBytes, '\xff'), {1, kMaxCount}));
@@ -197,8 +209,8 @@ TEST_CASE("a batch with invalid contents is refused") {
   SUBCASE("a batch with an idempotency key is refused if it has no key limits") {
     refusal(head + bytes({1, 0x81, 0, 1, 1, 1, 'k'}));
   }
-  SUBCASE("a batch is refused if its has_limits byte is neither 0 nor 1") {
-    refusal(bytes({1, 3, 0, 2, 1, 1, 0, 1, 1}));
+  SUBCASE("a batch is refused if its has_limits byte is above 2") {
+    refusal(bytes({1, 3, 0, 3, 9, 9, 1, 0x81, 0, 1, 1, 1, 'k'}));
   }
 }
 

@@ -40,6 +40,24 @@ TEST_CASE("the encoding of records never changes, because it is part of the disk
   CHECK(beginning_hash(1'000'000) == 13379825531651605175U);
 }
 
+TEST_CASE("a record names its user, and needs no more bytes if there is none") {
+  using namespace std::string_literals;
+  CHECK(user_number("") == 0);
+  CHECK(user_number("ann") == 811139115053772478U);
+  CHECK(idempotency_key("K", 258) == "kK \2\1\0\0\0\0\0\0"s);
+  CHECK(is_record(idempotency_key("K", ' '), encode_ordinal(1)));
+  CHECK_FALSE(is_record("kK \0\0\0\0\0\0\0\0"s, encode_ordinal(1)));
+  CHECK_FALSE(is_record("kK ann", encode_ordinal(1)));
+  KeyRecord record{.sequence = "a", .value = 5, .key = "K", .outcome = {}, .user = 0};
+  const std::string without_user = "\0\x81\1a\5\1K\1\0\0"s;
+  CHECK(encode_key_record(record) == without_user);
+  CHECK(decode_key_record(without_user) == record);
+  CHECK_FALSE(decode_key_record(without_user + encode_last(0)).has_value());
+  record.user = 258;
+  CHECK(encode_key_record(record) == without_user + encode_last(258));
+  CHECK(decode_key_record(encode_key_record(record)) == record);
+}
+
 TEST_CASE("ordinal keys sort in numerical order") {
   CHECK(ordinal_key(255) < ordinal_key(256));
   CHECK(ordinal_key(256) < ordinal_key(kMax));

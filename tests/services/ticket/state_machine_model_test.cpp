@@ -88,14 +88,17 @@ rc::Gen<Operation> any_change() {
 std::vector<Batch> any_batches() {
   std::vector<Batch> batches;
   std::uint64_t now = 0;
+  // The last batches of the log have users in their keys.
+  const int with_users = *rc::gen::inRange(0, 30);
   for (int count = *rc::gen::inRange(1, 30); count > 0; --count) {
     now += *rc::gen::inRange<std::uint64_t>(0, 40);
     batches.push_back({.stamp_us = now, .limits = {}, .operations = some(1, 6, any_change())});
-    for (const Operation& operation : batches.back().operations) {
+    for (Operation& operation : batches.back().operations) {
       if (!operation.key.empty()) {
         batches.back().limits = {.age_us = *rc::gen::element<std::uint64_t>(0, 50, 200),
                                  .keys = *rc::gen::element<std::uint64_t>(0, 2, 5)};
-        break;
+        batches.back().keys_have_users = count <= with_users;
+        if (count <= with_users) operation.user = *rc::gen::element<std::uint64_t>(0, 1, kMax);
       }
     }
   }
@@ -125,12 +128,12 @@ TEST_CASE("the state machine gives the same answers as the model") {
     Tickets tickets;
     sim::TicketModel model;
     for (const Batch& batch : any_batches()) {
-      model.begin_entry(tickets.state.position().index + 1, batch.stamp_us, batch.limits);
+      model.begin_entry(tickets.state.position().index + 1, batch);
       std::vector<Outcome> expected;
       for (const Operation& operation : batch.operations) {
         for (std::size_t i = 0; const std::uint64_t value : operation.values) {
           expected.push_back(model.apply(operation.kind, operation.sequence, value, operation.key,
-                                         sim::highest_at(operation, i++)));
+                                         sim::highest_at(operation, i++), operation.user));
         }
       }
       RC_ASSERT(tickets.apply(batch) == expected);

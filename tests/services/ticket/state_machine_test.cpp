@@ -177,6 +177,33 @@ TEST_CASE_FIXTURE(Fixture, "a retry gets the original answer, and takes no numbe
   CHECK(apply(take("a", {5}, "k")) == again(numbers(0, 5)));
 }
 
+Batch take_as(std::string_view user, std::uint64_t stamp_us = 0) {
+  Batch batch{stamp_us, {.age_us = 100, .keys = 9}, {take("a", {1}, "K")}};
+  batch.keys_have_users = true;
+  batch.operations.front().user = user_number(user);
+  return batch;
+}
+
+TEST_CASE("users with the same key get different numbers, and their retries get their own") {
+  std::vector<std::string_view> users{"", "ann", "bob"};
+  do {
+    Tickets tickets;
+    for (const bool is_retry : {false, true}) {
+      for (std::uint64_t i = 0; i < users.size(); ++i) {
+        CHECK(tickets.apply(take_as(users[i])).front() == Outcome{Verdict::kDone, i, 1, is_retry});
+      }
+    }
+  } while (std::ranges::next_permutation(users).found);
+}
+
+TEST_CASE_FIXTURE(Fixture, "a key from before keys had users answers every user until it expires") {
+  const Outcome first = apply(take("a", {1}, "K"));
+  for (const char* user : {"", "ann", "bob"}) {
+    CHECK(Tickets::apply(take_as(user, 99)).front() == again(first));
+  }
+  CHECK(Tickets::apply(take_as("bob", 100)).front() == numbers(1, 1));
+}
+
 TEST_CASE_FIXTURE(Fixture, "a request and its retry in the same batch are carried out once") {
   CHECK(apply_all({take("", {1}, "k"), take("", {1}, "k")}) ==
         std::vector{numbers(1, 1), again(numbers(1, 1))});

@@ -37,9 +37,8 @@ BUGS = (
              "net::ChangeReply{done.first, done.count, false, done.times};"),)),
     Bug("key-not-remembered", "a request with a known idempotency key is executed again", (
         Edit("services/ticket/state_machine.cpp",
-             "  if (const std::optional<KeyRecord> before = remembered(record_key)) {",
-             "  if (const std::optional<KeyRecord> before = remembered(record_key);\n"
-             "      before && counters_.next_key % 16 != 0) {"),),
+             "  if (before) {\n",
+             "  if (before && counters_.next_key % 16 != 0) {\n"),),
         harness=("--nemesis", "cut-clients", "--workload", "retries")),
     Bug("keys-forgotten-early", "idempotency keys are forgotten too early", (
         Edit("services/ticket/state_machine.cpp",
@@ -47,8 +46,9 @@ BUGS = (
              "    if (record.expires_us >\n"
              "        state_.position().time_us + record.expires_us / 2) {\n"),)),
     Bug("keys-without-a-limit", "one idempotency key too many is remembered", (
-        Edit("services/ticket/state_machine.cpp", "  if (counters_.keys() >= limits.keys) {\n",
-             "  if (counters_.keys() > limits.keys) {\n"),), mix(TRUNCATIONS)),
+        Edit("services/ticket/state_machine.cpp",
+             "  if (counters_.keys() >= batch.limits.keys) {\n",
+             "  if (counters_.keys() > batch.limits.keys) {\n"),), mix(TRUNCATIONS)),
     Bug("key-compared-without-its-value",
         "a known key with a different number counts as the same request", (
         Edit("services/ticket/state_machine.cpp",
@@ -65,8 +65,9 @@ BUGS = (
              "        before->kind != operation.kind || before->sequence != operation.sequence "
              "||\n"),)),
     Bug("keys-full-too-early", "the last allowed idempotency key is refused", (
-        Edit("services/ticket/state_machine.cpp", "  if (counters_.keys() >= limits.keys) {\n",
-             "  if (counters_.keys() + 1 >= limits.keys) {\n"),), mix(TRUNCATIONS)),
+        Edit("services/ticket/state_machine.cpp",
+             "  if (counters_.keys() >= batch.limits.keys) {\n",
+             "  if (counters_.keys() + 1 >= batch.limits.keys) {\n"),), mix(TRUNCATIONS)),
     Bug("deleted-sequence-counted", "a deleted sequence is still counted", (
         Edit("services/ticket/state_machine.cpp", "  --counters_.sequences;\n", ""),)),
     Bug("removal-always-allowed", "sequences can be deleted without --allow-delete", (

@@ -137,12 +137,13 @@ void ReferenceLog::recount() const {
 void ReferenceLog::check_tickets(const raft::Entry& entry, const ticket::BatchCommand& command) {
   const std::vector<ticket::Outcome>& outcomes = command.outcomes();
   const ticket::Batch& batch = command.batch();
-  model_.begin_entry(entry.index, batch.stamp_us, batch.limits);
+  model_.begin_entry(entry.index, batch);
   std::size_t next = 0;
   for (const ticket::Operation& operation : batch.operations) {
     for (std::size_t i = 0; const std::uint64_t value : operation.values) {
-      const ticket::Outcome expected = model_.apply(operation.kind, operation.sequence, value,
-                                                    operation.key, highest_at(operation, i++));
+      const ticket::Outcome expected =
+          model_.apply(operation.kind, operation.sequence, value, operation.key,
+                       highest_at(operation, i++), operation.user);
       require(next < outcomes.size(), "entry ", entry.index, " has too few outcomes");
       const ticket::Outcome& outcome = outcomes[next++];
       require(outcome == expected, "entry ", entry.index, " has outcome ", text_of(outcome),

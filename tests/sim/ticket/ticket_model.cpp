@@ -15,20 +15,25 @@ constexpr std::uint64_t kMax = std::numeric_limits<std::uint64_t>::max();
 
 }  // namespace
 
-void TicketModel::begin_entry(raft::Index index, std::uint64_t stamp_us,
-                              const ticket::KeyLimits& limits) {
+void TicketModel::begin_entry(raft::Index index, const ticket::Batch& batch) {
   index_ = index;
-  advance_time(stamp_us);
-  limits_ = limits;
+  advance_time(batch.stamp_us);
+  limits_ = batch.limits;
+  keys_have_users_ = batch.keys_have_users;
 }
 
 Outcome TicketModel::apply(Kind kind, std::string_view sequence, std::uint64_t value,
-                           std::string_view key, std::optional<std::uint64_t> highest) {
+                           std::string_view key, std::optional<std::uint64_t> highest,
+                           std::uint64_t user) {
   auto history = histories_.find(sequence);
   if (history == histories_.end()) history = histories_.try_emplace(std::string(sequence)).first;
   if (key.empty()) return change(kind, *history, value, highest);
-  if (const auto position = key_positions_.find(key); position != key_positions_.end()) {
+  const std::string own = std::string(key) + (user == 0 ? "" : " of " + std::to_string(user));
+  for (const std::string_view name : {std::string_view(own), key}) {
+    const auto position = key_positions_.find(name);
+    if (position == key_positions_.end()) continue;
     const KeyRecord& before = keys_[position->second - keys_dropped_];
+    if (name != own && !(before.is_of_anybody && stamp_us_ < before.expires_us)) continue;
     const bool same = before.kind == kind && before.sequence == sequence && before.value == value;
     if (!same) return {.result = Outcome::Result::kKeyReused};
     Outcome again = before.outcome;
@@ -39,9 +44,9 @@ Outcome TicketModel::apply(Kind kind, std::string_view sequence, std::uint64_t v
   if (keys_.size() >= limits_.keys) return {.result = Outcome::Result::kKeysFull};
   const Outcome outcome = change(kind, *history, value, highest);
   if (outcome.result == Outcome::Result::kSequenceBehind) return outcome;
-  key_positions_.emplace(key, keys_dropped_ + keys_.size());
-  keys_.push_back({kind, history->first, value, std::string(key),
-                         stamp_us_ + std::min(limits_.age_us, kMax - stamp_us_), outcome});
+  key_positions_.emplace(own, keys_dropped_ + keys_.size());
+  keys_.push_back({kind, history->first, value, own, !keys_have_users_,
+                   stamp_us_ + std::min(limits_.age_us, kMax - stamp_us_), outcome});
   return outcome;
 }
 

@@ -24,12 +24,13 @@ namespace ticketd::sim {
 class TicketModel {
  public:
   /// Begins the next entry. Replicated time never goes backwards.
-  void begin_entry(raft::Index index, std::uint64_t stamp_us, const ticket::KeyLimits& limits);
+  void begin_entry(raft::Index index, const ticket::Batch& batch);
   /// Call this for entries of other services, which also advance replicated time.
   void advance_time(std::uint64_t stamp_us) { stamp_us_ = std::max(stamp_us_, stamp_us); }
   /// Applies the next request of the current log entry, and returns its expected outcome.
   ticket::Outcome apply(ticket::Kind kind, std::string_view sequence, std::uint64_t value,
-                        std::string_view key, std::optional<std::uint64_t> highest = {});
+                        std::string_view key, std::optional<std::uint64_t> highest,
+                        std::uint64_t user);
 
   std::uint64_t stamp_us() const { return stamp_us_; }
   std::uint64_t beginning() const { return beginning_; }
@@ -53,7 +54,9 @@ class TicketModel {
     ticket::Kind kind = ticket::Kind::kTake;
     std::string_view sequence;
     std::uint64_t value = 0;
+    /// The key in key_positions_.
     std::string key;
+    bool is_of_anybody = false;
     std::uint64_t expires_us = 0;
     ticket::Outcome outcome;
   };
@@ -65,6 +68,7 @@ class TicketModel {
   raft::Index index_;
   std::uint64_t stamp_us_ = 0;
   ticket::KeyLimits limits_;
+  bool keys_have_users_ = false;
   Histories histories_;
   /// The first number of each new named sequence.
   std::uint64_t beginning_ = 0;
