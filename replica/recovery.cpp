@@ -90,7 +90,7 @@ raft::Entries entries_of(const RecoveryPlan& plan, const raft::Configuration& al
   // would start at the raised value instead of at their own, lower floor.
   batch.operations.push_back({ticket::Kind::kRaiseBeginning, "", {plan.beginning()}, {}});
   append(raft::EntryType::kCommand, ticket::encode(batch));
-  const services::Resumed now{plan.stamp_us, plan.clock_ms};
+  const services::Resumed now{plan.stamp_us, plan.clock_ms, alone.log_format()};
   for (const services::StateMachine* machine : machines().all()) {
     for (std::string& command : machine->recovery(plan.records, now)) {
       append(raft::EntryType::kCommand, std::move(command));

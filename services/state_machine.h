@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "raft/log_format.h"
 #include "services/position.h"
 #include "services/state_store.h"
 
@@ -60,12 +61,14 @@ class Census {
   std::uint64_t digest_ = 0;
 };
 
-/// The clock values at the moment when a recovered or restored cluster resumes work.
+/// The circumstances in which a recovered or restored cluster resumes work.
 struct Resumed {
   /// Cluster time in microseconds, replicated through the log.
   std::uint64_t time_us = 0;
   /// Milliseconds since 1970.
   std::uint64_t wall_clock_ms = 0;
+  /// The log format in which the commands are written.
+  raft::LogFormat log_format = raft::kOldestWrittenLogFormat;
 };
 
 /// Applies the log entries of one service. Has no state, so it is thread-safe.

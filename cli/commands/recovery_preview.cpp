@@ -118,9 +118,10 @@ std::string services_preview(const replica::RecoveryPlan& plan) {
         "machine's clock is right. A holder that this data does not know may still be running.\n";
   }
   if (plan.uses_tree) {
-    text +=
-        "ZooKeeper sessions end. Sequential names continue from this data, and may repeat. So may\n"
-        "zxids, if this data is older than an earlier recovery or restore.\n";
+    text += "ZooKeeper sessions end. Sequential names continue from this data, and may repeat.";
+    text += plan.members.log_format() >= raft::kZxidsFromClockSince
+                ? "\n"
+                : " So may\nzxids, if this data is older than an earlier recovery or restore.\n";
   }
   if (!concerns_sequences(plan)) {
     text += "Series skip no numbers. Plain sequences, of which this data has none, will start at " +

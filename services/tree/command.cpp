@@ -102,7 +102,7 @@ void fields(auto& io, Is<Sweep> auto& operation) {
   io.varint(operation.created);
 }
 
-void fields(auto& /*io*/, Is<Skip> auto& /*operation*/) {}
+void fields(auto& io, Is<Skip> auto& operation) { io.added(operation.to_clock); }
 
 /// Decodes directly into `operation`, because moving it would cost about as much as decoding it.
 static Status decode_into(std::string_view bytes, Operation& operation) {
@@ -139,6 +139,10 @@ std::string encode_batch(std::uint64_t time_us, std::uint64_t time_ms,
   out.varint(time_ms);
   for (const std::string& operation : operations) out.string(operation);
   return out.take();
+}
+
+std::string first_entry(std::uint64_t time_us, std::uint64_t time_ms) {
+  return encode_batch(time_us, time_ms / 1'000, {});
 }
 
 Result<Batch> decode_batch(std::string_view entry) {

@@ -146,6 +146,10 @@ struct Sweep {
 /// Written after a recovery. Makes the zxid and the next session id jump far ahead, past any values
 /// that the lost entries may have used.
 struct Skip {
+  /// Jumps to the clock instead of by a fixed distance, so that a second recovery of the same data
+  /// repeats no value. Requires raft::kZxidsFromClockSince.
+  bool to_clock = false;
+
   bool operator==(const Skip&) const = default;
 };
 using Operation = std::variant<Open, Attach, Write, Close, Sweep, Skip>;
@@ -174,6 +178,13 @@ Result<Operation> decode_operation(std::string_view bytes);
 /// leader in that form.
 std::string encode_batch(std::uint64_t time_us, std::uint64_t time_ms,
                          const std::vector<std::string>& operations);
+/// Returns the entry that creates the tree. It has no effect if the tree exists.
+///
+/// Execution::found() derives the first zxid from the entry's wall-clock time. This entry gives
+/// that time in seconds instead of milliseconds, so that zxids stay below 2^53 and are exact in
+/// JavaScript. The entry must not contain operations, because new nodes would get the wrong
+/// timestamp.
+std::string first_entry(std::uint64_t time_us, std::uint64_t time_ms);
 Result<Batch> decode_batch(std::string_view entry);
 
 }  // namespace ticketd::tree

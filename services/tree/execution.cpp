@@ -63,8 +63,8 @@ void Execution::read_totals() {
 }
 
 /// Creates the nodes that every tree has, and derives the first zxid and session id from `time`.
-/// `time` is normally in seconds (see tree_leader.cpp), but a recovery passes milliseconds. Earlier
-/// releases used milliseconds, and the new ids must exceed any lost ids from those releases.
+/// `time` is normally in seconds (see first_entry()). Releases before 1.0 used milliseconds, so a
+/// recovery of data from before raft::kZxidsFromClockSince passes those too.
 void Execution::found(std::uint64_t time) {
   // This cluster may replace an earlier one whose clients are still running, so the new numbers
   // must be higher than the earlier cluster's.
@@ -336,12 +336,20 @@ Outcome Execution::apply(const Sweep& operation) {
   return outcome;
 }
 
-Outcome Execution::apply(const Skip& /*operation*/) {
+Outcome Execution::apply(const Skip& operation) {
   // Assume that a recovery loses fewer than 2^kLostBits changes, because a cluster never makes that
   // many between two snapshots.
   constexpr int kLostBits = 32;
-  totals_.zxid = ((totals_.zxid >> kLostBits) + 2) << kLostBits;
-  totals_.next_session += std::uint64_t{1} << kLostBits;
+  // Use the unit of time with which the tree was founded. Only milliseconds give such high zxids.
+  const std::uint64_t unit_ms = totals_.zxid >> 53 == 0 ? 1'000 : 1;
+  const auto skip = [&](std::uint64_t& value, int bits, std::uint64_t by_distance) {
+    const std::uint64_t clock = (batch_.time_ms << bits) / unit_ms;
+    // A clock that is behind the value may be wrong.
+    value = operation.to_clock && clock + 1 >= value ? clock + 1 : by_distance;
+  };
+  skip(totals_.zxid, kZxidsOfTime, ((totals_.zxid >> kLostBits) + 2) << kLostBits);
+  skip(totals_.next_session, kSessionsOfTime,
+       totals_.next_session + (std::uint64_t{1} << kLostBits));
   return {};
 }
 

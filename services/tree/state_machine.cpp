@@ -49,7 +49,9 @@ std::vector<std::string> StateMachine::recovery(const std::vector<services::Reco
   std::vector<std::string> entries;
   // Always write a Skip, even if this member has no tree records. The lost members may have used
   // the tree.
-  std::vector<std::string> operations{encode(Skip{})};
+  const Skip skip{.to_clock = at.log_format >= raft::kZxidsFromClockSince};
+  if (skip.to_clock) entries.push_back(first_entry(at.time_us, at.wall_clock_ms));
+  std::vector<std::string> operations{encode(skip)};
   const auto write = [&] {
     entries.push_back(encode_batch(at.time_us, at.wall_clock_ms, std::exchange(operations, {})));
   };

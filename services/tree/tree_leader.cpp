@@ -36,16 +36,6 @@ bool grows(const Write& write) {
   });
 }
 
-/// Returns the entry that creates the tree. It has no effect if the tree exists.
-///
-/// Execution::found() derives the first zxid from the entry's wall-clock time. This entry gives
-/// that time in seconds instead of milliseconds, so that zxids stay below 2^53 and are exact in
-/// JavaScript. The entry must not contain operations, because new nodes would get the wrong
-/// timestamp.
-std::string first_entry(std::uint64_t time_us, std::uint64_t time_ms) {
-  return encode_batch(time_us, time_ms / 1'000, {});
-}
-
 }  // namespace
 
 // --- From members to the log ---------------------------------------------------------------------

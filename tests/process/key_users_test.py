@@ -8,6 +8,7 @@ import releases
 from support import redis_client
 from support.harness import TICKETD, ProcessTest, main
 from support.http_client import curl
+from support.node import ticketd
 from support.tiers import tier
 from support.users import Users
 

@@ -228,8 +228,8 @@ class OneNode(ProcessTest):
         client = self.client(node)
         client.create("/kept", b"x" * 5000)
         client.create("/lock", ephemeral=True)
-        before = client.exists("/kept").czxid
         self.assertEqual(0, node.stop())
+        started = int(time.time())
         self.assert_exit(0, ticketd("recover", "--path", node.directory, "--forward", 0, "--yes"),
                          "ZooKeeper sessions end")
         node.rejoin()
@@ -237,12 +237,31 @@ class OneNode(ProcessTest):
         self.assertEqual(b"x" * 5000, after.get("/kept")[0])
         self.assertIsNone(after.exists("/lock"))
         after.create("/new")
-        self.assertGreater(after.exists("/new").czxid, before + 1_000_000_000)
+        self.assertGreater(after.exists("/new").czxid, started << 20)
+
+    def test_zxids_grow_if_the_same_data_is_recovered_again(self):
+        cluster = self.new_cluster()
+        first = cluster.add(1, zookeeper=True).start()
+        self.client(first).create("/kept")
+        self.assertEqual(0, first.stop())
+        copy = cluster.add(2, zookeeper=True)
+        shutil.copytree(first.directory, copy.directory, dirs_exist_ok=True)
+        zxids = []
+        for node in (first, copy):
+            self.assert_exit(0, ticketd("recover", "--path", node.directory, "--forward", "clock",
+                                        "--yes"))
+            client = self.client(node.rejoin())
+            for name in ("/a", "/b", "/c"):
+                client.create(name)
+                zxids.append(client.exists(name).czxid)
+            self.assertEqual(0, node.stop())
+        self.assertEqual(sorted(set(zxids)), zxids)
+        self.assertLess(zxids[-1], 2**53)
 
     def test_zxids_are_larger_after_a_recovery_even_if_the_tree_was_lost(self):
         node = self.new_cluster().add(1, zookeeper=True)
         node.start()
-        lost = int(time.time() * 1000) << 20
+        lost = int(time.time() * 2**20)
         self.assertEqual(0, node.stop())
         self.assert_exit(0, ticketd("recover", "--path", node.directory, "--forward", 0, "--yes"))
         node.rejoin()

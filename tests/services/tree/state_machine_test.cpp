@@ -263,6 +263,53 @@ TEST_CASE("zxids and session ids after a recovery exceed any that lost entries m
   CHECK(nodes.totals().sessions == 1);
 }
 
+constexpr std::uint64_t kFoundedMs = 1'800'000'000'000;
+
+void apply_entry(Nodes& nodes, const std::string& entry) {
+  const Batch batch = decode_batch(entry).value();
+  nodes.apply(batch.operations, batch.time_ms);
+}
+
+/// Returns the totals after a recovery at `now_ms` of data whose tree has the entry `first`, or of
+/// data without a tree if `first` is empty.
+Totals recovered(const std::string& first, std::uint64_t now_ms,
+                 raft::LogFormat format = raft::kNewestLogFormat) {
+  Nodes nodes;
+  if (!first.empty()) apply_entry(nodes, first);
+  for (const std::string& entry : StateMachine().recovery({}, {0, now_ms, format})) {
+    apply_entry(nodes, entry);
+  }
+  CHECK(nodes.agrees());
+  return nodes.totals();
+}
+
+TEST_CASE("each recovery of the same data passes the zxids and session ids of the one before") {
+  const std::string before_1_0 = encode_batch(0, kFoundedMs, {});
+  for (const std::string& first : {first_entry(0, kFoundedMs), before_1_0, std::string()}) {
+    std::uint64_t now_ms = kFoundedMs + 1;
+    Totals lost = recovered(first, now_ms);
+    for (const std::uint64_t later_ms : {1U, 999U, 1'000U, 3'600'000U, 4'000'000'000U}) {
+      now_ms += later_ms;
+      const Totals totals = recovered(first, now_ms);
+      CHECK(totals.zxid > lost.zxid + 1'000 * later_ms);
+      CHECK(totals.next_session > lost.next_session + 10 * later_ms);
+      CHECK((totals.zxid < std::uint64_t{1} << 53) == (first != before_1_0));
+      lost = totals;
+    }
+  }
+}
+
+TEST_CASE("a recovery skips a fixed distance if the clock is behind, or the log format is older") {
+  const std::string first = first_entry(0, kFoundedMs);
+  const Totals old = recovered(first, kFoundedMs + 86'400'000, raft::kOldestWrittenLogFormat);
+  CHECK(old.zxid == ((kFoundedMs / 1'000 >> 12) + 2) << 32);
+  const Totals behind = recovered(first, kFoundedMs - 1);
+  CHECK(behind.zxid == old.zxid);
+  CHECK(behind.next_session == old.next_session);
+  // The last release must be able to read the entry.
+  CHECK(encode(Skip{}).size() == 1);
+}
+
 TEST_CASE("a recovery ends more sessions than fit into one entry") {
   Nodes nodes;
   nodes.apply(std::vector<Operation>(2'500, Open{std::string(kPasswordBytes, 'p'), 10'000}));
