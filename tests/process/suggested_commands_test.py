@@ -51,7 +51,7 @@ NOT_FOLLOWED = {
     "founding_test.py runs it": {
         "founding": "found", "commands_run": "found", "suggested_commands": "found"},
     "returning_site_test.py runs it": {"fence": "backup, drop"},
-    "it needs a log format that the last release lacks": {"verdict": "upgrade", "view": "upgrade"},
+    "upgrade_test.py runs it": {"verdict": "upgrade", "view": "upgrade"},
     "the tests of series run it": {
         "commands_series": "series void", "commands_continue": "series continue",
         "doubts": "series import, series continue",
