@@ -61,6 +61,16 @@ TEST_CASE("a heartbeat that has overtaken entries is answered, but delays no ele
   CHECK(stage.node().next_deadline() == deadline);
 }
 
+TEST_CASE("a heartbeat that has overtaken entries cannot confirm a deposed leader") {
+  Stage stage;
+  stage.receive(2, append(2, 0, 0, entries(1, {2})));
+  const HeartbeatRequest heartbeat{Term(1), Index(1), 7};
+  stage.node().step(stage.now(), {member(3), member(1), heartbeat, true});
+  stage.carry_out();
+  CHECK(stage.take_one<HeartbeatResponse>() == HeartbeatResponse{Term(2), 7});
+  CHECK(stage.applied.empty());
+}
+
 TEST_CASE("an append is not repeated while it is being received, or can still be on its way") {
   Stage stage;
   stage.lead({2, 3});

@@ -9,7 +9,7 @@
 namespace ticketd::replica::testing {
 namespace {
 
-/// Three voters, and a learner that is no part of any majority.
+/// Three voters and a learner. The voters can elect a leader without it.
 struct SearchingVoters : Cluster {
   static constexpr std::uint64_t kLearner = 4;
 
