@@ -180,15 +180,10 @@ void draw_times(const Plan& plan, Knobs& knobs) {
     knobs.upgrade_after = log_uniform(upgrades, 1'000'000, 60'000'000);
   }
   if (plan.faults.has(Fault::kUpgrades)) {
-    // The last release's format is the oldest written one. While that is also the newest, most
-    // runs begin one format earlier, so that the step to a new format is always simulated.
-    if (upgrades.chance(3, 4)) raft.oldest_written_format = raft::kNewestLogFormat - 1;
-    const bool has_old_data =
-        raft.oldest_written_format == raft::kNewestLogFormat || upgrades.chance(1, 3);
-    knobs.first_log_format = raft.oldest_written_format;
-    if (has_old_data) {
-      knobs.first_log_format -= static_cast<raft::LogFormat>(
-          upgrades.between(1, raft.oldest_written_format - raft::kOldestLogFormat));
+    knobs.first_log_format = kFormatOfLastRelease;
+    if (upgrades.chance(1, 3)) {
+      knobs.first_log_format = static_cast<raft::LogFormat>(
+          upgrades.between(raft::kOldestLogFormat, kFormatOfLastRelease - 1));
     }
   }
 }
@@ -214,7 +209,7 @@ void draw_network(const Plan& plan, Knobs& knobs) {
   Random drains = stream(plan.seed, "drains");
   knobs.drain_permille = kDrains[drains.below(std::size(kDrains))];
   knobs.reports_disconnects = stream(plan.seed, "deaths").chance(3, 4);
-  knobs.copies_heartbeats = stream(plan.seed, "copies").chance(1, 2);
+  knobs.copies_heartbeats = plan.seed % 3 != 0;  // so that each fixed mix has both kinds of runs
   Random breaks = stream(plan.seed, "breaks");
   if (plan.faults.has(Fault::kBreaks)) knobs.break_permille = permille(breaks, 10);
   constexpr unsigned kAbandons[] = {0, 500, 1'000};

@@ -9,6 +9,18 @@
 
 namespace ticketd::sim {
 
+namespace {
+
+/// Returns the log format that has added the command's form, if the last release lacks that form.
+/// Simulated members of that release have today's decoders, so each new form needs a line here.
+raft::LogFormat format_needed_by(const services::Command& command) {
+  const auto* tickets = dynamic_cast<const ticket::BatchCommand*>(&command);
+  if (tickets != nullptr && tickets->batch().keys_have_users) return raft::kUsersOfKeysSince;
+  return raft::kOldestLogFormat;
+}
+
+}  // namespace
+
 std::optional<std::string> ReferenceLog::Records::find(std::string_view key) {
   const auto found = records_.find(key);
   return found == records_.end() ? std::nullopt : std::optional(found->second);
@@ -78,6 +90,10 @@ const std::vector<ExecutedRequest>& ReferenceLog::append(const raft::Entry& entr
   command_.reset();
   if (entry.type == raft::EntryType::kCommand) {
     apply(entry);
+    const raft::LogFormat active = configurations_.back().configuration.log_format();
+    require(format_needed_by(*command_) <= active, "entry ", entry.index,
+            " would stop the members of the last release: it needs log format ",
+            format_needed_by(*command_), ", but ", active, " is active");
   } else {
     state_store_.apply(entry.index, entry.term, nullptr);
   }

@@ -44,8 +44,8 @@ void SimulatedTransport::fail(std::vector<Pending> pending) {
 }
 
 void SimulatedTransport::fail_later(std::function<void(net::CallResult)> done,
-                                    net::CallFailure why) {
-  failed_.emplace(++last_failed_, [done = std::move(done), why] { done(why); });
+                                    net::CallResult why) {
+  failed_.emplace(++last_failed_, [done = std::move(done), why = std::move(why)] { done(why); });
   later([this, id = last_failed_] {
     if (const auto failed = failed_.extract(id)) failed.mapped()();
   });
@@ -215,16 +215,15 @@ void SimulatedTransport::answers_lost(raft::MemberId peer) {
   ended(peer);
 }
 
-bool SimulatedTransport::is_connected(raft::MemberId peer) {
-  const Link* link = find(peer);
-  return (link != nullptr && link->state == Link::State::kReady) ||
-         simulation_.network.has_connection_from(process_, peer);
+/// Returns true if there is a connection in either direction.
+bool SimulatedTransport::has_connection(raft::MemberId peer) const {
+  return is_connected(peer) || simulation_.network.has_connection_from(process_, peer);
 }
 
 /// Handles a closed connection. If it was the last one to the peer, redials immediately, because
 /// the peer may still be alive.
 void SimulatedTransport::ended(raft::MemberId peer) {
-  if (closed_ || !simulation_.knobs.reports_disconnects || is_connected(peer)) return;
+  if (closed_ || !simulation_.knobs.reports_disconnects || has_connection(peer)) return;
   Link* link = find(peer);
   if (link == nullptr) return lost(peer);
   const Micros margin = events_->margin(peer);
@@ -249,7 +248,7 @@ void SimulatedTransport::lose_at(Link& link, Micros lost_at) {
 }
 
 void SimulatedTransport::lost(raft::MemberId peer) {
-  if (closed_ || is_connected(peer)) return;
+  if (closed_ || has_connection(peer)) return;
   simulation_.election_checks.disconnected(process_.index(), peer);
   events_->on_disconnected(peer);
 }
@@ -327,6 +326,10 @@ void SimulatedTransport::call(raft::MemberId to, net::Call call, raft::Micros ti
   Link* link = find(to);
   if (link == nullptr || closed_ || link->state != Link::State::kReady) {
     return fail_later(std::move(done), net::CallFailure::kNotSent);
+  }
+  const std::uint8_t version = simulation_.network.session(link->session).version;
+  if (auto refusal = net::refusal_if_too_new(call, version, link->peer.address)) {
+    return fail_later(std::move(done), net::Reply(*std::move(refusal)));
   }
   simulation_.statistics.forwarded += !std::holds_alternative<net::StatusCall>(call);
   if (const auto* forward = std::get_if<net::ForwardCall>(&call)) {

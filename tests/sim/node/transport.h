@@ -81,7 +81,7 @@ class SimulatedTransport : public net::Transport {
   void send(raft::MemberId to, Lane lane, const Message& message);
   Link* find(raft::MemberId member);
   Link* find_session(SessionId session);
-  bool is_connected(raft::MemberId peer);
+  bool has_connection(raft::MemberId peer) const;
   raft::Micros dial_timeout() const;
   raft::Micros round_trip_to(const std::string& address) const;
   void dial(Link& link);
@@ -91,7 +91,7 @@ class SimulatedTransport : public net::Transport {
   bool is_stalled(Link& link);
   bool is_congested(raft::MemberId peer);
   void fail(std::vector<Pending> pending);
-  void fail_later(std::function<void(net::CallResult)> done, net::CallFailure why);
+  void fail_later(std::function<void(net::CallResult)> done, net::CallResult why);
   void later(std::function<void()> action);
 
   Simulation& simulation_;

@@ -229,7 +229,8 @@ void Clients::at_peer_port(Process& process, std::uint64_t id, ticket::Request r
   const Micros timeout = simulation_.knobs.request_timeout;
   const net::ChangeCall call{request.kind,  std::move(request.sequence),
                              request.value, std::move(request.key),
-                             timeout,       request.highest};
+                             timeout,       request.highest,
+                             request.user};
   attempts_.at(id).session = simulation_.network.client_call(
       process, call, timeout + kSlack + kSlack,
       [this, id, process = process.index(), life = process.life(),

@@ -116,6 +116,7 @@ ticket::Request Clients::draw_request(std::uint32_t number) {
   if (random_.chance(knobs.keyed_permille, 1'000)) {
     request.times = 1;
     request.key = "c" + std::to_string(number) + "-" + std::to_string(++client.keys);
+    request.user = number % 3;
   }
   use_as_counter(request, ++turn_);
   add_highest(request, simulation_.oracle.reference.model(), turn_);
