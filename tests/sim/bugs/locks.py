@@ -100,4 +100,8 @@ BUGS = (
     Bug("lock-name-not-authorized", "over HTTP, the permission for one lock is enough for all", (
         Edit("http/routes/locks.cpp", '.has_names_in_parameters = path == "/lock",',
              ".has_names_in_parameters = true,"),), test="tests/process/api_model_test.py"),
+    Bug("older-poll-needs-no-confirmation",
+        "a poll reports a lock that the owner's newer poll can still abandon", (
+        Edit("services/lock/locks.cpp", "wait.needs_confirmation(table_.find(wait.name))",
+             "false"),), SHORT_WITH_LOCKS),
 )

@@ -92,4 +92,9 @@ BUGS = (
         "a transfer is given up before slow disks can save the votes", (
         Edit("raft/transfer.cpp", "time_for_slow_votes()", "0"),
         ), test="test_raft"),
+    Bug("dead-voter-still-rests", "a leader in trouble waits for the rest of a dead voter", (
+        Edit("replica/machine/machine.cpp",
+             "status->rests_after == trouble && peers_.is_present(member.id)",
+             "status->rests_after == trouble"),
+        ), test="test_replica"),
 )

@@ -112,6 +112,15 @@ BUGS = (
     Bug("old-format-written", "a leader that cannot upgrade old data writes commands into it", (
         Edit("replica/members/format_upgrades.cpp", "  if (!has_unwritten_format()) return {};\n",
              "  if (context_.host.leads()) return {};\n"),), test="test_replica"),
+    Bug("new-command-in-the-last-format",
+        "a leader writes a command that stops all members of the last release", (
+        Edit("services/ticket/issuer.cpp", "options_.key_limits, host().log_format());",
+             "options_.key_limits, raft::kNewestLogFormat);"),), mix("upgrades,stops")),
+    Bug("old-data-skips-the-last-format",
+        "a leader on old data activates a format that stops all members of the last release", (
+        Edit("replica/members/format_upgrades.cpp",
+             "format = context_.options.raft.oldest_written_format;",
+             "format = context_.options.newest_format;"),), mix("upgrades,stops")),
     Bug("members-change-in-an-old-format", "a leader on old data changes the members first", (
         Edit("raft/membership.cpp", "if (!refusal && configuration().log_format() <",
              "if (refusal && configuration().log_format() <"),), test="test_replica"),
@@ -162,4 +171,9 @@ BUGS = (
     Bug("leader-of-closed-cluster-not-noted", "the time without a leader counts from the start", (
         Edit("server/join/list_watch.cpp", "  if (led) leader_seen_at_ = replica_.now();\n", ""),),
         test="test_server"),
+    Bug("waiting-node-hides-foreign-data",
+        "a cluster is founded on another server's data if any node on the list answers", (
+        Edit("cli/commands/foreign_data.cpp",
+             "node.answer && node.answer->state == net::Probed::State::kOpen",
+             "node.answer.has_value()"),), test="tests/process/other_servers_test.py"),
 )

@@ -117,4 +117,20 @@ BUGS = (
              "      least = std::min(least, each.round);\n    }\n    return least;\n  }();"),)),
     Bug("read-before-applied", "a confirmed read does not wait until its index has been applied", (
         Edit("replica/reads.h", " && *callers_.front().index <= applied", ""),)),
+    Bug("heartbeat-copy-ignores-the-term", "the copy of a heartbeat confirms a deposed leader", (
+        Edit("raft/step.cpp", "  if (term < current_term()) {\n",
+             "  if (term < current_term() && envelope.has_overtaken) {\n"
+             "    const auto& heartbeat = std::get<HeartbeatRequest>(message);\n"
+             "    return send(from, HeartbeatResponse{.term = term, .round = heartbeat.round});\n"
+             "  }\n"
+             "  if (term < current_term()) {\n"),),
+        test="test_raft"),
+    Bug("heartbeat-copy-commits-the-whole-log",
+        "the copy of a heartbeat commits entries that no majority has", (
+        Edit("raft/step.cpp", "  if (envelope.has_overtaken) {\n",
+             "  if (envelope.has_overtaken) {\n"
+             "    if (term == current_term()) commit_as_follower(log.last_index());\n"),),
+        mix(TRUNCATIONS)),
+    Bug("heartbeat-copy-is-contact", "a leader stays although only its heartbeats arrive", (
+        Edit("raft/step.cpp", "if (envelope.has_overtaken) {", "if (false) {"),), test="test_raft"),
 )
