@@ -21,7 +21,8 @@ ticketd_library(cli COLD
           commands/commands_backup.cpp commands/commands_bench.cpp commands/commands_client.cpp
           commands/commands_found.cpp commands/foreign_data.cpp
           commands/commands_copy.cpp commands/commands_drop_verify.cpp
-          commands/commands_export_import.cpp commands/commands_leave.cpp
+          commands/commands_export_import.cpp commands/commands_keep.cpp
+          commands/commands_leave.cpp commands/keep_preview.cpp
           commands/commands_recover.cpp commands/commands_restore.cpp commands/commands_run.cpp
           commands/commands_sequences.cpp commands/newer_data.cpp
           commands/recovery_preview.cpp

@@ -102,6 +102,9 @@ Result<Probed> Exchange::probe(const Probe& message, Clock::time_point deadline)
   if (const auto* refused = std::get_if<Refused>(&*answer)) {
     return Error{refused->message};
   }
+  if (message.prober && !security_.is_member(channel_.get(), name_)) {
+    return Error{"the node at " + name_ + " lacks a member's credentials"};
+  }
   return std::get<Probed>(std::move(*answer));
 }
 

@@ -217,22 +217,16 @@ void PeerLink::welcomed(const Welcome& welcome) {
 }
 
 void PeerLink::refused(const Refused& refused) {
-  // If this process was frozen, the refusal has waited in the socket, and its age is wrong.
-  if (refused.served_for_us && Clock::now() >= deadline_) {
-    return attempt_failed("the handshake timed out");
-  }
   // Only a peer that this node would accept as a member can fence it.
   Refused trusted = refused;
-  Hello as_member;
-  as_member.addresses.peer = peer_.address;
-  if (!core_->security().check_first_frame(connection_->channel(), as_member)) {
-    trusted.served_for_us.reset();
+  if (!core_->security().is_member(connection_->channel(), peer_.address)) {
+    trusted.introduction.reset();
   }
   const bool another = refused.reason == Refused::Reason::kWrongCluster ||
                        refused.reason == Refused::Reason::kWrongMember;
   if (another && next_ < endpoints_.size()) {
     attempt_failed(refused.message);  // try the host's other addresses
-    if (trusted.served_for_us) core_->events()->on_refused(peer_.id, trusted);
+    if (trusted.introduction) core_->events()->on_refused(peer_.id, trusted);
     return;
   }
   let_go();

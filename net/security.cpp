@@ -85,6 +85,12 @@ Status Security::check_first_frame(const tls::Channel* channel, const Frame& fra
   return {};
 }
 
+bool Security::is_member(const tls::Channel* channel, const std::string& address) const {
+  Hello as_member;
+  as_member.addresses.peer = address;
+  return static_cast<bool>(check_first_frame(channel, as_member));
+}
+
 std::string Security::describe_accepted() const {
   if (!accepts_tls()) {
     return "this port speaks plain text: either the node has no --cluster-key, or its --peer-tls "

@@ -42,6 +42,8 @@ struct Security {
   /// Fails if a connection may not begin with this frame. `channel` is null on a plain-text
   /// connection.
   Status check_first_frame(const tls::Channel* channel, const Frame& frame) const;
+  /// Returns true if the other side of the connection could be a member at that peer address.
+  bool is_member(const tls::Channel* channel, const std::string& address) const;
   /// Describes which kinds of connections this node accepts, to explain a refusal to a client. The
   /// text contains nothing confidential.
   std::string describe_accepted() const;

@@ -4,8 +4,10 @@
 #include <sstream>
 #include <utility>
 
+#include "base/address.h"
 #include "base/check.h"
 #include "base/log/logger.h"
+#include "net/sockets.h"
 
 namespace ticketd::net {
 
@@ -13,6 +15,14 @@ namespace {
 
 constexpr std::size_t kMemberReadBytes = 64 << 10;
 constexpr std::size_t kClientReadBytes = 4 << 10;
+
+/// A restored node that listens on all interfaces may not know an address of its own yet.
+std::string in_place_of_wildcard(const std::string& address, const std::string& machine) {
+  const Result<Address> parsed = parse_address(address);
+  const auto endpoint = parsed ? literal_endpoint(*parsed) : std::nullopt;
+  if (!endpoint || !endpoint->address().is_unspecified()) return address;
+  return to_string(Address{machine, parsed->port});
+}
 
 }  // namespace
 
@@ -173,8 +183,13 @@ Status Session::learn_rights(const ClientHello& hello) {
   return {};
 }
 
-void Session::take(const Probe& probe) {
+void Session::take(Probe probe) {
   stage_ = Stage::kRefused;
+  if (probe.prober) {
+    std::string& address = probe.prober->address;
+    address = in_place_of_wildcard(address, machine());
+    if (!core_->security().is_member(connection_->channel(), address)) probe.prober.reset();
+  }
   if (std::optional<Probed> answer = core_->probed(probe)) {
     if (connection_->version() < kProtocolVersion) mark_as_this_release(*answer);
     connection_->send(*answer, kUnreadBytesMax);

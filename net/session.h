@@ -95,7 +95,7 @@ class Session : public ConnectionHandler, public std::enable_shared_from_this<Se
 
   void take(Hello hello);
   void take(const ClientHello& hello);
-  void take(const Probe& probe);
+  void take(Probe probe);
   void take(raft::Message message);
   void take(const MemberStatus& status);
   void take(Request request);

@@ -39,12 +39,14 @@ struct ReplicaOptions {
   /// Members that a joining node contacts if it has no configuration and no leader connects to it.
   std::vector<net::Peer> contacts{};
   /// Peer addresses of the old cluster's members. Set if this cluster was recovered or restored
-  /// from the data of an old cluster (old_members.h).
+  /// from the data of an old cluster (lineage.h).
   std::vector<std::string> old_addresses{};
-  /// The last value that ReplicaCallbacks::store_fence got before this start.
+  /// The address that was given to `join`, or empty.
+  std::string join_address{};
+  /// The last value that ReplicaCallbacks::store_fence has stored before this start.
   store::FenceFile fence{};
-  /// The longest time that a start waits for members that neither answer nor fail (Fence). Should
-  /// be 0 for a transport that does not report failed attempts to connect.
+  /// The longest time that a start waits for addresses that neither answer nor fail (Search).
+  /// Should be 0 for a transport that does not report failed attempts to connect.
   raft::Micros search_time = 0;
   /// Peer addresses on the --cluster list. Empty if the option is not set.
   std::vector<std::string> list{};
@@ -105,8 +107,14 @@ struct ReplicaCallbacks {
   std::function<void()> configured = [] {};
   /// Called whenever the node has verified all of its data.
   std::function<void()> verified = [] {};
-  /// Stores the file for the next start. Need not wait for the disk.
-  std::function<void(const store::FenceFile&)> store_fence = [](const store::FenceFile&) {};
+  /// Stores the file for the next start, then calls `done` on the event loop.
+  std::function<void(const store::FenceFile&, std::function<void(bool is_durable)> done)>
+      store_fence = [](const store::FenceFile&, const auto& done) { done(true); };
+  /// Sends the probe, then calls `done` on the event loop. A host name may lead to several nodes,
+  /// so there may be any number of answers.
+  using Probed = std::function<void(const std::vector<net::Probed>& answers)>;
+  std::function<void(const std::string& address, const net::Probe&, Probed done)> probe =
+      [](const std::string&, const net::Probe&, const Probed& done) { done({}); };
 };
 
 inline net::ErrorReply error(services::Reason code, std::string message) {

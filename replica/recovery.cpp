@@ -1,6 +1,7 @@
 #include "replica/recovery.h"
 
 #include <algorithm>
+#include <iterator>
 #include <memory>
 #include <optional>
 #include <string>
@@ -8,10 +9,12 @@
 
 #include "base/check.h"
 #include "replica/contents.h"
-#include "replica/members/old_members.h"
+#include "replica/members/lineage.h"
 #include "replica/services.h"
+#include "services/fence/state_machine.h"
 #include "services/lock/encoding.h"
 #include "services/lock/records.h"
+#include "services/series/encoding.h"
 #include "services/ticket/records.h"
 #include "services/ticket/state_machine.h"
 #include "services/tree/records.h"
@@ -69,37 +72,54 @@ bool include_series(std::vector<services::Record>& records, const RecoveryPlan& 
   return is_ahead;
 }
 
-raft::Entries entries_of(const RecoveryPlan& plan, const raft::Configuration& alone,
-                         raft::Term term) {
-  raft::Entries entries;
-  const auto append = [&](raft::EntryType type, std::string payload) {
-    entries.push_back(
-        {plan.last_index + 1 + entries.size(), term, type, raft::Payload(std::move(payload))});
-  };
-  append(raft::EntryType::kConfiguration, alone.encode());
+/// Returns the last position up to which the log has every committed entry of its cluster. Entries
+/// of a term that was not seen to commit do not count: a later leader may still commit other
+/// entries of an earlier term in their place, and their mark would be lower.
+fence::Mark covered_by(const raft::Restored& restored) {
+  const raft::Index known = std::max(restored.hard_state.commit_index, restored.applied_index);
+  fence::Mark mark{restored.compacted.term, restored.last_index};
+  for (const raft::TermStart& start : restored.term_starts) {
+    if (start.first <= known) mark.term = start.term;
+    if (start.term > mark.term) return {mark.term, raft::Index(start.first.value - 1)};
+  }
+  return mark;
+}
+
+}  // namespace
+
+std::vector<std::string> recovery_commands(const RecoveryPlan& plan, fence::Stop stopped,
+                                           std::vector<fence::Acceptance> others) {
+  std::vector<std::string> commands;
   ticket::Batch batch;
   batch.stamp_us = plan.stamp_us;
   for (const ticket::Found& found : plan.sequences) {
     batch.operations.push_back({ticket::Kind::kAdvance, found.sequence, {plan.moved(found)}, {}});
     if (batch.operations.size() == kOperationsPerEntry) {
-      append(raft::EntryType::kCommand, ticket::encode(batch));
+      commands.push_back(ticket::encode(batch));
       batch.operations.clear();
     }
   }
   // Raise the start value of new sequences last. Otherwise the sequences that are created above
   // would start at the raised value instead of at their own, lower floor.
   batch.operations.push_back({ticket::Kind::kRaiseBeginning, "", {plan.beginning()}, {}});
-  append(raft::EntryType::kCommand, ticket::encode(batch));
-  const services::Resumed now{plan.stamp_us, plan.clock_ms, alone.log_format()};
+  commands.push_back(ticket::encode(batch));
   for (const services::StateMachine* machine : machines().all()) {
-    for (std::string& command : machine->recovery(plan.records, now)) {
-      append(raft::EntryType::kCommand, std::move(command));
-    }
+    if (stopped == fence::Stop::kSeries && machine->number() != series::kServiceNumber) continue;
+    std::ranges::move(machine->recovery(plan.records, {plan.stamp_us, plan.clock_ms}),
+                      std::back_inserter(commands));
   }
-  return entries;
+  for (fence::Acceptance& other : others) {
+    // The zero mark would also accept whatever a cluster of release 1.3.0 does later.
+    other.mark.index = std::max(other.mark.index, raft::Index(1));
+  }
+  fence::Decisions decisions{.accepted = plan.accepted};
+  decisions.add({.accepted = std::move(others)});
+  if (plan.raises_to_clock() && plan.floors.empty() && plan.unused_floors.empty()) {
+    for (fence::Acceptance& each : decisions.accepted) each.has_jumped = true;
+  }
+  commands.push_back(fence::encode_command(decisions));
+  return commands;
 }
-
-}  // namespace
 
 void for_each_record(const services::StateStore& state_store, std::string_view prefix,
                      const std::function<void(const services::Record&)>& visit) {
@@ -138,6 +158,7 @@ std::uint64_t RecoveryPlan::moved(const ticket::Found& found) const {
 
 void RecoveryPlan::start_from(const services::Position& position) {
   stamp_us = position.time_us;
+  mark = {position.term, position.index};
   old_beginning = ticket::counters_of(position).beginning;
   // The unnamed sequence is included even if the state has no record of it, because the lost nodes
   // may have issued its first numbers.
@@ -150,12 +171,19 @@ void RecoveryPlan::add_record(const services::Record& record) {
     found = {std::string(*name), ticket::decode_last(record.value)};
     return;
   }
+  if (record.key == fence::kDecisionsKey) {
+    fence::Decisions decisions = fence::decode_record(record.value).value();
+    mark.keeps = decisions.keeps;
+    accepted = std::move(decisions.accepted);
+    return;
+  }
   for (const services::StateMachine* machine : machines().all()) {
     const std::string_view prefix = machine->recovery_prefix();
     if (!prefix.empty() && record.key.starts_with(prefix)) records.push_back(record);
   }
   // Fencing numbers begin at the clock in microseconds, and grow more slowly.
   if (record.key == lock::kNumberKey) {
+    records.push_back(record);
     add_write(lock::decode_number(record.value).value_or(0) / 1'000'000);
   }
   // The last fencing number and the totals of the tree outlast all locks and sessions. But a
@@ -204,6 +232,8 @@ bool RecoveryPlan::include(const RecoveryPlan& other) {
       other.last_index <= last_index) {
     return false;
   }
+  std::ranges::copy_if(other.records, std::back_inserter(records),
+                       [](const services::Record& each) { return each.key == lock::kNumberKey; });
   uses_locks = uses_locks || other.uses_locks;
   uses_tree = uses_tree || other.uses_tree;
   const std::optional<std::uint64_t> unknown_here = last_of_unknown(*this);
@@ -250,9 +280,16 @@ store::Founding new_cluster(const RecoveryPlan& plan, raft::Member self, raft::T
   founding.identity.cluster_id = successor_of(plan.predecessor());
   founding.identity.contacts = plan.addresses();
   std::erase(founding.identity.contacts, self.addresses.peer);
-  // Activate no newer format than necessary, so that nodes of the last release can join.
-  const raft::LogFormat format = std::max(plan.members.log_format(), raft::kOldestWrittenLogFormat);
-  founding.entries = entries_of(plan, raft::Configuration({std::move(self)}, format), term);
+  const auto append = [&](raft::EntryType type, std::string payload) {
+    const raft::Index index = plan.last_index + 1 + founding.entries.size();
+    founding.entries.push_back({index, term, type, raft::Payload(std::move(payload))});
+  };
+  const raft::LogFormat format = std::max(plan.members.log_format(), fence::kDecisionsSince);
+  append(raft::EntryType::kConfiguration, raft::Configuration({std::move(self)}, format).encode());
+  for (std::string& command :
+       recovery_commands(plan, fence::Stop::kEverything, {{plan.before.cluster_id, plan.mark}})) {
+    append(raft::EntryType::kCommand, std::move(command));
+  }
   founding.hard_state.current_term = term;
   founding.hard_state.commit_index = founding.entries.back().index;
   return founding;
@@ -287,6 +324,7 @@ Result<RecoveryPlan> plan_recovery(const store::Opened& opened, services::Record
   const Status applied = apply_rest(opened, state_store);
   if (!applied) return applied.error();
   plan.start_from(state_store.position());
+  plan.mark = covered_by(opened.restored);
   const auto add_records = [&](std::string_view prefix) {
     for_each_record(state_store, prefix, [&](const auto& record) { plan.add_record(record); });
   };
@@ -295,6 +333,7 @@ Result<RecoveryPlan> plan_recovery(const store::Opened& opened, services::Record
   for (const services::StateMachine* machine : machines().all()) {
     if (!machine->recovery_prefix().empty()) add_records(machine->recovery_prefix());
   }
+  add_records(fence::kDecisionsKey);
   // add_record() sets `uses_locks` and `uses_tree` from the following records.
   add_records(lock::kNumberKey);
   add_records(tree::kTotalsKey);

@@ -18,6 +18,7 @@
 #include "raft/configuration.h"
 #include "raft/types.h"
 #include "replica/services.h"
+#include "services/marks.h"
 #include "services/records.h"
 #include "services/state_store.h"
 #include "services/ticket/query.h"
@@ -39,6 +40,10 @@ struct RecoveryPlan {
   raft::Index last_index;
   raft::Index commit_index;
   bool must_rejoin = false;
+  /// The data contains every change that its cluster has made up to this mark.
+  fence::Mark mark;
+  /// What the data has accepted of other clusters.
+  std::vector<fence::Acceptance> accepted;
   /// The count of numbers that each sequence skips. If unset, sequences are raised to the clock
   /// instead. That repeats no number whatever was lost, unless a sequence has outrun the clock.
   std::optional<std::uint64_t> forward = 0;
@@ -57,6 +62,8 @@ struct RecoveryPlan {
   std::vector<std::string> unused_floors;
   /// The first number of new named sequences before this recovery. Only recoveries raise it.
   std::uint64_t old_beginning = 0;
+  /// A lower limit for beginning().
+  std::uint64_t beginning_floor = 0;
   /// Records that the services need in order to build their recovery commands
   /// (services::StateMachine::recovery()).
   std::vector<services::Record> records;
@@ -64,7 +71,7 @@ struct RecoveryPlan {
   std::uint64_t stamp_us = 0;
   /// Peer addresses at which the new cluster looks for old members, besides those in `members`.
   std::set<std::string> old_addresses;
-  /// The cluster with the highest generation among the included ones (old_members.h).
+  /// The cluster with the highest generation among the included ones (lineage.h).
   std::optional<std::uint64_t> later_cluster_id;
   /// True if the data shows that clients have used the service. Affects only what is printed.
   bool uses_locks = false;
@@ -75,7 +82,7 @@ struct RecoveryPlan {
   bool is_clock_behind() const { return clock_ms / 1'000 < last_write_s; }
   /// Returns the first number of named sequences that are created after this recovery. It moves
   /// forward too, because a name that looks new may have been in use on the lost nodes.
-  std::uint64_t beginning() const { return moved(old_beginning); }
+  std::uint64_t beginning() const { return std::max(moved(old_beginning), beginning_floor); }
   /// Returns true if the data shows an earlier recovery. One with --forward 0 does not show.
   bool was_recovered() const { return old_beginning > 0; }
   /// Call this with the position of the state, and then add_record() with its records.
@@ -104,6 +111,11 @@ struct RecoveryPlan {
   /// result of the overload above.
   std::uint64_t moved(const ticket::Found& found) const;
 };
+
+/// Returns the commands that move the numbers, pause the series, and then accept `others`. Locks
+/// and the tree are left alone unless `stopped` includes them.
+std::vector<std::string> recovery_commands(const RecoveryPlan& plan, fence::Stop stopped,
+                                           std::vector<fence::Acceptance> others);
 
 /// Returns the first entries of the new cluster's log, which carry out the plan. They follow
 /// plan.last_index and have term `term`. `self` becomes the only member and gets a new incarnation.

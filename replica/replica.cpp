@@ -34,7 +34,7 @@ Replica::Replica(ReplicaOptions options, Services& services, const store::Opened
     : options_(std::move(options)),
       callbacks_(std::move(callbacks)),
       services_(services),
-      machines_(services::machines_of(services_.all)),
+      machines_(services_.machines()),
       node_(options_.raft, opened.restored, loop.now()),
       context_{options_,
                callbacks_,
@@ -61,6 +61,7 @@ Replica::Replica(ReplicaOptions options, Services& services, const store::Opened
       report_(context_, peers_, leader_calls_, services_, verifier_, machine_),
       next_report_(loop.now()) {
   for (services::Service* service : services_.all) service->start(*this);
+  peers_.fence().start(opened.restored, machines_);
 }
 
 /// Returns a completion callback for the disk, which calls `handle` and then schedules a turn.
@@ -76,11 +77,7 @@ void Replica::start() {
   context_.disk.on_compacted(then_wake([this](raft::Index index) { node_.compacted(index); }));
   context_.loop.on_alarm(lifetime_.guard([this] { on_alarm(); }));
   context_.loop.on_turn(lifetime_.guard([this] { turn(); }));
-  peers_.fence().start();
   peers_.introduce();
-  if (peers_.looks_for_old_members()) {
-    logger::info("delaying requests for 4 s while this node looks for members of the old cluster");
-  }
   wake();
 }
 
@@ -117,8 +114,7 @@ void Replica::lead() {
   }
   const bool ready =
       node_.ready_to_serve() && !upgrades_.leave_unwritten_format() && clocks().is_settled();
-  const bool waits = machine_.disk().is_saving() || peers_.looks_for_old_members() ||
-                     peers_.fence().delays_requests();
+  const bool waits = machine_.disk().is_saving() || peers_.fence().delays_requests();
   for (services::Service* service : services_.all) {
     // While a save is running, queue the requests, so that the next entry contains all of them.
     ready && !waits ? service->propose() : service->hold_back();
@@ -219,6 +215,7 @@ void Replica::on_installed(raft::SnapshotId snapshot_id, const Result<store::App
     logger::info("installed a snapshot at index {}", snapshot_id.index.value);
   }
   applier_.installed(*state);
+  peers_.fence().read_decisions();
   for (services::Service* service : services_.all) service->replaced(snapshot_id.index);
   node_.installed(now(), snapshot_id, state->configuration);
   on_settled();
@@ -227,7 +224,9 @@ void Replica::on_installed(raft::SnapshotId snapshot_id, const Result<store::App
 void Replica::on_applied(const raft::Entry& entry, const services::Command* command) {
   const services::LogPosition log_position{entry.index, entry.term};
   verifier_.applied(position());
-  if (command != nullptr) peers_.fence().applied(*command);
+  if (command != nullptr && entry.payload.view().front() == fence::kServiceNumber) {
+    peers_.fence().read_decisions();
+  }
   ++counters_.entries_applied;
   answering_ = entry_latency_.applied(log_position, now());
   for (services::Service* service : services_.all) {
@@ -329,7 +328,7 @@ void Replica::report_to_members() {
   // Keep the beat. A timer that is set after each pause would miss pauses with the same period.
   const raft::Micros interval = peers_.report_interval();
   next_report_ = next_report_ + ((now() - next_report_) / interval + 1) * interval;
-  peers_.fence().watch_service();
+  peers_.fence().tick();
   peers_.introduce();
   report_.send();
   verifier_.compare_digests();
@@ -430,6 +429,7 @@ void Replica::check_invariants() const {
   leader_calls_.check_invariants();
   reads_.check_invariants();
   machine_.check_invariants();
+  peers_.fence().check_invariants();
 }
 
 bool Replica::holds_nothing() const {

@@ -84,6 +84,7 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   const services::StateStore& state() const override { return applier_.state_store(); }
   raft::LogFormat log_format() const override;
   std::string why_closed() const override;
+  std::string why_closed_for(std::uint8_t service) const override;
   std::string lack_of_space() override;
   bool has_disk_backlog() const override { return context_.disk.has_backlog(); }
   bool is_disk_busy() const override { return context_.disk.is_busy(); }
@@ -194,6 +195,7 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   // Requests on the peer port (replica_host.cpp)
   void serve(const net::Call& call, net::Responder respond);
   void answer(const net::ServiceCall& call, const net::Responder& respond);
+  void commit_for_keep(const std::string& command, const net::Responder& respond);
   void answer(const net::StatusCall& call, const net::Responder& respond);
   void answer(const net::OverviewCall& call, const net::Responder& respond);
 

@@ -13,6 +13,7 @@
 #include "replica/replica.h"
 #include "replica/tickets/reply_conversion.h"
 #include "services/limits.h"
+#include "services/series/encoding.h"
 
 namespace ticketd::replica {
 
@@ -95,14 +96,21 @@ raft::LogFormat Replica::log_format() const {
 /// committed one yet. That is safe: a command cannot be committed before the configuration entry
 /// that opens the cluster for requests.
 std::string Replica::why_closed() const {
-  if (std::string fenced = peers_.fence().why_fenced(); !fenced.empty()) return fenced;
-  std::string closed = ticketd::replica::why_closed(
+  if (peers_.fence().stop() == fence::Stop::kEverything) return peers_.fence().why_fenced();
+  return ticketd::replica::why_closed(
       context_.members(), [this](raft::MemberId member) { return peers_.is_present(member); });
-  return closed.empty() ? peers_.held_back() : closed;
+}
+
+std::string Replica::why_closed_for(std::uint8_t service) const {
+  const bool is_stopped =
+      service == series::kServiceNumber && peers_.fence().stop() == fence::Stop::kSeries;
+  return is_stopped ? peers_.fence().why_fenced() : why_closed();
 }
 
 Result<services::LogPosition> Replica::propose(std::string command) {
-  if (std::string closed = why_closed(); !closed.empty()) return Error{std::move(closed)};
+  const auto service = static_cast<std::uint8_t>(command.front());
+  if (std::string closed = why_closed_for(service); !closed.empty())
+    return Error{std::move(closed)};
   if (std::string old = upgrades_.why_unwritable(); !old.empty()) return Error{std::move(old)};
   const raft::Time now = context_.now();
   const auto proposed = node_.propose(now, std::move(command));
@@ -185,6 +193,10 @@ void Replica::ask_leader(const services::StateMachine& machine, std::string requ
 
 void Replica::on_message(raft::Envelope envelope) {
   if (context_.has_ended() || ignores(envelope.from)) return;
+  if (std::holds_alternative<raft::VoteRequest>(envelope.message) &&
+      !peers_.fence().may_vote_for(envelope.from)) {
+    return;
+  }
   if (applier_.stage() != Applier::Stage::kInstalling) {
     const std::string fault = stale_data(node_, envelope);
     if (!fault.empty()) return end(End::kOldCopy, fault);
@@ -283,6 +295,7 @@ void Replica::serve(const net::Call& call, net::Responder respond) {
 void Replica::answer(const net::ServiceCall& call, const net::Responder& respond) {
   if (call.service == LinkTrial::kService) machine_.trial().join();
   if (auto refusal = not_leading()) return respond(*refusal);
+  if (call.service == fence::kServiceNumber) return commit_for_keep(call.request, respond);
   const auto reply = [respond](services::LeaderReply answer) {
     if (std::holds_alternative<services::Refusal>(answer)) {
       return respond(error(Reason::kNoLeader, "leadership was lost; nothing was done"));
@@ -301,6 +314,24 @@ void Replica::answer(const net::ServiceCall& call, const net::Responder& respond
   }
   respond(error(Reason::kRefused, "this ticketd has no service " + std::to_string(call.service) +
                                       " that accepts calls"));
+}
+
+/// The only way into the log of a fenced cluster. The caller is replica::Keep.
+void Replica::commit_for_keep(const std::string& command, const net::Responder& respond) {
+  if (peers_.fence().stop() == fence::Stop::kNothing) {
+    return respond(error(Reason::kRefused, "this cluster is not fenced"));
+  }
+  if (const auto decoded = machines_.decode(command); !decoded) {
+    return respond(error(Reason::kRefused, decoded.error().message));
+  }
+  if (auto refusal = upgrades_.activate_for_majority(fence::kDecisionsSince)) {
+    return respond(*refusal);
+  }
+  if (waits_.refuse(respond)) return;
+  const auto proposed = node_.propose(now(), command);
+  if (!proposed) return respond(leader_calls_.refusal(proposed.refusal(), context_.self().node));
+  const auto is_own_entry = [this, term = proposed->term] { return node_.current_term() == term; };
+  waits_.confirm(proposed->index, is_own_entry, "", "the entry", request_timeout(), respond);
 }
 
 void Replica::answer(const net::StatusCall&, const net::Responder& respond) {

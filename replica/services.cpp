@@ -1,6 +1,7 @@
 #include "replica/services.h"
 
 #include "base/check.h"
+#include "services/fence/state_machine.h"
 #include "services/limits.h"
 
 namespace ticketd::replica {
@@ -50,9 +51,18 @@ services::RequestCounts Services::request_counts() const {
   return sum;
 }
 
+services::StateMachines Services::machines() const {
+  static const fence::StateMachine decisions;  // has no clients, and so no service
+  std::vector<const services::StateMachine*> each;
+  each.reserve(all.size() + 1);
+  for (const services::Service* service : all) each.push_back(&service->machine());
+  each.push_back(&decisions);
+  return services::StateMachines(std::move(each));
+}
+
 const services::StateMachines& machines() {
   static const Services services;
-  static const services::StateMachines all = services::machines_of(services.all);
+  static const services::StateMachines all = services.machines();
   return all;
 }
 

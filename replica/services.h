@@ -39,6 +39,7 @@ struct Services {
     return tickets.numbers_applied() + series.numbers_applied();
   }
   services::RequestCounts request_counts() const;
+  services::StateMachines machines() const;
 
   ticket::Issuer tickets;
   tree::Tree tree;

@@ -5,8 +5,8 @@ ticketd_library(hosts COLD
 
 ticketd_library(server COLD SLOW_HEADER front_ends.h
   SOURCES asio_loop.cpp front_ends.cpp join/admission.cpp join/cluster_search.cpp
-          join/join_progress.cpp join/list_entry.cpp
-          join/list_watch.cpp join/member_disk.cpp join/old_member_search.cpp join/prober.cpp
+          join/fence_io.cpp join/join_progress.cpp join/list_entry.cpp
+          join/list_watch.cpp join/member_disk.cpp join/prober.cpp
           join/repair.cpp loop_writer.cpp member_options.cpp node_process.cpp
           redis_operations.cpp run.cpp security/certificate_expiry.cpp
           security/client_security.cpp security/peer_security.cpp security/permissions.cpp

@@ -8,11 +8,10 @@
 #include "base/log/logger.h"
 #include "base/thread_name.h"
 #include "net/tls/validity.h"
-#include "replica/members/old_members.h"
+#include "replica/members/lineage.h"
 #include "server/join/admission.h"
 #include "server/join/advertised.h"
 #include "server/join/host_advice.h"
-#include "server/join/old_member_search.h"
 #include "server/member_options.h"
 #include "server/security/peer_permissions.h"
 #include "server/security/security_check.h"
@@ -110,6 +109,10 @@ net::Probed NodeProcess::probed() const {
 void NodeProcess::answer_probes() {
   transport_->answer_probes([this](const net::Probe& probe) {
     if (probe.permits_founding) disk_.permit_founding();
+    if (const auto& other = probe.prober; other && member_) {
+      member_->replica().peers().fence().met(other->cluster_id, other->address,
+                                             other->introduction);
+    }
     return probed();
   });
 }
@@ -129,9 +132,13 @@ void NodeProcess::make_member() {
   replica_options.addresses = disk_.addresses();
   replica_options.contacts = disk_.contacts();
   replica_options.old_addresses = replica::old_addresses(*opened.identity);
-  replica_options.fence = stored_fence(options_.path);
+  if (!begin_.is_go_line) replica_options.join_address = begin_.contact;
+  replica_options.fence = fence_io_.read();
   replica::ReplicaCallbacks callbacks;
-  callbacks.store_fence = [this](const auto& file) { store_fence(*disk_, options_.path, file); };
+  callbacks.store_fence = [this](const auto& file, auto done) {
+    fence_io_.write(*disk_, file, std::move(done));
+  };
+  callbacks.probe = std::bind_front(&FenceIo::probe, &fence_io_);
   callbacks.voting = [this] {
     disk_.repairs().finish(*disk_);
     if (join_progress_) join_progress_->voting();

@@ -16,10 +16,10 @@
 #include "replica/local_member.h"
 #include "server/asio_loop.h"
 #include "server/front_ends.h"
+#include "server/join/fence_io.h"
 #include "server/join/join_progress.h"
 #include "server/join/list_watch.h"
 #include "server/join/member_disk.h"
-#include "server/join/prober.h"
 #include "server/run.h"
 #include "server/security/certificate_expiry.h"
 #include "server/security/client_security.h"
@@ -126,8 +126,7 @@ class NodeProcess {
   std::optional<JoinProgress> join_progress_;
   /// Unset without a --cluster list.
   std::optional<ListWatch> list_watch_;
-  /// Searches for members of the old cluster if this node was recovered or restored.
-  Prober old_members_{context_, peer_security_};
+  FenceIo fence_io_{context_, peer_security_, options_.path};
   bool stopping_ = false;
   /// True if the node abandons its cluster. This happens if the cluster never opened, or if it
   /// opened while this node was not a voter.

@@ -8,7 +8,6 @@
 #include "base/log/log_event.h"
 #include "base/log/logger.h"
 #include "server/join/admission.h"
-#include "server/join/old_member_search.h"
 #include "server/member_options.h"
 #include "server/node_process.h"
 #include "server/security/security_check.h"
@@ -74,7 +73,6 @@ int NodeProcess::run() {
         context_, options_, peer_security_, replica,
         ListWatch::Callbacks{[this] { return probed(); }, [this] { forget_cluster(); }});
   }
-  look_for_old_members(old_members_, replica);
   if (join_progress_) {
     join_progress_->start(replica.membership());
   } else {
@@ -163,7 +161,6 @@ void NodeProcess::stop(int code) {
   if (std::exchange(stopping_, true)) return;
   shutdown_timer_.cancel();
   if (list_watch_) list_watch_->stop();
-  old_members_.stop();
   exit_code_ = code;
   if (join_progress_) join_progress_->stop();
   report_to_manager();

@@ -19,7 +19,8 @@ struct LogPosition {
   auto operator<=>(const LogPosition&) const = default;
 };
 
-/// Summary of the replicated state. Members at the same index have equal positions.
+/// Summary of the replicated state. Members at the same index have equal positions, except that
+/// the mark may be too high in data from before log format 11.
 struct Position {
   /// Index and term of the last applied entry.
   raft::Index index{};
@@ -33,7 +34,11 @@ struct Position {
   /// Counters of the ticket service, kept here for compatibility with the first release. Other
   /// services keep their counters in records.
   std::array<std::uint64_t, 4> counters{};
+  /// The last entry with a command that is not housekeeping. Zero in data that did not record it.
+  LogPosition changed{};
 
+  /// Returns the last entry that may have changed something for clients.
+  LogPosition mark() const { return changed.index.value != 0 ? changed : LogPosition{index, term}; }
   bool operator==(const Position&) const = default;
 };
 

@@ -118,7 +118,7 @@ class Proposer : public Service {
   /// Returns the reason if this member cannot write entries now, or nullopt if it can.
   std::optional<Refusal> closed() const {
     if (auto refusal = not_serving()) return refusal;
-    if (std::string why = host_->why_closed(); !why.empty()) {
+    if (std::string why = host_->why_closed_for(machine().number()); !why.empty()) {
       return Refusal{Reason::kBusy, std::move(why)};
     }
     return std::nullopt;

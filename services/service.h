@@ -53,6 +53,8 @@ class Host {
   /// Returns the reason why the cluster does not accept changes yet (docs/internals/raft.md,
   /// "Founding"). Returns an empty string once the cluster is open.
   virtual std::string why_closed() const = 0;
+  /// Like why_closed(), but includes reasons that concern only the service with this number.
+  virtual std::string why_closed_for(std::uint8_t /*service*/) const { return why_closed(); }
   /// Returns an error message if free space is too low for requests that add data. Otherwise
   /// returns an empty string.
   virtual std::string lack_of_space() = 0;
@@ -169,8 +171,6 @@ class Service {
   /// For tests: returns true if the service counts no client and no request toward any limit.
   virtual bool holds_nothing() const { return request_counts().waiting == 0; }
 };
-
-StateMachines machines_of(const std::vector<Service*>& services);
 
 /// Combines deadlines for Service::next_deadline().
 inline std::optional<raft::Time> earliest(std::initializer_list<std::optional<raft::Time>> times) {

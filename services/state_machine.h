@@ -23,7 +23,8 @@ class Command {
   virtual ~Command() = default;
   /// Replicated time that the leader wrote into the entry.
   virtual std::uint64_t time_us() const = 0;
-  /// Returns true if the entry only removes what has expired, without any client's request.
+  /// Returns true if the entry only removes what has expired, without any client's request. Such an
+  /// entry does not move Position::mark().
   virtual bool is_housekeeping() const { return false; }
   /// Appends to `keys` the uncached records that apply() needs. Call this again after loading them,
   /// because they may refer to further records.

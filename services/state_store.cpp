@@ -27,6 +27,9 @@ std::uint64_t record_hash(std::string_view key, std::string_view value) {
 void StateStore::apply(raft::Index index, raft::Term term, Command* command) {
   ENSURE_EQ(index, position_.index + 1);
   ENSURE_GE(term, position_.term);
+  // Founding counts as a change, because two new clusters are about to issue the same numbers.
+  const bool is_change = index.value == 1 || (command != nullptr && !command->is_housekeeping());
+  position_.changed = is_change ? LogPosition{index, term} : position_.mark();
   if (command != nullptr) {
     // Time never decreases, even if a leader's clock was wrong.
     position_.time_us = std::max(position_.time_us, command->time_us());

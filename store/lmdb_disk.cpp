@@ -241,7 +241,7 @@ Status Impl::bootstrap(const Identity& identity, const raft::Configuration& conf
                  {raft::Index(1), raft::Term(1), raft::EntryType::kConfiguration,
                   raft::Payload(configuration)});
     ++record.journal.checkpoint;
-    put_value(transaction, store_->tables.meta, kRecordKey, encode_record(record));
+    put_record(transaction, store_->tables.meta, record);
   });
   if (written.ok()) {
     disk_->stored_elsewhere(store_->opened.restored.last_index,
@@ -279,7 +279,7 @@ Status Impl::start_over(const Identity& identity) {
     record.journal_id = before.journal_id;
     record.journal = before.journal;
     ++record.journal.checkpoint;
-    put_value(transaction, meta, kRecordKey, encode_record(record));
+    put_record(transaction, meta, record);
     const std::string nobody = encode_configuration({});
     put_value(transaction, meta, kConfigurationKey, nobody);
     put_value(transaction, meta, kLogConfigurationKey, nobody);
@@ -300,7 +300,7 @@ Status Impl::append_recovery(const Identity& identity, const raft::HardState& ha
     }
     record.hard_state = hard_state;
     ++record.journal.checkpoint;
-    put_value(transaction, meta, kRecordKey, encode_record(record));
+    put_record(transaction, meta, record);
     put_trusted(transaction, meta, identity);
   });
 }

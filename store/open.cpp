@@ -48,7 +48,7 @@ Status create_new_database(const DiskOptions& options, const std::optional<Ident
     record.journal_id = random_id();
     const std::string nobody = encode_configuration({});
     put_value(transaction, tables.meta, kSchemaKey, encode_schema());
-    put_value(transaction, tables.meta, kRecordKey, encode_record(record));
+    put_record(transaction, tables.meta, record);
     put_value(transaction, tables.meta, kConfigurationKey, nobody);
     put_value(transaction, tables.meta, kLogConfigurationKey, nobody);
     if (rejoins) {

@@ -66,9 +66,9 @@ struct Runner {
     print_note("To authenticate with the local node's cluster key, add --config " + keyed_file);
   }
   /// Contacts members with the user's credentials: a key, certificate or token.
-  template <class Command>
+  template <class Command, class Client>
   int ask(const Command& command, std::chrono::milliseconds time,
-          int (*carry_out)(const Command&, RpcClient&)) const {
+          int (*carry_out)(const Command&, Client&)) const {
     Result<net::Security> read = read_security(security, given_token);
     if (!read) return fail(read.error());
     PeerRpcClient rpc(time, *std::move(read));
@@ -77,8 +77,8 @@ struct Runner {
     return code;
   }
 
-  template <class Command>
-  int ask(const Command& command, int (*carry_out)(const Command&, RpcClient&)) const {
+  template <class Command, class Client>
+  int ask(const Command& command, int (*carry_out)(const Command&, Client&)) const {
     return ask(command, command.target.timeout, carry_out);
   }
 
@@ -122,6 +122,7 @@ struct Runner {
   int operator()(const GetCommand& command) const { return ask(command, get); }
   int operator()(const ListCommand& command) const { return ask(command, list); }
   int operator()(const BackupCommand& command) const { return ask(command, backup); }
+  int operator()(const KeepCommand& command) const { return ask(command, keep); }
   int operator()(const ExportCommand& command) const { return ask(command, export_numbers); }
   int operator()(const ImportCommand& command) const { return ask(command, import_numbers); }
   int operator()(const LiveCommand& command) const { return live(command); }

@@ -21,6 +21,7 @@ int found(const FoundCommand& command, const net::Security& security);
 int leave(const LeaveCommand& command, RpcClient& rpc);
 int drop(const DropCommand& command);
 int recover(const RecoverCommand& command, const net::Security& security);
+int keep(const KeepCommand& command, PeerRpcClient& rpc);
 int verify(const VerifyCommand& command);
 int backup(const BackupCommand& command, RpcClient& rpc);
 int verify_backup(const VerifyBackupCommand& command);

@@ -11,7 +11,7 @@
 #include "cli/rpc/local_node.h"
 #include "cli/rpc/member_snapshot.h"
 #include "replica/contents.h"
-#include "replica/members/old_members.h"
+#include "replica/members/lineage.h"
 #include "replica/services.h"
 #include "server/run.h"
 #include "store/snapshot/backup_format.h"

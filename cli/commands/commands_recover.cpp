@@ -15,7 +15,7 @@
 #include "cli/rpc/rpc_client.h"
 #include "cli/series/recovery_advice.h"
 #include "net/client.h"
-#include "replica/members/old_members.h"
+#include "replica/members/lineage.h"
 #include "replica/recovery.h"
 #include "replica/services.h"
 #include "server/join/repair.h"

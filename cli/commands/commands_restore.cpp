@@ -13,7 +13,7 @@
 #include "cli/console.h"
 #include "cli/rpc/membership.h"
 #include "cli/series/recovery_advice.h"
-#include "replica/members/old_members.h"
+#include "replica/members/lineage.h"
 #include "replica/restoration.h"
 #include "replica/services.h"
 #include "server/join/advertised.h"

@@ -14,7 +14,7 @@
 #include "cli/commands/recovery_preview.h"
 #include "cli/rpc/membership.h"
 #include "cli/rpc/rpc_client.h"
-#include "replica/members/old_members.h"
+#include "replica/members/lineage.h"
 #include "replica/restoration.h"
 #include "replica/services.h"
 #include "server/join/prober.h"

@@ -7,7 +7,7 @@
 #include "base/text/escaped.h"
 #include "base/text/times.h"
 #include "cli/rpc/attempts.h"
-#include "replica/members/old_members.h"
+#include "replica/members/lineage.h"
 #include "services/lock/encoding.h"
 
 namespace ticketd::cli {

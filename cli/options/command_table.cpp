@@ -118,6 +118,20 @@ Named sequences that are not in the backup move forward too. Idempotency keys th
 the backup count as new, and ZooKeeper sessions end. Series are paused until
 `ticketd series resume`.
 )"},
+    {CommandName::kKeep, "keep", "", "let a fenced cluster go on, and stop the other one",
+     R"(A cluster is fenced once it has met another that may have issued the same numbers. Run this on
+the cluster that your applications use. It stops the other cluster, reads its numbers, moves
+sequences and locks past them, and ends the fence. The command shows both sides and what it will
+do, and asks first. If it is interrupted, run it again.
+
+  ticketd keep
+  ticketd keep --forward 0
+  ticketd keep --forward clock --floor numbers.tsv
+
+--forward and --floor replace the move past the other's numbers. Give --forward 0 if nobody has
+used them, so that ids stay small. If the other cluster has no leader or is gone, --forward is
+required, unless only the series are fenced. Series are paused until `ticketd series resume`.
+)"},
     {CommandName::kExport, "export", "", "print all sequences with their last numbers",
      R"(Prints a line for every sequence, as of one moment: its key, a tab, and the last number
 issued. The unnamed sequence comes first, with an empty key. Control characters, backslashes and

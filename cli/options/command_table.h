@@ -19,6 +19,7 @@ enum class CommandName : std::uint8_t {
   kVerify,
   kBackup,
   kRestore,
+  kKeep,
   kExport,
   kImport,
   kNext,
@@ -53,7 +54,7 @@ inline constexpr CommandSet kClientCommands =
     only(CommandName::kNext, CommandName::kGet, CommandName::kList, CommandName::kStatus,
          CommandName::kRemove, CommandName::kTransfer, CommandName::kUpgrade, CommandName::kBackup,
          CommandName::kExport, CommandName::kImport, CommandName::kLock, CommandName::kUnlock,
-         CommandName::kSeries);
+         CommandName::kSeries, CommandName::kKeep);
 
 /// Commands that default to the node of the installed service. `leave` is not one of them, because
 /// it destroys data without asking for confirmation.

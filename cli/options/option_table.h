@@ -207,12 +207,12 @@ inline constexpr OptionRow kOptions[] = {
      "with the options of create"},
     {membership(only(kJoin)), "learner", 0, nullptr, nullptr, FIELD(begin.learner),
      "only receive a copy of the data, and never become a voter"},
-    {membership(only(kDrop, kRecover, kRestore, kSeries)), "yes", 0, nullptr, nullptr, kNoField,
+    {membership(only(kDrop, kRecover, kRestore, kKeep, kSeries)), "yes", 0, nullptr, nullptr, kNoField,
      "do not ask for confirmation"},
-    {membership(only(kRecover, kRestore)), "forward", 0, "N", nullptr, kNoField,
-     "required: how many numbers every sequence skips, or clock to raise it to the microseconds "
-     "since 1970"},
-    {membership(only(kRecover, kRestore)), "floor", 0, "LIST", nullptr, kNoField,
+    {membership(only(kRecover, kRestore, kKeep)), "forward", 0, "N", nullptr, kNoField,
+     "how many numbers every sequence skips, or clock to raise it to the microseconds since 1970. "
+     "recover and restore require it"},
+    {membership(only(kRecover, kRestore, kKeep)), "floor", 0, "LIST", nullptr, kNoField,
      "file with the last issued numbers of some sequences, in a form that `import` reads. "
      "These sequences continue after those numbers instead of using --forward"},
     {client(only(kRemove)), "unlisted", 0, nullptr, nullptr, kNoField,
@@ -301,7 +301,7 @@ inline constexpr OptionRow kOptions[] = {
      "dmy, mdy or ymd, if the dates in FILE allow several orders"},
     {kOfSeries, "where", 0, "TITLE=VALUE", nullptr, kManyTexts,
      "read only the lines with this value; may be repeated"},
-    {client(only(kImport, kSeries, kRecover, kRestore)), "encoding", 0, "NAME", nullptr, kNoField,
+    {client(only(kImport, kSeries, kRecover, kRestore, kKeep)), "encoding", 0, "NAME", nullptr, kNoField,
      "the encoding of a list that is not UTF-8, such as windows-1250"},
     {kOfSeries, "no_strict", 0, nullptr, nullptr, kNoField,
      "check, resume: read an old system's export, and merge its items"},

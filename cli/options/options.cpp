@@ -242,6 +242,10 @@ Command command_of(Values& values) {
     case CommandName::kRecover:
       return RecoverCommand{directory(values), forward_of(values), floor_file(values),
                             given.flag("yes")};
+    case CommandName::kKeep:
+      return KeepCommand{target(values), given.has("forward"),
+                         given.has("forward") ? forward_of(values) : 0, floor_file(values),
+                         given.flag("yes")};
     case CommandName::kVerify:
       return VerifyCommand{values.fields.node.path};
     case CommandName::kBackup:

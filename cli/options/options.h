@@ -113,6 +113,16 @@ struct BackupCommand {
   std::string file;
 };
 
+struct KeepCommand {
+  Target target;
+  /// False without --forward. `forward` is then 0.
+  bool has_forward = false;
+  /// Unset for --forward clock.
+  std::optional<std::uint64_t> forward;
+  FloorFile floor;
+  bool yes = false;
+};
+
 struct VerifyBackupCommand {
   std::string file;
 };
@@ -319,7 +329,7 @@ using Command =
                  NextCommand, GetCommand, ListCommand, StatusCommand, LiveCommand, RemoveCommand,
                  TransferCommand, UpgradeCommand, BenchCommand, CopyTreeCommand, TokenCommand,
                  HelpCommand, VersionCommand, ConfigCommand, KeyCommand, LockCommand, UnlockCommand,
-                 SeriesCommand, RemoveUnlistedCommand, FoundCommand>;
+                 SeriesCommand, RemoveUnlistedCommand, FoundCommand, KeepCommand>;
 
 /// The token with which the user of a client command authenticates, instead of a cluster key.
 struct TokenOptions {

@@ -59,6 +59,7 @@ class PeerRpcClient : public RpcClient {
   bool has_token() const override { return !security_.token.empty(); }
   /// Returns true if a member refused the connection because the key is missing or wrong.
   bool was_barred() const { return barred_; }
+  const net::Security& security() const { return security_; }
 
  private:
   std::chrono::milliseconds left() const;

@@ -33,8 +33,8 @@ struct EnumRange<Lane> {
   static constexpr Lane kFirst = Lane::kControl, kLast = Lane::kBulk;
 };
 template <>
-struct EnumRange<Activity> {
-  static constexpr Activity kFirst = Activity::kMayIssue, kLast = Activity::kFenced;
+struct EnumRange<fence::Stop> {
+  static constexpr auto kFirst = fence::Stop::kNothing, kLast = fence::Stop::kEverything;
 };
 template <>
 struct EnumRange<Refused::Reason> {

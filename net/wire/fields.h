@@ -21,6 +21,7 @@
 #include <cstddef>
 
 #include "net/wire/call.h"
+#include "net/wire/fence_fields.h"
 #include "net/wire/field_parts.h"
 #include "net/wire/handshake.h"
 #include "net/wire/raft_fields.h"
@@ -43,7 +44,7 @@ void fields(A& wire, M& m) {
   wire("newest_format", m.newest_format);
   wire("configuration_index", m.configuration_index);
   wire("log_format", m.log_format);
-  wire("activity", m.activity);
+  wire("introduction", m.introduction);
 }
 
 template <class A, Like<ClientHello> M>
@@ -65,12 +66,13 @@ void fields(A& wire, M& m) {
   wire.fixed("cluster_id", m.cluster_id);
   wire("configuration_index", m.configuration_index);
   wire.prose("message", m.message);
-  if (wire.since(8)) wire("served_for_us", m.served_for_us);
+  introduction_in_refusal(wire, m);
 }
 
 template <class A, Like<Probe> M>
 void fields(A& wire, M& m) {
   wire("permits_founding", m.permits_founding);
+  if (wire.since(10)) wire("prober", m.prober);
 }
 
 template <class A, Like<Probed> M>
@@ -88,7 +90,7 @@ void fields(A& wire, M& m) {
     wire.text("founder", m.founders[i], raft::Addresses::kMaxAddressBytes);
   }
   wire.prose("waits_for", m.waits_for);
-  wire("activity", m.activity);
+  wire("introduction", m.introduction);
 }
 
 // --- Requests ------------------------------------------------------------------------------------

@@ -8,6 +8,7 @@
 
 #include "raft/configuration.h"
 #include "raft/types.h"
+#include "services/marks.h"
 
 namespace ticketd::net {
 
@@ -18,12 +19,16 @@ enum class Lane : std::uint8_t {
   kBulk = 1,
 };
 
-/// Tells another cluster with the same data whether the sender may issue numbers (replica::Fence).
-enum class Activity : std::uint8_t {
-  kMayIssue = 0,
-  /// The sender has just started, and issues nothing until it has tried its members.
-  kStarting = 1,
-  kFenced = 2,
+/// What the members of two clusters tell each other (replica::Fence).
+struct Introduction {
+  /// Unset if the sender runs release 1.3.0, or if such a release has fenced it.
+  std::optional<fence::Mark> mark{};
+  /// True if the sender issues no numbers of any kind.
+  bool is_fenced = false;
+  /// Lets the receiver tell its operator which of its changes the sender has.
+  std::optional<fence::Acceptance> newest_acceptance{};
+
+  bool operator==(const Introduction&) const = default;
 };
 
 /// First frame from a member that dials another member.
@@ -40,7 +45,7 @@ struct Hello {
   /// Index and log format of the newest configuration that the dialer knows to be committed.
   raft::Index configuration_index;
   raft::LogFormat log_format = raft::kOldestLogFormat;
-  Activity activity = Activity::kMayIssue;
+  Introduction introduction{};
 
   bool operator==(const Hello&) const = default;
 };
@@ -83,17 +88,29 @@ struct Refused {
   /// Index of the newest configuration that the listener knows to be committed.
   raft::Index configuration_index;
   std::string message;
-  /// Time since the listener's cluster first served a client. Set only if it has served one, and
-  /// the dialer belongs to another cluster with the same data.
-  std::optional<std::uint64_t> served_for_us{};
+  /// Set only if the dialer belongs to another cluster with the same data.
+  std::optional<Introduction> introduction{};
 
   bool operator==(const Refused&) const = default;
 };
 
-/// First frame from a node that searches for the nodes on its --cluster list.
+/// A member that looks for other clusters.
+struct Prober {
+  std::uint64_t cluster_id = 0;
+  /// The member's peer address.
+  std::string address{};
+  Introduction introduction{};
+
+  bool operator==(const Prober&) const = default;
+};
+
+/// First frame from a node that searches for the nodes on its --cluster list, or for other
+/// clusters.
 struct Probe {
   /// Set by `ticketd found`. Lets an empty node start a new cluster now.
   bool permits_founding = false;
+  /// If this is set, each side counts the other only if it has a member's credentials.
+  std::optional<Prober> prober{};
 
   bool operator==(const Probe&) const = default;
 };
@@ -120,7 +137,7 @@ struct Probed {
   std::vector<std::string> founders;
   /// What the node is waiting for, as text for messages. Empty if the node is not waiting.
   std::string waits_for;
-  Activity activity = Activity::kMayIssue;
+  Introduction introduction{};
 
   bool operator==(const Probed&) const = default;
 };

@@ -14,6 +14,7 @@
 #include "raft/configuration.h"
 #include "raft/role.h"
 #include "raft/types.h"
+#include "services/marks.h"
 
 namespace ticketd::net {
 
@@ -48,30 +49,26 @@ struct LinkReport {
 /// Why another voter would lead better.
 enum class Trouble : std::uint8_t { kNone, kDisk, kProcessor, kSpace, kNetwork, kDistance };
 
-/// The state of a member's replica::Fence. Has ages instead of times, so that clocks may differ.
+/// The state of a member's replica::Fence.
 struct FenceReport {
-  /// True until the member has tried the address of each other member.
+  /// See replica::Search.
   bool is_searching = false;
-  /// Time since the cluster first served a client.
-  std::optional<std::uint64_t> served_for_us{};
-  /// How long the cluster has been in service without a break.
-  std::optional<std::uint64_t> in_service_for_us{};
-  /// A peer address of the cluster that has replaced this one. Empty unless the member is fenced.
-  std::string replacement{};
-  /// Time since the replacement first served a client.
-  std::uint64_t replaced_for_us = 0;
-  /// The replacement's cluster id, or 0 if it is unknown.
-  std::uint64_t replacement_id = 0;
-  /// Time since the replacement last answered a member. Unset unless the member is fenced.
-  std::optional<std::uint64_t> replacement_silent_for_us{};
-  /// Ids of the copies that never replace this cluster. At most kPrevailedOverMax.
-  std::vector<std::uint64_t> prevailed_over{};
-  /// A member's address at which a copy that has served clients answers the sender, or empty.
-  std::string running_copy{};
+  bool is_open = false;
+  /// The member's own mark. Unset if it runs release 1.3.0.
+  std::optional<fence::Mark> mark{};
+  /// At most fence::kOthersMax.
+  std::vector<fence::OtherCluster> others{};
+  /// What would be stopped after a restart of the member.
+  fence::Stop stored_stop = fence::Stop::kNothing;
+  /// Ids of the `others` from which the member has heard in the last few seconds.
+  std::vector<std::uint64_t> running{};
 
+  fence::Stop stop() const { return fence::stop_for(others); }
+  bool is_running(std::uint64_t cluster_id) const {
+    return std::ranges::find(running, cluster_id) != running.end();
+  }
   bool operator==(const FenceReport&) const = default;
 };
-inline constexpr std::size_t kPrevailedOverMax = 256;
 
 /// Sent to every member a few times a second.
 struct MemberStatus {
@@ -144,7 +141,7 @@ struct MemberStatus {
   /// True if a port of the sender has as many client connections as it accepts.
   bool is_at_connection_limit = false;
 
-  bool is_fenced() const { return fence && !fence->replacement.empty(); }
+  bool is_fenced() const { return fence && fence->stop() == fence::Stop::kEverything; }
   const LinkReport* link_with(raft::MemberId member) const {
     const auto found = std::ranges::find(links, member, &LinkReport::member);
     return found == links.end() ? nullptr : &*found;
@@ -252,6 +249,8 @@ struct StatusReply {
   bool majority_has_space = false;
   /// The cluster's time, in seconds since 1970. Compare the times in this reply with it.
   std::uint64_t time_s = 0;
+  /// The node's message if it is fenced, even if that stops only the series.
+  std::string fenced{};
 
   /// Returns an empty string if the service reports nothing.
   std::string status_of(std::uint8_t service) const {

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "net/wire/call.h"
+#include "net/wire/fence_fields.h"
 #include "net/wire/field_parts.h"
 #include "net/wire/status.h"
 #include "raft/configuration.h"
@@ -17,19 +18,6 @@ void fields(A& wire, M& m) {
   wire("mode", m.mode);
   wire.text("keys", m.keys, kKeyNamesBytesMax);
   wire("settled", m.settled);
-}
-
-template <class A, Like<FenceReport> M>
-void fields(A& wire, M& m) {
-  wire("is_searching", m.is_searching);
-  wire("served_for_us", m.served_for_us);
-  wire("in_service_for_us", m.in_service_for_us);
-  wire.text("replacement", m.replacement, raft::Addresses::kMaxAddressBytes);
-  wire("replaced_for_us", m.replaced_for_us);
-  wire("replacement_id", m.replacement_id);
-  wire("replacement_silent_for_us", m.replacement_silent_for_us);
-  wire.list("prevailed_over", m.prevailed_over, kPrevailedOverMax);
-  wire.text("running_copy", m.running_copy, raft::Addresses::kMaxAddressBytes);
 }
 
 template <class A, Like<metrics::Answers> M>
@@ -189,6 +177,7 @@ void fields(A& wire, M& m) {
   wire.list("services", m.services, kServicesMax);
   wire("majority_has_space", m.majority_has_space);
   wire("time_s", m.time_s);
+  if (wire.since(10)) wire.prose("fenced", m.fenced);
 }
 
 template <class A, Like<OverviewReply> M>

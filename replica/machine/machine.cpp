@@ -152,8 +152,6 @@ void Machine::expire(raft::Time now) {
   disk_.expire(now);
   if (!context_.host.leads()) return trial_.follow();
   if (!context_.node.ready_to_serve()) return;
-  // A successor might not know that no numbers may be issued.
-  if (!peers_.held_back().empty()) return;
   for (const Trouble trouble : kCausesOfHandover) {
     if (!has(trouble, now) || must_wait(trouble, now)) continue;
     if (const auto successor = better_voter(trouble, now))

@@ -1,205 +1,297 @@
 #include "replica/members/fence.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "base/address.h"
+#include "base/check.h"
+#include "base/log/log_event.h"
 #include "base/log/logger.h"
+#include "replica/members/fence_text.h"
+#include "replica/members/lineage.h"
 #include "replica/members/peers.h"
 
 namespace ticketd::replica {
+namespace {
 
-Fence::Fence(const Context& context, const Peers& peers) : context_(context), peers_(peers) {}
+using fence::Mark;
+using fence::OtherCluster;
+using fence::Stop;
 
-// --- Across restarts -----------------------------------------------------------------------------
+/// Shorter than an election, so that a site that returns is usually found before it has a leader.
+constexpr raft::Micros kBetweenProbes = 400'000;
+/// Another cluster counts as running for this long after a contact. Only the status and `keep`
+/// depend on it.
+constexpr raft::Micros kContactLasts = 5'000'000;
 
-void Fence::start() {
-  applied_time_us_ = context_.host.state().position().time_us;
+/// Returns the mark at which a cluster counts as seen.
+std::optional<Mark> shown_mark(const net::Introduction& theirs, const OtherCluster& known) {
+  if (theirs.mark || theirs.is_fenced) return theirs.mark;
+  // Release 1.3.0 has no mark, so it may be ahead of any. But if this cluster has prevailed over
+  // that copy, an upgrade must not reverse the verdict.
+  Mark ahead = known.accepted ? known.accepted->mark : Mark{};
+  if (!known.accepted || !ahead.is_zero()) ahead.index = ahead.index + 1;
+  return ahead;
+}
+
+}  // namespace
+
+Fence::Fence(const Context& context, const Peers& peers)
+    : context_(context),
+      peers_(peers),
+      probes_(context,
+              [this](const auto& address, const auto& answer) { probed(address, answer); }),
+      search_(context, peers, [this](raft::Time since) { return probe(since); }) {}
+
+// --- This cluster --------------------------------------------------------------------------------
+
+void Fence::start(const raft::Restored& log, const services::StateMachines& machines) {
+  for (const raft::Entry& entry : std::views::reverse(log.entries)) {
+    if (entry.type != raft::EntryType::kCommand) continue;
+    const auto command = machines.decode(entry.payload.view());
+    if (command && (*command)->is_housekeeping()) continue;
+    logged_ = {entry.term, entry.index};
+    break;
+  }
+  read_decisions();
+  // A recovered node has not applied its first entries yet, and may be dialed before it has.
+  for (const raft::Entry& entry : log.entries) {
+    if (entry.type != raft::EntryType::kCommand || entry.index > log.hard_state.commit_index) {
+      continue;
+    }
+    if (const auto decisions = fence::decode_command(entry.payload.view())) accept(*decisions);
+  }
   const store::FenceFile& file = context_.options.fence;
   if (file.cluster_id != context_.options.cluster_id) return;
-  const auto moment_of = [this, now_ms = context_.options.wall_clock_ms()](std::uint64_t time_ms) {
-    return watch_.ago((now_ms - std::min(now_ms, time_ms)) * 1'000);
-  };
-  if (file.served_ms != 0) served_at_ = moment_of(file.served_ms);
-  prevailed_over_ = file.prevailed_over;
-  if (file.replacement.empty()) return;
-  replacement_ = Copy{file.replacement_id, file.replacement, moment_of(file.replaced_ms)};
-  logger::error("{}", why_fenced());
+  for (const OtherCluster& other : file.others) note(other);
+  was_replaced_ = file.was_replaced;
+  needs_storing_ = false;
+  stored_stop_ = fence::stop_for(others_);
+  follow_stop();
 }
 
-void Fence::remember() {
-  const auto time_ms_of = [this, now_ms = context_.options.wall_clock_ms()](Moment moment) {
-    return std::max<std::uint64_t>(1, now_ms - std::min(now_ms, watch_.age_of(moment) / 1'000));
-  };
-  store::FenceFile file{context_.options.cluster_id, served_at_ ? time_ms_of(*served_at_) : 0};
-  if (replacement_) {
-    file.replacement = replacement_->address;
-    file.replaced_ms = time_ms_of(replacement_->served_at);
-    file.replacement_id = replacement_->cluster_id;
-  }
-  file.prevailed_over = prevailed_over_;
-  context_.callbacks.store_fence(file);
+void Fence::read_decisions() {
+  const fence::Decisions decisions = fence::decisions_in(context_.host.state());
+  // The other cluster must learn of a `keep` soon, because the command waits for that.
+  if (std::exchange(decisions_.keeps, decisions.keeps) != decisions.keeps) has_news_ = true;
+  accept(decisions);
+  follow_stop();
 }
 
-// --- Events --------------------------------------------------------------------------------------
-
-/// Entries from before this member's admission may be the old cluster's. The entries of the
-/// recovery itself come later, but do not advance the replicated time.
-void Fence::applied(const services::Command& command) {
-  if (served_at_) return;
-  const services::Position& position = context_.host.state().position();
-  if (std::exchange(applied_time_us_, position.time_us) < position.time_us &&
-      position.index.value > context_.self().incarnation.value && !command.is_housekeeping()) {
-    note_served(watch_.ago(0));
+void Fence::accept(const fence::Decisions& decisions) {
+  decisions_.add({.accepted = decisions.accepted});
+  for (const fence::Acceptance& each : decisions.accepted) {
+    if (std::ranges::count(others_, each.cluster_id, &OtherCluster::id) == 0) continue;
+    note({.id = each.cluster_id, .accepted = each});
   }
+}
+
+Mark Fence::mark() const {
+  const services::LogPosition applied = context_.host.state().position().mark();
+  return latest(logged_, {applied.term, applied.index, decisions_.keeps});
+}
+
+net::Introduction Fence::introduction() const {
+  net::Introduction own{.is_fenced = stop_ == Stop::kEverything};
+  // A replacement that an older release has made does not know which mark it has continued from.
+  // So this node's upgrade would fence it, although nothing has changed here.
+  if (!was_replaced_ || decisions_.keeps > 0) own.mark = mark();
+  if (!decisions_.accepted.empty()) own.newest_acceptance = decisions_.accepted.back();
+  return own;
+}
+
+// --- Meeting others ------------------------------------------------------------------------------
+
+bool Fence::met(std::uint64_t cluster_id, const std::string& address,
+                const net::Introduction& theirs) {
+  const std::uint64_t own = context_.options.cluster_id;
+  if (cluster_id == own || !have_same_origin(cluster_id, own)) return false;
+  see(cluster_id, address, theirs);
+  return true;
 }
 
 void Fence::refused(const net::Peer& peer, const net::Refused& refused) {
-  watch_.update();
-  watch_.refused(peer.id);
-  if (!refused.served_for_us) return;
-  last_met_ = {refused.cluster_id, peer.address, watch_.ago(*refused.served_for_us), watch_.ago(0)};
-  if (is_later(refused.cluster_id, context_.options.cluster_id)) note_copy(last_met_);
+  search_.refused(peer.id);
+  if (refused.introduction) met(refused.cluster_id, peer.address, *refused.introduction);
+}
+
+/// Returns the addresses at which the operator expects only nodes of this cluster.
+std::vector<std::string> Fence::listed_addresses() const {
+  const raft::Configuration& members = context_.members();
+  // A node that has not joined, or whose cluster is not open yet, gives way by itself.
+  if (members.empty() || !members.founders().empty()) return {};
+  std::vector<std::string> listed = context_.options.list;
+  if (members.members().size() == 1 && !context_.options.join_address.empty()) {
+    listed.push_back(context_.options.join_address);
+  }
+  return listed;
+}
+
+/// The transport dials the addresses of members, so they need no probe.
+bool Fence::probe(raft::Time since) {
+  const ReplicaOptions& options = context_.options;
+  std::vector<std::string> addresses = listed_addresses();
+  addresses.insert(addresses.end(), options.old_addresses.begin(), options.old_addresses.end());
+  for (const OtherCluster& other : others_) {
+    if (other.address.empty() || !have_same_origin(other.id, options.cluster_id)) continue;
+    addresses.push_back(other.address);
+  }
+  for (const raft::Member& member : context_.members().members()) {
+    std::erase(addresses, peers_.book().addresses(member).peer);
+  }
+  const net::Prober self{options.cluster_id, options.addresses.peer, introduction()};
+  return probes_.try_all(addresses, {.prober = self}, since);
+}
+
+void Fence::probed(const std::string& address, const net::Probed& answer) {
+  // Any other node has issued nothing, and may be about to join this cluster.
+  if (answer.state != net::Probed::State::kOpen && !answer.introduction.is_fenced) return;
+  if (answer.cluster_id == context_.options.cluster_id) return;
+  if (!met(answer.cluster_id, address, answer.introduction) &&
+      std::ranges::count(listed_addresses(), address) > 0) {
+    see(answer.cluster_id, address, answer.introduction);
+  }
+}
+
+void Fence::see(std::uint64_t cluster_id, const std::string& address,
+                const net::Introduction& theirs) {
+  if (context_.has_ended() || !parse_address(address)) return;
+  OtherCluster news{cluster_id, address, shown_mark(theirs, known(cluster_id))};
+  if (const auto& acceptance = theirs.newest_acceptance;
+      acceptance && acceptance->cluster_id == context_.options.cluster_id) {
+    news.has_ours = acceptance->mark;
+  }
+  note(news);
+  const auto other = std::ranges::find(others_, cluster_id, &OtherCluster::id);
+  if (other != others_.end()) {
+    other->address = address;  // the member that was met before may be gone
+    met_at_[cluster_id] = context_.now();
+  }
+  follow_stop();
 }
 
 void Fence::reported(raft::MemberId member, const net::MemberStatus& status) {
-  watch_.update();
   if (!status.fence) return;
-  const net::FenceReport& report = *status.fence;
-  for (const std::uint64_t cluster_id : report.prevailed_over) prevail_over(cluster_id);
-  if (report.served_for_us) note_served(watch_.ago(*report.served_for_us));
-  if (report.in_service_for_us) note_service(member, watch_.ago(*report.in_service_for_us));
-  if (status.is_fenced() && parse_address(report.replacement)) {
-    note_copy(replacement_in(member, report));
+  for (const OtherCluster& other : status.fence->others) note(other);
+  follow_stop();
+  search_.reported(member, *status.fence);
+}
+
+// --- The rule ------------------------------------------------------------------------------------
+
+OtherCluster Fence::known(std::uint64_t cluster_id) const {
+  const auto other = std::ranges::find(others_, cluster_id, &OtherCluster::id);
+  if (other != others_.end()) return *other;
+  const auto& all = decisions_.accepted;
+  const auto accepted = std::ranges::find(all, cluster_id, &fence::Acceptance::cluster_id);
+  return {.id = cluster_id,
+          .accepted = accepted == all.end() ? std::nullopt : std::optional(*accepted)};
+}
+
+void Fence::note(const OtherCluster& news) {
+  if (news.id == context_.options.cluster_id || (news.seen && !parse_address(news.address))) return;
+  auto other = std::ranges::find(others_, news.id, &OtherCluster::id);
+  const bool is_new = other == others_.end();
+  if (is_new) other = others_.insert(other, known(news.id));
+  const OtherCluster before = *other;
+  other->merge(news);
+  // Nothing but an acceptance ends a fence.
+  ENSURE(other->stop() >= before.stop() || other->accepted != before.accepted);
+  needs_storing_ = needs_storing_ || is_new || *other != before;
+  if (other->stop() != before.stop() || (is_new && other->seen)) {
+    logger::debug("{}", describe_marks(*other));
+  }
+  if (others_.size() > fence::kOthersMax) {
+    const auto least = std::ranges::min_element(others_, {}, &OtherCluster::stop);
+    met_at_.erase(least->id);
+    others_.erase(least);
   }
 }
 
-Fence::Copy Fence::replacement_in(raft::MemberId member, const net::FenceReport& report) const {
-  const Moment claimed = watch_.ago(report.replacement_silent_for_us.value_or(0));
-  const Moment report_delay = watch_.ago(0) - watch_.answered_at(member);
-  return {report.replacement_id, report.replacement, watch_.ago(report.replaced_for_us),
-          claimed - report_delay};
+void Fence::follow_stop() {
+  const Stop stop = fence::stop_for(others_);
+  if (std::exchange(stop_, stop) == stop) return;
+  if (stop == Stop::kNothing) {
+    const LogEvent event("fence_ended");
+    logger::info("no longer fenced: the changes of the other cluster have been accepted");
+  } else {
+    const LogEvent event("fenced");
+    logger::error("{}", why_fenced());
+  }
+  was_replaced_ = was_replaced_ && stop == Stop::kEverything;
+  has_news_ = true;
+  store();
+  context_.host.wake();
+}
+
+bool Fence::may_vote_for(raft::MemberId candidate) const {
+  if (stop_ == Stop::kNothing) return true;
+  const net::MemberStatus* status = peers_.book().status(candidate);
+  if (status != nullptr && status->fence && status->fence->stop() >= stop_) return true;
+  logger::debug("ignoring the candidate {}, which has not reported this node's fence yet",
+                candidate.node.value);
+  return false;
+}
+
+// --- Periodic work -------------------------------------------------------------------------------
+
+/// A failed write is repeated at each tick.
+void Fence::store() {
+  if (is_storing_ || !std::exchange(needs_storing_, false)) return;
+  is_storing_ = true;
+  const auto stored = [this, stop = stop_](bool is_durable) {
+    is_storing_ = false;
+    if (!is_durable) {
+      needs_storing_ = true;
+      return;
+    }
+    if (std::exchange(stored_stop_, stop) != stop) has_news_ = true;
+    if (stop != stop_) store();
+    context_.host.wake();
+  };
+  context_.callbacks.store_fence({context_.options.cluster_id, others_, was_replaced_},
+                                 context_.lifetime.guard(stored));
+}
+
+void Fence::tick() {
+  search_.update();
+  const std::uint64_t now_us = context_.now().value;
+  probe(raft::Time(now_us - std::min<std::uint64_t>(now_us, kBetweenProbes)));
+  store();
+  check_invariants();
 }
 
 bool Fence::advance() {
-  const bool has_progress = watch_.advance(!replacement_);
+  const bool has_progress = search_.advance();
   return std::exchange(has_news_, false) || has_progress;
-}
-
-// --- The rules -----------------------------------------------------------------------------------
-
-/// A copy without an id may be any copy. If it is a new one, other members find it with its id.
-bool Fence::has_prevailed_over(std::uint64_t cluster_id) const {
-  return cluster_id == 0 ? !prevailed_over_.empty()
-                         : std::ranges::count(prevailed_over_, cluster_id) > 0;
-}
-
-void Fence::note_served(Moment at) {
-  if (served_at_) return;
-  served_at_ = at;
-  remember();
-}
-
-void Fence::note_copy(const Copy& copy) {
-  if (has_prevailed_over(copy.cluster_id)) return;
-  const auto service = watch_.service();
-  if (!service) return give_way_to(copy);
-  if (!watch_.is_fresh(copy.answered_at)) return;
-  if (copy.served_at <= service->since) return give_way_to(copy);
-  // Without proof the case stays open, until the majority answers or the service ends.
-  if (copy.served_at < service->proven_at && watch_.is_fresh(service->proven_at)) {
-    prevail_over(copy.cluster_id);
-  }
-}
-
-void Fence::note_service(raft::MemberId member, Moment since) {
-  if (replacement_ && replacement_->served_at <= since &&
-      !watch_.has_lapsed(replacement_->answered_at)) {
-    return;
-  }
-  if (watch_.adopt(member, since) && replacement_) lift();
-}
-
-// --- Verdicts ------------------------------------------------------------------------------------
-
-void Fence::prevail_over(std::uint64_t cluster_id) {
-  const bool can_be_stored = cluster_id != 0 && prevailed_over_.size() < net::kPrevailedOverMax;
-  if (!can_be_stored || has_prevailed_over(cluster_id)) return;
-  prevailed_over_.push_back(cluster_id);
-  logger::warn(
-      "a recovered or restored copy of this cluster{} has served clients, so numbers may have been "
-      "issued twice. This cluster goes on, because it has been in service throughout. See \"Two "
-      "clusters with the same data\" in recovery.md",
-      cluster_id == last_met_.cluster_id ? " at " + last_met_.address : "");
-  if (replacement_ && has_prevailed_over(replacement_->cluster_id)) return lift();
-  has_news_ = true;
-  remember();
-}
-
-void Fence::give_way_to(const Copy& copy) {
-  if (replacement_ && replacement_->cluster_id == copy.cluster_id) {
-    if (copy.answered_at > replacement_->answered_at) replacement_ = copy;
-    return;
-  }
-  // Keep the known replacement, unless it is silent and this one answers.
-  if (replacement_ &&
-      (!watch_.is_fresh(copy.answered_at) || !watch_.has_lapsed(replacement_->answered_at))) {
-    return;
-  }
-  replacement_ = copy;
-  logger::error("{}", why_fenced());
-  if (const auto service = watch_.service()) {
-    logger::warn(
-        "this cluster was in service for {} s before it was fenced, so numbers may have been "
-        "issued twice. See \"Two clusters with the same data\" in recovery.md",
-        watch_.age_of(service->since) / 1'000'000);
-  }
-  watch_.close();
-  has_news_ = true;
-  remember();
-}
-
-void Fence::lift() {
-  logger::info(
-      "this node is no longer fenced, because its cluster goes on in spite of the copy at {}",
-      replacement_->address);
-  replacement_.reset();
-  has_news_ = true;
-  remember();
 }
 
 // --- Views ---------------------------------------------------------------------------------------
 
 std::string Fence::why_fenced() const {
-  if (!replacement_) return {};
-  return "fenced: this cluster was replaced by a recovered or restored one at " +
-         replacement_->address +
-         ", and issues no numbers. Save this data with `ticketd backup FILE`, and compare both "
-         "clusters. Only if the other one is the real one, send clients there, stop all old nodes, "
-         "and run `ticketd drop` on each. See \"A site that returns\" in recovery.md";
-}
-
-net::Activity Fence::activity() const {
-  if (replacement_) return net::Activity::kFenced;
-  // A copy ignores a starting node, which it expects to fence. One that has lost must pause first.
-  const bool yields_to_any_copy = watch_.is_starting() && prevailed_over_.empty();
-  return yields_to_any_copy ? net::Activity::kStarting : net::Activity::kMayIssue;
+  return describe_fence(context_.options.cluster_id, report());
 }
 
 net::FenceReport Fence::report() const {
-  net::FenceReport report{watch_.is_searching()};
-  if (served_at_) report.served_for_us = watch_.age_of(*served_at_);
-  if (const auto service = watch_.service())
-    report.in_service_for_us = watch_.age_of(service->since);
-  if (replacement_) {
-    report.replacement = replacement_->address;
-    report.replaced_for_us = watch_.age_of(replacement_->served_at);
-    report.replacement_id = replacement_->cluster_id;
-    report.replacement_silent_for_us = watch_.age_of(replacement_->answered_at);
+  net::FenceReport report{search_.is_searching(), search_.is_open(), mark(), others_, stored_stop_};
+  for (const auto& [cluster_id, time] : met_at_) {
+    if (context_.now() < time + kContactLasts) report.running.push_back(cluster_id);
   }
-  report.prevailed_over = prevailed_over_;
-  if (!watch_.has_lapsed(last_met_.answered_at)) report.running_copy = last_met_.address;
   return report;
+}
+
+void Fence::check_invariants() const {
+  ENSURE(stop_ == fence::stop_for(others_));
+  ENSURE(!was_replaced_ || stop_ == Stop::kEverything);
+  ENSURE_LE(others_.size(), fence::kOthersMax);
+  ENSURE_LE(met_at_.size(), others_.size());
+  for (const OtherCluster& other : others_) {
+    ENSURE_NE(other.id, context_.options.cluster_id);
+    ENSURE_EQ(std::ranges::count(others_, other.id, &OtherCluster::id), 1);
+    ENSURE(!other.seen || !other.address.empty());
+    ENSURE(!other.accepted || other.accepted->cluster_id == other.id);
+  }
 }
 
 }  // namespace ticketd::replica

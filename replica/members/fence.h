@@ -1,84 +1,93 @@
-// Keeps a cluster from issuing numbers after a recovery or a restore has replaced it.
+// Stops a cluster that has met another one, which may have issued the same numbers.
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "net/transport.h"
 #include "replica/context.h"
-#include "replica/members/service_watch.h"
-#include "services/state_machine.h"
+#include "replica/members/probes.h"
+#include "replica/members/search.h"
+#include "services/fence/state_machine.h"
+#include "services/marks.h"
 
 namespace ticketd::replica {
 
-/// Decides between this cluster and a *copy*: a later generation (old_members.h) that has served
-/// clients, and was found at the address of a member. If this cluster has been in service ever
-/// since the copy's first client, it prevails over that copy for good. Otherwise the copy is its
-/// replacement, and this node is fenced: it issues nothing. Members share both verdicts in their
-/// reports, and store them. docs/internals/members.md has the table of cases.
+/// Collects the marks of other clusters, and applies the rule in services/marks.h. A mark is *seen*
+/// in a handshake or a probe, and *accepted* by an entry of `recover`, `restore` or `keep`. Members
+/// share both in their reports, take the maximum, and store it in the file `fence`. So the order of
+/// events makes no difference, and only an operator ends a fence. See docs/internals/members.md.
 ///
 /// Owned by Peers. Use only on the event loop's thread.
 class Fence {
  public:
   Fence(const Context& context, const Peers& peers);
 
-  /// Call this before the first entry is applied.
-  void start();
-  /// Call this after each entry with a command.
-  void applied(const services::Command& command);
+  /// Call this once, before the first entry is applied. `log` ends with the unapplied entries.
+  void start(const raft::Restored& log, const services::StateMachines& machines);
+  /// Call this when an entry of fence::StateMachine or a snapshot has changed the state.
+  void read_decisions();
+
+  /// Call this when a member of another cluster has dialed this node, or has refused it. Returns
+  /// true if that cluster has the same origin. Other clusters count only if this node probes them,
+  /// so that a stranger cannot stop this one.
+  bool met(std::uint64_t cluster_id, const std::string& address, const net::Introduction& theirs);
   void refused(const net::Peer& peer, const net::Refused& refused);
   /// Call this after the MemberBook has got the report.
   void reported(raft::MemberId member, const net::MemberStatus& status);
-  /// Call this at each report.
-  void watch_service() { watch_.update(); }
+  /// Call this before each periodic report.
+  void tick();
   /// Call this in each turn. Returns true if the members need a report now.
   bool advance();
 
-  /// Returns true while requests must wait, because a replacement may still be found.
-  bool delays_requests() const {
-    return !replacement_ && (watch_.is_searching() || !watch_.is_open());
-  }
-  /// Returns a message for clients and operators, or an empty string if this node is not fenced.
+  fence::Stop stop() const { return stop_; }
+  /// Returns true while requests must wait, because another cluster may still be found.
+  bool delays_requests() const { return !search_.is_open() && stop_ != fence::Stop::kEverything; }
+  /// Returns false if the candidate may not know of this node's fence yet. So once a majority is
+  /// fenced, every later leader is too.
+  bool may_vote_for(raft::MemberId candidate) const;
+  /// Returns a message for clients and operators. Requires that something is stopped.
   std::string why_fenced() const;
-  /// Returns what to tell another cluster with the same data.
-  net::Activity activity() const;
+  net::Introduction introduction() const;
   net::FenceReport report() const;
+  void check_invariants() const;
 
  private:
-  struct Copy {
-    /// 0 if it comes from a file `fence` of version 1.
-    std::uint64_t cluster_id = 0;
-    std::string address{};
-    Moment served_at = 0;
-    /// The last time at which it has answered a member.
-    Moment answered_at = kLongAgo;
-  };
-
-  Copy replacement_in(raft::MemberId member, const net::FenceReport& report) const;
-  bool has_prevailed_over(std::uint64_t cluster_id) const;
-  void note_served(Moment at);
-  void note_service(raft::MemberId member, Moment since);
-  void note_copy(const Copy& copy);
-  void prevail_over(std::uint64_t cluster_id);
-  void give_way_to(const Copy& copy);
-  void lift();
-  void remember();
+  fence::Mark mark() const;
+  std::vector<std::string> listed_addresses() const;
+  bool probe(raft::Time since);
+  void probed(const std::string& address, const net::Probed& answer);
+  void see(std::uint64_t cluster_id, const std::string& address, const net::Introduction& theirs);
+  void note(const fence::OtherCluster& news);
+  fence::OtherCluster known(std::uint64_t cluster_id) const;
+  void accept(const fence::Decisions& decisions);
+  void follow_stop();
+  void store();
 
   const Context& context_;
   const Peers& peers_;
-  ServiceWatch watch_{context_, peers_};
-  /// When this cluster first served a client.
-  std::optional<Moment> served_at_;
-  /// Set if and only if this node is fenced. The cluster is then not open for this node.
-  std::optional<Copy> replacement_;
-  /// Cluster ids of copies.
-  std::vector<std::uint64_t> prevailed_over_;
-  /// The last cluster with the same data that has served clients and refused this node.
-  Copy last_met_;
-  /// The replicated time after the last command. Not updated once `served_at_` is set.
-  std::uint64_t applied_time_us_ = 0;
+  Probes probes_;
+  Search search_;
+  /// The last change in the log at the start. It may have been acknowledged to a client, although
+  /// this node cannot apply it without a leader.
+  fence::Mark logged_;
+  fence::Decisions decisions_;
+  /// At most kOthersMax clusters, with different ids. A mark in here never decreases.
+  std::vector<fence::OtherCluster> others_;
+  /// Equal to fence::stop_for(others_).
+  fence::Stop stop_ = fence::Stop::kNothing;
+  /// See store::FenceFile.
+  bool was_replaced_ = false;
+  /// When this node last heard from each of `others_` itself.
+  std::map<std::uint64_t, raft::Time> met_at_;
+
+  /// What would be stopped after a restart.
+  fence::Stop stored_stop_ = fence::Stop::kNothing;
+  bool needs_storing_ = false;
+  bool is_storing_ = false;
   bool has_news_ = false;
 };
 

@@ -102,6 +102,28 @@ void FormatUpgrades::warn_of_old_program(raft::MemberId member,
       member.node.value, in_force);
 }
 
+std::optional<net::ErrorReply> FormatUpgrades::activate_for_majority(raft::LogFormat format) {
+  if (context_.committed_members().log_format() >= format) return std::nullopt;
+  const std::string name = "log format " + std::to_string(format);
+  const auto can_read = [&](const raft::Member& member) {
+    if (member.id == context_.self()) return member.voter;
+    const net::MemberStatus* status = peers_.book().status(member.id);
+    return member.voter && status != nullptr && peers_.is_present(member.id) &&
+           status->newest_format >= format;
+  };
+  const raft::Configuration& members = context_.members();
+  if (context_.options.newest_format < format ||
+      std::cmp_less(std::ranges::count_if(members.members(), can_read), members.quorum_size())) {
+    return error(Reason::kRefused, "this needs " + name + ": upgrade a majority of the voters");
+  }
+  if (std::string lack = lack_of_space(); !lack.empty()) return error(Reason::kNoSpace, lack);
+  if (members.log_format() < format && context_.node.raise_log_format(context_.now(), format)) {
+    const LogEvent event("log_format", {{"format", std::uint64_t{format}}});
+    logger::info("activating {}, because `ticketd keep` needs it", name);
+  }
+  return error(Reason::kBusy, name + " is being activated; try again");
+}
+
 void FormatUpgrades::answer(const net::UpgradeCall&, const net::Responder& respond) {
   if (auto refusal = leader_.not_leading()) return respond(*refusal);
   const raft::LogFormat format = context_.options.newest_format;

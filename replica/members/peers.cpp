@@ -15,13 +15,6 @@ namespace {
 /// After this many election timeouts without a leader, this node asks the other members for the
 /// current addresses. There may be a leader that cannot reach this node.
 constexpr std::uint64_t kElectionsAlone = 2;
-/// A member of the old cluster counts as running until it has been silent for this long plus an
-/// election timeout. A running member tries to reconnect more often than that.
-constexpr raft::Micros kOldMemberCounts = 5'000'000;
-/// How long a recovered node delays requests while it searches for members of the old cluster. A
-/// service manager may be starting those members at the same time. This is longer than the Prober's
-/// first round of probes.
-constexpr raft::Micros kSearchForOldMembers = 4'000'000;
 
 /// Called when a member of a different cluster connects and claims this node as a member. Returns
 /// why this node must give up its own cluster, or an empty string if the node can stay.
@@ -55,10 +48,7 @@ std::string why_other_cluster_counts(const net::Hello& hello, raft::MemberId sel
 }  // namespace
 
 Peers::Peers(const Context& context)
-    : context_(context),
-      book_(context.self(), context.options.addresses),
-      old_members_(context.options.cluster_id,
-                   kOldMemberCounts + context.options.raft.election_timeout_max) {}
+    : context_(context), book_(context.self(), context.options.addresses) {}
 
 // --- Members and their addresses -----------------------------------------------------------------
 
@@ -71,7 +61,7 @@ void Peers::introduce() {
   const raft::ConfigurationAt& committed = context_.node.committed_configuration();
   hello.configuration_index = committed.index;
   hello.log_format = committed.configuration.log_format();
-  hello.activity = fence_.activity();
+  hello.introduction = fence_.introduction();
   context_.transport.set_self(std::move(hello));
 }
 
@@ -98,15 +88,10 @@ std::optional<net::Refused> Peers::check_hello(const net::Hello& hello) {
   if (refused && refused->reason == net::Refused::Reason::kWrongCluster) {
     const std::string why = why_other_cluster_counts(hello, self, configuration.configuration);
     if (!why.empty()) context_.end(End::kForeignCluster, why);
-    if (told_of_other_cluster(hello.cluster_id, hello.from.node, hello.addresses.peer,
-                              hello.activity)) {
-      refused->served_for_us = fence_.report().served_for_us;
+    if (fence_.met(hello.cluster_id, hello.addresses.peer, hello.introduction)) {
+      refused->introduction = fence_.introduction();
       refused->message =
-          "this node belongs to another cluster with the same data, after a recovery or a "
-          "restore";
-      if (!held_back_.empty()) {
-        refused->message += ". It issues no numbers until one of the two clusters is stopped";
-      }
+          "this node belongs to another cluster with the same data, after a recovery or a restore";
     }
   }
   if (!refused && hello.log_format > context_.options.newest_format) {
@@ -162,8 +147,6 @@ void Peers::reported(raft::MemberId member, const net::MemberStatus& status) {
 void Peers::probe_all() {
   update_moved_addresses();
   ask_for_members();
-  watch_old_members();
-  if (!context_.host.leads() && !held_back_.empty()) take_over_from_unaware_leader();
 }
 
 void Peers::update_moved_addresses() {
@@ -300,62 +283,6 @@ bool Peers::is_present(raft::MemberId member) const {
 
 raft::Micros Peers::silent_for(raft::MemberId member) const {
   return context_.now() - book_.heard_at(member).value_or(context_.began);
-}
-
-// --- Old members ---------------------------------------------------------------------------------
-
-bool Peers::told_of_other_cluster(std::uint64_t cluster_id, raft::NodeId node,
-                                  const std::string& address, net::Activity activity) {
-  const std::uint64_t own = context_.options.cluster_id;
-  if (context_.has_ended() || !parse_address(address) || cluster_id == own ||
-      !have_same_origin(cluster_id, own)) {
-    return false;
-  }
-  const bool can_fence = fence_.report().served_for_us && is_later(own, cluster_id);
-  if (activity == net::Activity::kFenced) {
-    old_members_.forget(address);
-  } else if (activity == net::Activity::kMayIssue || !can_fence) {
-    old_members_.heard(cluster_id, node, address, context_.now());
-  }
-  watch_old_members();
-  return true;
-}
-
-std::vector<std::string> Peers::old_member_addresses() const {
-  std::vector<std::string> places = context_.options.old_addresses;
-  for (const raft::Member& member : context_.members().members()) {
-    std::erase(places, book_.addresses(member).peer);
-  }
-  return places;
-}
-
-bool Peers::looks_for_old_members() const {
-  return !context_.options.old_addresses.empty() &&
-         context_.now() < context_.began + kSearchForOldMembers &&
-         context_.members().members().size() == 1 && !old_member_addresses().empty();
-}
-
-void Peers::watch_old_members() {
-  std::string reason = old_members_.present(context_.now());
-  if (reason == held_back_) return;
-  held_back_ = std::move(reason);
-  if (held_back_.empty()) {
-    logger::info("no other cluster with the same data is running: starting to issue numbers");
-  } else {
-    logger::warn("issuing no numbers: {}", held_back_);
-  }
-}
-
-/// Takes over leadership from a leader that has not noticed that the old cluster is still running.
-/// That leader would keep issuing numbers, whereas this member refuses to.
-void Peers::take_over_from_unaware_leader() {
-  const raft::Micros timeout = context_.options.raft.election_timeout_max;
-  const auto answered = [this, timeout](const net::CallResult& result) {
-    const auto* status = reply_in<net::StatusReply>(result);
-    if (status == nullptr || !status->closed.empty() || context_.has_ended()) return;
-    call_leader(net::TransferCall{context_.self().node}, timeout, [](const net::CallResult&) {});
-  };
-  call_leader(net::StatusCall{}, timeout, context_.lifetime.guard(answered));
 }
 
 }  // namespace ticketd::replica

@@ -11,7 +11,6 @@
 #include "replica/context.h"
 #include "replica/members/fence.h"
 #include "replica/members/member_book.h"
-#include "replica/members/old_members.h"
 
 namespace ticketd::replica {
 
@@ -41,25 +40,11 @@ class Peers {
   /// Interval at which members report to each other.
   raft::Micros report_interval() const { return 5 * context_.options.raft.heartbeat_interval; }
   /// Call this every report_interval(). Updates the addresses of members that moved, and searches
-  /// for a leader and for old members.
+  /// for a leader.
   void probe_all();
 
   // --- Reports from other nodes ------------------------------------------------------------------
   void told_of(const std::vector<net::Peer>& peers);
-  /// Call this when a member of another cluster answers at `address`. Returns true if that member
-  /// has data of the same origin (see old_members.h). In that case, this node issues no numbers
-  /// until that member has been silent for a while, or is fenced.
-  bool told_of_other_cluster(std::uint64_t cluster_id, raft::NodeId node,
-                             const std::string& address,
-                             net::Activity activity = net::Activity::kMayIssue);
-  /// Returns the old cluster's peer addresses, except those that members of this cluster use now.
-  std::vector<std::string> old_member_addresses() const;
-  /// Returns true while this node delays requests, because members of the old cluster may still be
-  /// starting.
-  bool looks_for_old_members() const;
-  /// If this node issues no numbers because a member of the old cluster is running, returns a
-  /// message that says so. Otherwise returns an empty string.
-  const std::string& held_back() const { return held_back_; }
   Fence& fence() { return fence_; }
   const Fence& fence() const { return fence_; }
 
@@ -101,14 +86,10 @@ class Peers {
   void receive(const net::StatusReply& status);
   void learn_about_self(const net::StatusReply& status);
   void take_told(raft::Index committed, const std::vector<net::Peer>& peers);
-  void watch_old_members();
-  void take_over_from_unaware_leader();
 
   const Context& context_;
   MemberBook book_;
-  OldMembers old_members_;
   Fence fence_{context_, *this};
-  std::string held_back_;
   std::string unreachable_;
 };
 

@@ -100,6 +100,7 @@ net::StatusReply Report::status() const {
   reply.last_minute = traffic().last_minute();
   reply.log_format = context_.host.log_format();
   reply.closed = context_.host.why_closed();
+  if (peers_.fence().stop() != fence::Stop::kNothing) reply.fenced = peers_.fence().why_fenced();
   const auto followers = context_.node.followers(context_.now());
   for (const raft::Member& member : context_.members().members()) {
     reply.members.push_back(view_of(member, followers));

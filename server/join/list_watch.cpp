@@ -34,11 +34,11 @@ net::Probed probe_reply(const store::Opened& opened, const replica::Replica* rep
   self.member = {opened.identity->node, opened.identity->incarnation};
   self.state = State::kFull;  // the exact state is unknown until the log is loaded
   if (replica == nullptr) return self;
-  self.activity = replica->peers().fence().activity();
+  self.introduction = replica->peers().fence().introduction();
   const raft::Configuration& newest = replica->node().configuration().configuration;
   self.state = replica::state_of(newest, self.member, opened.identity->is_founder());
   // Empty nodes prefer a cluster that is open.
-  if (self.activity == net::Activity::kFenced) self.state = State::kFull;
+  if (self.introduction.is_fenced) self.state = State::kFull;
   if (!newest.empty()) self.founders = newest.founders();
   return self;
 }

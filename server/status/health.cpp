@@ -129,6 +129,7 @@ Health health_of(const StatusView& view) {
   }
   const std::optional<Health> refusing = without_certificates(view);
   if (refusing && refusing->level == Level::kDown) return *refusing;
+  if (!view.node.fenced.empty()) return {Level::kPaused, view.node.fenced};
   const Level troubled = are_all_paused(leader) ? Level::kPaused : Level::kAtRisk;
   if (!faults.empty()) return {troubled, lacking(voters, faults)};
   if (std::string paused = pause_note(leader); !paused.empty()) {

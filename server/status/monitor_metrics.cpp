@@ -257,8 +257,16 @@ void Monitor::write_disk_metrics(metrics::Page& page) {
             "How far this machine's clock is from the other voters' clocks, or 0 if they agree.",
             own.clock_error_s);
   page.only("ticketd_copy_running", Kind::kGauge,
-            "1 while a copy of this cluster that has served clients answers at a member's address.",
-            std::uint64_t{own.fence->running_copy.empty() ? 0U : 1U});
+            "1 while this node hears from another cluster that may issue the same numbers.",
+            flag(!own.fence->running.empty()));
+  const fence::Stop stop = own.fence->stop();
+  page.only("ticketd_fenced", Kind::kGauge,
+            "1 while this node is fenced, even if only its series are.",
+            flag(stop != fence::Stop::kNothing));
+  page.family("ticketd_fence_info", Kind::kGauge, "The message of a fenced node. Always 1.");
+  if (stop != fence::Stop::kNothing) {
+    page.value({{"message", member_.replica->peers().fence().why_fenced()}}, std::uint64_t{1});
+  }
   page.only("ticketd_repairs_total", Kind::kCounter,
             "Repairs of this node's data. A restart does not reset the count.", own.repairs);
 }

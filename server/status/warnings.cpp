@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <map>
-#include <set>
+#include <ranges>
 
 #include "base/durability.h"
 #include "base/text/escaped.h"
@@ -138,15 +138,20 @@ std::vector<std::string> machine_notes(const std::vector<MemberRow>& members, st
 }
 
 std::vector<std::string> copy_notes(const std::vector<MemberRow>& members) {
-  std::set<std::string> notes;
+  std::map<std::uint64_t, std::string> notes;
   for (const MemberRow& row : members) {
     const bool is_current = row.status && row.last_heard_us.value_or(kSilentUs) < kSilentUs;
-    if (!is_current || !row.status->fence || row.status->fence->running_copy.empty()) continue;
-    notes.insert("a copy of this cluster runs at " + escaped(row.status->fence->running_copy) +
-                 ", and has served clients: compare both, and stop one (see \"Two clusters with "
-                 "the same data\" in recovery.md)");
+    if (!is_current || !row.status->fence) continue;
+    const net::FenceReport& report = *row.status->fence;
+    for (const fence::OtherCluster& other : report.others) {
+      // The message of a fence names the other cluster already.
+      if (!report.is_running(other.id) || other.stop() != fence::Stop::kNothing) continue;
+      notes.emplace(other.id, "a fenced copy of this cluster runs at " + escaped(other.address) +
+                                  ": back it up, stop its nodes, and run `ticketd drop` on each");
+    }
   }
-  return {notes.begin(), notes.end()};
+  const auto texts = std::views::values(notes);
+  return {texts.begin(), texts.end()};
 }
 
 std::vector<std::string> learner_notes(const StatusView& view) {

@@ -13,6 +13,9 @@ namespace ticketd::lock {
 
 namespace {
 
+/// How far a recovery moves fencing numbers that are ahead of the clock.
+constexpr std::uint64_t kSkipped = std::uint64_t{1} << 32;
+
 /// Calls `visit` with the name of each lock that the request may change.
 template <class Visit>
 void for_each_name(const Request& request, Visit visit) {
@@ -243,7 +246,6 @@ class Execution {
   Verdict apply(const Resume& /*resume*/) {
     // Fencing numbers normally continue from the wall clock. A clock that is behind the last number
     // must be wrong. In that case, skip a fixed number of values instead.
-    constexpr std::uint64_t kSkipped = std::uint64_t{1} << 32;
     last_number_ = clock_number() > last_number_ ? clock_number() : last_number_ + kSkipped;
     return Verdict::kDone;
   }
@@ -353,8 +355,16 @@ bool StateMachine::accepts(std::string_view key, std::string_view value) const {
 std::vector<std::string> StateMachine::recovery(const std::vector<services::Record>& records,
                                                 const services::Resumed& at) const {
   std::vector<std::string> entries;
+  // The numbers of other data may be ahead of this clock. Resume knows only the state's own.
+  std::uint64_t clock_ms = at.wall_clock_ms;
+  for (const services::Record& record : records) {
+    const std::uint64_t last = record.key == kNumberKey ? decode_number(record.value).value() : 0;
+    if (last / 1'000 >= at.wall_clock_ms && last != 0) {
+      clock_ms = std::max(clock_ms, (last + kSkipped) / 1'000);
+    }
+  }
   const auto write = [&](Request request) {
-    entries.push_back(encode(Batch{at.time_us, at.wall_clock_ms, {std::move(request)}}));
+    entries.push_back(encode(Batch{at.time_us, clock_ms, {std::move(request)}}));
   };
   write(Resume{});
   Revoke revoke;

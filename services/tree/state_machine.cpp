@@ -15,8 +15,10 @@ BatchCommand::BatchCommand(Batch batch) : batch_(std::move(batch)) {}
 BatchCommand::~BatchCommand() = default;
 
 bool BatchCommand::is_housekeeping() const {
-  return std::ranges::all_of(
-      batch_.operations, [](const Operation& each) { return std::holds_alternative<Sweep>(each); });
+  return std::ranges::all_of(batch_.operations, [](const Operation& each) {
+    const auto* close = std::get_if<Close>(&each);
+    return std::holds_alternative<Sweep>(each) || (close != nullptr && close->ordinal == 0);
+  });
 }
 
 void BatchCommand::missing(const services::StateStore& state,

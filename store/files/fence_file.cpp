@@ -1,43 +1,74 @@
 #include "store/files/fence_file.h"
 
 #include "base/bytes.h"
+#include "raft/configuration.h"
 #include "store/files/layout.h"
 #include "store/files/small_file.h"
 
 namespace ticketd::store {
 namespace {
 
-/// Each version appends its number and its fields. So a node that goes back to an earlier release
+/// Each version appends its number and its fields. So a node that goes back to the last release
 /// still finds its fence.
-constexpr std::uint32_t kFirstFenceFileVersion = 1, kFenceFileVersion = 2;
+constexpr std::uint32_t kFenceFileVersion = 3;
+/// Versions 1 and 2 have the times at which clusters first served a client. The earliest time wins.
+constexpr std::uint64_t kEarliestTimeMs = 1;
+
+void list_fields(auto& io, services::Is<fence::OtherCluster> auto& other) {
+  io.hash(other.id);
+  io.string(other.address, raft::Addresses::kMaxAddressBytes);
+  if (io.present(other.seen)) io.nested(*other.seen);
+  if (io.present(other.accepted)) io.nested(*other.accepted);
+  if (io.present(other.has_ours)) io.nested(*other.has_ours);
+  io.require(!other.accepted || other.accepted->cluster_id == other.id);
+}
 
 }  // namespace
 
 std::optional<FenceFile> FenceFile::read(const std::string& directory) {
   const std::string content = read_small_file(directory, kFenceFile);
-  ByteReader in(content);
-  if (in.u32() != kFirstFenceFileVersion) return std::nullopt;
-  FenceFile file{in.u64(), in.u64(), std::string(in.string(content.size())), in.u64()};
-  if (in.u32() != kFenceFileVersion) return file;
-  file.replacement_id = in.u64();
-  for (std::uint32_t left = in.u32(); left > 0 && in.ok(); --left) {
-    file.prevailed_over.push_back(in.u64());
+  services::FieldReader reader{ByteReader(content)};
+  ByteReader& in = reader.in;
+  if (in.u32() != 1) return std::nullopt;
+  FenceFile file{in.u64()};
+  fence::OldVerdicts verdicts;
+  in.u64();  // the time of this cluster's first client
+  verdicts.replacement = in.string(content.size());
+  in.u64();  // the time of the replacement's first client
+  if (in.u32() == 2) {
+    verdicts.replacement_id = in.u64();
+    for (std::uint32_t left = in.u32(); left > 0 && in.ok(); --left) {
+      verdicts.prevailed_over.push_back(in.u64());
+    }
   }
-  return file;
+  if (in.u32() != kFenceFileVersion) {
+    return FenceFile{file.cluster_id, verdicts.as_marks(), !verdicts.replacement.empty()};
+  }
+  reader.flag(file.was_replaced);
+  for (std::uint32_t left = in.u32(); left > 0 && in.ok(); --left) {
+    list_fields(reader, file.others.emplace_back());
+  }
+  return in.ok() ? std::optional(file) : std::nullopt;
 }
 
 Status FenceFile::write(const std::string& directory) const {
-  ByteWriter content;
-  content.u32(kFirstFenceFileVersion);
-  content.u64(cluster_id);
-  content.u64(served_ms);
-  content.string(replacement);
-  content.u64(replaced_ms);
-  content.u32(kFenceFileVersion);
-  content.u64(replacement_id);
-  content.u32(static_cast<std::uint32_t>(prevailed_over.size()));
-  for (const std::uint64_t copy : prevailed_over) content.u64(copy);
-  return write_small_file(directory, kFenceFile, kNewFenceFile, content.view());
+  const fence::OldVerdicts verdicts = fence::OldVerdicts::of(others);
+  services::FieldWriter writer;
+  ByteWriter& out = writer.out;
+  out.u32(1);
+  out.u64(cluster_id);
+  out.u64(kEarliestTimeMs);
+  out.string(verdicts.replacement);
+  out.u64(kEarliestTimeMs);
+  out.u32(2);
+  out.u64(verdicts.replacement_id);
+  out.u32(static_cast<std::uint32_t>(verdicts.prevailed_over.size()));
+  for (const std::uint64_t copy : verdicts.prevailed_over) out.u64(copy);
+  out.u32(kFenceFileVersion);
+  writer.flag(was_replaced);
+  out.u32(static_cast<std::uint32_t>(others.size()));
+  for (const fence::OtherCluster& other : others) list_fields(writer, other);
+  return write_small_file(directory, kFenceFile, kNewFenceFile, out.view());
 }
 
 }  // namespace ticketd::store

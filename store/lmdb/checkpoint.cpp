@@ -225,7 +225,7 @@ void Checkpointer::compact(WriteTransaction& transaction, MetaRecord& record, ra
 CommitResult Checkpointer::commit(WriteTransaction& transaction, MetaRecord record,
                                   raft::Index compacted_before) {
   ++record.journal.checkpoint;
-  put_value(transaction, tables_.meta, kRecordKey, encode_record(record));
+  put_record(transaction, tables_.meta, record);
   durable_step("checkpoint: commit");
   transaction.commit();
   durable_step("checkpoint: landed");

@@ -192,6 +192,15 @@ Result<MetaRecord> decode_meta_record(std::string_view value) {
   return record;
 }
 
+void put_record(WriteTransaction& transaction, Table meta, const MetaRecord& record) {
+  put_value(transaction, meta, kRecordKey, encode_record(record));
+  ByteWriter mark;
+  mark.u64(record.position.index.value);
+  mark.u64(record.position.changed.index.value);
+  mark.u64(record.position.changed.term.value);
+  put_value(transaction, meta, kMarkKey, mark.view());
+}
+
 void write_position(ByteWriter& out, const services::Position& position) {
   out.u64(position.index.value);
   out.u64(position.term.value);
@@ -243,7 +252,14 @@ Result<raft::ConfigurationAt> decode_configuration(std::string_view value) {
 }
 
 MetaRecord read_record(const Transaction& transaction, const Tables& tables) {
-  return require_intact(decode_meta_record(required_value(transaction, tables.meta, kRecordKey)));
+  MetaRecord record =
+      require_intact(decode_meta_record(required_value(transaction, tables.meta, kRecordKey)));
+  const std::string stored =
+      require_intact(get_value(transaction, tables.meta, kMarkKey)).value_or("");
+  if (ByteReader mark(stored); mark.u64() == record.position.index.value) {
+    record.position.changed = {raft::Index(mark.u64()), raft::Term(mark.u64())};
+  }
+  return record;
 }
 
 raft::ConfigurationAt read_configuration(const Transaction& transaction, const Tables& tables,

@@ -1,7 +1,7 @@
 // The tables in LMDB, and their format. docs/internals/storage.md describes them in detail.
 //
 //   meta       single values by name: schema, identity, record, configuration, configuration.log,
-//              and sometimes readmission, unflushed, noted, doubt, exclusion and outgrown
+//              and sometimes mark, readmission, unflushed, noted, doubt, exclusion and outgrown
 //   log.0/1    the log entries: (index, part) -> header and payload
 //   state.0/1  the records of all services, and the rows of deferred changes and of segments
 //
@@ -61,6 +61,9 @@ inline constexpr std::string_view kExclusionKey = "exclusion";
 /// The value of --db-size, in bytes, when accepted writes last made the state larger than that.
 inline constexpr std::string_view kOutgrownKey = "outgrown";
 inline constexpr std::string_view kRecordKey = "record";
+/// Stores Position::changed, and the applied index for which it holds. Release 1.3.0 updates only
+/// the record, so the value is outdated if that index differs from the record's.
+inline constexpr std::string_view kMarkKey = "mark";
 /// Keys of the configuration at the applied index and at the compacted index.
 inline constexpr std::string_view kConfigurationKey = "configuration";
 inline constexpr std::string_view kLogConfigurationKey = "configuration.log";
@@ -87,6 +90,8 @@ std::string encode_identity(const Identity& identity);
 Result<Identity> decode_identity(std::string_view value);
 std::string encode_record(const MetaRecord& record);
 Result<MetaRecord> decode_meta_record(std::string_view value);
+/// Stores the record and its mark.
+void put_record(WriteTransaction& transaction, Table meta, const MetaRecord& record);
 /// Encodes the position for the MetaRecord and for the header of a snapshot. Layout, u64 each:
 /// index, term, digest, counters[0], time_us, counters[1] to counters[3].
 void write_position(ByteWriter& out, const services::Position& position);

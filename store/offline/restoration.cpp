@@ -49,7 +49,7 @@ void found(const OpenStore& store, const Switch& to, const Founding& founding) {
     append_entry(transaction, store.tables, record, entry);
   }
   ++record.journal.checkpoint;
-  put_value(transaction, store.tables.meta, kRecordKey, encode_record(record));
+  put_record(transaction, store.tables.meta, record);
   put_value(transaction, store.tables.meta, kIdentityKey, encode_identity(founding.identity));
   durable_step("restore: commit");
   transaction.commit();

@@ -23,14 +23,20 @@ constexpr std::size_t kBlockPayloadBytesMax =
     kBlockPayloadBytes + services::kMaxKeyBytes + services::kMaxValueBytes + 2 * kVarintBytesMax;
 
 std::string encode_header(const SnapshotHeader& header) {
+  const bool has_mark =
+      header.state.configuration.configuration.log_format() >= kMarkedSnapshotsSince;
   ByteWriter body;
   body.u64(header.file_id);
   body.u64(header.chain);
   write_position(body, header.state.position);
+  if (has_mark) {
+    body.u64(header.state.position.changed.index.value);
+    body.u64(header.state.position.changed.term.value);
+  }
   body.bytes(encode_configuration(header.state.configuration));
   ByteWriter out;
   out.u64(kFileMagic);
-  out.u32(kSnapshotVersion);
+  out.u32(has_mark ? kSnapshotVersion : kOldestSnapshotVersion);
   out.u32(static_cast<std::uint32_t>(kPrologueBytes + body.size() + 8));
   out.bytes(body.view());
   out.u64(hash64(out.view()));
@@ -38,12 +44,15 @@ std::string encode_header(const SnapshotHeader& header) {
 }
 
 /// Decodes the part of the header between the prologue and the hash.
-Result<SnapshotHeader> decode_body(std::string_view bytes) {
+Result<SnapshotHeader> decode_body(std::string_view bytes, std::uint32_t version) {
   ByteReader in(bytes);
   SnapshotHeader header;
   header.file_id = in.u64();
   header.chain = in.u64();
   read_position(in, header.state.position);
+  if (version > kOldestSnapshotVersion) {
+    header.state.position.changed = {raft::Index(in.u64()), raft::Term(in.u64())};
+  }
   if (!in.ok()) {
     return Error{"a malformed header"};
   }
@@ -140,7 +149,7 @@ Result<SnapshotReader> SnapshotReader::open(const ReadableFile& file,
       length > kHeaderBytesMax) {
     return reader.bad("no valid header");
   }
-  if (version < kSnapshotVersion) {
+  if (version < kOldestSnapshotVersion) {
     return Error{"the snapshot " + file.name() + " has format version " + std::to_string(version) +
                  ", which was only used by a pre-release of ticketd and is no longer supported"};
   }
@@ -156,7 +165,7 @@ Result<SnapshotReader> SnapshotReader::open(const ReadableFile& file,
   if (ByteReader(std::string_view(bytes).substr(length - 8)).u64() != hash64(hashed)) {
     return reader.bad("a header that does not match its hash");
   }
-  Result<SnapshotHeader> header = decode_body(hashed.substr(kPrologueBytes));
+  Result<SnapshotHeader> header = decode_body(hashed.substr(kPrologueBytes), version);
   if (!header) {
     return reader.bad(header.error().message);
   }

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/random.h"
-#include "replica/members/old_members.h"
+#include "replica/members/lineage.h"
 #include "tests/replica/cluster.h"
 #include "tests/seed.h"
 

@@ -7,7 +7,7 @@
 #include "base/random.h"
 #include "net/wire/protocol_version.h"
 #include "replica/machine/starvation.h"
-#include "replica/members/old_members.h"
+#include "replica/members/lineage.h"
 #include "tests/replica/cluster.h"
 
 namespace ticketd::replica::testing {

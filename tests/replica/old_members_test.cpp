@@ -1,9 +1,8 @@
 // Two clusters with the same data: which of them may issue numbers.
-#include "replica/members/old_members.h"
-
 #include <doctest/doctest.h>
 
 #include "base/random.h"
+#include "replica/members/lineage.h"
 #include "tests/replica/cluster.h"
 
 namespace ticketd::replica::testing {

@@ -1,0 +1,153 @@
+// keep: lets a fenced cluster go on, and stops the other one.
+#include <algorithm>
+#include <string>
+
+#include "base/text/escaped.h"
+#include "base/text/times.h"
+#include "cli/commands/commands.h"
+#include "cli/commands/keep_preview.h"
+#include "cli/commands/recovery_preview.h"
+#include "cli/console.h"
+#include "cli/progress.h"
+#include "cli/rpc/local_node.h"
+#include "cli/rpc/member_snapshot.h"
+#include "cli/series/recovery_advice.h"
+#include "replica/keep.h"
+#include "replica/restoration.h"
+#include "services/fence/state_machine.h"
+
+namespace ticketd::cli {
+namespace {
+
+/// Each request gets a client of its own, because a client stays with one cluster.
+class PeerPortAccess final : public replica::KeepAccess {
+ public:
+  PeerPortAccess(std::chrono::milliseconds timeout, const net::Security& security)
+      : timeout_(timeout), security_(security) {}
+
+  Result<net::StatusReply> leader_status(const replica::ClusterAt& cluster) override {
+    PeerRpcClient rpc = client_of(cluster);
+    // Unlike a search for the leader, this fails at once if the nodes are down.
+    const auto any = first_answer<net::StatusReply>(rpc, cluster.addresses, net::StatusCall{});
+    if (!any) return Error{"no member responds"};
+    rpc.renew();
+    auto leader = expect<net::OverviewReply>(rpc.call_leader(members_of(*any, cluster), kOverview));
+    if (!leader) return leader.error();
+    return std::move(leader->status);
+  }
+
+  Result<replica::RecoveryPlan> read(const replica::ClusterAt& cluster) override {
+    PeerRpcClient rpc = client_of(cluster);
+    const auto member = MemberSnapshot::take(rpc, cluster.addresses);
+    if (!member) return member.error();
+    Progress progress;
+    (*member)->on_piece([&, bytes = std::uint64_t{0}](auto piece, auto total_bytes) mutable {
+      progress.show("read", bytes += piece.size(), total_bytes, "bytes");
+      return Status();
+    });
+    auto snapshot = store::SnapshotReader::open(**member, replica::machines());
+    if (!snapshot) return snapshot.error();
+    store::BackupPreface preface;
+    preface.cluster_id = cluster.id;
+    return replica::plan_restoration(preface, *snapshot);
+  }
+
+  Status commit(const replica::ClusterAt& cluster, const std::string& command) override {
+    PeerRpcClient rpc = client_of(cluster);
+    const net::ServiceCall call{fence::kServiceNumber, command};
+    const auto done = expect<net::DoneReply>(rpc.call_leader(cluster.addresses, call));
+    return done ? Status() : done.error();
+  }
+
+  void pause() override { client_of({}).pause(kBetweenPolls); }
+
+ private:
+  static constexpr net::OverviewCall kOverview{};
+
+  static Addresses members_of(const net::StatusReply& status, const replica::ClusterAt& cluster) {
+    Addresses addresses = cluster.addresses;
+    for (const net::MemberView& view : status.members) {
+      if (view.member.id != status.self) addresses.push_back(view.member.addresses.peer);
+    }
+    return addresses;
+  }
+  PeerRpcClient client_of(const replica::ClusterAt& cluster) const {
+    PeerRpcClient rpc(timeout_, security_);
+    rpc.expect_cluster(cluster.id);
+    return rpc;
+  }
+
+  const std::chrono::milliseconds timeout_;
+  const net::Security& security_;
+};
+
+/// Only a leader of this release can commit the entries.
+Status lead_with_this_release(RpcClient& rpc, const Addresses& contacts) {
+  const auto overview = expect<net::OverviewReply>(rpc.call_leader(contacts, net::OverviewCall{}));
+  if (!overview) return without_leader(rpc, overview.error());
+  const net::StatusReply& leader = overview->status;
+  const auto is_voter = [](const net::MemberView& view) { return view.member.voter; };
+  const auto is_upgraded = [](const net::MemberView& view) {
+    return view.member.voter && view.status && view.status->newest_format >= fence::kDecisionsSince;
+  };
+  const auto& members = leader.members;
+  if (leader.log_format >= fence::kDecisionsSince) return {};
+  if (std::ranges::count_if(members, is_upgraded) <= std::ranges::count_if(members, is_voter) / 2) {
+    return Error{"keep needs a majority of the voters to run this release: upgrade them first"};
+  }
+  if (replica::own_fence(leader).mark) return {};
+  rpc.renew();
+  const auto led =
+      transfer_leadership(rpc, contacts, std::ranges::find_if(members, is_upgraded)->member);
+  return led ? Status() : led.error();
+}
+
+std::string next_steps(const replica::KeepPlan& done, const SuggestedCommands& commands) {
+  std::string text;
+  for (const replica::OtherSide& other : done.others) {
+    const std::string cluster = "The cluster at " + escaped(other.known.address);
+    text += other.numbers
+                ? cluster + " is fenced. To use its machines again, run `ticketd backup " +
+                      "FILE` there,\nstop all its nodes, and on each run `ticketd drop` and " +
+                      "`ticketd join`.\n"
+                : cluster + " was not reached, and is fenced only once it meets this one.\n" +
+                      "Run `ticketd drop` on its nodes before they start again.\n";
+  }
+  return text + how_to_resume(done.moves, commands);
+}
+
+}  // namespace
+
+int keep(const KeepCommand& command, PeerRpcClient& rpc) {
+  const Result<Numbers> floors = read_floor_file(command.floor);
+  if (!floors) return fail(floors.error());
+  const Result<Addresses> contacts = contacts_of(command.target);
+  if (!contacts) return fail(contacts.error());
+  const auto node = first_answer<net::StatusReply>(rpc, *contacts, net::StatusCall{});
+  if (!node) return fail(node.error());
+  rpc.expect_cluster(node->cluster_id);
+  rpc.renew();
+  if (Status led = lead_with_this_release(rpc, *contacts); !led) return fail_unchanged(led.error());
+
+  const auto adjust = [&](replica::RecoveryPlan& plan) {
+    plan.forward = command.forward;
+    plan.clock_ms = now_ms();
+    const Status set = set_floors(plan, *floors);
+    return set ? check_forward(plan) : set;
+  };
+  PeerPortAccess access(command.target.timeout, rpc.security());
+  replica::Keep steps(access, {node->cluster_id, *contacts}, {command.has_forward, adjust});
+  const Result<replica::KeepPlan> plan = steps.preview();
+  if (!plan) return fail_unchanged(plan.error());
+  print_note(keep_preview(*plan, command));
+  if (Status agreed = ask_to_go_ahead(command.yes); !agreed) return fail(agreed.error());
+  const Result<replica::KeepPlan> done = steps.carry_out(*plan);
+  if (!done) {
+    return fail(done.error().message +
+                ". Both clusters may be fenced now: run `ticketd keep` again on one of them");
+  }
+  print_note(next_steps(*done, command.target.directory.commands));
+  return print("kept: this cluster is no longer fenced\n");
+}
+
+}  // namespace ticketd::cli

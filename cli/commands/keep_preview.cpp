@@ -1,0 +1,141 @@
+#include "cli/commands/keep_preview.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <map>
+
+#include "base/text/escaped.h"
+#include "cli/commands/recovery_preview.h"
+#include "cli/lists/lines/notes.h"
+#include "cli/rpc/membership.h"
+#include "replica/members/fence_text.h"
+#include "services/fence/state_machine.h"
+#include "services/series/encoding.h"
+
+namespace ticketd::cli {
+namespace {
+
+using fence::Stop;
+using replica::KeepPlan;
+using replica::OtherSide;
+
+std::string activity_of(const OtherSide& other) {
+  if (!other.status) return "It does not answer: " + escaped(other.silence) + ".\n";
+  switch (replica::own_fence(*other.status).stop()) {
+    case Stop::kNothing:
+      return "Warning: it is SERVING clients now, and keep will stop it.\n";
+    case Stop::kSeries:
+      return "Warning: it is SERVING ids and locks now, and keep will stop it.\n";
+    case Stop::kEverything:
+      break;
+  }
+  return "It is fenced, and issues no numbers.\n";
+}
+
+std::map<std::string, std::uint64_t> series_sizes(const replica::RecoveryPlan& plan) {
+  std::map<std::string, std::uint64_t> sizes;
+  for (const services::Record& record : plan.records) {
+    if (record.key.front() != series::kSeriesTag) continue;
+    const series::Counts counts = series::decode_record<series::StoredSeries>(record.value)->counts;
+    sizes[record.key.substr(1)] = counts.documents() + counts.lost;
+  }
+  return sizes;
+}
+
+std::string different_series(const KeepPlan& plan, const replica::RecoveryPlan& other) {
+  std::map<std::string, std::uint64_t> here = series_sizes(plan.own);
+  SomeMessages lines;
+  for (const auto& [name, there] : series_sizes(other)) {
+    if (here[name] == there) continue;
+    lines.add(fmt::format("  {}  {} here, {} there", escaped(name), here[name], there));
+  }
+  if (lines.empty()) return "";
+  return "These series have different counts of numbers:\n  " + lines.text() + "\n";
+}
+
+/// Names the sequences that an explicit --forward leaves below those of the other cluster.
+std::string left_below(const KeepPlan& plan, const replica::RecoveryPlan& other) {
+  std::map<std::string, std::uint64_t> last;
+  for (const ticket::Found& each : plan.own.sequences) last[each.sequence] = each.last.value_or(0);
+  for (const ticket::Found& each : plan.moves.sequences) {
+    last[each.sequence] = plan.moves.moved(each);
+  }
+  SomeMessages lines;
+  for (const auto& [name, there] : other.sequences) {
+    const auto here = last.find(name);
+    if (here != last.end() ? here->second >= there : plan.moves.beginning() > there) continue;
+    lines.add(fmt::format("  {}  {} there", name.empty() ? "(unnamed)" : escaped(name), *there));
+  }
+  if (lines.empty()) return "";
+  return "Warning: these sequences stay below the other cluster's. If applications have used its\n"
+         "numbers, they will repeat:\n  " +
+         lines.text() + "\n";
+}
+
+std::string both_sides(const KeepPlan& plan) {
+  std::string text = plan.report.stop() == Stop::kSeries
+                         ? "The series of this cluster are fenced. Its ids and locks go on.\n"
+                         : "This cluster is fenced, and issues no numbers.\n";
+  for (const OtherSide& other : plan.others) {
+    text += "It has met " + replica::describe_other(plan.status.cluster_id, other.known) + ".\n" +
+            replica::compare_changes(other.known, *plan.report.mark) + "\n" + activity_of(other);
+    if (other.numbers) text += different_series(plan, *other.numbers);
+  }
+  return text;
+}
+
+std::string sequence_moves(const KeepPlan& plan, const KeepCommand& command) {
+  const replica::RecoveryPlan& moves = plan.moves;
+  const bool moves_beginning = moves.beginning() > moves.old_beginning;
+  std::string text;
+  if (moves.sequences.empty() && !moves_beginning) {
+    text = "No sequence moves.\n";
+  } else {
+    text = command.has_forward ? forward_preview(moves, "")
+                               : "Sequences move past the numbers of the other cluster:\n";
+    text += recovery_preview(moves);
+    if (moves_beginning) {
+      text += fmt::format("New named sequences will start at {}.\n", moves.beginning());
+    }
+    text += crossed_limits(moves);
+    if (!command.has_forward) {
+      text +=
+          "If nobody has used the other cluster's numbers, `ticketd keep --forward 0` leaves the "
+          "ids as\nsmall as they are.\n";
+    }
+  }
+  for (const OtherSide& other : plan.others) {
+    if (other.numbers) text += left_below(plan, *other.numbers);
+  }
+  return text;
+}
+
+std::string format_note(const net::StatusReply& status) {
+  if (status.log_format >= fence::kDecisionsSince) return "";
+  std::string text = fmt::format("Log format {} becomes active, which ticketd 1.3.0 cannot read.\n",
+                                 fence::kDecisionsSince);
+  for (const net::MemberView& view : status.members) {
+    if (view.status && view.status->newest_format >= fence::kDecisionsSince) continue;
+    text += "Upgrade " + node_name(view.member.id.node) + ", unless it runs this release.\n";
+  }
+  return text;
+}
+
+}  // namespace
+
+std::string keep_preview(const KeepPlan& plan, const KeepCommand& command) {
+  std::string text = both_sides(plan) +
+                     "\nkeep lets this cluster go on, and fences the other one for good.\n" +
+                     sequence_moves(plan, command);
+  if (plan.report.stop() == Stop::kEverything) {
+    if (plan.own.uses_locks) text += "Holders lose their locks. Fencing numbers move forward.\n";
+    if (plan.own.uses_tree) text += "ZooKeeper sessions end.\n";
+  }
+  return text +
+         "Series are paused until you resume them, with lists that include the other cluster's "
+         "documents.\n" +
+         format_note(plan.status);
+}
+
+}  // namespace ticketd::cli

@@ -1,0 +1,3 @@
+ticketd_library(fence COLD
+  SOURCES state_machine.cpp
+  LINKS services raft base)
