@@ -1,7 +1,6 @@
 #include "services/marks.h"
 
 #include <algorithm>
-#include <ranges>
 
 #include "base/check.h"
 
@@ -69,8 +68,9 @@ OldVerdicts OldVerdicts::of(const std::vector<OtherCluster>& others) {
 std::vector<OtherCluster> OldVerdicts::as_marks() const {
   std::vector<OtherCluster> others;
   if (!replacement.empty()) others.push_back({replacement_id, replacement, Mark{}});
-  for (const std::uint64_t id : std::views::reverse(prevailed_over)) {
-    if (others.size() < kOthersMax) others.push_back({.id = id, .accepted = Acceptance{id}});
+  for (const std::uint64_t id : prevailed_over) {
+    if (others.size() == kOthersMax) break;
+    others.push_back({.id = id, .accepted = Acceptance{id}});
   }
   return others;
 }

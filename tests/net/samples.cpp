@@ -34,6 +34,9 @@ raft::AppendRequest append_request() {
   return m;
 }
 
+constexpr fence::Mark kMark{Term(3), Index(140), 1};
+constexpr Introduction kIntroduction{kMark, true, fence::Acceptance{0xcc, kMark, true}};
+
 MemberStatus member_status() {
   return {Index(300),
           0xd1,
@@ -104,8 +107,12 @@ StatusReply status_reply() {
   const raft::Member self{id_of(1, 1), true, false, {}, 0xaa, kAddresses};
   const raft::Member joiner{id_of(2, 90), false, true, id_of(2, 40), 0xbb, kAddresses};
   m.members = {{self, Index(301), {}, member_status()}, {joiner, {}, 1500, {}, "refused", true}};
-  m.members[0].status->fence = FenceReport{true, 9'000'000, 8'000'000,    "c:9000", 7'000'000,
-                                           0xcc, 6'000'000, {0xdd, 0xee}, "d:9000"};
+  const std::vector<fence::OtherCluster> others{
+      {0xcc, "c:9000", kMark, fence::Acceptance{0xcc, {Term(2), Index(90)}, true}, kMark},
+      {.id = 0xdd, .accepted = fence::Acceptance{0xdd}},
+      {.id = 0xee, .accepted = fence::Acceptance{0xee}}};
+  m.members[0].status->fence = FenceReport{true, true, kMark, others, fence::Stop::kSeries, {0xcc}};
+  m.fenced = "fenced";
   m.members[1].behind = "is receiving a snapshot";
   m.log_format = 4;
   m.tree_nodes = 17;
@@ -126,19 +133,19 @@ StatusReply status_reply() {
 
 void add_handshake(std::vector<Sample>& all) {
   all.push_back({"Hello", Hello{kSampleCluster, id_of(1, 1), id_of(2, 90), Lane::kBulk, kAddresses,
-                                1, Index(150), 4, Activity::kFenced}});
+                                1, Index(150), 4, kIntroduction}});
   all.push_back({"ClientHello", ClientHello{"tkt_secret"}});
   all.push_back({"Welcome", Welcome{kSampleCluster, id_of(2, 90), 1, Index(150)}});
   all.push_back({"Refused", Refused{Refused::Reason::kRemoved, kSampleCluster, Index(150),
-                                    "removed", 60'000'000}});
-  all.push_back({"Probe", Probe{}});
+                                    "removed", kIntroduction}});
+  all.push_back({"Probe", Probe{false, Prober{kSampleCluster, "a:9000", kIntroduction}}});
   all.push_back({"Probed", Probed{0xb0,
                                   Probed::State::kClosed,
                                   kSampleCluster,
                                   id_of(2, 4),
                                   {"a:9000", "b:9000"},
                                   "b:9000",
-                                  Activity::kStarting}});
+                                  Introduction{kMark}}});
 }
 
 void add_raft(std::vector<Sample>& all) {

@@ -50,7 +50,10 @@ void Cluster::make(Node& node) {
   callbacks.voting = [&node] { node.voting = true; };
   callbacks.learning = [&node] { node.learning = true; };
   callbacks.verified = [&node] { ++node.verifications; };
-  callbacks.store_fence = [&node](const store::FenceFile& file) { node.fence = file; };
+  callbacks.store_fence = [&node](const store::FenceFile& file, const auto& done) {
+    node.fence = file;
+    done(true);
+  };
   callbacks.ended = [&node](End why, const std::string& message) {
     node.ended = why;
     node.end_message = message;

@@ -189,15 +189,6 @@ TEST_CASE_FIXTURE(Three, "only the voters that are present and have room make up
   }
 }
 
-TEST_CASE_FIXTURE(Three, "a leader in trouble stays while it hears from a cluster with its data") {
-  Node& leader = at(await_leader());
-  const raft::Term term = leader.replica->node().current_term();
-  leader.replica->peers().told_of_other_cluster(successor_of(cluster_id), raft::NodeId(9), "x:1");
-  leader.disk->space_report().low = true;
-  world.run_for(kSecond);
-  CHECK(leader.replica->node().current_term() == term);
-}
-
 TEST_CASE_FIXTURE(Three, "an idle cluster notices a hung disk, for as long as it hangs") {
   std::uint64_t hung = await_leader();
   SUBCASE("of the leader") {}

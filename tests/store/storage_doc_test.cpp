@@ -160,7 +160,8 @@ std::string member_file() {
 
 std::string fence_file() {
   const TemporaryDirectory directory;
-  const FenceFile file{0xaa, 1'600'000'000'000, "b:1", 1'700'000'000'000, 0xbb, {0xcc, 0xdd}};
+  const fence::Acceptance accepted{0xbb, {raft::Term(2), raft::Index(40)}, true};
+  const FenceFile file{0xaa, {{0xbb, "b:1", fence::Mark{raft::Term(2), raft::Index(42)}, accepted}}};
   REQUIRE(file.write(directory.path()).ok());
   CHECK(FenceFile::read(directory.path()) == file);
   return read_text(in_directory(directory.path(), kFenceFile));
@@ -229,13 +230,35 @@ TEST_CASE("docs/internals/storage.md shows the bytes that the program writes") {
   CHECK(shown.size() == expected.size());
 }
 
-TEST_CASE("a fence file that ends after the part of version 1 still holds its fence") {
+TEST_CASE("the verdicts in fence files of versions 1 and 2 become marks") {
   const TemporaryDirectory directory;
-  constexpr std::size_t kChecksumBytes = 8, kFirstPartBytes = 32;
-  const std::string first_part = fence_file().substr(kChecksumBytes, kFirstPartBytes);
-  REQUIRE(write_small_file(directory.path(), kFenceFile, kNewFenceFile, first_part).ok());
-  CHECK(FenceFile::read(directory.path()) ==
-        FenceFile{0xaa, 1'600'000'000'000, "b:1", 1'700'000'000'000});
+  ByteWriter old;
+  const auto migrated = [&] {
+    REQUIRE(write_small_file(directory.path(), kFenceFile, kNewFenceFile, old.view()).ok());
+    const std::optional<FenceFile> file = FenceFile::read(directory.path());
+    REQUIRE((file && file->write(directory.path()).ok()));
+    CHECK(FenceFile::read(directory.path()) == file);
+    return *file;
+  };
+  bool is_fenced = true;
+  SUBCASE("of a fenced node") {}
+  SUBCASE("of a node that serves") { is_fenced = false; }
+  old.u32(1);
+  old.u64(0xaa);
+  old.u64(1'600'000'000'000);
+  old.string(is_fenced ? "b:1" : "");
+  old.u64(1'700'000'000'000);
+  FenceFile expected{0xaa, {}, is_fenced};
+  if (is_fenced) expected.others = {{0, "b:1", fence::Mark{}}};
+  CHECK(migrated() == expected);
+  old.u32(2);
+  old.u64(is_fenced ? 0xbb : 0);
+  old.u32(1);
+  old.u64(0xcc);
+  if (is_fenced) expected.others[0].id = 0xbb;
+  expected.others.push_back({.id = 0xcc, .accepted = fence::Acceptance{0xcc}});
+  CHECK(migrated() == expected);
+  CHECK((fence::stop_for(expected.others) == fence::Stop::kEverything) == is_fenced);
 }
 
 TEST_CASE("docs/internals/storage.md names every file of a data directory") {

@@ -19,10 +19,11 @@ TEST_CASE("a running copy is reported once, and only by members that still answe
   StatusView view = healthy();
   for (const std::size_t index : {1U, 2U}) {
     change(view, index, [](net::MemberView& member) {
-      member.status->fence = net::FenceReport{.running_copy = "d:9000"};
+      member.status->fence =
+          net::FenceReport{.others = {{7, "d:9000"}, {8, "e:9000"}}, .running = {7}};
     });
     REQUIRE(warnings_of(view, kNow).size() == 1);
-    CHECK(warnings_of(view, kNow)[0].starts_with("a copy of this cluster runs at d:9000"));
+    CHECK(warnings_of(view, kNow)[0].starts_with("a fenced copy of this cluster runs at d:9000"));
   }
   for (const std::size_t index : {1U, 2U}) {
     change(view, index, [](net::MemberView& member) { member.last_heard_us = kSilentUs; });

@@ -157,9 +157,6 @@ BUGS = (
         Edit("replica/members/founding.cpp",
              "  if (const auto silent = view.silent_one()) {\n",
              "  if (const auto silent = view.silent_one(); silent && place > 0) {\n"),), FOUNDING),
-    Bug("old-member-counts-from-the-first-time", "hearing an old member again has no effect", (
-        Edit("replica/members/old_members.cpp", "heard_[address] = {node, now, may_be_ahead};",
-             "heard_.insert({address, {node, now, may_be_ahead}});"),), SHORT),
     Bug("dead-voter-has-space", "a dead voter counts toward the majority that has space", (
         Edit("replica/machine/space.cpp", "!member.voter || !peers.is_present(member.id)",
              "!member.voter"),), test="test_replica"),

@@ -115,12 +115,12 @@ void AvailabilityChecks::await_answers() {
           "drill: a request is never answered");
 }
 
-/// Returns true if the request was sent at least `onset` after a period began, and is answered at
-/// most `lingers` after that period ended.
-bool AvailabilityChecks::is_within_period(Micros sent, Micros onset, Micros lingers) const {
+/// Returns true if the request was sent at least `onset` after a period began, and is answered
+/// before that period has ended.
+bool AvailabilityChecks::is_within_period(Micros sent, Micros onset) const {
   return std::ranges::any_of(periods_, [&](const Period& period) {
     return sent >= period.began + onset &&
-           (!period.ended || simulation_.events.now() <= *period.ended + lingers);
+           (!period.ended || simulation_.events.now() <= *period.ended);
   });
 }
 
@@ -140,7 +140,7 @@ bool AvailabilityChecks::has_met_restart(const Asked& asked) const {
 Expected AvailabilityChecks::expected_in_transition(const Asked& asked) const {
   const RequestKind& kind = asked.kind;
   if (condition_.expected(asked.process, kind.need) != Expected::kServed) {
-    const bool must_fail = condition_.fails_at_once && is_within_period(asked.sent, 0, 0);
+    const bool must_fail = condition_.fails_at_once && is_within_period(asked.sent, 0);
     return must_fail ? Expected::kNotServed : Expected::kAnything;
   }
   if (condition_.disrupts && kind.need != Need::kMember) return Expected::kAnything;
@@ -154,7 +154,7 @@ void AvailabilityChecks::check(const Asked& asked, const Response& response) con
   Expected expected = Expected::kServed;
   const char* when = " without the condition that ";
   bool must_be_prompt = true;
-  if (is_within_period(asked.sent, condition_.onset, condition_.lingers)) {
+  if (is_within_period(asked.sent, condition_.onset)) {
     expected = condition_.expected(asked.process, asked.kind.need);
     when = " while ";
     must_be_prompt = needs_no_timeout(expected);

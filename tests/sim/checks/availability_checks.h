@@ -38,9 +38,9 @@ struct Condition {
   /// If set, is called at random intervals of up to `renewal_max` while the condition lasts.
   std::function<void()> renew{};
   Micros renewal_max = 0;
-  /// The condition is in effect from `onset` after its beginning until `lingers` after its end.
+  /// The condition is in effect from `onset` after its beginning until its end.
   /// It has no effect after `recovery`.
-  Micros onset = 0, lingers = 0, recovery = 0;
+  Micros onset = 0, recovery = 0;
   /// The condition does not return sooner than this.
   Micros gap_min = 0;
   /// True if the beginning or the end may cause an election. Any request may fail then.
@@ -93,7 +93,7 @@ class AvailabilityChecks {
   void ask_some(std::uint64_t one_in);
   void ask(const RequestKind& kind, Process& process);
   void await_answers();
-  bool is_within_period(Micros sent, Micros onset, Micros lingers) const;
+  bool is_within_period(Micros sent, Micros onset) const;
   bool overlaps_period(Micros sent) const;
   bool has_met_restart(const Asked& asked) const;
   Expected expected_in_transition(const Asked& asked) const;

@@ -110,7 +110,7 @@ class Drills {
   Condition leadership_moves();
   Condition leaders_restart();
   Condition leader_is_dead();
-  Condition old_member_runs();
+  Condition other_cluster_is_met();
   Condition all_is_slow();
   void request_transfer(std::optional<raft::NodeId> target);
 

@@ -38,7 +38,7 @@ void Drills::check_availability() {
   availability.prepare();
 
   const bool has_spare = configuration().voter_count() >= 3;
-  std::vector<Condition (Drills::*)()> conditions = {&Drills::old_member_runs,
+  std::vector<Condition (Drills::*)()> conditions = {&Drills::other_cluster_is_met,
                                                      &Drills::all_is_slow};
   const auto add = [&](bool is_enabled, Condition (Drills::*make)()) {
     if (is_enabled) conditions.push_back(make);
@@ -237,33 +237,40 @@ Condition Drills::leader_is_dead() {
           .patience = kPrompt};
 }
 
-/// A voter hears from a member of the cluster that this one was recovered from. It counts for five
-/// seconds, and the voter hears from it again just in time.
-Condition Drills::old_member_runs() {
+/// A voter meets another cluster with the same data, whose changes are accepted later. The
+/// acceptance comes in a report, because the last release's log format has no entry for it.
+Condition Drills::other_cluster_is_met() {
   Process* voter = nullptr;
   while (voter == nullptr || !configuration().is_voter(voter->durable().member())) {
     voter = &random_process();
   }
-  const auto hear = [this, voter] {
-    voter->on_loop([this, voter] {
-      const std::uint64_t earlier = simulation_.cluster_id | std::uint64_t{0xff} << 32;
-      voter->replica().peers().told_of_other_cluster(earlier, raft::NodeId(1), "10.9.9.9:9000");
+  const std::uint64_t other = simulation_.cluster_id ^ std::uint64_t{0xff} << 32;
+  const auto mark_now = [this] {
+    return fence::Mark{raft::Term(1), raft::Index(simulation_.events.now())};
+  };
+  const auto meet = [=] {
+    voter->on_loop([voter, other, mark = mark_now()] {
+      voter->replica().peers().fence().met(other, "10.9.9.9:9000", {mark});
     });
   };
-  constexpr Micros kCounts = 5'000'000;
+  const auto accept = [=] {
+    net::MemberStatus status;
+    status.fence.emplace().others = {{.id = other, .accepted = {{other, mark_now()}}}};
+    voter->on_loop([voter, status] {
+      voter->replica().peers().fence().reported(voter->durable().member(), status);
+    });
+  };
   const Micros settled = election_time_limit() + kTreeContact;
-  return {.name = "a member of an earlier cluster runs",
+  return {.name = "another cluster has changes that are not accepted",
           .expected =
               [](const Process&, Need need) {
                 if (need == Need::kLeader) return Expected::kAnything;
                 return need == Need::kMember ? Expected::kServed : Expected::kNotServed;
               },
-          .end = hear,
-          .renew = hear,
-          .renewal_max = shortest(kCounts),
+          .begin = meet,
+          .end = accept,
           .onset = settled,
-          .lingers = shortest(kCounts),
-          .recovery = longest(kCounts) + settled,
+          .recovery = settled,
           .disrupts = true,
           .patience = kPrompt};
 }
