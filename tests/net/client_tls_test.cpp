@@ -36,8 +36,9 @@ class NodeThread {
  public:
   explicit NodeThread(const Security& security) : node_(loop_, 1, options(security)) {
     node_.answer = [](const Call&) { return DoneReply{"done"}; };
-    node_.transport().answer_probes(
-        [](const Probe&) { return Probed{7, Probed::State::kOpen, 1, {}, {}, ""}; });
+    node_.transport().answer_probes([](const Probe& probe) {
+      return Probed{7, Probed::State::kOpen, 1, {}, {}, probe.prober ? probe.prober->address : ""};
+    });
     thread_ = std::thread([this] {
       while (!stop_) {
         loop_.restart();
@@ -55,6 +56,13 @@ class NodeThread {
     if (!reply) return reply.error().message;
     const auto* error = std::get_if<ErrorReply>(&*reply);
     return error != nullptr ? error->message : std::get<DoneReply>(*reply).message;
+  }
+  /// Returns the address at which the node has counted the prober, or else an error.
+  std::string introduce(const Security& security, const std::string& address) {
+    const auto probed = probe(address_of(node_.port()), Clock::now() + kTime, security,
+                              {.prober = Prober{1, address}});
+    const Result<Probed>& node = probed.value().at(0).node;
+    return node ? node->waits_for : "error: " + node.error().message;
   }
   std::string probe_node(const Security& security) {
     const auto probed = probe(address_of(node_.port()), Clock::now() + kTime, security);
@@ -191,6 +199,22 @@ TEST_CASE("a connection that ends during the TLS handshake does not count as a r
                               keyed(Mode::kRequire, tls::new_cluster_key()));
   proxy.join();
   CHECK_FALSE(outcome.barred);
+}
+
+TEST_CASE("both ends of a probe count another cluster only if it has a member's credentials") {
+  tls::Authority authority("Members");
+  const auto member = [&](const std::string& names, std::vector<std::string> patterns = {}) {
+    return Security{tls::Mode::kRequire,
+                    *tls::Context::for_members({authority.issue({names}), "", authority.file()}),
+                    std::move(patterns)};
+  };
+  NodeThread node(member("IP:127.0.0.1"));
+  CHECK(node.introduce(member("DNS:b.example"), "b.example:9000") == "b.example:9000");
+  CHECK(node.introduce(member("IP:127.0.0.1"), "0.0.0.0:9000") == "127.0.0.1:9000");
+  CHECK(node.introduce(member("DNS:admin.example"), "b.example:9000").empty());
+  CHECK(node.introduce({}, "b.example:9000").starts_with("error: "));
+  CHECK(node.introduce(member("DNS:b.example", {"*.example"}), "b.example:9000")
+            .ends_with("lacks a member's credentials"));
 }
 
 }  // namespace

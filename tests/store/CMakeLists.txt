@@ -2,7 +2,7 @@ ticketd_library(store_fixture TEST SOURCES fixture.cpp memory_file.cpp LINKS sto
 
 ticketd_test(store GROUP store SLOW_CASES
   SOURCES deferring_test.cpp directory_test.cpp disk_test.cpp install_test.cpp
-          model_test.cpp second_attempt_test.cpp snapshot_files_test.cpp space_test.cpp
+          mark_test.cpp model_test.cpp second_attempt_test.cpp snapshot_files_test.cpp space_test.cpp
           state_test.cpp worker_test.cpp
   LINKS store_fixture store rapidcheck::rapidcheck
   LABELS threads)

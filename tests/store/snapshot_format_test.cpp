@@ -23,7 +23,7 @@ TEST_CASE(
   };
   CHECK(error_of(2).find("format version 2, which was only used by a pre-release") !=
         std::string::npos);
-  CHECK(error_of(4).find("format version 4, which is too new for this ticketd") !=
+  CHECK(error_of(5).find("format version 5, which is too new for this ticketd") !=
         std::string::npos);
   CHECK(error_of(0).find("no valid header") != std::string::npos);
 }

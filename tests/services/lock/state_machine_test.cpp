@@ -222,6 +222,21 @@ TEST_CASE("a recovery invalidates the fencing numbers that were issued before it
   CHECK(locks.after(Take{"b", "bob", kTtlMs}).number > lost);
 }
 
+TEST_CASE("a recovery passes the fencing numbers of other data, even those of a fast clock") {
+  for (const std::uint64_t ahead_ms : {0U, 1U, 86'400'000U}) {
+    Applied here;
+    Applied there;
+    there.wall_clock_ms += ahead_ms;
+    here.apply(Take{"a", "ann", kTtlMs});
+    const std::uint64_t theirs = there.after(Take{"a", "bob", kTtlMs}).number;
+    const auto records = there.state.list({std::string(kNumberKey), "", 1});
+    for (const std::string& entry : here.machine.recovery(records, {0, here.wall_clock_ms})) {
+      here.apply_entry(entry);
+    }
+    CHECK(here.after(Take{"b", "ann", kTtlMs}).number > theirs + 1'000'000);
+  }
+}
+
 TEST_CASE("a recovery does not give an expired lock to a waiter") {
   Applied locks;
   locks.apply_all({Take{"a", "ann", kTtlMs}, Take{"a", "bob", kTtlMs, kLong}});
