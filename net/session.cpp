@@ -16,11 +16,14 @@ namespace {
 constexpr std::size_t kMemberReadBytes = 64 << 10;
 constexpr std::size_t kClientReadBytes = 4 << 10;
 
-/// A restored node that listens on all interfaces may not know an address of its own yet.
-std::string in_place_of_wildcard(const std::string& address, const std::string& machine) {
+/// A restored node may not know an address of its own yet. On this machine, a wildcard or a loopback
+/// address would name the wrong node.
+std::string as_seen_from_here(const std::string& address, const std::string& machine) {
   const Result<Address> parsed = parse_address(address);
-  const auto endpoint = parsed ? literal_endpoint(*parsed) : std::nullopt;
-  if (!endpoint || !endpoint->address().is_unspecified()) return address;
+  if (!parsed) return address;
+  const auto endpoint = literal_endpoint(*parsed);
+  const bool is_wildcard = endpoint && endpoint->address().is_unspecified();
+  if (!is_wildcard && (!is_loopback(parsed->host) || is_loopback(machine))) return address;
   return to_string(Address{machine, parsed->port});
 }
 
@@ -187,7 +190,7 @@ void Session::take(Probe probe) {
   stage_ = Stage::kRefused;
   if (probe.prober) {
     std::string& address = probe.prober->address;
-    address = in_place_of_wildcard(address, machine());
+    address = as_seen_from_here(address, machine());
     if (!core_->security().is_member(connection_->channel(), address)) probe.prober.reset();
   }
   if (std::optional<Probed> answer = core_->probed(probe)) {

@@ -57,6 +57,36 @@ bool has_stopped_for(const KeepPlan& kept, const net::StatusReply& leader) {
          std::ranges::count_if(fence_reports(leader, true), has_stopped) > voters / 2;
 }
 
+std::string name_of(const OtherSide& other) {
+  return "the cluster at " + escaped(other.known.address);
+}
+
+Error kept_there_too(const OtherSide& other) {
+  return Error{"since the preview, `ticketd keep` has begun on " + name_of(other) +
+               ". Agree on one side"};
+}
+
+/// Returns true if `other` runs, and would fence the kept cluster again at once.
+bool is_still_met(const KeepPlan& plan, const OtherSide& other) {
+  const auto hears_it = [&](const auto& report) { return report.is_running(other.known.id); };
+  return other.status && std::ranges::any_of(fence_reports(plan.status, false), hears_it);
+}
+
+/// Returns why the cluster of this leader will not stop for the kept one, or an empty string.
+std::string why_unstoppable(const KeepPlan& kept, const net::StatusReply& leader) {
+  const net::FenceReport report = own_fence(leader);
+  if (!report.mark) return report.stop() == Stop::kEverything ? "" : "it runs ticketd 1.3.0";
+  const bool has_noticed =
+      std::ranges::count(report.others, kept.status.cluster_id, &OtherCluster::id) > 0;
+  return has_noticed ? "" : "it does not notice this cluster";
+}
+
+Error does_not_stop(const OtherSide& other, const std::string& why) {
+  return Error{"cannot stop " + name_of(other) + ", because " + why +
+               ". Stop its nodes, or restart this cluster's nodes without its address. Then run "
+               "`ticketd keep` with --forward"};
+}
+
 /// Gives each sequence that is higher in `merged` that number as its floor.
 void move_past(RecoveryPlan& plan, const RecoveryPlan& merged) {
   std::map<std::string, std::optional<std::uint64_t>> own;
@@ -85,55 +115,75 @@ Result<KeepPlan> Keep::look() {
   const Result<net::StatusReply> status = access_.leader_status(cluster_);
   if (!status) return status.error();
   KeepPlan plan{*status, own_fence(*status)};
-  if (!plan.report.mark) return Error{"the leader runs ticketd 1.3.0: upgrade that node"};
   for (const OtherCluster& other : plan.report.others) {
     if (other.stop() != Stop::kNothing) plan.others.push_back({other});
   }
   return plan;
 }
 
-/// If `is_final`, first waits until that cluster has stopped.
-void Keep::read_other(const KeepPlan& plan, OtherSide& other, bool is_final) {
-  const ClusterAt cluster = where_met(plan.status, other.known);
-  for (int check = 0; check < kChecksForStop; ++check) {
-    Result<net::StatusReply> status = access_.leader_status(cluster);
-    if (!status) {
-      other.silence = status.error().message;
-      other.status.reset();
-      return;
+Result<KeepPlan> Keep::look_again(const KeepPlan& agreed) {
+  Result<KeepPlan> plan = look();
+  if (!plan) return plan;
+  if (plan->others.empty()) return Error{"this cluster is no longer fenced"};
+  if (!plan->report.mark) return Error{"the leader runs ticketd 1.3.0: upgrade that node"};
+  for (OtherSide& other : plan->others) {
+    const auto before = std::ranges::find(agreed.others, other.known.id,
+                                          [](const OtherSide& each) { return each.known.id; });
+    if (before == agreed.others.end()) {
+      return Error{"since the preview, this cluster has met " + name_of(other)};
     }
-    other.status = *std::move(status);
-    if (!is_final || has_stopped_for(plan, *other.status)) {
-      Result<RecoveryPlan> numbers = access_.read(cluster);
-      if (!numbers) {
-        other.silence = numbers.error().message;
-        other.status.reset();
-        return;
-      }
+    // The preview may have read more than the members have seen.
+    const std::uint64_t keeps =
+        (before->numbers ? before->numbers->mark : *before->known.seen).keeps;
+    if (std::exchange(other.known.seen->keeps, keeps) > keeps) return kept_there_too(other);
+  }
+  return plan;
+}
+
+void Keep::read_other(const KeepPlan& plan, OtherSide& other) {
+  const ClusterAt cluster = where_met(plan.status, other.known);
+  Result<net::StatusReply> status = access_.leader_status(cluster);
+  Result<RecoveryPlan> numbers = status ? access_.read(cluster) : status.error();
+  if (!numbers) {
+    other.silence = numbers.error().message;
+    return;
+  }
+  other.status = *std::move(status);
+  other.numbers = *std::move(numbers);
+}
+
+/// Leaves `other.numbers` unset if that cluster is out of reach, for this command or for the nodes.
+Status Keep::read_when_stopped(const KeepPlan& plan, OtherSide& other) {
+  const ClusterAt cluster = where_met(plan.status, other.known);
+  Result<net::StatusReply> status = access_.leader_status(cluster);
+  for (int check = 0; status && check < kChecksForStop; ++check) {
+    const std::optional<fence::Mark> mark = own_fence(*status).mark;
+    if (mark && mark->keeps > other.known.seen->keeps) return kept_there_too(other);
+    if (has_stopped_for(plan, *status)) {
+      read_other(plan, other);
       // In a later term, a leader that was elected before the fence may have made changes.
-      if (!is_final || numbers->last_term == other.status->term) {
-        other.numbers = *std::move(numbers);
-        return;
-      }
+      if (!other.numbers || other.numbers->last_term == status->term) return {};
+      other.numbers.reset();
     }
     access_.pause();
+    status = access_.leader_status(cluster);
   }
-  other.silence = "it does not notice this cluster, or runs ticketd 1.3.0";
+  if (!status) {
+    other.silence = status.error().message;
+    return {};
+  }
+  const net::FenceReport report = own_fence(*status);
+  other.status = *std::move(status);
+  other.silence = report.stored_stop < report.stop() ? "it cannot write its file `fence`"
+                                                     : "it does not hear from this cluster";
+  return is_still_met(plan, other) ? does_not_stop(other, other.silence) : Status();
 }
 
 Status Keep::check_reached(const KeepPlan& plan) const {
   for (const OtherSide& other : plan.others) {
-    if (other.numbers) continue;
-    const std::string cluster = "the cluster at " + escaped(other.known.address);
-    const auto still_meets = [&](const auto& report) { return report.is_running(other.known.id); };
-    if (other.status && std::ranges::any_of(fence_reports(plan.status, false), still_meets)) {
-      return Error{cluster + " does not stop, because " + other.silence +
-                   ". Stop its nodes, or restart these nodes without its address. Then give "
-                   "--forward"};
-    }
     // After a jump to the clock, the ids are past whatever that cluster has issued.
-    if (options_.has_forward || other.known.stop() == Stop::kSeries) continue;
-    return Error{"cannot read the numbers of " + cluster + " (" + other.silence +
+    if (other.numbers || options_.has_forward || other.known.stop() == Stop::kSeries) continue;
+    return Error{"cannot read the numbers of " + name_of(other) + " (" + other.silence +
                  "). Start a majority of its nodes, or give --forward: clock skips whatever it has "
                  "issued, and 0 is right only if nobody has used its numbers"};
   }
@@ -141,9 +191,9 @@ Status Keep::check_reached(const KeepPlan& plan) const {
 }
 
 Status Keep::plan_moves(KeepPlan& plan) {
-  if (Status reached = check_reached(plan); !reached) return reached;
   Result<RecoveryPlan> own = access_.read(cluster_);
   if (!own) return own.error();
+  if (Status reached = check_reached(plan); !reached) return reached;
   plan.own = *std::move(own);
   RecoveryPlan& moves = plan.moves = plan.own;
   if (Status adjusted = options_.adjust(moves); !adjusted) return adjusted;
@@ -161,44 +211,70 @@ Result<KeepPlan> Keep::preview() {
   Result<KeepPlan> plan = look();
   if (!plan) return plan;
   if (plan->others.empty()) return Error{"this cluster is not fenced, so it needs no `keep`"};
-  for (OtherSide& other : plan->others) read_other(*plan, other, false);
+  for (OtherSide& other : plan->others) {
+    read_other(*plan, other);
+    if (!is_still_met(*plan, other)) continue;
+    if (const std::string why = why_unstoppable(*plan, *other.status); !why.empty()) {
+      return does_not_stop(other, why);
+    }
+  }
   if (Status planned = plan_moves(*plan); !planned) return planned.error();
   return plan;
 }
 
-Result<KeepPlan> Keep::carry_out(const KeepPlan& agreed) {
+Status Keep::check_unchanged(const KeepPlan& plan) {
+  for (const OtherSide& other : plan.others) {
+    if (!other.numbers) continue;
+    const auto status = access_.leader_status(where_met(plan.status, other.known));
+    if (!status) return Error{name_of(other) + " no longer answers: " + status.error().message};
+    const std::optional<fence::Mark> mark = own_fence(*status).mark;
+    if (mark && mark->is_after(other.numbers->mark)) return kept_there_too(other);
+  }
+  return {};
+}
+
+Result<KeepPlan> Keep::take_steps(const KeepPlan& agreed) {
   if (Status begun = access_.commit(cluster_, fence::encode_command({.keeps = 1})); !begun) {
     return begun.error();
   }
-  Result<KeepPlan> plan = look();
+  Result<KeepPlan> plan = look_again(agreed);
   if (!plan) return plan;
-  const auto is_agreed = [&agreed](const OtherSide& other) {
-    return std::ranges::any_of(agreed.others, [&other](const OtherSide& each) {
-      return each.known.id == other.known.id && each.known.seen->keeps == other.known.seen->keeps;
-    });
-  };
-  if (!std::ranges::all_of(plan->others, is_agreed)) {
-    return Error{"since the preview, this cluster has met a further one, or `keep` has run there"};
-  }
   std::vector<fence::Acceptance> accepted;
   for (OtherSide& other : plan->others) {
-    read_other(*plan, other, true);
+    if (Status read = read_when_stopped(*plan, other); !read) return read.error();
     // A member with data of an older release may have shown a mark above its last change.
     const fence::Mark seen = *other.known.seen;
     accepted.push_back({other.known.id, other.numbers ? latest(other.numbers->mark, seen) : seen});
   }
   if (Status planned = plan_moves(*plan); !planned) return planned.error();
-  Status committed;
-  for (const std::string& command : recovery_commands(plan->moves, plan->report.stop(), accepted)) {
-    if (committed = access_.commit(cluster_, command); !committed) break;
+  std::vector<std::string> moves = recovery_commands(plan->moves, plan->report.stop(), accepted);
+  const std::string acceptance = moves.back();
+  moves.pop_back();
+  for (const std::string& move : moves) {
+    if (Status moved = access_.commit(cluster_, move); !moved) return moved.error();
   }
-  // The last entry ends the fence, so its repetition is refused.
+  if (Status unchanged = check_unchanged(*plan); !unchanged) return unchanged.error();
+  const Status committed = access_.commit(cluster_, acceptance);
+  // That entry ends the fence, so its repetition is refused.
   const Result<KeepPlan> after = look();
   if (after && after->others.empty()) return plan;
   if (!committed) return committed.error();
   if (!after) return after.error();
-  return Error{"the cluster at " + escaped(after->others.front().known.address) +
-               " has changed again, so this one is still fenced"};
+  return Error{name_of(after->others.front()) + " has changed again"};
+}
+
+Result<KeepPlan> Keep::carry_out(const KeepPlan& agreed) {
+  // The operator may have answered late, and step 1 stops the other side.
+  if (const Result<KeepPlan> current = look_again(agreed); !current) {
+    return Error{"nothing was changed: " + current.error().message};
+  }
+  Result<KeepPlan> done = take_steps(agreed);
+  if (done) return done;
+  const Result<KeepPlan> after = look();
+  if (after && after->others.empty()) return Error{"another `ticketd keep` has ended the fence"};
+  return Error{done.error().message +
+               ". This cluster may still be fenced, and the other one too: `ticketd status` shows "
+               "that. It is safe to repeat `ticketd keep`"};
 }
 
 }  // namespace ticketd::replica

@@ -63,9 +63,10 @@ struct KeepPlan {
 /// 3. The entries of a recovery move the numbers past the others', and pause the series.
 /// 4. The last entry accepts exactly the marks of step 2.
 ///
-/// Steps 1 and 3 both move the mark. Otherwise two simultaneous calls on the two sides would each
-/// accept the other's last mark, and both would serve. Until step 4 this cluster stays fenced, so
-/// the command can be interrupted and repeated.
+/// Two simultaneous calls on the two sides may each read the other's mark in step 2. So step 3
+/// moves the mark again, and step 4 requires that the other's has not moved. Each side writes
+/// before it reads, so at most one goes on. Until step 4 this cluster stays fenced, so the command
+/// can be interrupted and repeated.
 class Keep {
  public:
   struct Options {
@@ -80,14 +81,18 @@ class Keep {
 
   /// Changes nothing. Fails if the cluster is not fenced.
   Result<KeepPlan> preview();
-  /// Accepts only the clusters in `agreed`. Returns what was done.
+  /// Accepts only the clusters in `agreed`. Returns what was done, or an error with advice.
   Result<KeepPlan> carry_out(const KeepPlan& agreed);
 
  private:
   Result<KeepPlan> look();
-  void read_other(const KeepPlan& plan, OtherSide& other, bool is_final);
+  Result<KeepPlan> look_again(const KeepPlan& agreed);
+  void read_other(const KeepPlan& plan, OtherSide& other);
+  Status read_when_stopped(const KeepPlan& plan, OtherSide& other);
   Status check_reached(const KeepPlan& plan) const;
   Status plan_moves(KeepPlan& plan);
+  Status check_unchanged(const KeepPlan& plan);
+  Result<KeepPlan> take_steps(const KeepPlan& agreed);
 
   KeepAccess& access_;
   const ClusterAt cluster_;

@@ -14,7 +14,6 @@
 #include "services/fence/state_machine.h"
 #include "services/lock/encoding.h"
 #include "services/lock/records.h"
-#include "services/series/encoding.h"
 #include "services/ticket/records.h"
 #include "services/ticket/state_machine.h"
 #include "services/tree/records.h"
@@ -72,6 +71,10 @@ bool include_series(std::vector<services::Record>& records, const RecoveryPlan& 
   return is_ahead;
 }
 
+bool has_fencing_number(const services::Record& record) {
+  return record.key == lock::kNumberKey || record.key == tree::kTotalsKey;
+}
+
 /// Returns the last position up to which the log has every committed entry of its cluster. Entries
 /// of a term that was not seen to commit do not count: a later leader may still commit other
 /// entries of an earlier term in their place, and their mark would be lower.
@@ -103,10 +106,11 @@ std::vector<std::string> recovery_commands(const RecoveryPlan& plan, fence::Stop
   // would start at the raised value instead of at their own, lower floor.
   batch.operations.push_back({ticket::Kind::kRaiseBeginning, "", {plan.beginning()}, {}});
   commands.push_back(ticket::encode(batch));
+  std::vector<services::Record> records = plan.records;
+  if (stopped == fence::Stop::kSeries) std::erase_if(records, std::not_fn(has_fencing_number));
+  const services::Resumed now{plan.stamp_us, plan.clock_ms, plan.members.log_format()};
   for (const services::StateMachine* machine : machines().all()) {
-    if (stopped == fence::Stop::kSeries && machine->number() != series::kServiceNumber) continue;
-    std::ranges::move(machine->recovery(plan.records, {plan.stamp_us, plan.clock_ms}),
-                      std::back_inserter(commands));
+    std::ranges::move(machine->recovery(records, now), std::back_inserter(commands));
   }
   for (fence::Acceptance& other : others) {
     // The zero mark would also accept whatever a cluster of release 1.3.0 does later.
@@ -181,9 +185,9 @@ void RecoveryPlan::add_record(const services::Record& record) {
     const std::string_view prefix = machine->recovery_prefix();
     if (!prefix.empty() && record.key.starts_with(prefix)) records.push_back(record);
   }
+  if (has_fencing_number(record)) records.push_back(record);
   // Fencing numbers begin at the clock in microseconds, and grow more slowly.
   if (record.key == lock::kNumberKey) {
-    records.push_back(record);
     add_write(lock::decode_number(record.value).value_or(0) / 1'000'000);
   }
   // The last fencing number and the totals of the tree outlast all locks and sessions. But a
@@ -232,8 +236,7 @@ bool RecoveryPlan::include(const RecoveryPlan& other) {
       other.last_index <= last_index) {
     return false;
   }
-  std::ranges::copy_if(other.records, std::back_inserter(records),
-                       [](const services::Record& each) { return each.key == lock::kNumberKey; });
+  std::ranges::copy_if(other.records, std::back_inserter(records), has_fencing_number);
   uses_locks = uses_locks || other.uses_locks;
   uses_tree = uses_tree || other.uses_tree;
   const std::optional<std::uint64_t> unknown_here = last_of_unknown(*this);

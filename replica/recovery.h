@@ -112,8 +112,8 @@ struct RecoveryPlan {
   std::uint64_t moved(const ticket::Found& found) const;
 };
 
-/// Returns the commands that move the numbers, pause the series, and then accept `others`. Locks
-/// and the tree are left alone unless `stopped` includes them.
+/// Returns the commands that move the numbers, pause the series, and then accept `others`. Holders
+/// keep their locks and sessions if only the series were `stopped`.
 std::vector<std::string> recovery_commands(const RecoveryPlan& plan, fence::Stop stopped,
                                            std::vector<fence::Acceptance> others);
 

@@ -109,11 +109,12 @@ net::Probed NodeProcess::probed() const {
 void NodeProcess::answer_probes() {
   transport_->answer_probes([this](const net::Probe& probe) {
     if (probe.permits_founding) disk_.permit_founding();
-    if (const auto& other = probe.prober; other && member_) {
-      member_->replica().peers().fence().met(other->cluster_id, other->address,
-                                             other->introduction);
-    }
-    return probed();
+    if (!probe.prober || !member_) return probed();
+    replica::Fence& fence = member_->replica().peers().fence();
+    fence.met(probe.prober->cluster_id, probe.prober->address, probe.prober->introduction);
+    net::Probed answer = probed();
+    if (answer.founders.empty()) answer.related = fence.related_for(probe.prober->cluster_id);
+    return answer;
   });
 }
 

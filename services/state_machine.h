@@ -68,7 +68,7 @@ struct Resumed {
   std::uint64_t time_us = 0;
   /// Milliseconds since 1970.
   std::uint64_t wall_clock_ms = 0;
-  /// The log format in which the commands are written.
+  /// The log format of the data. The commands are always written in the newest one.
   raft::LogFormat log_format = raft::kOldestWrittenLogFormat;
 };
 

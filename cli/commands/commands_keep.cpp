@@ -19,6 +19,11 @@
 namespace ticketd::cli {
 namespace {
 
+bool is_outcome_unknown(const Result<net::Reply>& reply) {
+  const auto* error = reply ? std::get_if<net::ErrorReply>(&*reply) : nullptr;
+  return error != nullptr && error->code == services::Reason::kUnknown;
+}
+
 /// Each request gets a client of its own, because a client stays with one cluster.
 class PeerPortAccess final : public replica::KeepAccess {
  public:
@@ -55,7 +60,11 @@ class PeerPortAccess final : public replica::KeepAccess {
   Status commit(const replica::ClusterAt& cluster, const std::string& command) override {
     PeerRpcClient rpc = client_of(cluster);
     const net::ServiceCall call{fence::kServiceNumber, command};
-    const auto done = expect<net::DoneReply>(rpc.call_leader(cluster.addresses, call));
+    Result<net::Reply> reply = rpc.call_leader(cluster.addresses, call);
+    while (is_outcome_unknown(reply) && !rpc.is_over()) {
+      reply = rpc.call_leader(cluster.addresses, call);
+    }
+    const auto done = expect<net::DoneReply>(std::move(reply));
     return done ? Status() : done.error();
   }
 
@@ -81,24 +90,27 @@ class PeerPortAccess final : public replica::KeepAccess {
   const net::Security& security_;
 };
 
-/// Only a leader of this release can commit the entries.
-Status lead_with_this_release(RpcClient& rpc, const Addresses& contacts) {
-  const auto overview = expect<net::OverviewReply>(rpc.call_leader(contacts, net::OverviewCall{}));
-  if (!overview) return without_leader(rpc, overview.error());
-  const net::StatusReply& leader = overview->status;
-  const auto is_voter = [](const net::MemberView& view) { return view.member.voter; };
-  const auto is_upgraded = [](const net::MemberView& view) {
-    return view.member.voter && view.status && view.status->newest_format >= fence::kDecisionsSince;
-  };
-  const auto& members = leader.members;
-  if (leader.log_format >= fence::kDecisionsSince) return {};
-  if (std::ranges::count_if(members, is_upgraded) <= std::ranges::count_if(members, is_voter) / 2) {
-    return Error{"keep needs a majority of the voters to run this release: upgrade them first"};
+bool is_upgraded_voter(const net::MemberView& view) {
+  return view.member.voter && view.status && view.status->newest_format >= fence::kDecisionsSince;
+}
+
+Status check_upgraded(const net::StatusReply& leader) {
+  const auto voters =
+      std::ranges::count_if(leader.members, [](const auto& view) { return view.member.voter; });
+  if (leader.log_format >= fence::kDecisionsSince ||
+      std::ranges::count_if(leader.members, is_upgraded_voter) > voters / 2) {
+    return {};
   }
+  return Error{"keep needs a majority of the voters to run this release: upgrade them first"};
+}
+
+/// Only a leader of this release can commit the entries. Requires that check_upgraded() succeeds.
+Status lead_with_this_release(RpcClient& rpc, const Addresses& contacts,
+                              const net::StatusReply& leader) {
   if (replica::own_fence(leader).mark) return {};
   rpc.renew();
-  const auto led =
-      transfer_leadership(rpc, contacts, std::ranges::find_if(members, is_upgraded)->member);
+  const raft::Member& successor = std::ranges::find_if(leader.members, is_upgraded_voter)->member;
+  const auto led = transfer_leadership(rpc, contacts, successor);
   return led ? Status() : led.error();
 }
 
@@ -106,12 +118,12 @@ std::string next_steps(const replica::KeepPlan& done, const SuggestedCommands& c
   std::string text;
   for (const replica::OtherSide& other : done.others) {
     const std::string cluster = "The cluster at " + escaped(other.known.address);
-    text += other.numbers
-                ? cluster + " is fenced. To use its machines again, run `ticketd backup " +
-                      "FILE` there,\nstop all its nodes, and on each run `ticketd drop` and " +
-                      "`ticketd join`.\n"
-                : cluster + " was not reached, and is fenced only once it meets this one.\n" +
-                      "Run `ticketd drop` on its nodes before they start again.\n";
+    text +=
+        cluster + (other.numbers ? " is fenced.\n"
+                                 : " was not reached, and stops only once it meets this one.\n");
+    text +=
+        "It may have documents that this one lacks, so save them with `ticketd backup FILE` "
+        "there.\nThen stop all its nodes, and on each run `ticketd drop` and `ticketd join`.\n";
   }
   return text + how_to_resume(done.moves, commands);
 }
@@ -127,7 +139,12 @@ int keep(const KeepCommand& command, PeerRpcClient& rpc) {
   if (!node) return fail(node.error());
   rpc.expect_cluster(node->cluster_id);
   rpc.renew();
-  if (Status led = lead_with_this_release(rpc, *contacts); !led) return fail_unchanged(led.error());
+  if (const auto members = read_members(rpc, *contacts); !members) {
+    if (rpc.has_token()) return fail_unchanged(members.error());
+    return fail_unchanged(Error{members.error().message +
+                                ". keep needs a majority of this cluster's nodes: start them. If "
+                                "they are lost for good, see `ticketd recover --help`"});
+  }
 
   const auto adjust = [&](replica::RecoveryPlan& plan) {
     plan.forward = command.forward;
@@ -139,13 +156,16 @@ int keep(const KeepCommand& command, PeerRpcClient& rpc) {
   replica::Keep steps(access, {node->cluster_id, *contacts}, {command.has_forward, adjust});
   const Result<replica::KeepPlan> plan = steps.preview();
   if (!plan) return fail_unchanged(plan.error());
+  if (Status upgraded = check_upgraded(plan->status); !upgraded) {
+    return fail_unchanged(upgraded.error());
+  }
   print_note(keep_preview(*plan, command));
   if (Status agreed = ask_to_go_ahead(command.yes); !agreed) return fail(agreed.error());
-  const Result<replica::KeepPlan> done = steps.carry_out(*plan);
-  if (!done) {
-    return fail(done.error().message +
-                ". Both clusters may be fenced now: run `ticketd keep` again on one of them");
+  if (Status led = lead_with_this_release(rpc, *contacts, plan->status); !led) {
+    return fail_unchanged(led.error());
   }
+  const Result<replica::KeepPlan> done = steps.carry_out(*plan);
+  if (!done) return fail(done.error());
   print_note(next_steps(*done, command.target.directory.commands));
   return print("kept: this cluster is no longer fenced\n");
 }

@@ -21,6 +21,7 @@
 #include "server/join/repair.h"
 #include "server/run.h"
 #include "store/directory.h"
+#include "store/files/fence_file.h"
 #include "store/files/last_write.h"
 #include "store/files/layout.h"
 #include "store/files/permissions.h"
@@ -107,6 +108,24 @@ std::string node_summary(const replica::RecoveryPlan& plan, const Directory& dir
   return text + series_totals(plan) + "Other members: " + others(plan) + ".\n\n";
 }
 
+/// Makes the new cluster look for the clusters that this node has met. Returns a warning if they
+/// have fenced it.
+std::string include_fence(replica::RecoveryPlan& plan, const std::string& path) {
+  const std::optional<store::FenceFile> file = store::FenceFile::read(path);
+  if (!file || file->cluster_id != plan.before.cluster_id) return "";
+  for (std::string& address : replica::related_addresses(file->cluster_id, file->others)) {
+    plan.old_addresses.insert(std::move(address));
+  }
+  std::string text;
+  for (const fence::OtherCluster& other : file->others) {
+    if (other.stop() == fence::Stop::kNothing) continue;
+    text += "Warning: this node is fenced by the cluster at " + escaped(other.address) +
+            ".\nIf a majority of the nodes can run, use `ticketd keep` instead. Otherwise --forward "
+            "must\nskip that cluster's numbers too.\n\n";
+  }
+  return text;
+}
+
 std::string recovered_sequences(const replica::RecoveryPlan& plan, const NewerData& newer) {
   return forward_preview(plan, "Numbers will repeat if another member is further ahead.\n") +
          newer.report(plan) +
@@ -141,7 +160,8 @@ int recover_disk(store::LmdbDisk& disk, const RecoverCommand& command, std::uint
   if (!plan) return fail(plan.error());
   plan->forward = command.forward;
   plan->add_write(last_write_s);
-  const std::string data = node_summary(*plan, command.directory);
+  const std::string data =
+      node_summary(*plan, command.directory) + include_fence(*plan, command.directory.path);
   Status possible = set_floors(*plan, floors);
   if (possible) possible = newer.add_to(*plan);
   if (possible) possible = check_others(*plan, security, kSearchTime);

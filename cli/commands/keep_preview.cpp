@@ -79,7 +79,8 @@ std::string both_sides(const KeepPlan& plan) {
                          : "This cluster is fenced, and issues no numbers.\n";
   for (const OtherSide& other : plan.others) {
     text += "It has met " + replica::describe_other(plan.status.cluster_id, other.known) + ".\n" +
-            replica::compare_changes(other.known, *plan.report.mark) + "\n" + activity_of(other);
+            replica::compare_changes(other.known, plan.report.mark.value_or(fence::Mark{})) + "\n" +
+            activity_of(other);
     if (other.numbers) text += different_series(plan, *other.numbers);
   }
   return text;
@@ -116,8 +117,8 @@ std::string format_note(const net::StatusReply& status) {
   std::string text = fmt::format("Log format {} becomes active, which ticketd 1.3.0 cannot read.\n",
                                  fence::kDecisionsSince);
   for (const net::MemberView& view : status.members) {
-    if (view.status && view.status->newest_format >= fence::kDecisionsSince) continue;
-    text += "Upgrade " + node_name(view.member.id.node) + ", unless it runs this release.\n";
+    if (!view.status || view.status->newest_format >= fence::kDecisionsSince) continue;
+    text += "Upgrade " + node_name(view.member.id.node) + " afterwards.\n";
   }
   return text;
 }

@@ -111,6 +111,9 @@ std::string services_preview(const replica::RecoveryPlan& plan) {
     text += "Warning: " + clock_behind(plan) +
             ".\nCorrect the clock first, or the fencing numbers of locks may repeat.\n";
   }
+  if (plan.members.log_format() < raft::kOldestWrittenLogFormat) {
+    text += "Nodes of ticketd 1.2.0 or earlier cannot notice the new cluster. Keep them stopped.\n";
+  }
   if (plan.uses_locks) {
     text +=
         "Locks, even those first used after this data, continue with higher fencing numbers if "
@@ -118,10 +121,7 @@ std::string services_preview(const replica::RecoveryPlan& plan) {
         "machine's clock is right. A holder that this data does not know may still be running.\n";
   }
   if (plan.uses_tree) {
-    text += "ZooKeeper sessions end. Sequential names continue from this data, and may repeat.";
-    text += plan.members.log_format() >= raft::kZxidsFromClockSince
-                ? "\n"
-                : " So may\nzxids, if this data is older than an earlier recovery or restore.\n";
+    text += "ZooKeeper sessions end. Sequential names continue from this data, and may repeat.\n";
   }
   if (!concerns_sequences(plan)) {
     text += "Series skip no numbers. Plain sequences, of which this data has none, will start at " +

@@ -91,6 +91,13 @@ void fields(A& wire, M& m) {
   }
   wire.prose("waits_for", m.waits_for);
   wire("introduction", m.introduction);
+  if (!wire.since(10)) return;
+  count = m.related.size();
+  wire.count("related_count", count, m.founders.empty() ? kRelatedMax : 0);
+  if constexpr (A::kReads) m.related.resize(count);
+  for (std::size_t i = 0; i < count && wire.ok(); ++i) {
+    wire.text("related", m.related[i], raft::Addresses::kMaxAddressBytes);
+  }
 }
 
 // --- Requests ------------------------------------------------------------------------------------

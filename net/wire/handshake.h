@@ -138,9 +138,13 @@ struct Probed {
   /// What the node is waiting for, as text for messages. Empty if the node is not waiting.
   std::string waits_for;
   Introduction introduction{};
+  /// Addresses of further clusters with the same data, at most kRelatedMax. So two copies of one
+  /// cluster find each other. Empty unless `founders` is, so that the frame stays small.
+  std::vector<std::string> related{};
 
   bool operator==(const Probed&) const = default;
 };
+inline constexpr std::size_t kRelatedMax = 8;
 
 /// Returns true if the sender of this Hello or Welcome speaks kProtocolVersion.
 template <class Message>

@@ -93,7 +93,7 @@ static_assert(kHandshakeBytesMax < kRequestBytesMax && kRequestBytesMax < kRespo
               kResponseBytesMax < kMemberBytesMax);
 static_assert(kProseBytesMax + 64 < kHandshakeBytesMax,
               "a Refused message must fit in a handshake frame");
-static_assert(kProseBytesMax + 64 +
+static_assert(kProseBytesMax + 192 +
                       raft::Configuration::kMaxFounders * (raft::Addresses::kMaxAddressBytes + 2) <
                   kHandshakeBytesMax,
               "a Probed message must fit in a handshake frame");

@@ -1,6 +1,7 @@
 #include "replica/members/fence.h"
 
 #include <algorithm>
+#include <iterator>
 #include <ranges>
 #include <utility>
 
@@ -65,9 +66,9 @@ void Fence::start(const raft::Restored& log, const services::StateMachines& mach
   const store::FenceFile& file = context_.options.fence;
   if (file.cluster_id != context_.options.cluster_id) return;
   for (const OtherCluster& other : file.others) note(other);
-  was_replaced_ = file.was_replaced;
-  needs_storing_ = false;
-  stored_stop_ = fence::stop_for(others_);
+  stored_stop_ = fence::stop_for(file.others);
+  was_replaced_ = file.was_replaced && fence::stop_for(others_) == Stop::kEverything;
+  needs_storing_ = file != store::FenceFile{file.cluster_id, others_, was_replaced_};
   follow_stop();
 }
 
@@ -133,10 +134,8 @@ bool Fence::probe(raft::Time since) {
   const ReplicaOptions& options = context_.options;
   std::vector<std::string> addresses = listed_addresses();
   addresses.insert(addresses.end(), options.old_addresses.begin(), options.old_addresses.end());
-  for (const OtherCluster& other : others_) {
-    if (other.address.empty() || !have_same_origin(other.id, options.cluster_id)) continue;
-    addresses.push_back(other.address);
-  }
+  std::ranges::move(related_addresses(options.cluster_id, others_), std::back_inserter(addresses));
+  addresses.insert(addresses.end(), rumors_.begin(), rumors_.end());
   for (const raft::Member& member : context_.members().members()) {
     std::erase(addresses, peers_.book().addresses(member).peer);
   }
@@ -148,8 +147,11 @@ void Fence::probed(const std::string& address, const net::Probed& answer) {
   // Any other node has issued nothing, and may be about to join this cluster.
   if (answer.state != net::Probed::State::kOpen && !answer.introduction.is_fenced) return;
   if (answer.cluster_id == context_.options.cluster_id) return;
-  if (!met(answer.cluster_id, address, answer.introduction) &&
-      std::ranges::count(listed_addresses(), address) > 0) {
+  if (met(answer.cluster_id, address, answer.introduction)) {
+    for (const std::string& related : answer.related) {
+      if (rumors_.size() < fence::kOthersMax) rumors_.insert(related);
+    }
+  } else if (std::ranges::count(listed_addresses(), address) > 0) {
     see(answer.cluster_id, address, answer.introduction);
   }
 }
@@ -200,7 +202,7 @@ void Fence::note(const OtherCluster& news) {
   ENSURE(other->stop() >= before.stop() || other->accepted != before.accepted);
   needs_storing_ = needs_storing_ || is_new || *other != before;
   if (other->stop() != before.stop() || (is_new && other->seen)) {
-    logger::debug("{}", describe_marks(*other));
+    LOG_DEBUG("{}", describe_marks(*other));
   }
   if (others_.size() > fence::kOthersMax) {
     const auto least = std::ranges::min_element(others_, {}, &OtherCluster::stop);
@@ -229,8 +231,8 @@ bool Fence::may_vote_for(raft::MemberId candidate) const {
   if (stop_ == Stop::kNothing) return true;
   const net::MemberStatus* status = peers_.book().status(candidate);
   if (status != nullptr && status->fence && status->fence->stop() >= stop_) return true;
-  logger::debug("ignoring the candidate {}, which has not reported this node's fence yet",
-                candidate.node.value);
+  LOG_DEBUG("ignoring the candidate {}, which has not reported this node's fence yet",
+            candidate.node.value);
   return false;
 }
 
@@ -268,6 +270,17 @@ bool Fence::advance() {
 }
 
 // --- Views ---------------------------------------------------------------------------------------
+
+std::vector<std::string> Fence::related_for(std::uint64_t prober) const {
+  if (!have_same_origin(prober, context_.options.cluster_id)) return {};
+  std::vector<OtherCluster> running = others_;
+  std::erase_if(running, [prober, own = report()](const OtherCluster& other) {
+    return other.id == prober || !own.is_running(other.id);
+  });
+  std::vector<std::string> addresses = related_addresses(prober, running);
+  addresses.resize(std::min(addresses.size(), net::kRelatedMax));
+  return addresses;
+}
 
 std::string Fence::why_fenced() const {
   return describe_fence(context_.options.cluster_id, report());

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -52,6 +53,8 @@ class Fence {
   /// Returns a message for clients and operators. Requires that something is stopped.
   std::string why_fenced() const;
   net::Introduction introduction() const;
+  /// Returns Probed::related for a member of that cluster.
+  std::vector<std::string> related_for(std::uint64_t prober) const;
   net::FenceReport report() const;
   void check_invariants() const;
 
@@ -83,6 +86,8 @@ class Fence {
   bool was_replaced_ = false;
   /// When this node last heard from each of `others_` itself.
   std::map<std::uint64_t, raft::Time> met_at_;
+  /// Addresses at which related clusters have met further ones.
+  std::set<std::string> rumors_;
 
   /// What would be stopped after a restart.
   fence::Stop stored_stop_ = fence::Stop::kNothing;

@@ -31,11 +31,14 @@ std::string compare_changes(const OtherCluster& other, const fence::Mark& own) {
   if (other.seen->term.value == 0) {
     return "Each may have changes that the other lacks: release 1.3 and earlier cannot tell.";
   }
-  const bool shares_log = other.accepted && other.accepted->mark.term.value != 0;
-  const std::string theirs =
-      shares_log ? fmt::format("That cluster has changes after log index {} that this one lacks",
-                               other.accepted->mark.index.value)
-                 : "That cluster has changes that this one lacks";
+  std::string theirs = "That cluster has changes that this one lacks";
+  if (other.accepted && other.accepted->mark.term.value != 0) {
+    // A node of 1.3.0 counts as being one entry ahead.
+    const fence::Mark& accepted = other.accepted->mark;
+    const bool is_certain = other.seen->is_after({accepted.term, accepted.index + 1});
+    theirs = fmt::format("That cluster {} changes after log index {} that this one lacks",
+                         is_certain ? "has" : "may have", accepted.index.value);
+  }
   if (!other.has_ours) return theirs + ", and lacks changes of this one.";
   if (!own.is_after(*other.has_ours)) return theirs + ", and has accepted all changes of this one.";
   return fmt::format("{}, and lacks the changes of this one after log index {}.", theirs,

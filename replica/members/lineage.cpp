@@ -32,6 +32,16 @@ bool may_be_later(std::uint64_t one, std::uint64_t other) {
          static_cast<std::int8_t>(generation_of(one) - generation_of(other)) >= 0;
 }
 
+std::vector<std::string> related_addresses(std::uint64_t cluster_id,
+                                           const std::vector<fence::OtherCluster>& others) {
+  std::vector<std::string> addresses;
+  for (const fence::OtherCluster& other : others) {
+    if (other.address.empty() || !have_same_origin(other.id, cluster_id)) continue;
+    addresses.push_back(other.address);
+  }
+  return addresses;
+}
+
 std::vector<std::string> old_addresses(const store::Identity& identity) {
   return identity.is_founder() ? identity.contacts : std::vector<std::string>();
 }

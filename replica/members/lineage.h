@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "services/marks.h"
 #include "store/disk.h"
 
 namespace ticketd::replica {
@@ -24,6 +25,10 @@ bool have_same_origin(std::uint64_t one, std::uint64_t other);
 
 /// Returns true if cluster `one` has the origin of `other`, and at least its generation.
 bool may_be_later(std::uint64_t one, std::uint64_t other);
+
+/// Returns the known addresses of those `others` that have the origin of that cluster.
+std::vector<std::string> related_addresses(std::uint64_t cluster_id,
+                                           const std::vector<fence::OtherCluster>& others);
 
 /// Returns the peer addresses of the old cluster's members if this disk was recovered or restored.
 /// A non-empty result does not prove a recovery: the first members of a cluster that was

@@ -66,7 +66,7 @@ bool Search::may_be_searching(raft::MemberId member) const {
 
 void Search::update() {
   if (has_outage() && (is_open_ || !majority_answers())) {
-    if (is_open_) logger::debug("no leader for too long: looking for other clusters again");
+    if (is_open_) LOG_DEBUG("no leader for too long: looking for other clusters again");
     is_open_ = false;
     is_searching_ = true;
     began_.reset();

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/log/logger.h"
+#include "base/thread_name.h"
 #include "net/exchange.h"
 #include "store/files/file.h"
 #include "store/files/layout.h"
@@ -55,6 +56,7 @@ void FenceIo::probe(const std::string& address, const net::Probe& probe,
                     const replica::ReplicaCallbacks::Probed& done) {
   try {
     threads_[address] = std::jthread([this, address, probe, done] {
+      name_this_thread("probe");
       asio::post(loop_, [this, address, done, all = answers_at(address, security_.now(), probe)] {
         threads_.erase(address);
         done(all);

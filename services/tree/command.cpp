@@ -102,7 +102,9 @@ void fields(auto& io, Is<Sweep> auto& operation) {
   io.varint(operation.created);
 }
 
-void fields(auto& io, Is<Skip> auto& operation) { io.added(operation.to_clock); }
+void fields(auto& io, Is<Skip> auto& operation) {
+  io.added(operation.to_clock, operation.zxid, operation.next_session);
+}
 
 /// Decodes directly into `operation`, because moving it would cost about as much as decoding it.
 static Status decode_into(std::string_view bytes, Operation& operation) {

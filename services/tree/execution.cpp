@@ -340,6 +340,8 @@ Outcome Execution::apply(const Skip& operation) {
   // Assume that a recovery loses fewer than 2^kLostBits changes, because a cluster never makes that
   // many between two snapshots.
   constexpr int kLostBits = 32;
+  totals_.zxid = std::max(totals_.zxid, operation.zxid);
+  totals_.next_session = std::max(totals_.next_session, operation.next_session);
   // Use the unit of time with which the tree was founded. Only milliseconds give such high zxids.
   const std::uint64_t unit_ms = totals_.zxid >> 53 == 0 ? 1'000 : 1;
   const auto skip = [&](std::uint64_t& value, int bits, std::uint64_t by_distance) {

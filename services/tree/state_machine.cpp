@@ -51,8 +51,16 @@ std::vector<std::string> StateMachine::recovery(const std::vector<services::Reco
   std::vector<std::string> entries;
   // Always write a Skip, even if this member has no tree records. The lost members may have used
   // the tree.
-  const Skip skip{.to_clock = at.log_format >= raft::kZxidsFromClockSince};
-  if (skip.to_clock) entries.push_back(first_entry(at.time_us, at.wall_clock_ms));
+  Skip skip{.to_clock = true};
+  for (const services::Record& record : records) {
+    if (record.key != kTotalsKey) continue;
+    const Totals totals = decode_totals(record.value).value();
+    skip.zxid = std::max(skip.zxid, totals.zxid);
+    skip.next_session = std::max(skip.next_session, totals.next_session);
+  }
+  if (at.log_format >= raft::kZxidsFromClockSince) {
+    entries.push_back(first_entry(at.time_us, at.wall_clock_ms));
+  }
   std::vector<std::string> operations{encode(skip)};
   const auto write = [&] {
     entries.push_back(encode_batch(at.time_us, at.wall_clock_ms, std::exchange(operations, {})));

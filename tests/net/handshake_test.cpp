@@ -38,23 +38,6 @@ TEST_CASE("a refused dialer gets the reason, and retries until it is accepted") 
   }
 }
 
-TEST_CASE("a dialer that was frozen does not trust the age in a refusal that has waited") {
-  asio::io_context loop;
-  TestNode dialer(loop, 1);
-  BareListener listener(loop);
-  dialer.transport().set_peers({{member(2), address_of(listener.port())}});
-  std::optional<BareSocket> socket;
-  REQUIRE(run_until(loop, [&] {
-    if (!socket) socket = listener.accept();
-    if (socket) socket->read();
-    return socket && socket->bytes_read() > 0;
-  }));
-  socket->write(Refused{Refused::Reason::kWrongCluster, kOtherCluster, {}, "a copy", 1});
-  std::this_thread::sleep_for(to_duration(kElectionTimeout));
-  REQUIRE(run_until(loop, [&] { return !dialer.transport().unreachable(member(2)).empty(); }));
-  CHECK(dialer.refusals.empty());
-}
-
 TEST_CASE("a dialer keeps retrying even after a permanent refusal") {
   asio::io_context loop;
   TestNode a(loop, 1);

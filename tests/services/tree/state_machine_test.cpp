@@ -283,6 +283,29 @@ Totals recovered(const std::string& first, std::uint64_t now_ms,
   return nodes.totals();
 }
 
+TEST_CASE("a recovery passes the zxids and session ids of other data, even those of a fast clock") {
+  for (const std::string& first : {first_entry(0, kFoundedMs), encode_batch(0, kFoundedMs, {})}) {
+    for (const std::uint64_t ahead_ms : {0U, 86'400'000U}) {
+      Nodes there;
+      apply_entry(there, first);
+      for (const auto& entry : StateMachine().recovery({}, {0, kFoundedMs + ahead_ms})) {
+        apply_entry(there, entry);
+      }
+      Totals theirs = there.totals();
+      theirs.zxid += 5;
+      theirs.next_session += 5;
+      Nodes here;
+      const std::vector<services::Record> records{{std::string(kTotalsKey), encode(theirs)}};
+      for (const auto& entry :
+           StateMachine().recovery(records, {0, kFoundedMs, raft::kNewestLogFormat})) {
+        apply_entry(here, entry);
+      }
+      CHECK(here.totals().zxid > theirs.zxid);
+      CHECK(here.totals().next_session > theirs.next_session);
+    }
+  }
+}
+
 TEST_CASE("each recovery of the same data passes the zxids and session ids of the one before") {
   const std::string before_1_0 = encode_batch(0, kFoundedMs, {});
   for (const std::string& first : {first_entry(0, kFoundedMs), before_1_0, std::string()}) {
@@ -299,15 +322,16 @@ TEST_CASE("each recovery of the same data passes the zxids and session ids of th
   }
 }
 
-TEST_CASE("a recovery skips a fixed distance if the clock is behind, or the log format is older") {
+TEST_CASE("a recovery skips a fixed distance if the clock is behind, as older entries always do") {
   const std::string first = first_entry(0, kFoundedMs);
-  const Totals old = recovered(first, kFoundedMs + 86'400'000, raft::kOldestWrittenLogFormat);
-  CHECK(old.zxid == ((kFoundedMs / 1'000 >> 12) + 2) << 32);
+  Nodes old;
+  apply_entry(old, first);
+  apply_entry(old, encode_batch(0, kFoundedMs + 86'400'000, {encode(Skip{})}));
+  CHECK(old.totals().zxid == ((kFoundedMs / 1'000 >> 12) + 2) << 32);
   const Totals behind = recovered(first, kFoundedMs - 1);
-  CHECK(behind.zxid == old.zxid);
-  CHECK(behind.next_session == old.next_session);
-  // The last release must be able to read the entry.
-  CHECK(encode(Skip{}).size() == 1);
+  CHECK(behind.zxid == old.totals().zxid);
+  CHECK(behind.next_session == old.totals().next_session);
+  CHECK(encode(Skip{}).size() == 1);  // as release 1.3.0 has written it
 }
 
 TEST_CASE("a recovery ends more sessions than fit into one entry") {
