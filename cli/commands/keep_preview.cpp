@@ -127,7 +127,7 @@ std::string format_note(const net::StatusReply& status) {
 
 std::string keep_preview(const KeepPlan& plan, const KeepCommand& command) {
   std::string text = both_sides(plan) +
-                     "\nkeep lets this cluster go on, and fences the other one for good.\n" +
+                     "\nkeep lets this cluster go on, and fences the other one.\n" +
                      sequence_moves(plan, command);
   if (plan.report.stop() == Stop::kEverything) {
     if (plan.own.uses_locks) text += "Holders lose their locks. Fencing numbers move forward.\n";

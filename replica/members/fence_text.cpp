@@ -51,11 +51,11 @@ std::string describe_fence(std::uint64_t cluster_id, const net::FenceReport& rep
   return fmt::format(
       "fenced: {}, because this cluster has met {}. {} If your applications use this cluster, run "
       "`ticketd keep` here, which stops the other. Otherwise run `ticketd backup FILE`, stop all "
-      "nodes of this cluster, and on each run `ticketd drop` and `ticketd join` to the other",
-      other.stop() == Stop::kSeries ? "the series have stopped, but ids and locks go on"
+      "nodes of this cluster, and on each run `ticketd drop` and `ticketd join {} --id ID`",
+      other.stop() == Stop::kSeries ? "the series have stopped (ids and locks go on)"
                                     : "no numbers are issued",
       describe_other(cluster_id, other),
-      compare_changes(other, report.mark.value_or(fence::Mark{})));
+      compare_changes(other, report.mark.value_or(fence::Mark{})), escaped(other.address));
 }
 
 std::string describe_marks(const OtherCluster& other) {
