@@ -75,10 +75,16 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "The machine's clock differs from the other voters' clocks: set it, and turn on NTP"}
-      - alert: TicketdCopyRunning
-        expr: ticketd_copy_running > 0
+      - alert: TicketdFenced
+        # Also fires if only the series have stopped, while the nodes are ready.
+        expr: max by (job) (ticketd_fenced) > 0
         labels: {severity: critical}
-        annotations: {summary: "A recovered or restored copy of the cluster runs, and may issue the same numbers: compare both, and stop one"}
+        # The message is no label of the alert, because it may name another address at each scrape.
+        annotations: {summary: '{{ with printf "ticketd_fence_info{job=%q}" $labels.job | query }}{{ first . | label "message" }}{{ end }}'}
+      - alert: TicketdCopyRunning
+        expr: max by (job) (ticketd_copy_running) > 0 unless max by (job) (ticketd_fenced) > 0
+        labels: {severity: warning}
+        annotations: {summary: "A fenced copy of the cluster still runs: `ticketd status` says where, and how to remove it"}
       - alert: TicketdRepaired
         expr: increase(ticketd_repairs_total[1d]) > 0
         labels: {severity: warning}

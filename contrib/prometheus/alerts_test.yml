@@ -266,15 +266,27 @@ tests:
       - eval_time: 45m
         alertname: TicketdClockWrong
         exp_alerts: [{exp_labels: {job: t, instance: a, severity: warning}, exp_annotations: {summary: "The machine's clock differs from the other voters' clocks: set it, and turn on NTP"}}]
+  # The cluster meets a copy after 20 minutes, and is kept after 40. The copy stops after an hour.
   - interval: 5m
     input_series:
-      - {series: 'ticketd_copy_running{job="t",instance="a"}', values: '0x3 1x3 0x3'}
+      - {series: 'ticketd_copy_running{job="t",instance="a"}', values: '0x3 1x7 0x3'}
+      - {series: 'ticketd_fenced{job="t",instance="a"}', values: '0x3 1x3 0x7'}
+      - {series: 'ticketd_fenced{job="t",instance="b"}', values: '0x3 1x3 0x7'}
+      - {series: 'ticketd_fence_info{job="other",instance="a",message="not ours"}', values: '1x15'}
+      - {series: 'ticketd_fence_info{job="t",instance="a",message="fenced: run `ticketd keep`"}', values: '_x4 1x3 stale'}
+      - {series: 'ticketd_fence_info{job="t",instance="b",message="fenced: run `ticketd keep`"}', values: '_x4 1x3 stale'}
     alert_rule_test:
+      - {eval_time: 15m, alertname: TicketdFenced, exp_alerts: []}
       - {eval_time: 15m, alertname: TicketdCopyRunning, exp_alerts: []}
-      - eval_time: 25m
+      - eval_time: 20m
+        alertname: TicketdFenced
+        exp_alerts: [{exp_labels: {job: t, severity: critical}, exp_annotations: {summary: "fenced: run `ticketd keep`"}}]
+      - {eval_time: 25m, alertname: TicketdCopyRunning, exp_alerts: []}
+      - {eval_time: 45m, alertname: TicketdFenced, exp_alerts: []}
+      - eval_time: 45m
         alertname: TicketdCopyRunning
-        exp_alerts: [{exp_labels: {job: t, instance: a, severity: critical}, exp_annotations: {summary: "A recovered or restored copy of the cluster runs, and may issue the same numbers: compare both, and stop one"}}]
-      - {eval_time: 45m, alertname: TicketdCopyRunning, exp_alerts: []}
+        exp_alerts: [{exp_labels: {job: t, severity: warning}, exp_annotations: {summary: "A fenced copy of the cluster still runs: `ticketd status` says where, and how to remove it"}}]
+      - {eval_time: 65m, alertname: TicketdCopyRunning, exp_alerts: []}
   # Nodes should verify every hour. Node a last did so after one hour, and restarts after four.
   # Node b has turned verification off.
   - interval: 5m

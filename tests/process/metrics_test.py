@@ -16,7 +16,7 @@ from support.certificates import Certificate
 from support.harness import Cluster, ProcessTest, absent, close_cleanly, main, wait_until
 from support.http_client import Connection, NotConnected, curl, ticket
 from support.isolation import free_port
-from support.node import spawn, ticketd
+from support.node import SERVING, spawn, ticketd
 from support.redis_client import redis_cli
 from support.tiers import tier
 
@@ -92,7 +92,14 @@ class Metrics(ProcessTest):
 
     def test_the_documentation_lists_exactly_the_exported_metrics(self):
         wait_until(lambda: "ticketd_peer_distance_seconds" in page(self.leader), "a measurement")
-        self.assertEqual(documented(), families(page(self.leader)))
+        fenced = self.new_cluster(1)[1]
+        fenced.stop()
+        fenced.join(self.leader, wait=False).wait_line(SERVING)
+        fenced.wait_line("fenced: ")
+        # Only a fenced node has the second of these two.
+        of_fence = re.compile(r"(?:(?:# \w+ )?ticketd_fence(?:d|_info)\b.*\n)+")
+        text = of_fence.sub(lambda _: of_fence.search(page(fenced))[0], page(self.leader))
+        self.assertEqual(documented(), families(text))
 
     def test_the_ten_metrics_to_watch_exist_and_have_alerts(self):
         marked = {markdown.names(row[0])[0]
