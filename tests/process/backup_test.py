@@ -33,9 +33,7 @@ def numbers(text):
 class Backups(ProcessTest):
     def restore(self, cluster, backup, *options):
         """Restores the backup into a new node, which is not started yet."""
-        # Raise the request timeout, because a restored node delays its first requests by 4 s. A
-        # request that timed out while committing would be retried, which skips a number.
-        node = cluster.add(len(cluster.nodes) + 1, "--request_timeout", 15000, zookeeper=True)
+        node = cluster.add(len(cluster.nodes) + 1, zookeeper=True)
         answer = ticketd(*node.command_line("restore", backup, "--id", node.id, "--yes", *options))
         return node, answer
 
@@ -104,7 +102,7 @@ class Backups(ProcessTest):
         refused = self.restore(cluster, backup, "--forward", 1000)[1]
         self.assert_exit(1, refused, "node 1 of cluster .* answers at .*ticketd recover")
 
-    def test_a_restored_node_issues_no_numbers_while_the_original_node_is_running(self):
+    def test_a_restored_node_fences_the_original_node_when_that_starts_again(self):
         cluster = self.new_cluster(1)
         old, backup = cluster[1], cluster.directory / "backup"
         self.assertEqual(1, ticket(old))
@@ -113,13 +111,11 @@ class Backups(ProcessTest):
         node, restored = self.restore(cluster, backup, "--forward", 1000)
         self.assert_exit(0, restored)
         node.rejoin()
-        node.wait_line("this node looks for members of the old cluster")
         self.assertEqual(1002, ticket(node))
-        old.rejoin()
-        node.wait_line(f"issuing no numbers: .* stop node 1 at {old.peer}")
-        self.assertEqual(503, curl(node.url, "-X", "POST").status)
-        self.assertEqual(2, ticket(old))
-        self.assertIn(f"stop node 1 at {old.peer}", node.ticketd("status", "--check").out)
+        old.rejoin().wait_line(f"fenced: .* restored cluster .* at {node.peer}")
+        self.assertEqual(503, curl(old.url, "-X", "POST").status)
+        self.assertEqual(1003, ticket(node))
+        self.assertIn(f"copy of this cluster runs at {old.peer}", node.ticketd("status").out)
 
     @unittest.skipIf(NO_NAMESPACES, NO_NAMESPACES)
     def test_an_interrupted_restore_must_be_repeated_before_the_node_starts(self):

@@ -3,13 +3,13 @@
 
 `ticketd recover` and `ticketd restore` make each sequence skip --forward numbers. They must count
 from the newest data that they can find: in directories, in backups and at running members. If a
-member of the old cluster comes back, it must be fenced, or the new cluster must pause. See
-docs/recovery.md.
+member of the old cluster comes back, it must be fenced. See docs/recovery.md.
 
 The first three classes have fixed scenarios. RandomHistory runs disasters in random order: extend
 it with a `step_` method, or with a `resume_` method in support/series_application.py."""
 
 import itertools
+import re
 import shutil
 
 from support import isolation
@@ -33,8 +33,7 @@ def contents(directory):
 
 class DisasterTest(ProcessTest):
     def setUp(self):
-        # A recovered node delays its first requests by 4 s, which must not use up their time.
-        self.cluster = self.new_cluster(1, "--request-timeout", "15s", "--db-size", 10)
+        self.cluster = self.new_cluster(1, "--db-size", 10)
         self.first = self.cluster[1]
         self.backups = self.cluster.directory / "backups"
         self.backups.mkdir()
@@ -162,7 +161,7 @@ class NewerDataThanTheBackup(DisasterTest):
         self.assert_exit(0, restored, "may repeat numbers:\n +invoices  1001 -> 7\n")
         self.assertEqual(8, self.take(node.rejoin()))
 
-    def test_a_restored_cluster_pauses_for_an_old_member_that_was_recovered_more_often(self):
+    def test_a_restored_cluster_is_fenced_by_an_old_member_that_was_recovered_more_often(self):
         self.first.stop()
         self.assert_exit(0, self.recover(self.first))
         node = self.new_node()
@@ -171,9 +170,10 @@ class NewerDataThanTheBackup(DisasterTest):
         self.assert_exit(0, self.restore(node, self.old_backup), NO_NEWER_DATA)
         node.rejoin()
         self.first.rejoin()
-        node.wait_line(f"{OTHER_CLUSTER}.* stop node 1 at {self.first.peer}.*may have higher")
-        for path in ("seq/invoices", "lock/job?owner=ann"):
-            self.assertEqual(503, curl("-X", "POST", node.url + path).status)
+        for one, other in itertools.permutations((node, self.first)):
+            one.wait_line(f"fenced: no numbers are issued.* at {other.peer}")
+            for path in ("seq/invoices", "lock/job?owner=ann"):
+                self.assertEqual(503, curl("-X", "POST", one.url + path).status)
 
 
 class SurvivingMembers(DisasterTest):
@@ -368,20 +368,20 @@ class RandomHistory(DisasterTest):
         if not free:
             return False
         old = self.random.choice(free).rejoin()
-        wait_until(lambda: old.logged("fenced: ") or
-                   OTHER_CLUSTER in self.current[0].ticketd("status", "--check").out,
-                   "a fence or a pause")
-        if old.logged("fenced: "):
-            self.assertEqual(503, curl("-X", "POST", f"{old.url}seq/any").status)
-            self.take(self.current[0], "any")
-            old.kill()
-            return True
-        for node in self.current:
-            wait_until(lambda node=node: OTHER_CLUSTER in node.ticketd("status", "--check").out,
-                       f"node {node.id} to report the old member")
-        self.current[0].wait_line(f"stop node {old.id} at {old.peer}, and run `ticketd drop`")
-        self.assertEqual(503, curl("-X", "POST", f"{self.current[0].url}seq/any").status)
+        old.wait_line("fenced: no numbers are issued")
+        self.assertEqual(503, curl("-X", "POST", f"{old.url}seq/any").status)
+        first = self.current[0]
+        verdict = f"(fenced: )|a fenced copy of this cluster runs at {old.peer}"
+        found = wait_until(lambda: re.search(verdict, first.ticketd("status", "--check").out),
+                           "the new cluster to meet the old member")
         old.kill()
+        if found[1]:  # the old member has changes that this cluster lacks
+            for node in self.current:
+                wait_until(lambda node=node: "fenced: " in node.ticketd("status", "--check").out,
+                           f"the fence of node {node.id}")
+                self.assertEqual(503, curl("-X", "POST", f"{node.url}seq/any").status)
+            self.assert_exit(0, first.ticketd("keep", "--yes", "--forward", 0))
+        self.take(first, "any")
         return True
 
 

@@ -217,8 +217,7 @@ class OwnCluster(LockTest):
             self.assertGreater(later, number)
             self.name = name
             node.stop()
-            # A restored node delays its first requests by 4 s, which must not use up their time.
-            node = cluster.add(node.id + 1, "--request-timeout", "15s")
+            node = cluster.add(node.id + 1)
             self.assert_exit(0, ticketd(*node.command_line("restore", backup, "--id", node.id,
                                                            "--forward", 0, "--yes")))
             node.rejoin()
@@ -241,11 +240,10 @@ class OwnCluster(LockTest):
         backup = cluster.directory / "backup"
         self.assert_exit(0, cluster[1].ticketd("backup", backup))
         cluster[1].stop()
-        node = cluster.add(2, "--request-timeout", "15s", redis=True)
+        node = cluster.add(2, redis=True)
         self.assert_exit(0, ticketd(*node.command_line("restore", backup, "--id", node.id,
                                                        "--forward", 0, "--yes")))
         node.rejoin()
-        # The node delays its first changes for 4 s, which a script should not have to wait for.
         self.assertEqual(200, curl("-d", "", node.url).status)
 
         def agreed_number():

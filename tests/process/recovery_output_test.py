@@ -23,8 +23,7 @@ class RecoveryOutput(SeriesTest):
         self.node, self.backup = cluster[1], cluster.directory / "backup"
 
     def back_up_and_stop(self):
-        # A restored node delays its first requests by 4 s.
-        answer = self.node.ticketd("backup", self.backup, "--request-timeout", "30s")
+        answer = self.node.ticketd("backup", self.backup)
         self.node.stop()
         return self.assert_exit(0, answer).out
 

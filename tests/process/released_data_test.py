@@ -29,9 +29,9 @@ class DataTest(ProcessTest):
         contents["next"] += 1
         self.assertEqual(contents, release_data.read(leader, contents))
 
-    def assert_all_features(self, node):
+    def assert_all_features(self, node, log_format=releases.LAST_FORMAT):
         """Uses features of each later log format, without `ticketd upgrade`."""
-        self.assertEqual(releases.LAST_FORMAT, node.status()["log_format"])
+        self.assertEqual(log_format, node.status()["log_format"])
         self.assertRegex(put(node, "new"), "^200 ")
         self.assertEqual('200 {"numbers":["1","2"]}', post_batch(node, "new"))
         self.assert_exit(0, node.ticketd("series", "close", "new", "--last", 2, "--yes"))
@@ -42,7 +42,7 @@ class DataTest(ProcessTest):
 class SingleNodes(DataTest):
     def test_a_node_that_was_stopped_killed_or_recovered_has_all_its_data(self):
         for name in releases.NAMES:
-            cluster = self.new_cluster(0, "--request-timeout", "15s")
+            cluster = self.new_cluster()
             recorded = releases.unpack(name, "data", cluster.directory)
             for directory, contents in recorded.items():
                 with self.subTest(release=name, node=directory):
@@ -177,9 +177,9 @@ class Disasters(DataTest):
         """Makes a new cluster for each pair of a release and a command, from its backup or from a
         node that has applied nothing. Returns pairs of the new node and the recorded contents."""
         started = []
-        # Each command and each node looks for old members for seconds, so they all do that at once.
+        # Each command looks for old members for seconds, so they all do that at once.
         for name, command in commands:
-            cluster = self.new_cluster(0, "--request-timeout", "15s")
+            cluster = self.new_cluster()
             expected = releases.unpack(name, "cluster", cluster.directory)
             for other in ("node1", "node3"):
                 shutil.rmtree(cluster.directory / other)
@@ -205,7 +205,7 @@ class Disasters(DataTest):
             with release_data.zookeeper(node) as client:
                 tree = release_data.read_tree(client, release_data.LASTING_PATHS)
             self.assertEqual({path: expected["tree"][path] for path in tree}, tree)
-        self.assert_all_features(node)
+        self.assert_all_features(node, releases.NEWEST_FORMAT)
 
     def check_each(self, names, command):
         started = self.start((name, (*command, "--forward", FORWARD)) for name in names)

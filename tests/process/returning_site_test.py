@@ -1,316 +1,404 @@
 #!/usr/bin/python3
-"""A site that a recovery has replaced stays out, and no mistake stops a cluster that is in service.
+"""A cluster is fenced once it has met another that has changes which no operator has accepted.
 
-Three voters share a site, and a learner is far away. See "A site that returns" in docs/recovery.md.
-tests/replica/fence_test.cpp has the cases that depend on time."""
+Each row of the table in "Two clusters with the same data" in docs/recovery.md has a case here or in
+keep_test.py. In all of them, the application checks that it gets no number twice."""
 
 import contextlib
+import json
+import shutil
+import socket
+import ssl
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-import releases
 from support import isolation, zookeeper_wire
-from support.certificates import Authority
+from support.certificates import Authority, Certificate
 from support.cut_links import ports_of
-from support.harness import TIMING, ProcessTest, main, seeded_uuid, wait_until
-from support.http_client import Connection, NoAnswer, NotConnected, curl, ticket
+from support.faulty_proxy import read_frame
+from support.harness import SLOWDOWN, TIMING, main, wait_until
+from support.http_client import curl
 from support.load import Repeat
 from support.node import ticketd
 from support.slow_link import DistantLink
-from support.suggested_commands import follow
+from support.suggested_commands import follow, follow_to_start
 from support.tiers import tier
+from support.two_clusters import EVERYTHING, SERIES, TwoClustersTest, metric
+from support.users import Users
 
 CREATE = 1  # in ZooKeeper's protocol
 FAR_HOST = "127.0.0.2"
-FENCED = f"fenced: this cluster was replaced .* at {FAR_HOST}:.*"
-PAUSED = "issuing no numbers: another cluster with the same data"
-COPY_RUNS = f"warning: a copy of this cluster runs at {FAR_HOST}:"
-REJECTED = "member 4 rejects this node: .* with the same data"
+# After this long without a leader, a node looks for other clusters again before it serves.
+OUTAGE_S = 9
 
 
 class LinkToTheFarSite(DistantLink):
     # If this is a node, all other callers hear nothing.
     only_caller = None
-    # How many of the next connections are closed at once.
-    closes = 0
 
     def finish_request(self, request, client_address):
         caller = self.only_caller
         with contextlib.suppress(OSError):
-            if self.closes > 0:
-                self.closes -= 1
-            elif not caller or caller.running and client_address[1] in ports_of(caller.process.pid):
+            if not caller or caller.running and client_address[1] in ports_of(caller.process.pid):
                 super().finish_request(request, client_address)
             else:
                 while request.recv(4096):
                     pass
 
 
-def statuses(node):
-    """Asks for a number of a sequence, a number of a series, and a lock."""
-    name = seeded_uuid()
-    with Connection(node.http_endpoint, 30) as connection:
-        return connection.statuses(["POST /seq/ids", f"PUT /series/bills/refs/{name}",
-                                    f"POST /lock/{name}?owner=ann"])
-
-
-class ReturningSite(ProcessTest):
-    def setUp(self):
-        # A recovered node delays its first requests by 4 s, which must not use up their time.
-        self.cluster = self.new_cluster(0, "--request-timeout", "15s", "--db-size", 10,
-                                        "--election-timeout", 1000)
-        self.old = [self.cluster.add(node_id, zookeeper=True) for node_id in (1, 2, 3)]
-        self.far_port = isolation.free_port()
-        site = self.cluster.directory / "far" / "away"  # `recover` must not find the others' data
-        site.mkdir(parents=True)
-        self.far = self.cluster.add(4, "--advertise-peer", f"{FAR_HOST}:{self.far_port}",
-                                    zookeeper=True, directory=site / "learner")
-        self.link = self.new_link()
-        self.backup = self.cluster.directory / "backup"
-
-    def new_link(self):
-        return self.enterContext(
-            LinkToTheFarSite((FAR_HOST, self.far_port), ("127.0.0.1", self.far.raft_port), 0))
-
-    def certificate(self, name):
-        authority = Authority(self.cluster.directory, name)
-        file, key = authority.issue("node", names=f"subjectAltName=IP:127.0.0.1,IP:{FAR_HOST}")
-        return ["--peer-cert", file, "--peer-key", key, "--peer-ca", authority.file]
-
-    def serve(self, security=()):
-        for node in (*self.old, self.far):
-            node.security = list(security)
-        first = self.old[0].start()
-        for node in self.old[1:]:
-            node.join(first)
-        self.far.join(first, "--learner")
-        self.assert_exit(0, first.ticketd("series", "create", "bills"))
-        wait_until(lambda: statuses(first) == {200}, "numbers")
-        self.assert_exit(0, first.ticketd("backup", self.backup))
-        self.assertEqual(200, curl("-d", "", f"{first.url}lock/job?owner=ann&ttl_ms=2000").status)
-        self.cluster.wait_equal()
-
-    def serve_and_lose_power(self, security=()):
-        self.serve(security)
-        self.cluster.kill(*self.old, self.far)
-
-    def boot(self, *options):
-        """Starts the old site, after a power cut if it runs."""
-        self.cluster.kill(*self.old)
-        for node in self.old:
-            node.rejoin(*options)
-
-    def recover(self, node):
-        self.assert_exit(0, ticketd(*node.command_line("recover", "--yes", "--forward", 1000)))
-        return node
-
-    def restore(self, node):
-        self.link.__exit__()  # nothing may listen at the address of an old member
-        self.assert_exit(0, ticketd(*node.command_line("restore", self.backup, "--id", node.id,
-                                                       "--yes", "--forward", 1000)))
-        self.link = self.new_link()
-        return node
-
+class ReturningSite(TwoClustersTest):
     def boot_and_stay_out(self):
         """Clients keep asking from before the start until each node has refused them."""
         seen = {node: set() for node in self.old}
 
         def ask(node):
-            with contextlib.suppress(NotConnected, NoAnswer):
-                seen[node] |= statuses(node)
-        with contextlib.ExitStack() as clients:
+            seen[node] |= {self.ask(node, service) for service in EVERYTHING} - {None}
+        if self.old[0].running:
             self.cluster.kill(*self.old)
+        with contextlib.ExitStack() as clients:
             for node in self.old:
                 clients.enter_context(Repeat(lambda node=node: ask(node)))
             self.boot()
-            self.wait_for_an_old_leader()
-            for node in self.old:
-                node.wait_line(FENCED)
-                wait_until(lambda node=node: seen[node], "an answer")
-        self.assertEqual([{503}] * 3, list(seen.values()))
+            wait_until(lambda: self.old[0].ticketd("get").code == 0, "a leader at the old site")
+            self.assert_stopped(EVERYTHING, *self.old)
+            wait_until(lambda: all(seen.values()), "an answer of each node")
+        self.assertEqual([{"fenced"}] * 3, list(seen.values()))
 
-    def wait_for_an_old_leader(self):
-        wait_until(lambda: self.old[0].ticketd("get").code == 0, "a leader at the old site")
-
-    def assert_old_site_serves(self):
-        for node in self.old:
-            wait_until(lambda node=node: statuses(node) == {200}, f"numbers from node {node.id}")
-
-    def assert_pauses(self, node):
-        node.wait_line(PAUSED)
-        self.assertEqual({503}, statuses(node))
-
-    def test_a_replaced_site_stays_out_and_the_new_one_never_pauses(self):
-        self.serve_and_lose_power(self.certificate("ours"))
-        ticket(self.recover(self.far).rejoin())
-        self.link.round_trip_s = 0.3 if TIMING else 0
-        self.link.only_caller = self.old[1]  # it completes the majority
+    def test_a_site_with_nothing_new_stops_only_itself_even_after_power_cuts(self):
+        self.serve()
+        # The old site frees this lock when it returns, which is no change.
+        taken = curl("-d", "", f"{self.old[0].url}lock/job?owner=ann&ttl_ms=1000")
+        self.assertEqual(200, taken.status)
+        self.cluster.wait_equal()
+        self.replace_site(forward=1000)
         self.boot_and_stay_out()
-        self.link.only_caller, self.link.closes = None, 2
-        for node in self.old:
-            node.wait_line(REJECTED)
-            self.assertRegex(self.assert_exit(1, node.ticketd("status", "--check")).out, FENCED)
-            self.assertRegex(node.ticketd("status").out, FENCED)
-            for response in (curl(f"{node.url}readyz"), curl("-d", "", f"{node.url}seq/ids")):
-                self.assertEqual(503, response.status)
-                self.assertRegex(response.text, FENCED)
-            with self.assertRaises(zookeeper_wire.Closed):
-                zookeeper_wire.Client((node.host, node.zookeeper_port))
-            self.assertRegex(self.assert_exit(0, node.ticketd("export")).out, r"ids\t\d")
-        ticket(self.far)
-        self.assertIsNone(self.far.logged(PAUSED))
-
+        self.wait_for_a_fenced_copy(self.far)
+        self.assert_serves(self.far)
+        self.assertEqual(["1"], metric(self.far, "ticketd_copy_running"))
+        self.assertEqual(["0"], metric(self.far, "ticketd_fenced"))
+        self.assertEqual([], metric(self.far, "ticketd_fence_info"))
         with self.noting("the new site is down"):
-            self.cluster.kill(self.far)
+            self.far.kill()
             self.boot_and_stay_out()
+        with self.noting("one old node starts alone"):
             self.cluster.kill(*self.old)
-            self.assertRegex(self.old[0].rejoin().ticketd("status", "--check").out, FENCED)
+            self.assertIn("fenced: no numbers", self.check(self.old[0].rejoin()).out)
         with self.noting("a second recovery, beside fenced nodes"):
-            self.recover(self.far).rejoin()
+            self.resume(self.recover(self.far).rejoin())
             self.boot_and_stay_out()
-            ticket(self.far)
-            self.assertIsNone(self.far.logged(PAUSED))
+            self.assert_serves(self.far)
+        self.assert_never_fenced(self.far)
 
-    def test_a_restore_fences_too_and_there_are_ways_back(self):
-        self.serve_and_lose_power()
-        self.far.directory = self.far.directory.with_name("restored")
-        ticket(self.restore(self.far).rejoin())
-        self.far.stop()
-        self.far.rejoin()
-        self.boot_and_stay_out()
-        first, second, _ = self.old
-        message = first.wait_line(FENCED)[0]
-        self.assert_exit(0, follow(message, "backup", first, FILE=self.backup.with_name("last")))
-
-        with self.noting("the fence is removed"):
-            self.cluster.kill(*self.old)
-            self.far.pause()  # it accepts connections, and stays silent
-            for node in self.old:
-                (node.directory / "fence").unlink()
-            self.boot()
-            self.assert_old_site_serves()
-        with self.noting("the link returns after the site"):
-            session = zookeeper_wire.Client((first.host, first.zookeeper_port))
-            self.addCleanup(session.close)
-            session.ask(CREATE, zookeeper_wire.create("/before"))
-            self.assertEqual(0, session.reply().error)
-            self.far.resume()
-            for node in self.old:
-                node.wait_line(FENCED)
-            wait_until(lambda: any(node.logged("before it was fenced") for node in self.old),
-                       "a warning of numbers that were issued twice")
-            session.socket.settimeout(1)
-            with self.assertRaises((zookeeper_wire.Closed, TimeoutError)):
-                session.ask(CREATE, zookeeper_wire.create("/after"))
-                session.reply()
-            ticket(self.far)
-        with self.noting("an old node joins the new cluster"):
-            for node in self.old:
-                node.stop()
-            self.assert_exit(0, follow(message, "drop", second))
-            highest = ticket(second.join(self.far))
-        with self.noting("the new cluster is lost, and an old node is recovered"):
-            self.cluster.wait_equal()
-            self.cluster.kill(self.far, second)
-            self.assertGreater(ticket(self.recover(first).rejoin()), highest)
-
-    def test_mistakes_and_strangers_do_not_stop_the_old_site(self):
-        ours, foreign = self.certificate("ours"), self.certificate("foreign")
-        self.serve_and_lose_power(ours)
-        rehearsal = self.restore(self.cluster.add(5)).rejoin()
-        self.recover(self.far).rejoin()
-        with self.noting("a rehearsal elsewhere has served, and the recovered node has not"):
-            ticket(rehearsal)
-            # The recovered node writes entries of its own, to free this lock.
-            wait_until(lambda: curl(f"{self.far.url}lock/job").status == 404, "a free lock")
-            rehearsal.stop()
-            rehearsal.security = ours
-            rehearsal.rejoin()
-            self.boot()
-            self.assert_old_site_serves()
-            self.assert_pauses(rehearsal)
-            self.assert_pauses(self.far)
-            rehearsal.stop()
-        with self.noting("the recovered node serves beside the running majority"):
-            for security in (foreign, ours):
-                self.far.stop()
-                self.far.security = security
-                self.far.rejoin()
-                if security is foreign:
-                    ticket(self.far)
-            for node in self.old:
-                node.wait_line("has served clients.* in service throughout")
-            self.assert_pauses(self.far)
-            self.old[0].stop()
-            self.old[0].rejoin().wait_line(REJECTED)
-            wait_until(lambda: curl(f"{self.old[0].url}readyz").status == 200, "a ready node")
-            self.assert_old_site_serves()
-            for node in self.old:
-                node.stop()
-                (node.directory / "fence").unlink()  # it says that this site has prevailed
-        with self.noting("its host is not allowed"):
-            self.boot("--peer-names", "127.0.0.1")
-            self.old[0].wait_line(REJECTED)
-            self.assert_old_site_serves()
-        for security in (foreign, []):
-            with self.noting(f"it has other credentials: {security}"):
-                self.far.stop()
-                self.far.security = security
-                self.far.rejoin()
-                self.boot()
-                self.assert_old_site_serves()
-
-    @tier("gate")
-    def test_a_forgotten_rehearsal_is_reported_and_does_not_fence_after_a_restart(self):
-        self.serve_and_lose_power()
+    @tier("long")
+    def test_a_site_that_boots_before_the_recovered_node_starts_is_fenced(self):
+        self.serve()
+        self.lose_site()
         self.recover(self.far)
         self.boot()
-        self.assert_old_site_serves()
-        self.far.security = self.certificate("cut-off")
-        ticket(self.far.rejoin())
-        self.far.stop()
-        self.far.security = []
+        wait_until(lambda: curl(f"{self.old[0].url}readyz").status == 200, "a ready old site")
         self.far.rejoin()
-        for node in self.old:
-            node.wait_line("in service throughout")
+        self.assert_stopped(EVERYTHING, *self.old)
+        self.assert_serves(self.resume(self.far))
+        self.assert_never_fenced(self.far)
+
+    def test_a_restore_at_a_new_address_fences_the_site_and_its_machines_can_join(self):
+        self.serve()
+        self.lose_site()
+        restored = self.resume(self.restore(self.machine()).rejoin())
+        self.assert_serves(restored)
+        self.boot()
+        self.assert_stopped(EVERYTHING, *self.old)
+        message = self.check(self.old[0]).out
+        self.assert_exit(0, follow(message, "backup", self.old[0], FILE=f"{self.backup}.last"))
         for node in self.old:
             node.stop()
-        self.boot()
-        self.assert_old_site_serves()
-        wait_until(lambda: self.far.ticketd("next").code != 0, "a pause of the copy")
-        first = self.old[0]
-        first.wait_line(REJECTED)
-        self.assertIn(COPY_RUNS, first.ticketd("status", "--check").out)
-        self.assertIn("\nticketd_copy_running 1\n", curl(f"{first.url}metrics").text)
-        self.far.stop()
-        wait_until(lambda: COPY_RUNS not in first.ticketd("status").out, "the end of the warning")
-        self.assertIn("\nticketd_copy_running 0\n", curl(f"{first.url}metrics").text)
+        for node in self.old:
+            self.assert_exit(0, follow(message, "drop", node))
+            follow_to_start(message, "join", node, ID=node.id)
+            self.assert_serves(node)
+        self.assert_never_fenced(restored)
 
-    def test_a_site_that_was_frozen_answers_no_waiting_request_with_a_number(self):
+    @tier("long")
+    def test_a_frozen_site_answers_no_waiting_request_with_a_number(self):
         self.serve()
         for node in reversed(self.old):
             node.pause()
             time.sleep(0.3)  # the reports of the others wait in its sockets
+        outage_ends = time.monotonic() + OUTAGE_S * SLOWDOWN
         self.far.stop()
-        ticket(self.recover(self.far).rejoin())
-        time.sleep(2)  # a shorter outage would not end the service
-        with ThreadPoolExecutor() as clients:
-            answers = clients.map(statuses, self.old)
+        self.assert_serves(self.resume(self.recover(self.far).rejoin()))
+        time.sleep(max(0, outage_ends - time.monotonic()))
+        with ThreadPoolExecutor(9) as clients:
+            answers = [clients.submit(self.ask, node, service)
+                       for node in self.old for service in EVERYTHING]
             for node in self.old:
                 node.resume()
-            self.assertNotIn(200, set().union(*answers))
-        for node in self.old:
-            node.wait_line(FENCED)
-        wait_until(lambda: self.far.ticketd("next").code == 0, "a number from the new site")
+            self.assertNotIn("served", [each.result() for each in answers])
+        self.assert_stopped(EVERYTHING, *self.old)
+        self.assert_serves(self.far)
+        self.assert_never_fenced(self.far)
 
-    def test_a_fence_of_the_first_release_with_fences_outlasts_an_upgrade(self):
-        cluster = self.new_cluster()
-        releases.unpack("5f65cde", "fenced", cluster.directory)
-        node = cluster.add(1, directory=cluster.directory / "replaced")
-        for _ in range(2):
-            node.rejoin().wait_line("fenced: this cluster was replaced")
-            self.assertEqual({503}, statuses(node))
-            self.assertEqual(0, node.stop())
+    @tier("long")
+    def test_a_slow_link_from_one_old_node_is_enough(self):
+        port = isolation.free_port()
+        self.far.options += ["--advertise-peer", f"{FAR_HOST}:{port}"]
+        link = self.enterContext(
+            LinkToTheFarSite((FAR_HOST, port), ("127.0.0.1", self.far.raft_port), 0))
+        self.serve()
+        self.replace_site()
+        link.round_trip_s = 0.3 if TIMING else 0
+        link.only_caller = self.old[1]  # it completes the majority
+        self.boot_and_stay_out()
+        self.assertIn(f" at {FAR_HOST}:{port}", self.check(self.old[2]).out)
+        self.assert_serves(self.far)
+
+    def test_lost_changes_stop_only_the_series_after_a_jump_to_the_clock(self):
+        self.serve()
+        self.replace_site(with_changes=True)
+        with Repeat(lambda: (self.take(self.far), self.take(self.far, "locks"))) as client:
+            self.boot()
+            self.assert_stopped(EVERYTHING, *self.old)
+            self.far.wait_line("fenced: the series")
+        self.assertEqual([], client.failures)
+        self.assert_stopped(SERIES, self.far)
+        self.cluster.kill()
+        self.assert_stopped(SERIES, self.far.rejoin())
+
+    def test_lost_changes_stop_both_clusters_after_a_floor(self):
+        self.serve()
+        self.lose_site(with_changes=True)
+        self.take(self.recover(self.far, floor="ids\t50\n").rejoin())
+        self.boot()
+        self.assert_stopped(EVERYTHING, *self.old, self.far)
+
+    @tier("long")
+    def test_lost_changes_stop_both_clusters_after_another_distance(self):
+        self.serve()
+        self.replace_site(forward=1000, with_changes=True)
+        self.boot()
+        self.assert_stopped(EVERYTHING, *self.old, self.far)
+
+    def test_two_copies_of_one_cluster_fence_each_other(self):
+        self.serve()
+        self.lose_site()
+        restored = self.restore(self.machine())
+        self.recover(self.far).rejoin()
+        self.assert_stopped(EVERYTHING, restored.rejoin(), self.far)
+        self.boot()
+        self.assert_stopped(EVERYTHING, *self.old)
+
+
+class Mistakes(TwoClustersTest):
+    def forget_a_recovery(self, forward="clock"):
+        """Recovers the third voter, and goes on with the other two. Returns the stopped copy."""
+        self.serve()
+        self.lose_site()
+        copy = self.recover(self.old.pop(), forward)
+        self.boot()
+        self.assert_serves(*self.old)
+        return copy
+
+    def test_a_forgotten_recovery_fences_production_even_if_it_is_deleted_later(self):
+        copy = self.forget_a_recovery().rejoin()
+        self.assert_stopped(EVERYTHING, *self.old)
+        self.assert_stopped(SERIES, copy)
+        copy.stop()
+        shutil.rmtree(copy.directory)
+        self.boot()
+        self.assert_stopped(EVERYTHING, *self.old)
+
+    @tier("long")
+    def test_a_copy_that_is_deleted_before_any_contact_stops_nothing(self):
+        copy = self.forget_a_recovery()
+        self.assert_exit(0, ticketd("drop", "--yes", "--path", copy.directory))
+        self.assert_serves(copy.join(self.old[0], "--replace"), *self.old)
+        self.assert_never_fenced(copy, *self.old)
+
+    @tier("long")
+    def test_a_single_fenced_member_fences_the_majority_to_which_it_returns(self):
+        self.serve()
+        self.lose_site()
+        single, *majority = self.old
+        self.recover(self.far).rejoin()
+        single.rejoin().wait_line("fenced: ")
+        single.stop()
+        self.far.stop()
+        self.boot(majority)
+        self.assert_serves(*majority)
+        self.assert_stopped(EVERYTHING, single.rejoin(), *majority)
+
+    def unrelated_nodes(self):
+        nodes = [node.start() for node in self.old[:2]]
+        for node in nodes:
+            self.assert_exit(0, node.ticketd("series", "create", "bills"))
+        return nodes
+
+    def test_unrelated_nodes_that_get_one_list_are_both_fenced(self):
+        nodes = self.unrelated_nodes()
+        for node in nodes:
+            node.stop()
+            node.options += ["--cluster", ",".join(each.peer for each in self.old)]
+        self.boot(nodes)
+        self.assert_stopped(EVERYTHING, *nodes)
+        self.assertIn(f"an unrelated cluster at {nodes[1].peer}", self.check(nodes[0]).out)
+
+    def test_a_node_that_joins_with_the_data_of_another_cluster_stops_only_itself(self):
+        production, newcomer = self.unrelated_nodes()
+        newcomer.stop()
+        self.assert_stopped(EVERYTHING, newcomer.join(production, wait=False))
+        self.assert_serves(production)
+        self.assert_never_fenced(production)
+
+
+class Strangers(TwoClustersTest):
+    """The learner has been recovered, so it would fence the old site if it were a member."""
+
+    def key(self, name):
+        return ["--cluster-key", self.file(name, ticketd("key").out)]
+
+    def certificate(self, name):
+        authority = Authority(self.cluster.directory, name)
+        file, key = authority.issue("node", names="subjectAltName=IP:127.0.0.1")
+        return ["--peer-cert", file, "--peer-key", key, "--peer-ca", authority.file]
+
+    def assert_only_members_fence(self, ours, *others):
+        for node in (*self.old, self.far):
+            node.security = ours
+        self.serve()
+        self.lose_site()
+        self.recover(self.far)
+        for security in others:
+            with self.noting(f"the copy has {security}"):
+                self.far.security = security
+                self.take(self.far.rejoin())  # by now, it has tried each old address
+                self.boot()
+                self.assert_serves(*self.old)
+                self.far.stop()
+        self.assert_never_fenced(*self.old, self.far)
+        self.far.security = ours
+        self.far.rejoin()
+        self.assert_stopped(EVERYTHING, *self.old)
+
+    def test_a_copy_with_another_key_or_without_one_fences_nothing(self):
+        self.assert_only_members_fence(self.key("ours"), self.key("other"), [])
+
+    @tier("long")
+    def test_a_copy_with_a_foreign_certificate_or_without_one_fences_nothing(self):
+        self.assert_only_members_fence(self.certificate("ours"), self.certificate("other"), [])
+
+    @tier("long")
+    def test_a_copy_on_a_host_that_is_not_allowed_fences_nothing(self):
+        authority = Authority(self.cluster.directory, "ours")
+        self.far.host = FAR_HOST
+        file, key = authority.issue("node", names=f"subjectAltName=IP:127.0.0.1,IP:{FAR_HOST}")
+        for node in (*self.old, self.far):
+            node.security = ["--peer-cert", file, "--peer-key", key, "--peer-ca", authority.file]
+        self.serve()
+        self.lose_site()
+        self.recover(self.far).rejoin()
+        for node in self.old:
+            node.rejoin("--peer-names", "127.0.0.1")
+        for node in self.old:
+            node.wait_line("member 4 rejects this node: .* with the same data")
+        self.assert_serves(*self.old)
+        self.assert_never_fenced(*self.old)
+
+    def test_the_connection_of_a_client_cannot_carry_the_probe_of_a_copy(self):
+        self.old = self.old[:1]
+        node, = self.old
+        self.serve()
+        self.lose_site()
+        self.recover(self.far)
+        with socket.create_server(("127.0.0.1", node.raft_port)) as in_its_place:
+            in_its_place.settimeout(20 * SLOWDOWN)
+            self.far.rejoin()
+            with in_its_place.accept()[0] as connection:
+                probe = read_frame(connection)
+        self.far.stop()
+
+        certificate = Certificate(self.cluster.directory, "shop")
+        users = Users(self.cluster.directory / "access", web="take")
+        users.write(everybody="take lock", web="take")
+        node.security = self.key("ours")
+        node.rejoin("--access", users.file, "--tls-cert", certificate.file, "--tls-key",
+                    certificate.key)
+        tls = ssl.create_default_context(cafile=certificate.file)
+        tls.set_alpn_protocols(["ticketd-caller"])  # as a command with a token does
+        with socket.create_connection(("127.0.0.1", node.raft_port), 20 * SLOWDOWN) as plain, \
+                tls.wrap_socket(plain, server_hostname="127.0.0.1") as as_client:
+            as_client.sendall(probe)
+            self.assertIn(b"only members may", as_client.recv(4096))
+        self.assert_exit(0, node.ticketd("next", "other"))
+        self.assert_never_fenced(node)
+
+        with self.noting("where everybody is a member, the same bytes fence the node"):
+            node.stop()
+            node.security = []
+            with socket.create_connection(("127.0.0.1", node.rejoin().raft_port)) as plain:
+                plain.sendall(probe)
+                self.assert_stopped(EVERYTHING, node)
+
+
+class Views(TwoClustersTest):
+    def assert_explains(self, node, message, is_ready):
+        message += (r".* If your applications use this cluster, run `ticketd keep`.* "
+                    r"`ticketd backup FILE`.* `ticketd drop` and `ticketd join")
+        self.assertRegex(self.assert_exit(1, self.check(node)).out, message)
+        self.assertRegex(node.ticketd("status").out, message)
+        self.assertFalse(node.status()["healthy"])
+        self.assertRegex(node.status()["health"], message)
+        self.assertRegex(curl("-X", "PUT", f"{node.url}series/bills/refs/a").text, message)
+        page = curl("-H", "Accept: text/html", f"{node.url}status").text
+        self.assertRegex(page.replace("<code>", "`").replace("</code>", "`"), "(?i)" + message)
+        self.assertEqual(200 if is_ready else 503, curl(f"{node.url}readyz").status)
+        self.assertEqual(200, curl(f"{node.url}livez").status)
+        self.assertEqual([str(int(is_ready))], metric(node, "ticketd_ready"))
+        self.assertEqual(["1"], metric(node, "ticketd_fenced"))
+        self.assertRegex(*metric(node, "ticketd_fence_info"), f'^{{message="{message}.*"}} 1$')
+        event = json.loads(node.wait_line('.*"event":"fenced".*')[0])
+        self.assertEqual("error", event["level"])
+        self.assertRegex(self.assert_exit(0, node.ticketd("export")).out, r"ids\t\d")
+
+    def test_a_fenced_node_says_what_it_has_met_and_what_to_do(self):
+        self.serve()
+        self.lose_site(with_changes=True)
+        self.resume(self.recover(self.far).rejoin())
+        self.far.stop()
+        for node in (self.far, *self.old):
+            node.rejoin("--log-format", "json")
+        self.assert_stopped(EVERYTHING, *self.old)
+        self.assert_stopped(SERIES, self.far)
+        for node in self.old:
+            self.assert_explains(node, "fenced: no numbers are issued.* recovered or restored "
+                                 f"cluster .* at {self.far.peer}.* lacks the changes of this one",
+                                 is_ready=False)
+            self.assertRegex(curl(f"{node.url}readyz").text, "fenced: ")
+            with self.assertRaises(zookeeper_wire.Closed):
+                zookeeper_wire.Client((node.host, node.zookeeper_port))
+        places = "|".join(node.peer for node in self.old)
+        self.assert_explains(self.far, "fenced: the series have stopped.* older cluster .* at "
+                             f"({places}).* has changes after log index", is_ready=True)
+        self.assert_exit(0, follow(self.check(self.far).out, "keep", self.far))
+        self.far.wait_line('"event":"fence_ended"')
+        self.assertEqual(["0"], metric(self.far, "ticketd_fenced"))
+
+    @tier("long")
+    def test_a_fence_stops_the_sessions_of_zookeeper_clients(self):
+        self.serve()
+        self.lose_site()
+        self.recover(self.far)
+        self.boot()
+        self.assert_serves(self.old[0])
+        session = zookeeper_wire.Client((self.old[0].host, self.old[0].zookeeper_port))
+        self.addCleanup(session.close)
+        session.ask(CREATE, zookeeper_wire.create("/before"))
+        self.assertEqual(0, session.reply().error)
+        self.far.rejoin()
+        self.assert_stopped(EVERYTHING, *self.old)
+        session.socket.settimeout(1)
+        with self.assertRaises((zookeeper_wire.Closed, TimeoutError)):
+            session.ask(CREATE, zookeeper_wire.create("/after"))
+            session.reply()
 
 
 if __name__ == "__main__":

@@ -169,7 +169,6 @@ class CheckAndResume(ProcessTest):
         self.shim = Clock(self.node, speed=1)  # a Shim that also controls the monotonic clock
         self.shim.stop_wall_clock(self.now_s)
         self.node.rejoin().wait_line(LEADING)
-        self.shim.jump(4)  # a restored node looks for its old members for 4 s before it serves
         wait_until(lambda: self.node.ticketd("next").code == 0, "the restored node to serve")
         for register in models:
             register.is_paused = True

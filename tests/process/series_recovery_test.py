@@ -34,8 +34,7 @@ class AfterARestore(SeriesTest):
         self.assertIn("backup of 1 series with 2 numbers, ", old.ticketd("backup", backup).out)
         self.take(old, "c", period=26)
         old.stop()
-        # A restored node delays its first requests by 4 s, which must not use up their time.
-        node = cluster.add(2, "--request-timeout", "15s")
+        node = cluster.add(2)
         restored = ticketd(*node.command_line("restore", backup, "--id", 2, "--forward", 9,
                                               "--yes"))
         self.assert_exit(0, restored)

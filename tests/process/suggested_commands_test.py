@@ -39,8 +39,9 @@ OLD_BACKUP = Path(__file__).parent / "backups" / "format-1"
 NOT_FOLLOWED = {
     "the message only mentions the command": {
         "admission": "verify", "commands_lock": "lock", "commands_recover": "verify",
-        "commands_restore": "restore", "number_list": "list",
-        "principal": "import, series continue", "commands_drop_verify": "recover"},
+        "commands_restore": "restore", "format_upgrades": "keep", "number_list": "list",
+        "principal": "import, series continue", "commands_drop_verify": "recover",
+        "commands_keep": "join, keep"},
     "backup_test.py repeats the restore": {
         "commands_drop_verify": "restore", "lmdb_disk": "restore"},
     "durability_test.py runs it after a power cut": {"admission": "recover"},
@@ -50,7 +51,8 @@ NOT_FOLLOWED = {
     "manual_test.py runs it": {"foreign_data": "import", "go_start_line": "start"},
     "founding_test.py runs it": {
         "founding": "found", "commands_run": "found", "suggested_commands": "found"},
-    "returning_site_test.py runs it": {"fence": "backup, drop"},
+    "returning_site_test.py runs it": {"fence_text": "backup, drop, join, keep"},
+    "keep_test.py runs it": {"commands_keep": "backup, drop", "keep_preview": "keep"},
     "upgrade_test.py runs it": {"verdict": "upgrade", "view": "upgrade"},
     "the tests of series run it": {
         "commands_series": "series void", "commands_continue": "series continue",
@@ -193,8 +195,8 @@ class HostNames(ProcessTest):
 @unittest.skipIf(NO_NAMESPACES, NO_NAMESPACES)
 class SuggestedCommands(ProcessTest):
     def setUp(self):
-        # The path needs quotes. A recovered node delays its first requests by 4 s.
-        self.cluster = self.new_cluster(0, "--request-timeout", "15s", "--db-size", 20)
+        # The path needs quotes.
+        self.cluster = self.new_cluster(0, "--db-size", 20)
         self.node = self.cluster.add(1, directory=self.cluster.directory / "it's here", redis=True)
         self.file = self.cluster.directory / "file"
 
@@ -256,7 +258,7 @@ class SuggestedCommands(ProcessTest):
         self.assert_works(message, "leave", node=second)
         second.join(self.node, "--learner")
 
-    @follows(commands_restore="drop, join, recover", commands_recover="drop", old_members="drop")
+    @follows(commands_restore="drop, join, recover", commands_recover="drop", warnings="drop")
     def test_a_restore_that_is_not_needed(self):
         others = [self.cluster.add(2).join(self.node.start()), self.cluster.add(3).join(self.node)]
         self.assert_exit(0, self.node.ticketd("backup", self.file))
@@ -275,7 +277,8 @@ class SuggestedCommands(ProcessTest):
                           "drop", node=others[0])
         follow_to_start(recovered.out + recovered.err, "join", others[0])
         others[1].rejoin()
-        message = self.node.wait_line("stop node 3 .*")[0]
+        message = wait_until(lambda: re.search("a fenced copy .*", self.node.ticketd("status").out),
+                             "a warning of the old member")[0]
         others[1].kill()
         self.assert_works(message, "drop", node=others[1])
         self.cluster.wait_voters(1, 2)

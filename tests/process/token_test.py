@@ -31,7 +31,7 @@ COMMANDS = {
     "status": "observe", "status --check": "observe",
     "remove 9": "admin", "transfer 9": "admin", "upgrade": "admin", "backup all.backup": "admin",
 }
-TESTED_ELSEWHERE = {"bench", "leave", "lock", "unlock"}
+TESTED_ELSEWHERE = {"bench", "keep", "leave", "lock", "unlock"}
 
 
 def forward_one_connection(listener, address):

@@ -50,8 +50,7 @@ class SeriesTest(ProcessTest):
     def restore(self, cluster, backup):
         """Stops node 1, and returns a node that is restored from the backup."""
         cluster[1].stop()
-        # A restored node delays its first requests by 4 s, which must not use up their time.
-        node = cluster.add(2, "--request-timeout", "15s")
+        node = cluster.add(2)
         self.assert_exit(0, ticketd(*node.command_line("restore", backup, "--id", 2, "--forward", 9,
                                                        "--yes")))
         node.rejoin()

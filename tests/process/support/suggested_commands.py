@@ -7,8 +7,9 @@ import re
 from support.node import ROOT, SERVING, TICKETD, ticketd
 
 # `status` is left out, because messages only point to what it shows.
-COMMAND = (r"(?<!a )ticketd (start|join|leave|remove|drop|recover|restore|backup|upgrade|import|"
-           r"found|list|key|token|lock|unlock|next|get|export|verify|transfer|series [a-z]+)\b")
+COMMAND = (r"(?<!a )ticketd (start|join|leave|remove|drop|recover|restore|backup|keep|upgrade|"
+           r"import|found|list|key|token|lock|unlock|next|get|export|verify|transfer|"
+           r"series [a-z]+)\b")
 # These sources have help texts, or are not a part of the program.
 NO_MESSAGES = (r"^(build|tests|bench|jepsen|third_party)/|"
                r"/(command_table|option_table|help|man_pages|completions|package_files)\.")

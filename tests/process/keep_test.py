@@ -1,0 +1,206 @@
+#!/usr/bin/python3
+"""`ticketd keep` ends the fence of one cluster, and fences the other. returning_site_test.py has
+the ways into a fence. In all cases, the application checks that it gets no number twice."""
+
+import os
+import shutil
+
+from support.certificates import Certificate
+from support.harness import main, wait_until
+from support.node import ticketd
+from support.suggested_commands import follow
+from support.tiers import tier
+from support.two_clusters import EVERYTHING, SERIES, TwoClustersTest, metric
+from support.users import PERMISSIONS, Users
+
+
+class KeepTest(TwoClustersTest):
+    def decline(self, node, *options):
+        """Answers no at a terminal, and returns the preview."""
+        keyboard, terminal = os.openpty()
+        self.addCleanup(os.close, keyboard)
+        self.addCleanup(os.close, terminal)
+        os.write(keyboard, b"n\n")
+        return self.assert_exit(1, node.ticketd("keep", *options, stdin=terminal), r"\[y/N\]").err
+
+    def assert_goes_on(self, *nodes):
+        for node in nodes:
+            wait_until(lambda node=node: metric(node, "ticketd_fenced") == ["0"], "no fence")
+        self.resume(nodes[0])
+        self.assert_serves(*nodes)
+
+
+class AfterADisaster(KeepTest):
+    """The old site has returned with changes that the learner lacked."""
+
+    def return_site(self, forward):
+        self.serve()
+        self.replace_site(forward, with_changes=True)
+        self.boot()
+        self.assert_stopped(EVERYTHING, *self.old)
+        self.assert_stopped(SERIES if forward == "clock" else EVERYTHING, self.far)
+
+    def test_after_a_jump_to_the_clock_it_only_pauses_the_series(self):
+        self.return_site("clock")
+        last = self.take(self.far)
+        self.assertRegex(self.decline(self.far),
+                         "(?s)ids and locks go on.*It is fenced.*No sequence")
+        advice = self.keep(self.far).err
+        self.assertEqual(last + 1, self.take(self.far))
+        self.assert_goes_on(self.far)
+        self.boot([*self.old, self.far])
+        self.assert_stopped(EVERYTHING, *self.old)
+        self.wait_for_a_fenced_copy(self.far)
+        self.assert_serves(self.far)
+        self.assert_exit(0, follow(advice, "backup", self.old[0], FILE=f"{self.backup}.last"))
+        self.cluster.kill(*self.old)
+        self.assert_exit(0, follow(advice, "drop", self.old[0]))
+
+    @tier("long")
+    def test_after_a_jump_to_the_clock_it_needs_no_answer_from_the_old_site(self):
+        self.return_site("clock")
+        self.cluster.kill(*self.old)
+        self.assertIn("was not reached", self.keep(self.far).err)
+        self.assert_goes_on(self.far)
+
+    def test_the_old_site_moves_past_the_numbers_of_the_new_one_with_a_member_absent(self):
+        self.return_site(1000)
+        absent, *majority = self.old
+        absent.kill()
+        highest = {service: max(numbers) for service, numbers in self.numbers.items()}
+        self.keep(majority[0])
+        self.assertEqual(highest["ids"] + 1, self.take(majority[0]))
+        self.assertGreater(self.take(majority[1], "locks"), highest["locks"])
+        self.assert_goes_on(*majority, absent.rejoin())
+        self.assert_stopped(EVERYTHING, self.far)
+
+    @tier("long")
+    def test_the_new_site_moves_past_numbers_that_its_distance_has_missed(self):
+        self.serve()
+        self.far.stop()
+        moved = self.file("moved", "ids\t5000\nnew\t7000\n")
+        self.assert_exit(0, self.old[0].ticketd("import", moved))
+        highest = self.take(self.old[0])
+        self.cluster.kill(*self.old)
+        self.recover(self.far, 1000).rejoin()
+        self.boot(self.old[:2])
+        self.assert_stopped(EVERYTHING, self.far, *self.old[:2])
+        self.keep(self.far)
+        self.assertEqual(highest + 1, self.take(self.far))
+        self.assertEqual("7001\n", self.far.ticketd("next", "new").out)
+        self.assert_stopped(EVERYTHING, self.old[2].rejoin())
+        self.assert_goes_on(self.far)
+
+
+class TheWayBack(KeepTest):
+    """Somebody has recovered the learner by mistake. Its ids have 16 digits."""
+
+    def setUp(self):
+        super().setUp()
+        self.serve()
+        self.lose_site()
+        self.recover(self.far)
+        self.boot()
+        self.assert_serves(*self.old)
+        self.last = self.numbers["ids"][-1]
+        self.far.rejoin()
+        self.assert_stopped(EVERYTHING, *self.old)
+        self.assert_stopped(SERIES, self.far)
+
+    def test_the_preview_shows_both_sides_and_its_offer_leaves_the_ids_small(self):
+        first = self.old[0]
+        before = [node.status()["digest"] for node in (first, self.far)]
+        preview = self.decline(first)
+        for words in ("This cluster is fenced", f"cluster with the same data at {self.far.peer}",
+                      "lacks the changes of this one", "it is SERVING ids and locks",
+                      r"bills  4 here, 1 there", rf"ids  {self.last} -> \d{{16}}",
+                      r"cross 2\^31.*\n(.*\n)? +ids ", "Series are paused"):
+            self.assertRegex(preview, words)
+        self.assert_exit(1, first.ticketd("keep"), "--yes")
+        self.assertEqual(before, [node.status()["digest"] for node in (first, self.far)])
+        self.assert_stopped(EVERYTHING, *self.old)
+        self.assert_stopped(SERIES, self.far)
+
+        self.assert_exit(0, follow(preview, "keep --forward", first),
+                         "stay below.*\n.*\n(.*\n)? +ids ")
+        self.assertEqual(self.last + 1, self.take(first))
+        self.assertEqual("0\n", first.ticketd("next", "unused").out)
+        self.assert_goes_on(*self.old)
+        self.assert_stopped(EVERYTHING, self.far)
+        with self.noting("both restart"):
+            self.boot([self.far, *self.old])
+            self.wait_for_a_fenced_copy(first)
+            self.assert_serves(*self.old)
+            self.assert_stopped(EVERYTHING, self.far)
+
+    @tier("long")
+    def test_a_floor_replaces_the_move_of_its_sequence(self):
+        self.assert_exit(1, self.old[0].ticketd("keep", "--yes", "--floor",
+                                                self.file("floors", "ids\t0\n")), "is already at")
+        self.keep(self.old[0], "--floor", self.file("floors", "ids\t500\n"))
+        self.assertEqual(501, self.take(self.old[0]))
+        self.assertRegex(self.old[0].ticketd("next").out, r"^\d{16}$")
+
+    def test_a_copy_that_is_gone_needs_a_distance_and_is_fenced_when_it_restarts(self):
+        self.far.stop()
+        self.assert_exit(1, self.old[0].ticketd("keep", "--yes"), "give --forward")
+        self.assert_stopped(EVERYTHING, *self.old)
+        self.keep(self.old[0], "--forward", 0)
+        self.assertEqual(self.last + 1, self.take(self.old[0]))
+        self.assert_goes_on(*self.old)
+        self.assert_stopped(EVERYTHING, self.far.rejoin())
+
+    def test_a_loser_that_has_changed_since_fences_the_winner_again(self):
+        self.far.stop()
+        self.keep(self.old[0], "--forward", 0)
+        self.assert_goes_on(*self.old)
+        self.cluster.kill(*self.old)
+        self.take(self.far.rejoin())
+        self.boot()
+        self.assert_stopped(EVERYTHING, *self.old, self.far)
+
+    @tier("long")
+    def test_each_side_can_be_kept_in_turn(self):
+        for winners, losers in ((self.old, [self.far]), ([self.far], self.old)) * 2:
+            self.keep(winners[0])
+            self.assert_goes_on(*winners)
+            self.assert_stopped(EVERYTHING, *losers)
+
+    @tier("long")
+    def test_another_recovery_ends_the_fence_too(self):
+        self.cluster.kill()
+        shutil.rmtree(self.far.directory)
+        highest = max(self.numbers["ids"])
+        self.assertGreater(self.take(self.recover(self.old[0]).rejoin()), highest)
+        self.assert_goes_on(self.old[0])
+
+
+class Refusals(KeepTest):
+    def test_a_cluster_that_is_not_fenced_is_left_alone(self):
+        node = self.far.start()
+        before = node.status()["last_index"]
+        self.assert_exit(1, node.ticketd("keep", "--yes", "--forward", "clock"), "not fenced")
+        self.assertEqual(before, node.status()["last_index"])
+
+    @tier("long")
+    def test_a_token_needs_the_permission_admin(self):
+        self.old = self.old[:1]
+        self.serve()
+        self.replace_site(with_changes=True)
+        self.far.stop()
+        certificate = Certificate(self.cluster.directory, "shop")
+        users = Users(self.cluster.directory / "access", **{name: name for name in PERMISSIONS})
+        key = self.file("key", ticketd("key").out)
+        for node in (self.far, *self.old):
+            node.rejoin("--cluster-key", key, "--access", users.file, "--tls-cert",
+                        certificate.file, "--tls-key", certificate.key)
+        self.far.wait_line("fenced: ")
+        for user in PERMISSIONS:
+            answer = self.far.ticketd("keep", "--yes", "--tls-ca", certificate.file,
+                                      env={"TICKETD_TOKEN": users.secrets[user]})
+            self.assert_exit(*((0, answer, "is fenced") if user == "admin" else
+                               (1, answer, f"user {user} may not")))
+
+
+if __name__ == "__main__":
+    main()
