@@ -101,14 +101,19 @@ class MixedReleases(TwoClustersTest):
             self.cluster.kill()
 
     @tier("long")
-    def test_a_fence_of_version_2_holds_without_the_replacement(self):
+    def test_a_fence_of_version_2_holds_until_keep(self):
         self.fence_the_old_site()
         for node in self.cluster.running:
             node.stop()
         self.install(TICKETD, *self.old)
         self.assert_stopped(EVERYTHING, *self.old)
-        self.keep(self.old[0], "--forward", "clock")
-        self.assert_serves(self.resume(self.old[0]))
+        with self.noting("the file stays as it is, because it cannot be written"):
+            for node in self.old:
+                (node.directory / "fence.new").mkdir()
+            self.keep(self.old[0], "--forward", "clock")
+            self.assert_serves(self.resume(self.old[0]))
+            self.boot()
+            self.assert_serves(*self.old)
 
     def test_a_fence_of_version_1_holds_until_keep(self):
         releases.unpack("5f65cde", "fenced", self.cluster.directory)

@@ -6,8 +6,8 @@ import os
 import shutil
 
 from support.certificates import Certificate
-from support.harness import main, wait_until
-from support.node import ticketd
+from support.harness import SLOWDOWN, main, wait_until
+from support.node import spawn, ticketd
 from support.suggested_commands import follow
 from support.tiers import tier
 from support.two_clusters import EVERYTHING, SERIES, TwoClustersTest, metric
@@ -15,11 +15,15 @@ from support.users import PERMISSIONS, Users
 
 
 class KeepTest(TwoClustersTest):
-    def decline(self, node, *options):
-        """Answers no at a terminal, and returns the preview."""
+    def terminal(self):
         keyboard, terminal = os.openpty()
         self.addCleanup(os.close, keyboard)
         self.addCleanup(os.close, terminal)
+        return keyboard, terminal
+
+    def decline(self, node, *options):
+        """Answers no at a terminal, and returns the preview."""
+        keyboard, terminal = self.terminal()
         os.write(keyboard, b"n\n")
         return self.assert_exit(1, node.ticketd("keep", *options, stdin=terminal), r"\[y/N\]").err
 
@@ -173,6 +177,57 @@ class TheWayBack(KeepTest):
         highest = max(self.numbers["ids"])
         self.assertGreater(self.take(self.recover(self.old[0]).rejoin()), highest)
         self.assert_goes_on(self.old[0])
+
+
+class TwoFencedNodes(KeepTest):
+    """A single node and its restore at another address have both issued ids."""
+
+    def setUp(self):
+        super().setUp()
+        self.old = self.old[:1]
+        self.serve()
+        self.lose_site(with_changes=True)
+        self.sides = self.old[0], self.restore(self.machine(), 1000).rejoin()
+        self.take(self.sides[1])
+        self.boot()
+        self.assert_stopped(EVERYTHING, *self.sides)
+
+    def test_a_late_yes_does_not_stop_the_side_that_was_kept_meanwhile(self):
+        late, kept = self.sides
+        keyboard, terminal = self.terminal()
+        with spawn(["keep", "--peer", late.peer], stdin=terminal) as command:
+            shown = b""
+            while b"[y/N]" not in shown and (more := os.read(command.stderr.fileno(), 4096)):
+                shown += more
+            self.keep(kept)
+            os.write(keyboard, b"y\n")
+            self.assertIn(b"nothing was changed", command.communicate(timeout=30 * SLOWDOWN)[1])
+        self.assertEqual(1, command.returncode)
+        self.assert_goes_on(kept)
+        self.assert_stopped(EVERYTHING, late)
+
+    def test_at_most_one_of_two_simultaneous_keeps_succeeds(self):
+        for _ in range(5):
+            commands = [spawn(["keep", "--yes", "--peer", node.peer]) for node in self.sides]
+            outputs = [each.communicate(timeout=60 * SLOWDOWN) for each in commands]
+            winners = [node for node, each in zip(self.sides, commands) if each.returncode == 0]
+            self.assertLessEqual(len(winners), 1, outputs)
+            self.assertEqual(winners,
+                             [node for node in self.sides if self.answer(node, "ids") == "served"])
+            if winners:
+                return
+
+    @tier("long")
+    def test_a_recovery_of_a_fenced_node_remembers_the_other_cluster(self):
+        node, other = self.sides
+        self.cluster.kill()
+        preview = ticketd(*node.command_line("recover", "--forward", 1000)).err
+        self.assertIn(f"fenced by the cluster at {other.peer}", preview)
+        self.recover(node, 1000)
+        other.rejoin()
+        self.assertEqual("fenced", self.answer(node.rejoin(), "ids"))
+        self.assert_exit(0, follow(preview, "keep", node))
+        self.assert_goes_on(node)
 
 
 class Refusals(KeepTest):

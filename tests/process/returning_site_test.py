@@ -187,6 +187,14 @@ class ReturningSite(TwoClustersTest):
         self.boot()
         self.assert_stopped(EVERYTHING, *self.old)
 
+    @tier("long")
+    def test_two_restores_find_each_other_through_the_old_cluster(self):
+        self.serve()
+        self.lose_site()
+        copies = [self.restore(self.machine(), 1000) for _ in range(2)]
+        self.boot([*self.old, *copies])
+        self.assert_stopped(EVERYTHING, *self.old, *copies)
+
 
 class Mistakes(TwoClustersTest):
     def forget_a_recovery(self, forward="clock"):

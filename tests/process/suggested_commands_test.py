@@ -41,7 +41,7 @@ NOT_FOLLOWED = {
         "admission": "verify", "commands_lock": "lock", "commands_recover": "verify",
         "commands_restore": "restore", "format_upgrades": "keep", "number_list": "list",
         "principal": "import, series continue", "commands_drop_verify": "recover",
-        "commands_keep": "join, keep"},
+        "commands_keep": "join, recover", "keep": "keep"},
     "backup_test.py repeats the restore": {
         "commands_drop_verify": "restore", "lmdb_disk": "restore"},
     "durability_test.py runs it after a power cut": {"admission": "recover"},
@@ -52,7 +52,8 @@ NOT_FOLLOWED = {
     "founding_test.py runs it": {
         "founding": "found", "commands_run": "found", "suggested_commands": "found"},
     "returning_site_test.py runs it": {"fence_text": "backup, drop, join, keep"},
-    "keep_test.py runs it": {"commands_keep": "backup, drop", "keep_preview": "keep"},
+    "keep_test.py runs it": {
+        "commands_keep": "backup, drop", "commands_recover": "keep", "keep_preview": "keep"},
     "upgrade_test.py runs it": {"verdict": "upgrade", "view": "upgrade"},
     "the tests of series run it": {
         "commands_series": "series void", "commands_continue": "series continue",
