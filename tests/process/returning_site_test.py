@@ -10,9 +10,10 @@ import shutil
 import socket
 import ssl
 import time
+import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from support import isolation, zookeeper_wire
+from support import isolation, network, zookeeper_wire
 from support.certificates import Authority, Certificate
 from support.cut_links import ports_of
 from support.faulty_proxy import read_frame
@@ -25,6 +26,8 @@ from support.suggested_commands import follow, follow_to_start
 from support.tiers import tier
 from support.two_clusters import EVERYTHING, SERIES, TwoClustersTest, metric
 from support.users import Users
+
+NO_NETWORK = network.isolate()
 
 CREATE = 1  # in ZooKeeper's protocol
 FAR_HOST = "127.0.0.2"
@@ -234,6 +237,17 @@ class Mistakes(TwoClustersTest):
         self.boot(majority)
         self.assert_serves(*majority)
         self.assert_stopped(EVERYTHING, single.rejoin(), *majority)
+
+    @tier("long")
+    @unittest.skipIf(NO_NETWORK, NO_NETWORK)
+    def test_a_copy_that_listens_on_loopback_is_named_by_its_machine(self):
+        hosts = self.enterContext(network.Network(2))
+        production, copy = hosts.place(self.old[0]), self.old[1]
+        self.assert_exit(0, production.start().ticketd("backup", self.backup))
+        production.stop()
+        self.restore(copy).under = hosts.under(2)
+        self.boot([production, copy])
+        production.wait_line(f"fenced: .* at {hosts.address(2)}:{copy.raft_port}")
 
     def unrelated_nodes(self):
         nodes = [node.start() for node in self.old[:2]]
