@@ -16,7 +16,8 @@ ticketd_library(jepsen TEST
           report/headline.cpp report/report_charts.cpp report/report_data.cpp
           report/report_page.cpp report/run_facts.cpp
           series/batch_check.cpp series/check.cpp series/evidence.cpp series/history.cpp
-          series/operations.cpp series/plugin.cpp series/protocols.cpp series/workload.cpp
+          series/operations.cpp series/plugin.cpp series/protocols.cpp series/site_check.cpp
+          series/site_clients.cpp series/workload.cpp
           ticket/check.cpp ticket/clients.cpp ticket/commands.cpp ticket/connection.cpp
           ticket/cross_check.cpp ticket/fast_checker.cpp ticket/general_checker.cpp
           ticket/http_answer.cpp ticket/node_client.cpp ticket/plugin.cpp ticket/redis_answer.cpp

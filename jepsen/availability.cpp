@@ -10,8 +10,6 @@ namespace ticketd::jepsen {
 
 namespace {
 
-/// Leaves room for several elections on a busy machine. slow_recovery() checks the speed.
-constexpr int kOutageTimeoutsMax = 8;
 constexpr std::chrono::milliseconds kProbeInterval(100);
 
 bool is_majority(const std::vector<std::uint32_t>& nodes, const ServiceHistory& history) {

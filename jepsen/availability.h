@@ -13,6 +13,9 @@
 
 namespace ticketd::jepsen {
 
+/// Leaves room for several elections on a busy machine. slow_recovery() checks the speed.
+inline constexpr int kOutageTimeoutsMax = 8;
+
 /// Says when nodes were well, and when they served. Times count from the beginning of the run.
 struct ServiceHistory {
   using Time = std::chrono::milliseconds;

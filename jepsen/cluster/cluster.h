@@ -110,6 +110,8 @@ class Cluster {
   /// Waits until the members of the cluster are exactly the running nodes, and all are voters. The
   /// error says what is wrong.
   Status wait_all_voters(Duration timeout);
+  /// Like wait_all_voters(), while only `count` nodes run.
+  Status wait_voters(std::uint32_t count, Clock::time_point deadline);
 
   /// Changes whether members with a cluster key use TLS among themselves. kAccept switches to plain
   /// text, so that the harness can read their messages, and kRequire switches back. Sends SIGHUP,
@@ -175,8 +177,6 @@ class Cluster {
              const std::filesystem::path& log = {});
   /// Creates the node's shim, unless it already has one.
   Status make_shim(std::uint32_t number);
-  /// Waits until membership_error(count) returns an empty string.
-  Status wait_voters(std::uint32_t count, Clock::time_point deadline);
   /// Returns an empty string if `count` nodes answer and the leader lists exactly those nodes as
   /// voters. Otherwise describes the problem.
   std::string membership_error(std::uint32_t count);

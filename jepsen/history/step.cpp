@@ -15,15 +15,34 @@ namespace {
 
 // In the order of the enumerators.
 constexpr std::string_view kStepTypes[] = {"invoke", "ok", "fail", "info"};
-constexpr std::string_view kStepFunctions[] = {"create",       "delete",       "set",
-                                               "get",          "exists",       "children",
-                                               "sync",         "watch-again",  "close",
-                                               "take-many",    "take",         "renew",
-                                               "release",      "connected",    "disconnected",
-                                               "expired",      "left",         "node-created",
-                                               "node-deleted", "data-changed", "children-changed",
-                                               "holds",        "uses",         "released",
-                                               "copied",       "found"};
+constexpr std::string_view kStepFunctions[] = {"create",
+                                               "delete",
+                                               "set",
+                                               "get",
+                                               "exists",
+                                               "children",
+                                               "sync",
+                                               "watch-again",
+                                               "close",
+                                               "take-many",
+                                               "next",
+                                               "acquire",
+                                               "take",
+                                               "renew",
+                                               "release",
+                                               "connected",
+                                               "disconnected",
+                                               "expired",
+                                               "left",
+                                               "node-created",
+                                               "node-deleted",
+                                               "data-changed",
+                                               "children-changed",
+                                               "holds",
+                                               "uses",
+                                               "released",
+                                               "copied",
+                                               "found"};
 static_assert(std::size(kStepFunctions) == static_cast<std::size_t>(StepFunction::kFound) + 1);
 
 struct NumberField {

@@ -38,6 +38,8 @@ enum class StepFunction : std::uint8_t {
   kWatchAgain,  ///< the client sets its watches again on a new connection
   kClose,
   kTakeMany,  ///< a batch of a series (jepsen/series/history.h)
+  kNext,      ///< an id, while a site is replaced (jepsen/series/history.h)
+  kAcquire,   ///< a lock, while a site is replaced
   // Requests of lock clients (jepsen/lock/history.h).
   kTake,
   kRenew,

@@ -7,6 +7,7 @@
 #include "jepsen/series/check.h"
 
 #include <algorithm>
+#include <iterator>
 #include <optional>
 #include <set>
 #include <utility>
@@ -28,6 +29,13 @@ void count_batch(const Step& batch, BatchTotals& totals) {
   }
   if (batch.type == EventType::kFail) ++totals.outcomes.failed;
   if (batch.type == EventType::kInfo) ++totals.outcomes.unknown;
+}
+
+std::string describe_returns(const SiteVerdict& sites) {
+  if (sites.returns == 0) return "";
+  return "\n" + quantity(sites.returns, "return") + " of a site: " + quantity(sites.ids, "id") +
+         ", " + quantity(sites.fencing_numbers, "fencing number") + ", " +
+         quantity(sites.fenced, "request") + " refused by a fence";
 }
 
 class SeriesChecker {
@@ -287,12 +295,15 @@ Result<Verdict> check(const StepHistory& history) {
   if (!all) return all.error();
   Verdict verdict;
   for (const Step& step : history.steps) {
+    if (is_site_request(step)) continue;
     ++verdict.requests;
     if (step.type == EventType::kFail && step.error != kHasDocument) ++verdict.failed;
     if (step.type == EventType::kInfo) ++verdict.unknown;
     if (step.function == kBatch) count_batch(step, verdict.batches);
   }
   SeriesChecker(*all, collect_evidence(history, *all), verdict).run();
+  verdict.sites = check_sites(history);
+  std::ranges::copy(verdict.sites.findings, std::back_inserter(verdict.findings));
   return verdict;
 }
 
@@ -313,8 +324,8 @@ std::string describe(const StepHistory& history, const Verdict& verdict) {
          std::to_string(verdict.with_highest) + " takes with highest, " +
          std::to_string(verdict.behind) + " stopped by it, " + std::to_string(verdict.closed_days) +
          " closings by date\nbatches: " + describe(verdict.batches) +
-         "\nthe series: " + name_of(rating_of(verdict.findings)) + "\n" +
-         describe(history, verdict.findings);
+         describe_returns(verdict.sites) + "\nthe series: " + name_of(rating_of(verdict.findings)) +
+         "\n" + describe(history, verdict.findings);
 }
 
 }  // namespace ticketd::jepsen::series

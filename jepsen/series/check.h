@@ -9,6 +9,7 @@
 #include "jepsen/history/tally.h"
 #include "jepsen/history/verdict.h"
 #include "jepsen/series/history.h"
+#include "jepsen/series/site_check.h"
 
 namespace ticketd::jepsen::series {
 
@@ -30,8 +31,10 @@ struct Verdict {
   /// Successful takes with `highest`, takes that it has stopped, and days that closings ended with.
   std::uint64_t with_highest = 0, behind = 0, closed_days = 0;
   BatchTotals batches;
-  /// Number of recoveries and restores.
+  /// Number of recoveries, restores and calls of `ticketd keep`.
   std::uint64_t disasters = 0;
+  /// `findings` includes the findings about sites.
+  SiteVerdict sites;
 };
 
 /// Checks the history in O(n log n). Returns an error if a document in it is malformed.

@@ -12,7 +12,9 @@ namespace {
 std::vector<Disaster> disasters_of(const StepHistory& history) {
   std::vector<Disaster> disasters;
   for (const auto& [time_ns, event, what] : history.faults) {
-    if (!event.ends_with(kRecover) && !event.ends_with(kRestore)) continue;
+    const bool pauses =
+        event.ends_with(kRecover) || event.ends_with(kRestore) || event.ends_with(kKeep);
+    if (!pauses || event.starts_with(kHealedFault)) continue;
     if (event.starts_with(kBeginFault)) {
       disasters.push_back({time_ns});
     } else if (!disasters.empty()) {
@@ -136,6 +138,7 @@ Result<SplitHistory> split_all(const StepHistory& history) {
   SplitHistory all;
   for (std::uint32_t source = 0; source < history.steps.size(); ++source) {
     const Step& whole = history.steps[source];
+    if (is_site_request(whole)) continue;
     const std::string line = std::to_string(whole.line);
     const auto begin = static_cast<StepIndex>(all.steps.size());
     for (Step& step : split(whole)) {

@@ -18,7 +18,7 @@ namespace ticketd::jepsen::series {
 /// An index in SplitHistory::steps.
 using StepIndex = std::uint32_t;
 
-/// The steps of a history, with each batch replaced by its takes.
+/// The steps of the series clients, with each batch replaced by its takes.
 struct SplitHistory {
   std::vector<Step> steps;
   /// For each step, the documents in its answer, and its index in StepHistory::steps.

@@ -33,6 +33,11 @@ std::string date_of(std::int64_t month, std::int64_t day) {
   return std::to_string(month * 100 + day).insert(6, "-").insert(4, "-");
 }
 
+std::string refusal_in(std::string_view message) {
+  if (message.find("is paused") != std::string_view::npos) return std::string(kPaused);
+  return std::string(message.find("fenced: ") != std::string_view::npos ? kFenced : message);
+}
+
 Step take_in(const Step& batch, const BatchTake& take) {
   Step step = batch;
   step.function = kTake;

@@ -56,6 +56,14 @@ inline constexpr StepFunction kReformat = StepFunction::kSet;
 /// day of the period instead.
 inline constexpr StepFunction kClose = StepFunction::kClose;
 
+/// The requests of SiteClients. A success has the id or the fencing number in Step::number. The
+/// client waits for the answer until Step::until_ns.
+inline constexpr StepFunction kTakeId = StepFunction::kNext, kTakeLock = StepFunction::kAcquire;
+
+inline bool is_site_request(const Step& step) {
+  return step.function == kTakeId || step.function == kTakeLock;
+}
+
 /// Step::error of a take that was refused because of its document, which is void or belongs to
 /// another period.
 inline constexpr std::string_view kHasDocument = "has a document";
@@ -63,6 +71,10 @@ inline constexpr std::string_view kPaused = "paused";
 inline constexpr std::string_view kBehind = "register behind";
 /// Step::error if the series is not declared.
 inline constexpr std::string_view kNoSeries = "no series";
+inline constexpr std::string_view kFenced = "fenced";
+
+/// Returns Step::error for the message of a node that cannot serve: kPaused, kFenced, or `message`.
+std::string refusal_in(std::string_view message);
 
 /// Returns one take of a batch as a single take with the batch's outcome, but without a document.
 Step take_in(const Step& batch, const BatchTake& take);
@@ -74,6 +86,12 @@ std::vector<Step> split(const Step& step);
 /// while the log is still safe, its name once the clients have the last answers of the old cluster,
 /// and its name after kEndFault once the series is resumed.
 inline constexpr std::string_view kRecover = "recover", kRestore = "restore";
+/// A site that one of these has replaced starts again. The event after kBeginFault names its nodes.
+/// They are dropped at the event after kHealedFault, and have joined at the one after kEndFault.
+inline constexpr std::string_view kReturn = "return";
+/// Has the three events of a recovery, but loses nothing: the first two come together, once the
+/// series are fenced. At an event after kHealedFault, the command has ended and they are paused.
+inline constexpr std::string_view kKeep = "keep";
 
 struct Place {
   std::int64_t period = 0;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cstdio>
 #include <fstream>
+#include <functional>
+#include <iterator>
 #include <system_error>
 #include <utility>
 
@@ -22,8 +24,7 @@ constexpr std::uint64_t kRangesPerStep = 2, kIdsPerRange = 600'000;
 constexpr const char* kBusySequence = "ranges";
 constexpr const char* kQuietSequence = "singles";
 
-template <class Ready>
-Status wait_until(const std::string& what, Ready ready) {
+Status wait_until(const std::string& what, const std::function<bool()>& ready) {
   if (jepsen::wait_until(kStepTimeout, ready)) return {};
   return Error{"timed out waiting until " + what};
 }
@@ -41,6 +42,7 @@ std::filesystem::path install(const std::filesystem::path& program, const RunOpt
 OperatedWorkload::OperatedWorkload(const Plugin& plugin, const ClientSetup& setup,
                                    Operations operations)
     : Workload(plugin, setup),
+      setup_(setup),
       run_(setup.options),
       cluster_(setup.cluster),
       operations_(std::move(operations)),
@@ -70,10 +72,7 @@ Status OperatedWorkload::upgrade() {
   for (std::uint32_t node = 1; node <= cluster_.size(); ++node) {
     // Let the clients try each mix of old and new nodes.
     if (Status tried = wait_for_more_batches(); !tried) return tried;
-    if (cluster_.stop(node) != Ending{}) {
-      return Error{"node " + std::to_string(node) + " did not exit cleanly; see " +
-                   cluster_.log(node).string()};
-    }
+    if (Status stopped = stop(node); !stopped) return stopped;
     if (Status started = cluster_.start(node); !started) return started;
     if (Status joined = cluster_.wait_all_voters(kStepTimeout); !joined) return joined;
   }
@@ -91,21 +90,53 @@ void OperatedWorkload::next_disaster() {
       operations_.disasters[disasters_begun_++ % operations_.disasters.size()];
   if (has_failed_) return;
   const auto survivor = static_cast<std::uint32_t>(survivors_.between(1, cluster_.size()));
+  const Loss loss = name == kRestore ? Loss::kSinceBackup : Loss::kEndOfLog;
   Status done = issue_numbers(survivor, {kBusySequence});
   if (done) {
-    announce(std::string(kBeginFault) + name, "on node " + std::to_string(survivor));
-    done = name == kRecover ? recover(survivor) : restore(survivor);
-  }
-  if (done) done = resume(survivor);
-  if (done) {
-    announce(std::string(kEndFault) + name, "the series is resumed");
-    done = issue_numbers(survivor, {kBusySequence, lost_sequence()});
+    done =
+        name == kReturn ? replace_and_return(survivor) : replace(loss, survivor, cluster_.size());
   }
   has_failed_ = !done;
   if (has_failed_) add_failure(name + ": " + done.error().message);
 }
 
-Status OperatedWorkload::recover(std::uint32_t survivor) {
+Status OperatedWorkload::replace(Loss loss, std::uint32_t survivor, std::uint32_t size) {
+  const bool restores = loss == Loss::kSinceBackup;
+  const std::string name(restores ? kRestore : kRecover), id = std::to_string(survivor);
+  announce(std::string(kBeginFault) + name, "on node " + id);
+  Status failed = restores                  ? fail_after_backup(survivor)
+                  : loss == Loss::kEndOfLog ? fail_after_survivor(survivor)
+                                            : fail_before_leader(survivor);
+  if (!failed) return failed;
+  wait_for_answers();
+  announce(name, "all nodes are down");
+  // The command would read data directories next to its own, which a failed site does not offer.
+  for (const std::uint32_t node : nodes_from(survivor + size, cluster_.size() - size)) {
+    std::filesystem::create_directories(failed_disk(node).parent_path());
+    std::filesystem::rename(cluster_.data(node), failed_disk(node));
+  }
+  const Nodes joining = nodes_from(survivor + 1, size - 1);
+  for (const std::uint32_t node : joining) cluster_.wipe(node);
+  if (restores) cluster_.wipe(survivor);
+  std::vector<std::string> arguments{name, "--forward", "clock"};
+  if (restores) arguments.insert(arguments.end(), {backup_file(), "--id", id});
+  if (Status rebuilt = change_data(survivor, arguments); !rebuilt) return rebuilt;
+
+  if (Status started = cluster_.start(survivor); !started) return started;
+  cluster_.wait_responsive(survivor);
+  for (const std::uint32_t node : joining) {
+    if (Status joined = cluster_.join(node, survivor); !joined) return joined;
+  }
+  Status joined = size == cluster_.size()
+                      ? cluster_.wait_all_voters(kStepTimeout)
+                      : cluster_.wait_voters(size, Cluster::Clock::now() + kStepTimeout);
+  if (!joined) return joined;
+  if (Status resumed = resume(survivor); !resumed) return resumed;
+  announce(std::string(kEndFault) + name, "the series is resumed");
+  return issue_numbers(survivor, {kBusySequence, lost_sequence()});
+}
+
+Status OperatedWorkload::fail_after_survivor(std::uint32_t survivor) {
   // The checker relies on everything that was answered before the disaster began.
   std::uint64_t applied = 0;
   for (std::uint32_t node = 1; node <= cluster_.size(); ++node) {
@@ -119,45 +150,41 @@ Status OperatedWorkload::recover(std::uint32_t survivor) {
   });
   if (!safe) return safe;
   cluster_.kill(survivor);
-  if (Status destroyed = destroy(kRecover, survivor); !destroyed) return destroyed;
-  return rebuild(survivor, {"recover", "--forward", "clock"});
+  return issue_and_fail(survivor % cluster_.size() + 1);
 }
 
-Status OperatedWorkload::restore(std::uint32_t survivor) {
-  const std::string backup = (run_.directory / "backup").string();
-  if (Status saved = command_at(survivor, {"backup", backup}); !saved) return saved;
-  if (Status destroyed = destroy(kRestore, 0); !destroyed) return destroyed;
-  const std::string id = std::to_string(survivor);
-  return rebuild(survivor, {"restore", backup, "--id", id, "--forward", "clock"});
+Status OperatedWorkload::fail_after_backup(std::uint32_t survivor) {
+  Status saved = command_at(survivor, {"backup", backup_file()});
+  return saved ? issue_and_fail(survivor) : saved;
 }
 
-Status OperatedWorkload::destroy(std::string_view disaster, std::uint32_t spared) {
-  const std::uint32_t running = spared % cluster_.size() + 1;
-  Status issued = issue_numbers(running, {kBusySequence, lost_sequence()});
-  if (!issued) return issued;
-  for (std::uint32_t node = 1; node <= cluster_.size(); ++node) cluster_.kill(node);
-  wait_for_answers();
-  announce(std::string(disaster), "all nodes are down");
-  for (std::uint32_t node = 1; node <= cluster_.size(); ++node) {
-    if (node != spared) cluster_.wipe(node);
+/// No other node has an entry that the leader lacks.
+Status OperatedWorkload::fail_before_leader(std::uint32_t survivor) {
+  Status leads = wait_until("the survivor leads", [&] {
+    if (const auto status = cluster_.status(survivor); status && status->leads) return true;
+    static_cast<void>(command_at(survivor, {"transfer", std::to_string(survivor)}));
+    return false;
+  });
+  if (!leads) return leads;
+  for (const std::uint32_t node : nodes_from(survivor + 1, cluster_.size() - 1)) {
+    cluster_.kill(node);
   }
+  return stop(survivor);
+}
+
+Status OperatedWorkload::issue_and_fail(std::uint32_t node) {
+  if (Status issued = issue_numbers(node, {kBusySequence, lost_sequence()}); !issued) return issued;
+  for (const std::uint32_t each : nodes_from(1, cluster_.size())) cluster_.kill(each);
   return {};
 }
 
-Status OperatedWorkload::resume(std::uint32_t survivor) {
+Status OperatedWorkload::resume(std::uint32_t node) {
   const std::size_t enough = paused_answers() + kPausedAnswersMin;
-  if (Status started = cluster_.start(survivor); !started) return started;
-  cluster_.wait_responsive(survivor);
-  for (std::uint32_t node = 1; node <= cluster_.size(); ++node) {
-    if (node == survivor) continue;
-    if (Status joined = cluster_.join(node, survivor); !joined) return joined;
-  }
-  if (Status joined = cluster_.wait_all_voters(kStepTimeout); !joined) return joined;
   Status paused = wait_until("the series is paused", [&] { return paused_answers() >= enough; });
   if (!paused) return paused;
   if (has_new_format()) {  // the disaster may have lost it
     Status repeated =
-        command_at(survivor, {"series", "reformat", kDatedSeriesName, "--format", kNewDatedFormat});
+        command_at(node, {"series", "reformat", kDatedSeriesName, "--format", kNewDatedFormat});
     if (!repeated) return repeated;
   }
   for (const bool dated : {false, true}) {
@@ -167,13 +194,109 @@ Status OperatedWorkload::resume(std::uint32_t survivor) {
     std::ofstream file(list);
     if (!(file << stored_list(dated) << std::flush)) return Error{"cannot write " + list};
     // The list may lack the last number of a period, if its take had an unknown outcome.
-    Status resumed = command_at(survivor, {"series", "resume", name, list, "--yes"});
+    Status resumed = command_at(node, {"series", "resume", name, list, "--yes"});
     if (!resumed) return resumed;
   }
-  return command_at(survivor, {"series", "resume", "--all"});
+  return command_at(node, {"series", "resume", "--all"});
+}
+
+// --- A replaced site returns ---------------------------------------------------------------------
+
+Status OperatedWorkload::replace_and_return(std::uint32_t survivor) {
+  constexpr Loss kLosses[] = {Loss::kNothing, Loss::kEndOfLog, Loss::kSinceBackup};
+  const Loss loss = kLosses[(run_.seed + returns_begun_++) % std::size(kLosses)];
+  // The old site has a majority of the old members, so only the fence keeps it from serving.
+  const std::uint32_t size = (cluster_.size() - 1) / 2;
+  const Nodes new_site = nodes_from(survivor, size),
+              old_site = nodes_from(survivor + size, cluster_.size() - size);
+  const SiteClients clients(setup_, recorder(),
+                            [this](std::string message) { add_failure(std::move(message)); });
+  const auto wait_for_ids_and_locks = [&clients](const Nodes& nodes) {
+    return wait_until(node_names(nodes) + " serve ids and locks", clients.expect_answers(nodes));
+  };
+  Status done = wait_for_ids_and_locks(old_site);
+  if (done) done = replace(loss, survivor, size);
+  if (done) done = wait_for_ids_and_locks(new_site);
+  if (done) done = start_old_site(old_site, clients);
+  if (done) done = wait_for_ids_and_locks(new_site);
+  if (done && loss != Loss::kNothing) done = keep(new_site);
+  if (done) done = issue_numbers(survivor, {kBusySequence});
+  if (done) done = drop_and_join(old_site, survivor);
+  if (done) done = wait_for_ids_and_locks(nodes_from(1, cluster_.size()));
+  if (done) announce(std::string(kEndFault).append(kReturn), "all nodes are voters");
+  return done;
+}
+
+Status OperatedWorkload::start_old_site(const Nodes& old_site, const SiteClients& clients) {
+  announce(std::string(kBeginFault).append(kReturn), node_names(old_site));
+  for (const std::uint32_t node : old_site) {
+    std::filesystem::rename(failed_disk(node), cluster_.data(node));
+    if (Status started = cluster_.start(node); !started) return started;
+    if (survivors_.chance(1, 2)) cluster_.wait_responsive(node);
+  }
+  const auto leads = [this](std::uint32_t node) {
+    const auto status = cluster_.status(node);
+    return status && status->leads;
+  };
+  Status done =
+      wait_until("the old site has a leader", [&] { return std::ranges::any_of(old_site, leads); });
+  if (done) done = wait_until("the old site answers", clients.expect_answers(old_site));
+  return done ? wait_until_fenced(old_site) : done;
+}
+
+Status OperatedWorkload::keep(const Nodes& new_site) {
+  if (Status fenced = wait_until_fenced(new_site); !fenced) return fenced;
+  const std::string name(kKeep);
+  announce(std::string(kBeginFault) + name, "on " + node_names(new_site));
+  announce(name, "the series are fenced");
+  if (Status kept = command_at(new_site.back(), {name, "--yes"}); !kept) return kept;
+  announce(std::string(kHealedFault) + name, "the series are paused");
+  if (Status resumed = resume(new_site.front()); !resumed) return resumed;
+  announce(std::string(kEndFault) + name, "the series is resumed");
+  return {};
+}
+
+Status OperatedWorkload::drop_and_join(const Nodes& old_site, std::uint32_t contact) {
+  const std::filesystem::path backup = failed_disk(old_site.front()).replace_filename("backup");
+  if (Status saved = command_at(old_site.front(), {"backup", backup}); !saved) return saved;
+  std::filesystem::remove(backup);
+  for (const std::uint32_t node : old_site) {
+    if (Status stopped = stop(node); !stopped) return stopped;
+    if (Status dropped = change_data(node, {"drop"}); !dropped) return dropped;
+  }
+  announce(std::string(kHealedFault).append(kReturn), "the old site is dropped");
+  for (const std::uint32_t node : old_site) {
+    if (Status joined = cluster_.join(node, contact); !joined) return joined;
+  }
+  return cluster_.wait_all_voters(kStepTimeout);
+}
+
+Status OperatedWorkload::wait_until_fenced(const Nodes& site) {
+  for (const std::uint32_t node : site) {
+    const std::size_t before = fenced_answers(node);
+    Status fenced = wait_until("the series are fenced at " + node_names({node}),
+                               [&] { return fenced_answers(node) > before; });
+    if (!fenced) return fenced;
+  }
+  return {};
+}
+
+std::filesystem::path OperatedWorkload::failed_disk(std::uint32_t node) const {
+  return run_.directory / "failed" / "site" / cluster_.data(node).filename();
 }
 
 // --- Helpers -------------------------------------------------------------------------------------
+
+Nodes OperatedWorkload::nodes_from(std::uint32_t first, std::uint32_t count) const {
+  Nodes nodes(count);
+  for (std::uint32_t at = 0; at < count; ++at) nodes[at] = (first + at - 1) % cluster_.size() + 1;
+  return nodes;
+}
+
+Status OperatedWorkload::stop(std::uint32_t node) {
+  if (cluster_.stop(node) == Ending{}) return {};
+  return Error{node_names({node}) + " did not exit cleanly; see " + cluster_.log(node).string()};
+}
 
 Status OperatedWorkload::command(const std::vector<std::string>& arguments) {
   const auto done = cluster_.command(arguments, kStepTimeout);
@@ -187,7 +310,7 @@ Status OperatedWorkload::command_at(std::uint32_t node, std::vector<std::string>
   return command(arguments);
 }
 
-Status OperatedWorkload::rebuild(std::uint32_t node, std::vector<std::string> arguments) {
+Status OperatedWorkload::change_data(std::uint32_t node, std::vector<std::string> arguments) {
   const Address peer = cluster_.peer(node);
   arguments.insert(arguments.end(), {"--yes", "--path", cluster_.data(node).string(), "--host",
                                      peer.host, "--raft-port", std::to_string(peer.port)});

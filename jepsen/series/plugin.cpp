@@ -32,6 +32,9 @@ class SeriesPlugin : public Plugin {
   /// The ticket plug-in adds the other permissions that these clients need.
   void configure(const RunOptions& run, ClusterOptions& cluster) const override {
     if (is_chosen()) cluster.permissions.emplace_back("advance");
+    if (std::ranges::count(operations_.disasters, kReturn) > 0) {
+      cluster.permissions.emplace_back("lock");
+    }
     if (is_chosen()) enlarge_database(run, cluster.options);
     if (!operations_.upgrade_from.empty()) cluster.program = install(operations_.upgrade_from, run);
   }
@@ -59,9 +62,11 @@ class SeriesPlugin : public Plugin {
     run.add_option("--upgrade-from", operations_.upgrade_from,
                    "Start the cluster with this release, and upgrade it while the series "
                    "clients run");
-    run.add_option("--disasters", operations_.disasters,
-                   "recover, restore or both, separated by commas: after each fault, lose the end "
-                   "of the log in one of these ways, and resume the series")
+    run.add_option(
+           "--disasters", operations_.disasters,
+           "recover, restore or return, separated by commas: after each fault, lose the end "
+           "of the log in one of these ways, and resume the series. With return, the "
+           "replaced nodes start again")
         ->delimiter(',');
   }
 
@@ -70,14 +75,14 @@ class SeriesPlugin : public Plugin {
       return Error{"--upgrade-from needs the workload series"};
     }
     for (const std::string& name : operations_.disasters) {
-      if (name != kRecover && name != kRestore) {
-        return Error{"unknown disaster " + name + "; choose from: recover, restore"};
+      if (name != kRecover && name != kRestore && name != kReturn) {
+        return Error{"unknown disaster " + name + "; choose from: recover, restore, return"};
       }
       if (given("--workload") != "series") {
         return Error{"--disasters needs --workload series, because the others would lose data"};
       }
-      if (name == kRecover && (given("--nodes") == "1" || given("--nodes") == "2")) {
-        return Error{"the disaster recover needs at least three nodes"};
+      if (name != kRestore && (given("--nodes") == "1" || given("--nodes") == "2")) {
+        return Error{"the disaster " + name + " needs at least three nodes"};
       }
     }
     return {};

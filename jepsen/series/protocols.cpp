@@ -161,7 +161,7 @@ bool read_http(const client::HttpAnswer& answer, Step& step) {
     case 408:
     case 503:
     case 507:
-      return conclude(step, EventType::kFail, mentions(body, "is paused") ? kPaused : error);
+      return conclude(step, EventType::kFail, refusal_in(error));
     case 504:
       return conclude(step, EventType::kInfo, error);
     default:
@@ -184,7 +184,8 @@ bool read_redis(const client::RedisReply& reply, Step& step) {
   if (begins("PAUSED ")) return conclude(step, EventType::kFail, kPaused);
   if (begins("UNKNOWN ")) return conclude(step, EventType::kInfo, text);
   if (begins("NOSERIES ")) return conclude(step, EventType::kFail, kNoSeries);
-  return std::ranges::any_of(kNothingDone, begins) && conclude(step, EventType::kFail, text);
+  return std::ranges::any_of(kNothingDone, begins) &&
+         conclude(step, EventType::kFail, refusal_in(text));
 }
 
 // --- Batches -------------------------------------------------------------------------------------

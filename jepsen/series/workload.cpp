@@ -250,7 +250,8 @@ Workload::Workload(const Plugin& plugin, const ClientSetup& setup)
     : StepClients(plugin, setup),
       enter_network_(setup.enter_network),
       middle_(setup.begin + setup.options.time / 2),
-      random_(setup.options.seed) {
+      random_(setup.options.seed),
+      fenced_answers_(setup.cluster.size()) {
   for (std::uint32_t process = 0; process < kSeriesClients; ++process) {
     clients_.push_back(std::make_unique<Client>(*this, process, setup.cluster));
   }
@@ -291,6 +292,7 @@ void Workload::cut(double share) {
 void Workload::store(const Step& step) {
   count(step.error == kHasDocument || step.error == kBehind ? EventType::kOk : step.type);
   if (step.error == kPaused) ++paused_answers_;
+  if (step.error == kFenced) ++fenced_answers_.at(static_cast<std::size_t>(step.node - 1));
   if (step.function == kBatch && step.type == EventType::kOk) ++batches_;
   for (const Step& each : split(step)) store_documents(each);
 }

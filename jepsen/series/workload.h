@@ -45,6 +45,8 @@ class Workload : public StepClients {
   bool has_new_format() const { return has_new_format_; }
   /// Returns how many requests were refused because the series is paused.
   std::size_t paused_answers() const { return paused_answers_; }
+  /// Returns how many requests this node has refused because of a fence.
+  std::size_t fenced_answers(std::uint32_t node) const { return fenced_answers_.at(node - 1); }
   /// Returns how many batches have succeeded.
   std::size_t batches() const { return batches_; }
   /// Returns true once a batch has succeeded over each protocol.
@@ -77,6 +79,7 @@ class Workload : public StepClients {
   /// The index of the new reference that got a number last.
   std::atomic<std::uint64_t> last_taken_ = 0;
   std::atomic<std::size_t> paused_answers_ = 0, batches_ = 0;
+  std::vector<std::atomic<std::size_t>> fenced_answers_;
   std::atomic<bool> has_http_batch_ = false, has_redis_batch_ = false;
   mutable std::mutex mutex_;  // guards stored_ and failures_
   std::map<Place, Document> stored_;

@@ -4,7 +4,8 @@ ticketd_test(jepsen
           lock_check_test.cpp network_test.cpp node_client_test.cpp node_status_test.cpp
           peer_frames_test.cpp process_test.cpp redis_answer_test.cpp report_test.cpp
           series_batch_check_test.cpp series_check_test.cpp series_protocols_test.cpp
-          step_history_test.cpp tree_check_test.cpp tree_session_test.cpp workload_test.cpp
+          site_check_test.cpp step_history_test.cpp tree_check_test.cpp tree_session_test.cpp
+          workload_test.cpp
   LINKS jepsen base jute rapidcheck::rapidcheck
   LABELS long)
 
@@ -32,6 +33,8 @@ else()  # these runs have few clients, so another test can run at the same time
   jepsen_run_test(jepsen_run_in_turn long InTurn)
   jepsen_run_test(jepsen_run_short usual Short)
   ticketd_test_needs_a_core(jepsen_run_short)
+  jepsen_run_test(jepsen_site_returns usual SiteReturns)
+  jepsen_run_test(jepsen_site_returns_long long SiteReturnsInAllWays)
 endif()
 
 add_executable(shim_program shim_program.cpp)

@@ -204,6 +204,7 @@ class Run(RunTest):
                 (("--disasters", "flood"), "unknown disaster flood; choose from: recover,"),
                 (("--disasters", "restore"), "--disasters needs --workload series"),
                 (("--disasters", "recover", "--workload", "series", "--nodes", 2), "three nodes"),
+                (("--disasters", "return", "--workload", "series", "--nodes", 2), "three nodes"),
                 (("--upgrade-from", "old", "--workload", "locks"), "needs the workload series"),
                 (("--time", "0"), "--time")):
             with self.subTest(arguments=arguments):
@@ -224,6 +225,59 @@ class InTurn(RunTest):
         self.check_run(code, out, err, faults)
         self.assertIn("(6 of 6)", out)
         self.assertNotIn("not confirmed", out)
+
+
+class SiteTest(RunTest):
+    def run_returns(self, count, *arguments):
+        return self.run_program("--time", 1, "--nemesis", "none", "--network", "loopback",
+                                "--workload", "series", "--disasters", ",".join(["return"] * count),
+                                *arguments)
+
+    def check_returns(self, events, *arguments):
+        """Runs one return for each `return` in `events`, which must begin in this order."""
+        count = events.count("return")
+        code, out, err = self.run_returns(count, *arguments)
+        self.assertEqual((0, ""), (code, err), out)
+        self.assertEqual(events, re.findall(r"(?m)^begin-(\w+): ", out))
+        self.assertRegex(out, rf"(?m)^{count} returns? of a site: [1-9]")
+        (history,) = Path(self.results.name).glob("*/series.edn")
+        return history
+
+
+class SiteReturns(SiteTest):
+    """The return of plain scripts/test."""
+
+    def test_a_site_with_lost_changes_returns_and_a_doctored_history_of_that_fails(self):
+        history = self.check_returns(["recover", "return", "keep"], "--seed", 1)
+        # Let the old site answer one of its fenced requests with the first id of the run.
+        text = history.read_text(encoding="utf-8")
+        first = re.search(r":type :ok, :f :next, (:number \d+)", text).group(1)
+        history.write_text(text.replace(':type :fail, :f :next, :error "fenced"',
+                                        f":type :ok, :f :next, {first}", 1), encoding="utf-8")
+        checked = subprocess.run([PROGRAM, "check", history], capture_output=True, text=True,
+                                 timeout=60, check=False)
+        self.assertEqual(1, checked.returncode, checked.stdout)
+        self.assertEqual(["the same id is issued twice", "the old site serves ids"],
+                         re.findall(r"(?m)^- (.*)", checked.stdout))
+
+
+class SiteReturnsInAllWays(SiteTest):
+    def test_a_site_of_five_nodes_returns_after_a_restore_and_then_with_nothing_new(self):
+        self.check_returns(["restore", "return", "keep", "recover", "return"], "--seed", 2,
+                           "--nodes", 5, "--tls", "--access")
+
+    def test_a_recovery_that_does_not_jump_to_the_clock_fails_the_run(self):
+        wrapper = Path(self.results.name) / "ticketd"
+        wrapper.write_text(f"""#!/bin/bash
+            [ "$1" != recover ] || set -- "${{@/#clock/10000000}}"
+            exec "{Path(PROGRAM).absolute().with_name("ticketd")}" "$@"
+            """, encoding="utf-8")
+        wrapper.chmod(0o755)
+        code, out, _ = self.run_returns(1, "--seed", 1, "--ticketd", wrapper)
+        self.assertEqual(1, code)
+        self.assertEqual("VIOLATED", self.verdicts(out)["series"])
+        self.assertIn("- the new cluster fences its ids", out)
+        self.assertIn("- the new cluster fences its locks", out)
 
 
 if __name__ == "__main__":

@@ -60,7 +60,9 @@ class SeriesHistory {
     return step;
   }
   void read(Texts lines) { add(kRegister, "", std::move(lines)); }
-  void event(const std::string& name) { history_.faults.push_back({++now_ns_, name, ""}); }
+  void event(const std::string& name, const std::string& what = "") {
+    history_.faults.push_back({++now_ns_, name, what});
+  }
 
   Result<Verdict> verdict() const { return series::check(history_); }
   /// Returns the texts of all findings, or "" if the history is correct.
