@@ -166,7 +166,7 @@ Status Cluster::bootstrap(Duration timeout) {
   }
   const auto deadline = Clock::now() + timeout;
   for (std::uint32_t number = 1; number <= size(); ++number) {
-    Status done = number == 1 ? run(1, {"start", "--id", "1", "--at-once"}) : join(number, 1);
+    Status done = number == 1 ? run(1, options_.first_start) : join(number, 1);
     if (!done.ok()) return done;
     if (Status became = wait_voters(number, deadline); !became.ok()) {
       return Error{"node " + std::to_string(number) + " did not become a voter: " +

@@ -34,6 +34,8 @@ struct ClusterOptions {
   /// An existing directory. Node n keeps its data in node<n>/ and its log in node<n>.log.
   std::filesystem::path directory;
   std::uint32_t nodes = 3;
+  /// The command that creates the cluster on node 1.
+  std::vector<std::string> first_start = {"start", "--id", "1", "--at-once"};
   /// True if nodes also serve the ZooKeeper protocol.
   bool zookeeper = false;
   /// True if members have a cluster key, and clients must use TLS.
