@@ -89,7 +89,7 @@ Tools                                   Data
   bench      measure a cluster            found     make a cluster from nothing
   copy-tree  copy from ZooKeeper          verify    check a stopped node's data
   version    print the version            drop      destroy a node's data
-  help       explain a command
+  help       explain a command            keep      let a fenced cluster go on
 Example:  ticketd start --id 1 -P one    runs a cluster of one node, in ./one
           ticketd next rows              takes a number, in a second terminal
 `ticketd help COMMAND` explains a command. `ticketd --help-all` has all options.

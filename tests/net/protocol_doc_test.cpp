@@ -69,7 +69,8 @@ void check_table() {
   const std::string name = to_string(type_of(Message()));
   const std::vector<std::string> rows = markdown::names(markdown::section(page(), "### " + name));
   Names names;
-  const Message message = std::get<Message>(sample(name));
+  Message message = std::get<Message>(sample(name));
+  if constexpr (requires { message.related; }) message.related = {"c:9000"};
   fields(names, message);
   CHECK_MESSAGE(difference(rows, names.all) == "", "the table of ", name,
                 " in docs/internals/protocol.md");

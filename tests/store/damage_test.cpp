@@ -108,9 +108,9 @@ TEST_CASE_FIXTURE(Filled, "damage: the database is verified before the writer th
 TEST_CASE_FIXTURE(
     Filled, "damage: the error for a newer schema advises the user to start a newer ticketd") {
   edit(*this, [](WriteTransaction& transaction, const Tables& tables) {
-    put_value(transaction, tables.meta, kSchemaKey, std::string("\x0b\0\0\0", 4));
+    put_value(transaction, tables.meta, kSchemaKey, encode_schema(raft::kNewestLogFormat + 1));
   });
-  CHECK(contains(error(), "schema version 11"));
+  CHECK(contains(error(), "schema version " + std::to_string(raft::kNewestLogFormat + 1)));
   CHECK(contains(error(), "newer ticketd"));
   CHECK_FALSE(is_damage());
 }

@@ -8,6 +8,7 @@
 
 #include "base/random.h"
 #include "services/ticket/records.h"
+#include "store/snapshot/snapshot_format.h"
 #include "tests/services/map_records.h"
 #include "tests/store/fixture.h"
 
@@ -213,7 +214,10 @@ class DiskAndModel {
     }
     const Result<AppliedState> installed = receiver.install(chunks.front().snapshot_id);
     agree("the result of the installation", installed.ok());
-    const StateAt expected = state_at(log_, chunks.front().snapshot_id.index);
+    StateAt expected = state_at(log_, chunks.front().snapshot_id.index);
+    if (expected.applied.configuration.configuration.log_format() < kMarkedSnapshotsSince) {
+      expected.applied.position.changed = {};
+    }
     agree("the installed position", installed->position == expected.applied.position);
     agree("the installed configuration",
           installed->configuration == expected.applied.configuration);

@@ -192,14 +192,16 @@ TEST_CASE("a newer schema is refused even if the seal is valid") {
   {
     Environment environment({options.path, options.map_bytes});
     WriteTransaction transaction(environment);
-    put_value(transaction, open_tables(transaction).meta, kSchemaKey, std::string("\x0b\0\0\0", 4));
+    put_value(transaction, open_tables(transaction).meta, kSchemaKey,
+              encode_schema(raft::kNewestLogFormat + 1));
     transaction.commit();
   }
   seal_again(options);
   TestLoop loop;
   const auto disk = open_disk(options, loop);
   REQUIRE_FALSE(disk.ok());
-  CHECK(contains(disk.error().message, "schema version 11"));
+  CHECK(contains(disk.error().message,
+                 "schema version " + std::to_string(raft::kNewestLogFormat + 1)));
 }
 
 TEST_CASE("a node that reads a damaged page exits with an error message") {
