@@ -95,9 +95,7 @@ class Transport {
   /// was not tried yet.
   virtual std::string unreachable(raft::MemberId /*peer*/) const { return {}; }
   /// Returns true if an attempt to connect has both begun and failed within this time.
-  virtual bool has_failed_to_dial(raft::MemberId /*peer*/, raft::Micros /*within*/) const {
-    return false;
-  }
+  virtual bool has_failed_to_dial(raft::MemberId peer, raft::Micros within) const = 0;
 
   /// Returns the TLS settings for status reports, or nullopt if the transport does not support TLS.
   virtual std::optional<TlsReport> tls_report() const { return {}; }

@@ -46,7 +46,6 @@ struct ReplicaOptions {
   /// The last value that ReplicaCallbacks::store_fence has stored before this start.
   store::FenceFile fence{};
   /// The longest time that a start waits for addresses that neither answer nor fail (Search).
-  /// Should be 0 for a transport that does not report failed attempts to connect.
   raft::Micros search_time = 0;
   /// Peer addresses on the --cluster list. Empty if the option is not set.
   std::vector<std::string> list{};
