@@ -255,7 +255,7 @@ Result<KeepPlan> Keep::take_steps(const KeepPlan& agreed) {
   }
   if (Status unchanged = check_unchanged(*plan); !unchanged) return unchanged.error();
   const Status committed = access_.commit(cluster_, acceptance);
-  // That entry ends the fence, so its repetition is refused.
+  // The acceptance ends the fence, so a repetition of it is refused.
   const Result<KeepPlan> after = look();
   if (after && after->others.empty()) return plan;
   if (!committed) return committed.error();

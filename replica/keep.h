@@ -38,7 +38,7 @@ class KeepAccess {
 /// Another cluster that fences the one to keep.
 struct OtherSide {
   fence::OtherCluster known;
-  /// Its leader's status, and its numbers. Both are unset if it was not reached.
+  /// The leader's status and the numbers of that cluster. Unset if the cluster was not reached.
   std::optional<net::StatusReply> status{};
   std::optional<RecoveryPlan> numbers{};
   /// Why it was not reached.

@@ -42,7 +42,7 @@ struct RecoveryPlan {
   bool must_rejoin = false;
   /// The data contains every change that its cluster has made up to this mark.
   fence::Mark mark;
-  /// What the data has accepted of other clusters.
+  /// The acceptances in the data, which the new cluster inherits.
   std::vector<fence::Acceptance> accepted;
   /// The count of numbers that each sequence skips. If unset, sequences are raised to the clock
   /// instead. That repeats no number whatever was lost, unless a sequence has outrun the clock.

@@ -54,7 +54,7 @@ std::string different_series(const KeepPlan& plan, const replica::RecoveryPlan& 
   return "These series have different counts of numbers:\n  " + lines.text() + "\n";
 }
 
-/// Names the sequences that an explicit --forward leaves below those of the other cluster.
+/// Names the sequences that an explicit --forward leaves behind the other cluster.
 std::string left_below(const KeepPlan& plan, const replica::RecoveryPlan& other) {
   std::map<std::string, std::uint64_t> last;
   for (const ticket::Found& each : plan.own.sequences) last[each.sequence] = each.last.value_or(0);

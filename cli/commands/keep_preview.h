@@ -1,4 +1,4 @@
-// What `keep` has found on both sides, and what it will do.
+// Describes both clusters, and the changes that `keep` will make.
 #pragma once
 
 #include <string>

@@ -222,7 +222,7 @@ TEST_CASE("a recovery invalidates the fencing numbers that were issued before it
   CHECK(locks.after(Take{"b", "bob", kTtlMs}).number > lost);
 }
 
-TEST_CASE("a recovery passes the fencing numbers of other data, even those of a fast clock") {
+TEST_CASE("a recovery passes the fencing numbers of other data, even if its clock is fast") {
   for (const std::uint64_t ahead_ms : {0U, 1U, 86'400'000U}) {
     Applied here;
     Applied there;

@@ -283,7 +283,7 @@ Totals recovered(const std::string& first, std::uint64_t now_ms,
   return nodes.totals();
 }
 
-TEST_CASE("a recovery passes the zxids and session ids of other data, even those of a fast clock") {
+TEST_CASE("a recovery passes the zxids and session ids of other data, even if its clock is fast") {
   for (const std::string& first : {first_entry(0, kFoundedMs), encode_batch(0, kFoundedMs, {})}) {
     for (const std::uint64_t ahead_ms : {0U, 86'400'000U}) {
       Nodes there;
