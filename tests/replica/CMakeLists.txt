@@ -1,4 +1,6 @@
-ticketd_library(replica_fixture TEST SOURCES cluster.cpp fakes.cpp LINKS replica spdlog::spdlog)
+ticketd_library(replica_fixture TEST SOURCES cluster.cpp fake_transport.cpp fakes.cpp
+  LINKS replica spdlog::spdlog)
+ticketd_library(sites_fixture TEST SOURCES keep_run.cpp sites.cpp LINKS replica_fixture)
 
 ticketd_test(replica_recovery GROUP replica
   SOURCES recovery_history_test.cpp recovery_test.cpp restoration_test.cpp
@@ -6,10 +8,10 @@ ticketd_test(replica_recovery GROUP replica
 
 ticketd_test(replica GROUP replica SLOW_CASES
   SOURCES backups_test.cpp cluster_traffic_test.cpp entry_latency_test.cpp duplicate_filter_test.cpp
-          forwarder_test.cpp founding_test.cpp member_book_test.cpp old_members_test.cpp replica_await_test.cpp replica_formats_test.cpp replica_founding_test.cpp
+          forwarder_test.cpp founding_test.cpp member_book_test.cpp replica_await_test.cpp replica_formats_test.cpp replica_founding_test.cpp
           replica_leader_calls_test.cpp replica_locks_test.cpp replica_members_test.cpp replica_operations_test.cpp replica_sequences_test.cpp
           replica_disk_reads_test.cpp replica_test.cpp replica_groups_test.cpp round_trips_test.cpp space_advice_test.cpp
-          applier_test.cpp fence_test.cpp distance_test.cpp handover_test.cpp link_trial_test.cpp
+          applier_test.cpp distance_test.cpp handover_test.cpp link_trial_test.cpp
           replica_batches_test.cpp search_test.cpp
           debug_log_test.cpp preconditions_test.cpp
           machine_test.cpp reply_conversion_test.cpp slots_test.cpp standing_test.cpp verifier_test.cpp
@@ -19,10 +21,13 @@ ticketd_test(replica_models GROUP replica COSTLY
   SOURCES conditions_model_test.cpp limits_model_test.cpp waiting_model_test.cpp
   LINKS replica_fixture)
 
-ticketd_extend_program(test_replica_two_clusters two_clusters_test.cpp replica_fixture)
-ticketd_add_test(replica_two_clusters_short LABELS gate DEPENDS test_replica_two_clusters
-  COMMAND test_replica_two_clusters "--test-suite-exclude=many orders")
-if(NOT TICKETD_SANITIZE)  # with a sanitizer, these orders of the same steps would take hours
-  ticketd_add_test(replica_two_clusters LABELS long TIMEOUT 1800 DEPENDS test_replica_two_clusters
+ticketd_test(replica_fence SOURCES fence_test.cpp LINKS sites_fixture)
+
+ticketd_test(replica_two_clusters LABELS gate
+  SOURCES two_clusters_ledger.cpp two_clusters_race.cpp two_clusters_test.cpp
+  LINKS sites_fixture)
+if(NOT TICKETD_SANITIZE)  # with a sanitizer, these seeds would take hours
+  ticketd_add_test(replica_two_clusters_long LABELS long TIMEOUT 1800
+    DEPENDS test_replica_two_clusters ENVIRONMENT TICKETD_RACES=5000
     COMMAND test_replica_two_clusters)
 endif()

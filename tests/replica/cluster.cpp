@@ -7,20 +7,45 @@
 #include <set>
 #include <utility>
 
+#include "replica/members/founding.h"
+#include "replica/members/lineage.h"
+
 namespace ticketd::replica::testing {
+namespace {
+
+/// Does what server::NodeProcess does with a probe.
+net::Probed answer_probe(Cluster::Node& node, const net::Probe& probe) {
+  Fence& fence = node.replica->peers().fence();
+  if (const auto& other = probe.prober) {
+    fence.met(other->cluster_id, other->address, other->introduction);
+  }
+  net::Probed self;
+  self.cluster_id = node.durable->identity.cluster_id;
+  self.member = node.replica->node().self();
+  self.introduction = fence.introduction();
+  self.state = self.introduction.is_fenced
+                   ? net::Probed::State::kFull
+                   : state_of(node.replica->node().configuration().configuration, self.member,
+                              node.durable->identity.is_founder());
+  if (probe.prober) self.related = fence.related_for(probe.prober->cluster_id);
+  return self;
+}
+
+}  // namespace
 
 // --- Cluster -------------------------------------------------------------------------------------
 
 Cluster::Cluster() : network(world) { spdlog::set_level(spdlog::level::off); }
 
 void Cluster::make(Node& node) {
+  node.process = std::make_shared<std::monostate>();
   node.loop = std::make_unique<FakeLoop>(world);
   node.disk = std::make_unique<FakeDisk>(world, node.durable);
   node.transport = std::make_unique<FakeTransport>(network, node.address);
   ReplicaOptions options;
   options.raft.self = {node.durable->identity.node, node.durable->identity.incarnation};
   options.raft.seed = node.durable->identity.node.value * 7919 + world.now().value;
-  options.raft.snapshot_chunk_bytes = 64;
+  options.raft.snapshot_chunk_bytes = snapshot_chunk_bytes;
   options.raft.oldest_written_format = oldest_written_format;
   options.cluster_id = node.durable->identity.cluster_id;
   options.addresses = {node.address, {{"http", "http-" + node.address}}};
@@ -28,6 +53,8 @@ void Cluster::make(Node& node) {
   options.upgrade_after = upgrade_after;
   options.list = cluster_list;
   options.fence = node.fence;
+  options.old_addresses = old_addresses(node.durable->identity);
+  options.join_address = node.join_address;
   options.search_time = search_time;
   options.verify_interval = verify_interval;
   options.verify_step_records = verify_step_records;
@@ -50,10 +77,17 @@ void Cluster::make(Node& node) {
   callbacks.voting = [&node] { node.voting = true; };
   callbacks.learning = [&node] { node.learning = true; };
   callbacks.verified = [&node] { ++node.verifications; };
-  callbacks.store_fence = [&node](const store::FenceFile& file, const auto& done) {
-    node.fence = file;
-    done(true);
+  callbacks.store_fence = [this, &node](const store::FenceFile& file, auto done) {
+    const auto finish = [&node, file, done, process = std::weak_ptr(node.process)](bool succeeds) {
+      if (process.expired()) return false;
+      if (succeeds) node.fence = file;
+      node.loop->defer([done, succeeds] { done(succeeds); });
+      return succeeds;
+    };
+    write_fence(node.durable->identity.node.value, finish);
   };
+  callbacks.probe = std::bind_front(&FakeTransport::probe, node.transport.get());
+  node.transport->answer_probe = std::bind_front(answer_probe, std::ref(node));
   callbacks.ended = [&node](End why, const std::string& message) {
     node.ended = why;
     node.end_message = message;
@@ -79,7 +113,8 @@ raft::LogFormat Cluster::reads_up_to(std::uint64_t id) const {
 
 void Cluster::bootstrap(std::uint64_t id, raft::LogFormat format) {
   Node& node = nodes[id];
-  node.address = "node" + std::to_string(id) + ":1";
+  node.address = address_of(id);
+  node.clock_origin_ms = std::max(node.clock_origin_ms, clock_origin_ms);
   node.durable = std::make_shared<DurableState>();
   node.durable->identity.node = raft::NodeId(id);
   node.durable->identity.incarnation = raft::Incarnation(1);
@@ -97,13 +132,18 @@ void Cluster::bootstrap(std::uint64_t id, raft::LogFormat format) {
   make(node);
 }
 
+net::JoinCall Cluster::join_call(std::uint64_t id) const {
+  const std::string address = address_of(id);
+  return {raft::NodeId(id),
+          world.now().value,
+          false,
+          {address, {{"http", "http-" + address}}},
+          reads_up_to(id)};
+}
+
 bool Cluster::join(std::uint64_t id, bool replace, bool learner) {
-  const std::string address = "node" + std::to_string(id) + ":1";
-  net::JoinCall call{raft::NodeId(id),
-                     world.now().value,
-                     replace,
-                     {address, {{"http", "http-" + address}}},
-                     reads_up_to(id)};
+  net::JoinCall call = join_call(id);
+  call.replace = replace;
   call.learner = learner;
   std::optional<net::JoinReply> joined;
   const bool admitted = world.run_until([&] {
@@ -114,14 +154,19 @@ bool Cluster::join(std::uint64_t id, bool replace, bool learner) {
     return joined.has_value() || (error && error->code == services::Reason::kRefused);
   });
   if (!admitted || !joined) return false;
+  start_joined(id, *joined, learner);
+  return world.run_until([&] { return learner ? at(id).learning : at(id).voting; });
+}
+
+void Cluster::start_joined(std::uint64_t id, const net::JoinReply& joined, bool learner) {
   Node& node = nodes[id];
   node = Node();
-  node.address = address;
+  node.address = address_of(id);
+  node.clock_origin_ms = clock_origin_ms;
   node.durable = std::make_shared<DurableState>();
   node.durable->identity = {
-      raft::NodeId(id), joined->self.incarnation, joined->cluster_id, 1, false, learner, {}};
+      raft::NodeId(id), joined.self.incarnation, joined.cluster_id, 1, false, learner, {}};
   make(node);
-  return world.run_until([&] { return learner ? node.learning : node.voting; });
 }
 
 void Cluster::crash(std::uint64_t id) {
@@ -133,6 +178,7 @@ void Cluster::crash(std::uint64_t id) {
   node.transport.reset();
   node.disk.reset();
   node.loop.reset();
+  node.process.reset();
 }
 
 void Cluster::restart(std::uint64_t id) { make(at(id)); }

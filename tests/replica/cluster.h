@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <variant>
 #include <vector>
 
 #include "tests/replica/fakes.h"
@@ -20,6 +21,8 @@ class Cluster {
   struct Node {
     std::shared_ptr<DurableState> durable;
     std::string address;
+    /// Exists while the node runs.
+    std::shared_ptr<std::monostate> process;
     std::unique_ptr<FakeLoop> loop;
     std::unique_ptr<FakeDisk> disk;
     std::unique_ptr<FakeTransport> transport;
@@ -34,6 +37,7 @@ class Cluster {
     bool learning = false;
     int verifications = 0;
     store::FenceFile fence;
+    std::string join_address;
     /// What the node's clock showed when the world began. If this is 0, the node has no clock.
     std::uint64_t clock_origin_ms = 0;
     bool uses_whole_processor = false;
@@ -45,6 +49,9 @@ class Cluster {
   /// Asks the leader to add the node, starts the node, and waits until it is a voter or, as a
   /// permanent learner, has caught up. Returns false if the leader refuses.
   bool join(std::uint64_t id, bool replace = false, bool learner = false);
+  /// Starts a node that a leader has admitted.
+  void start_joined(std::uint64_t id, const net::JoinReply& joined, bool learner = false);
+  net::JoinCall join_call(std::uint64_t id) const;
   void crash(std::uint64_t id);
   void restart(std::uint64_t id);
   void freeze(std::uint64_t id);
@@ -85,6 +92,14 @@ class Cluster {
   std::size_t verify_step_bytes = 64 << 10;
   std::size_t applied_bytes_per_turn = ReplicaOptions().applied_bytes_per_turn;
   std::size_t unapplied_bytes_max = ReplicaOptions().unapplied_bytes_max;
+  std::size_t snapshot_chunk_bytes = 64;
+  /// Node::clock_origin_ms of the nodes that are created from now on.
+  std::uint64_t clock_origin_ms = 0;
+  /// Decides when a node's write of the file `fence` ends, and whether it fails. `finish` does
+  /// nothing after a crash, and returns true if the file was stored.
+  using FinishWrite = std::function<bool(bool succeeds)>;
+  std::function<void(std::uint64_t id, FinishWrite finish)> write_fence =
+      [](std::uint64_t, const FinishWrite& finish) { finish(true); };
   /// Returns additional services for a node. Called when it starts.
   std::function<std::vector<services::Service*>(std::uint64_t id)> more_services;
 
@@ -92,6 +107,8 @@ class Cluster {
   void make(Node& node);
   raft::LogFormat reads_up_to(std::uint64_t id) const;
 };
+
+inline std::string address_of(std::uint64_t id) { return "node" + std::to_string(id) + ":1"; }
 
 /// A cluster of three voters.
 struct Three : Cluster {

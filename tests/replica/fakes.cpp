@@ -155,7 +155,9 @@ void FakeDisk::later(raft::Micros delay, std::function<void()> job) {
 }
 
 void FakeDisk::save(raft::Save save, Done done) {
+  on_durable_step();
   later(flush, [this, save = std::move(save), done = std::move(done)] {
+    on_durable_step();
     if (save.hard_state) durable_->hard_state = *save.hard_state;
     if (!save.entries.empty()) {
       const std::uint64_t kept = save.entries.front().index - (durable_->compacted.index + 1);
@@ -184,6 +186,17 @@ void FakeDisk::checkpoint(std::size_t keep) {
   durable_->log.erase(durable_->log.begin(),
                       durable_->log.begin() + static_cast<std::ptrdiff_t>(dropped));
   later(0, [this, index = durable_->compacted.index] { compacted_(index); });
+}
+
+DurableState FakeDisk::backup() const {
+  const services::Position& position = applied_.position;
+  return {.identity = durable_->identity,
+          .hard_state = {},
+          .compacted = {position.index, position.term},
+          .compacted_configuration = applied_.configuration,
+          .log = {},
+          .applied = applied_,
+          .records = memory_.records};
 }
 
 void FakeDisk::fetch(const raft::FetchEntries& request, std::function<void(raft::Entries)> done) {
@@ -249,7 +262,9 @@ void FakeDisk::stage(raft::SnapshotChunk chunk, std::function<void(std::uint64_t
 
 void FakeDisk::install(raft::SnapshotId snapshot_id,
                        std::function<void(Result<store::AppliedState>)> done) {
+  on_durable_step();
   later(500, [this, snapshot_id, done = std::move(done)] {
+    on_durable_step();
     ByteReader in(incoming_);
     store::AppliedState state;
     store::read_position(in, state.position);
@@ -268,138 +283,6 @@ void FakeDisk::install(raft::SnapshotId snapshot_id,
     durable_->records = memory_.records;
     done(state);
   });
-}
-
-// --- FakeTransport -------------------------------------------------------------------------------
-
-FakeTransport::~FakeTransport() {
-  const auto found = network_.listening.find(address_);
-  if (found != network_.listening.end() && found->second == this) network_.listening.erase(found);
-}
-
-void FakeTransport::start(net::TransportEvents& events) {
-  events_ = &events;
-  network_.listening[address_] = this;
-}
-
-void FakeTransport::set_peers(std::vector<net::Peer> peers) {
-  peers_ = std::move(peers);
-  const auto before = std::exchange(links_, {});
-  for (const net::Peer& peer : peers_) {
-    const auto known = before.find(peer.id);
-    if (known != before.end() && known->second->address == peer.address) {
-      links_.insert(*known);
-    } else {
-      links_.emplace(peer.id, std::make_shared<Link>(Link{peer.address}));
-      reach(peer.id, [](FakeTransport&) {});
-    }
-  }
-}
-
-bool FakeTransport::is_connected(raft::MemberId peer) const {
-  const auto found = links_.find(peer);
-  return found != links_.end() && found->second->is_connected;
-}
-
-bool FakeTransport::has_failed_to_dial(raft::MemberId peer, raft::Micros within) const {
-  const auto found = links_.find(peer);
-  if (found == links_.end() || !found->second->failed_dial_at) return false;
-  return network_.world().now() - *found->second->failed_dial_at <= within;
-}
-
-void FakeTransport::Link::fail(raft::Time sent, bool was_dial) {
-  if (accepted_at > sent) return;
-  is_connected = false;
-  if (was_dial && failed_dial_at < sent) failed_dial_at = sent;
-}
-
-bool FakeTransport::reach(raft::MemberId to, std::function<void(FakeTransport&)> deliver) {
-  const auto found = links_.find(to);
-  if (found == links_.end()) return false;
-  net::Hello hello = self_;
-  hello.to = to;
-  const raft::Micros delay =
-      network_.delay + network_.distance(self_.from.node.value, to.node.value);
-  network_.world().after(delay, [&network = network_, from = address_, link = found->second, hello,
-                                 sent = network_.world().now(), is_dial = !is_connected(to),
-                                 deliver = std::move(deliver)] {
-    const auto fail = [link, sent, is_dial] { link->fail(sent, is_dial); };
-    const auto time_out = [&] { network.world().after(kDialTimeout, fail); };
-    const auto sender = network.listening.find(from);
-    const auto receiver = network.listening.find(link->address);
-    if (sender == network.listening.end()) return;
-    if (!network.connected(hello.from.node, hello.to.node)) return time_out();
-    if (receiver == network.listening.end()) return fail();
-    FakeTransport& peer = *receiver->second;
-    if (peer.freezer.is_frozen()) {
-      const bool is_member = hello.cluster_id == peer.self_.cluster_id;
-      if (is_member) peer.freezer.run([deliver, &peer] { deliver(peer); });
-      if (is_dial || !is_member) time_out();
-      return;
-    }
-    if (const auto refused = peer.events_->check_hello(hello)) {
-      fail();
-      if (sender->second->freezer.is_frozen()) return;  // its handshake times out
-      return sender->second->events_->on_refused(hello.to, *refused);
-    }
-    link->is_connected = true;
-    link->accepted_at = sent;
-    deliver(peer);
-  });
-  return true;
-}
-
-void FakeTransport::send(const raft::Envelope& envelope) {
-  reach(envelope.to, [envelope](FakeTransport& peer) { peer.events_->on_message(envelope); });
-}
-
-void FakeTransport::send(raft::MemberId to, const net::MemberStatus& status) {
-  if (network_.hides_reports) return;
-  reach(to, [status, from = self_.from](FakeTransport& peer) {
-    peer.events_->on_status(from, status);
-  });
-}
-
-void FakeTransport::call(raft::MemberId to, net::Call call, raft::Micros timeout,
-                         std::function<void(net::CallResult)> done) {
-  auto once = std::make_shared<std::function<void(net::CallResult)>>(std::move(done));
-  const auto finish = [once](net::CallResult result) {
-    if (*once) std::exchange(*once, nullptr)(std::move(result));
-  };
-  World& world = network_.world();
-  if (network_.status && std::holds_alternative<net::StatusCall>(call)) {
-    return world.after(0, [finish, status = *network_.status] { finish(net::Reply(status)); });
-  }
-  const bool to_service = std::holds_alternative<net::ChangeCall>(call) ||
-                          std::holds_alternative<net::ForwardCall>(call) ||
-                          std::holds_alternative<net::QueryCall>(call);
-  network_.service_calls += to_service ? 1 : 0;
-  const bool is_lost = to_service && network_.lost_replies > 0;
-  const bool is_silent = to_service && network_.silent;
-  if (is_lost) --network_.lost_replies;
-  raft::Micros delay =
-      network_.reply_delay + network_.distance(to.node.value, self_.from.node.value);
-  const auto* service_call = std::get_if<net::ServiceCall>(&call);
-  if (service_call != nullptr && service_call->service == LinkTrial::kService) {
-    ++network_.paddings;
-    delay += network_.padding_delay(self_.from.node.value, to.node.value);
-  }
-  const auto deliver = [finish, call = std::move(call), is_lost, is_silent, delay,
-                        &world](FakeTransport& peer) {
-    peer.events_->on_request(call, [finish, is_lost, is_silent, delay, &world](net::Reply reply) {
-      if (is_silent) return;
-      net::CallResult result = std::move(reply);
-      if (is_lost) result = net::CallFailure::kNoReply;
-      world.after(delay, [finish, result = std::move(result)] { finish(result); });
-    });
-  };
-  const bool is_unsent = to_service && network_.unsent_calls > 0;
-  if (is_unsent) --network_.unsent_calls;
-  if (is_unsent || !reach(to, deliver)) {
-    world.after(0, [finish] { finish(net::CallFailure::kNotSent); });
-    return;
-  }
-  world.after(timeout, [finish] { finish(net::CallFailure::kNoReply); });
 }
 
 }  // namespace ticketd::replica::testing

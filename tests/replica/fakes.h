@@ -1,5 +1,5 @@
 // Fakes for what a replica needs, in virtual time: an event loop, a disk in memory that can crash,
-// and a network that delivers messages in order or not at all.
+// and a network that can delay and lose messages.
 #pragma once
 
 #include <algorithm>
@@ -101,6 +101,10 @@ class FakeDisk : public store::Disk {
   /// Makes the applied state durable, and compacts the log except for the last `keep` applied
   /// entries.
   void checkpoint(std::size_t keep);
+  /// Returns the applied state without a log, like `ticketd backup`.
+  DurableState backup() const;
+  /// Called when a save or the installation of a snapshot begins, and again when it is durable.
+  std::function<void()> on_durable_step = [] {};
   void hang() { hung_ = true; }
   /// Empties the record cache. From now on, only records that were prefetched or written are
   /// cached.
@@ -224,6 +228,12 @@ class FakeNetwork {
   std::size_t lost_replies = 0;
   /// Drops all replies from services.
   bool silent = false;
+  /// Decides for each message, probe and refusal whether it is lost.
+  std::function<bool()> loses = [] { return false; };
+  /// Called when a node writes a report for a member, or an introduction for another cluster. The
+  /// result is called for each node that reads it.
+  using Arrival = std::function<void(std::uint64_t to)>;
+  std::function<Arrival(std::uint64_t from)> tap = [](std::uint64_t) { return [](auto) {}; };
 
  private:
   World& world_;
@@ -238,13 +248,15 @@ class FakeTransport : public net::Transport {
  public:
   /// A connection also breaks after this long on a link that is cut.
   static constexpr raft::Micros kDialTimeout = raft::Options().election_timeout_max;
+  /// The server's value.
+  static constexpr raft::Micros kProbeTimeout = 2'000'000;
 
   FakeTransport(FakeNetwork& network, std::string address)
       : network_(network), address_(std::move(address)) {}
   ~FakeTransport() override;
 
   void start(net::TransportEvents& events);
-  void set_self(net::Hello prototype) override { self_ = std::move(prototype); }
+  void set_self(net::Hello prototype) override;
   void set_peers(std::vector<net::Peer> peers) override;
   void send(const raft::Envelope& envelope) override;
   void send(raft::MemberId to, const net::MemberStatus& status) override;
@@ -254,6 +266,9 @@ class FakeTransport : public net::Transport {
             std::function<void(net::CallResult)> done) override;
   void close() override {}
   const std::vector<net::Peer>& peers() const { return peers_; }
+  /// Implements ReplicaCallbacks::probe. Fails like an attempt to dial.
+  void probe(const std::string& address, const net::Probe& probe, ReplicaCallbacks::Probed done);
+  std::function<net::Probed(const net::Probe&)> answer_probe;
 
   /// Messages to a frozen process wait, as in a socket.
   Freezer freezer;
@@ -271,14 +286,21 @@ class FakeTransport : public net::Transport {
 
   /// Runs `deliver` on the peer, after a handshake, unless the peer cannot be reached.
   bool reach(raft::MemberId to, std::function<void(FakeTransport&)> deliver);
+  /// Takes the answer of `listener`, which this node has dialed as the member `to`. Calls `fail`
+  /// when it arrives.
+  void refuse(raft::MemberId to, const FakeTransport& listener, const net::Refused& refused, const std::function<void()>& fail);
+  /// Returns a function that runs an event in this process, unless that has crashed by then.
+  std::function<void(std::function<void()>)> inbox();
 
   FakeNetwork& network_;
   std::string address_;
   net::TransportEvents* events_ = nullptr;
   net::Hello self_;
+  FakeNetwork::Arrival hello_arrives_ = [](std::uint64_t) {};
   std::vector<net::Peer> peers_;
   /// One for each peer. Messages in transit share the link, because they may outlive this object.
   std::map<raft::MemberId, std::shared_ptr<Link>> links_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
 }  // namespace ticketd::replica::testing

@@ -1,350 +1,447 @@
-// A cluster that a recovery has replaced stays out, unless it has been in service throughout. These
-// cases depend on timing or on releases; two_clusters_test.cpp tries all orders of slow steps.
+// The fence in short, fixed histories. two_clusters_test.cpp tries random ones.
 #include "replica/members/fence.h"
 
 #include <doctest/doctest.h>
 
 #include <algorithm>
 #include <array>
+#include <set>
+#include <vector>
 
-#include "tests/replica/cluster.h"
+#include "base/random.h"
+#include "replica/members/lineage.h"
+#include "tests/replica/keep_run.h"
+#include "tests/replica/sites.h"
 
 namespace ticketd::replica::testing {
 namespace {
 
-/// Three voters. At the address of their learner, node kNew runs a cluster of the next generation.
-/// The two sites cannot reach each other until the network is healed.
-struct TwoSites : Cluster {
-  static constexpr std::array<std::uint64_t, 3> kVoters{1, 2, 3};
-  static constexpr std::uint64_t kNew = 9;
+using fence::Mark;
+using fence::OtherCluster;
+using fence::Stop;
 
-  TwoSites() {
-    search_time = 2 * kSecond;
-    bootstrap(1);
-    REQUIRE((join(2) && join(3) && join(4, false, true)));
-    learner = at(4).replica->node().self();
-    crash(4);
-    separate();
-    cluster_id = successor_of(old_id);
-    bootstrap(kNew);
-    crash(kNew);
-    at(kNew).address = at(4).address;
-    for (auto& [id, node] : nodes) node.clock_origin_ms = 1'800'000'000'000;
-    restart(kNew);
-    world.run_for(kSecond);
-  }
-  void separate() { network.cut(learner.node); }
-  void reboot(std::uint64_t id) {
-    crash(id);
-    restart(id);
-  }
-  void reboot_old_site() {
-    for (const std::uint64_t id : kVoters) crash(id);
-    world.run_for(kSecond);
-    for (const std::uint64_t id : kVoters) restart(id);
-  }
-  std::uint64_t old_leader() {
-    const auto leads = [this](auto id) { return at(id).replica->node().ready_to_serve(); };
-    REQUIRE(world.run_until([&] { return std::ranges::any_of(kVoters, leads); }));
-    return *std::ranges::find_if(kVoters, leads);
-  }
-  Fence& fence(std::uint64_t id) { return at(id).replica->peers().fence(); }
-  bool issues(std::uint64_t id) { return std::holds_alternative<ticket::Done>(take(id)); }
-  /// Returns the number of fenced voters, once they have exchanged reports.
-  std::ptrdiff_t fenced() {
-    world.run_for(2 * kSecond);
-    return std::ranges::count_if(kVoters,
-                                 [this](auto id) { return !fence(id).why_fenced().empty(); });
-  }
-  void prevail() {
-    REQUIRE(issues(kNew));
-    network.heal();
-    REQUIRE(fenced() == 0);
-    REQUIRE_FALSE(issues(kNew));
-  }
-  /// Lets one voter find a cluster that has served clients for a long time.
-  void refuse(std::uint64_t id, std::uint64_t other_cluster) {
-    at(id).replica->on_refused(
-        learner, {net::Refused::Reason::kWrongCluster, other_cluster, {}, "", UINT64_MAX});
-  }
+constexpr Mark kSomeMark{raft::Term(9), raft::Index(900)};
 
-  const std::uint64_t old_id = cluster_id;
-  raft::MemberId learner;
+struct FenceSites : Sites {
+  using Sites::Sites;
+
+  /// Recovers the learner, which cannot reach the old site until the network is healed.
+  std::uint64_t recover_learner(const Forward& forward = {}) {
+    const std::uint64_t copy = recover(kLearner, forward);
+    isolate(copy);
+    restart(kLearner);
+    REQUIRE(resume(copy));
+    return copy;
+  }
+  /// Returns what the nodes of the cluster have stopped, once they have exchanged reports.
+  Stop stop_of(std::uint64_t cluster) {
+    world.run_for(4 * kSecond);
+    std::set<Stop> stops;
+    for (const std::uint64_t id : nodes_of(cluster)) {
+      if (responds(id)) stops.insert(fence(id).stop());
+    }
+    REQUIRE(stops.size() == 1);
+    return *stops.begin();
+  }
+  Mark mark(std::uint64_t id) { return fence(id).report().mark.value(); }
+  std::uint64_t old_follower() { return leader_of(kOld) % 3 + 1; }
+
+  /// The id of a cluster with the same origin, which has no nodes.
+  const std::uint64_t relative = successor_of(kOld);
 };
 
-TEST_CASE_FIXTURE(TwoSites, "a site that returns is fenced, and never pauses its replacement") {
-  REQUIRE(issues(kNew));
-  reboot(kNew);
-  reboot_old_site();
+// --- The cases of the manual ---------------------------------------------------------------------
+
+TEST_CASE_FIXTURE(FenceSites, "a site that returns stops its replacement only for lost changes") {
+  Forward forward;
+  Stop expected = Stop::kEverything;
+  SUBCASE("after --forward clock") { expected = Stop::kSeries; }
+  SUBCASE("after a floor") { forward.floor = 50; }
+  SUBCASE("after a distance") { forward.distance = 1'000; }
+  const std::uint64_t copy = recover_learner(forward);
   network.heal();
-  CHECK_FALSE(issues(old_leader()));
-  CHECK_FALSE(
-      world.run_until([this] { return !at(kNew).replica->why_closed().empty(); }, 8 * kSecond));
-  CHECK(fenced() == 3);
-  separate();
-  for (int round = 0; round < 2; ++round) {
-    reboot_old_site();
-    world.run_for(4 * kSecond);
-    CHECK_FALSE(issues(old_leader()));
-  }
+  CHECK(stop_of(kOld) == Stop::kEverything);
+  CHECK(stop_of(copy) == Stop::kNothing);
+
+  // As if the old site had issued one more number before the two met.
+  const Mark later{mark(1).term, mark(1).index + 100};
+  fence(kLearner).met(kOld, address_of(1), {later});
+  CHECK(stop_of(copy) == expected);
+  CHECK(issue(copy, Kind::kId).has_value() == (expected == Stop::kSeries));
+  CHECK(issue(copy, Kind::kLock).has_value() == (expected == Stop::kSeries));
+  CHECK_FALSE(issue(copy, Kind::kInvoice));
 }
 
-TEST_CASE_FIXTURE(TwoSites, "a site whose link returns late is fenced then, which ends the pause") {
-  REQUIRE(issues(kNew));
-  reboot_old_site();
-  CHECK(issues(old_leader()));
+TEST_CASE_FIXTURE(FenceSites, "a deleted copy fences its original only if the two have met") {
+  bool have_met = false;
+  SUBCASE("before any contact") {}
+  SUBCASE("after a contact") { have_met = true; }
+  recover_learner();
+  if (have_met) network.heal();
   world.run_for(3 * kSecond);
-  SUBCASE("the replacement runs throughout") {}
-  SUBCASE("the replacement restarts") { reboot(kNew); }
+  crash(kLearner);
   network.heal();
-  CHECK(fenced() == 3);
-  CHECK(issues(kNew));
+  reboot(kOld);
+  CHECK(issue(kOld).has_value() != have_met);
 }
 
-TEST_CASE_FIXTURE(TwoSites,
-                  "voters that had no network issue nothing before a far member answers") {
-  for (const std::uint64_t id : kVoters) network.cut(raft::NodeId(id));
-  SUBCASE("their processes have survived") {}
-  SUBCASE("they have started before their network") { reboot_old_site(); }
-  world.run_for(9 * kSecond);
-  REQUIRE(issues(kNew));
-  network.heal();
-  network.distance = [](std::uint64_t, std::uint64_t to) { return to == 4 ? 3 * kSecond / 2 : 0; };
-  CHECK_FALSE(issues(old_leader()));
-  CHECK(fenced() == 3);
-}
+// --- The mark ------------------------------------------------------------------------------------
 
-TEST_CASE_FIXTURE(TwoSites, "a later generation that has not served pauses, and fences nobody") {
-  reboot_old_site();
-  network.heal();
-  world.run_for(kSecond / 10);
-  CHECK_FALSE(issues(kNew));
-  CHECK(fenced() == 0);
-  CHECK(issues(old_leader()));
-}
-
-TEST_CASE_FIXTURE(TwoSites, "only a later generation fences, and one voter tells the others") {
-  const std::uint64_t follower = old_leader() % 3 + 1;
-  for (const std::uint64_t other : std::array<std::uint64_t, 4>{
-           old_id, old_id | 1ULL << 63, old_id | 0xffULL << 32, successor_of(old_id + 1)}) {
-    refuse(follower, other);
-    CHECK(fenced() == 0);
+TEST_CASE_FIXTURE(FenceSites, "housekeeping, elections and restarts do not move the mark") {
+  const Mark before = mark(1);
+  const raft::Index applied = at(1).replica->position().index;
+  world.run_for(120 * kSecond);  // the lock expires
+  REQUIRE(at(1).replica->position().index > applied);
+  SUBCASE("the log has the last change") {}
+  SUBCASE("only a checkpoint has it") {
+    for (auto& [id, node] : nodes) node.disk->checkpoint(0);
   }
-  refuse(follower, successor_of(successor_of(old_id)));
-  CHECK(fenced() == 3);
-}
-
-TEST_CASE_FIXTURE(TwoSites, "a cluster in service throughout is not fenced by rolling restarts") {
-  REQUIRE(issues(kNew));
-  network.heal();
-  for (const std::uint64_t id : kVoters) {
-    CHECK(fenced() == 0);
-    reboot(id);
-    CHECK(fenced() == 0);
-    CHECK(at(id).fence.replacement.empty());
-    CHECK(issues(old_leader()));
-    CHECK_FALSE(issues(kNew));
-  }
-}
-
-TEST_CASE_FIXTURE(TwoSites,
-                  "a long loss of the majority ends the service, but a short one does not") {
-  REQUIRE(issues(kNew));
-  raft::Micros last_outage = 0;
-  SUBCASE("short") { last_outage = 3 * kSecond; }
-  SUBCASE("long") { last_outage = 9 * kSecond; }
-  for (const raft::Micros outage : {3 * kSecond, 3 * kSecond, last_outage}) {
-    separate();
-    world.run_for(2 * kSecond);
-    for (const std::uint64_t id : kVoters) network.cut(raft::NodeId(id));
-    world.run_for(outage);
-    network.heal();
-  }
-  CHECK(fenced() == (last_outage > 5 * kSecond ? 3 : 0));
-}
-
-TEST_CASE_FIXTURE(TwoSites, "a cluster that has prevailed pauses the copy as soon as it restarts") {
-  prevail();
-  for (const std::uint64_t id : kVoters) crash(id);
-  world.run_for(9 * kSecond);
-  REQUIRE(issues(kNew));
-  restart(1);
-  CHECK(fence(1).activity() == net::Activity::kMayIssue);
-  world.run_for(kSecond / 10);
-  CHECK_FALSE(issues(kNew));
-  CHECK(fence(1).why_fenced().empty());
-}
-
-TEST_CASE_FIXTURE(TwoSites, "a voter that has just lost its majority does not prevail alone") {
-  bool serves_first = false;
-  SUBCASE("the copy serves before the loss") { serves_first = issues(kNew); }
-  SUBCASE("the copy serves right after the loss") {}
-  world.run_for(2 * kSecond);
-  crash(1);
-  crash(2);
-  world.run_for(serves_first ? 3 * kSecond : kSecond / 10);
-  REQUIRE(issues(kNew));
-  network.heal();
-  world.run_for(9 * kSecond);
-  CHECK(at(3).fence.prevailed_over.empty());
-  CHECK(issues(kNew));
-}
-
-TEST_CASE_FIXTURE(TwoSites, "a report that has waited does not bring back an ended service") {
-  world.run_for(60 * kSecond);
-  const net::MemberStatus old_report = at(1).replica->report().own_status();
-  REQUIRE(issues(kNew));
-  for (const std::uint64_t id : kVoters) freeze(id);
-  world.run_for(9 * kSecond);
-  for (const std::uint64_t id : kVoters) thaw(id);
+  reboot(kOld);
+  for (const std::uint64_t id : nodes_of(kOld)) CHECK(mark(id) == before);
   world.run_for(5 * kSecond);
-  at(2).replica->on_status(at(1).replica->node().self(), old_report);
+  for (const std::uint64_t id : nodes_of(kOld)) CHECK(mark(id) == before);
+  for (const Kind kind : kKinds) {
+    const Mark last = mark(leader_of(kOld));
+    REQUIRE(issue(kOld, kind));
+    CHECK(mark(leader_of(kOld)).is_after(last));
+  }
+}
+
+TEST_CASE_FIXTURE(FenceSites, "a snapshot brings the mark, and what `keep` has accepted") {
+  const std::uint64_t copy = recover_learner();
   network.heal();
-  CHECK(fenced() == 3);
-}
-
-TEST_CASE_FIXTURE(TwoSites, "a leader that wakes up does not lift the fence of the majority") {
-  const std::uint64_t sleeper = old_leader();
-  freeze(sleeper);
-  world.run_for(9 * kSecond);
-  refuse(sleeper % 3 + 1, cluster_id);
-  world.run_for(9 * kSecond);
-  thaw(sleeper);
-  world.run_for(9 * kSecond);
-  CHECK(fenced() == 3);
-}
-
-TEST_CASE_FIXTURE(TwoSites, "a leader waits for the reports of connected members") {
+  REQUIRE(stop_of(kOld) == Stop::kEverything);
+  const std::uint64_t absent = old_follower();
+  crash(absent);
+  REQUIRE(KeepRun(*this, kOld, leader_of(kOld), {}).wait());
+  world.run_for(120 * kSecond);
+  for (const std::uint64_t id : nodes_of(kOld)) {
+    if (id != absent) at(id).disk->checkpoint(0);
+  }
   network.hides_reports = true;
-  reboot_old_site();
-  const std::uint64_t leader = old_leader();
-  world.run_for(kSecond / 5);
-  CHECK(fence(leader).delays_requests());
-  CHECK_FALSE(fence(leader % 3 + 1).report().in_service_for_us);
+  restart(absent);
+  REQUIRE(fence(absent).stop() == Stop::kEverything);
+  CHECK(stop_of(kOld) == Stop::kNothing);
+  CHECK(at(absent).durable->compacted.index >= mark(absent).index);
+  CHECK(mark(absent) == mark(leader_of(kOld)));
+  CHECK(stop_of(copy) == Stop::kEverything);
 }
 
-TEST_CASE_FIXTURE(TwoSites, "missing reports end the proof of service, but delay no request") {
-  const std::uint64_t leader = old_leader();
-  REQUIRE(issues(kNew));
+TEST_CASE_FIXTURE(FenceSites, "a recovery accepts an uncommitted tail only in a committed term") {
+  crash(kLearner);
+  DurableState& data = *at(kLearner).durable;
+  const raft::Entry take = data.log.back();
+  data.hard_state.commit_index = take.index;
+  const auto covered_after = [&](raft::Term term) {
+    data.log.push_back({data.log.back().index + 1, term, raft::EntryType::kConfiguration,
+                        raft::Payload(at(1).replica->node().configuration().configuration.encode())});
+    FakeDisk disk(world, at(kLearner).durable);
+    return plan_recovery(disk.opened(), disk.state())->mark;
+  };
+  CHECK(covered_after(take.term) == Mark{take.term, take.index + 1});
+  // A leader of an even later term may commit other entries of `take.term` in this one's place.
+  CHECK(covered_after(take.term + 1) == Mark{take.term, take.index + 1});
+  data.hard_state.commit_index = data.log.back().index;
+  CHECK(covered_after(take.term + 1) == Mark{take.term + 1, take.index + 3});
+}
+
+TEST_CASE_FIXTURE(FenceSites, "a change in place of a copy's uncommitted tail fences the copy") {
+  const std::uint64_t deposed = leader_of(kOld);
+  network.cut(raft::NodeId(deposed));
+  for (int take = 0; take < 9; ++take) {
+    request(deposed, Kind::kId, [](auto number) { CHECK_FALSE(number); });
+    world.run_for(1'000);
+  }
+  const std::uint64_t copy = recover(deposed, {0});
+  restart(deposed);
+  REQUIRE(issue(kOld, Kind::kInvoice));
+  REQUIRE(mark(leader_of(kOld)).index < fence(deposed).introduction().newest_acceptance->mark.index);
+  network.heal();
+  CHECK(stop_of(copy) == Stop::kEverything);
+}
+
+TEST_CASE("the order in which marks are merged makes no difference") {
+  Random random(1);
+  const auto any_mark = [&random] {
+    return Mark{raft::Term(random.below(3)), raft::Index(random.below(3)), random.below(3)};
+  };
+  for (int round = 0; round < 2'000; ++round) {
+    std::vector<OtherCluster> news(4, {.id = 5, .address = "other:1"});
+    for (OtherCluster& each : news) {
+      if (random.chance(1, 2)) each.seen = any_mark();
+      if (random.chance(1, 2)) each.has_ours = any_mark();
+      if (random.chance(1, 2)) each.accepted = {5, any_mark(), random.chance(1, 2)};
+    }
+    OtherCluster in_turn{.id = 5};
+    for (const OtherCluster& each : news) in_turn.merge(each);
+    random.shuffle(news);
+    // Members pass on what they have merged, and do so many times.
+    news[0].merge(news[1]);
+    news[2].merge(news[3]);
+    news[2].merge(news[0]);
+    news[2].merge(news[1]);
+    REQUIRE(news[2] == in_turn);
+  }
+}
+
+// --- Members -------------------------------------------------------------------------------------
+
+TEST_CASE_FIXTURE(FenceSites, "a learner's contact fences all members, also after a restart") {
+  fence(kLearner).met(relative, "copy:1", {kSomeMark});
+  CHECK(stop_of(kOld) == Stop::kEverything);
   network.hides_reports = true;
-  CHECK_FALSE(world.run_until([&] { return fence(leader).delays_requests(); }, 9 * kSecond));
-  CHECK_FALSE(fence(leader).report().in_service_for_us);
+  reboot(kOld);
+  CHECK(stop_of(kOld) == Stop::kEverything);
+}
+
+TEST_CASE_FIXTURE(FenceSites, "a fenced voter elects no leader that is unaware of the fence") {
+  const std::uint64_t leader = leader_of(kOld), aware = old_follower(), unaware = aware % 3 + 1;
+  const raft::MemberId candidate = at(unaware).replica->node().self();
+  CHECK(fence(aware).may_vote_for(candidate));
+  network.hides_reports = true;
+  // Only the unaware node can win, because it has the longer log.
+  network.cut(raft::NodeId(aware));
+  REQUIRE(issue(kOld));
+  fence(aware).met(relative, "copy:1", {kSomeMark});
+  crash(leader);
+  network.heal();
+  CHECK_FALSE(world.run_until([this] { return !leaders_of(kOld).empty(); }));
   network.hides_reports = false;
-  REQUIRE(fenced() == 0);
-  network.heal();
-  CHECK(fenced() == 3);
+  CHECK(leader_of(kOld) == unaware);
+  CHECK_FALSE(issue(kOld));
 }
 
-TEST_CASE_FIXTURE(TwoSites, "the answers of a learner prove no service") {
-  const std::uint64_t leader = old_leader();
+TEST_CASE_FIXTURE(FenceSites, "a failed write of `fence` is repeated, and the fence holds meanwhile") {
+  bool succeeds = false;
+  write_fence = [&succeeds](std::uint64_t, const FinishWrite& finish) { finish(succeeds); };
+  fence(1).met(relative, "copy:1", {kSomeMark});
+  CHECK(stop_of(kOld) == Stop::kEverything);
+  CHECK(fence(1).report().stored_stop == Stop::kNothing);
+  succeeds = true;
+  world.run_for(kSecond);
+  CHECK(fence(1).report().stored_stop == Stop::kEverything);
+  CHECK(fence::stop_for(at(1).fence.others) == Stop::kEverything);
+}
+
+TEST_CASE_FIXTURE(FenceSites, "a node ignores the file `fence` of its earlier cluster") {
+  fence(kLearner).met(relative, "copy:1", {kSomeMark});
+  REQUIRE(stop_of(kOld) == Stop::kEverything);
+  CHECK(issue(recover_learner()));
+}
+
+TEST_CASE_FIXTURE(FenceSites, "more clusters than a node can remember do not end its fence") {
+  store::FenceFile& file = at(1).fence = {kOld};
+  for (std::uint64_t id = 1; id <= fence::kOthersMax; ++id) {
+    file.others.push_back({id << 40 | kOld, "gone:1", kSomeMark, {{id << 40 | kOld, kSomeMark}}});
+  }
+  reboot(kOld);
+  REQUIRE(stop_of(kOld) == Stop::kNothing);
+  for (std::uint64_t id = 100; id < 100 + 2 * fence::kOthersMax; ++id) {
+    fence(id % 3 + 1).met(id << 40 | kOld, "copy:1", {kSomeMark});
+    REQUIRE(fence(id % 3 + 1).stop() == Stop::kEverything);
+    world.run_for(kSecond / 10);
+  }
+  reboot(kOld);
+  CHECK(stop_of(kOld) == Stop::kEverything);
+  CHECK(at(2).fence.others.size() == fence::kOthersMax);
+}
+
+// --- The search ----------------------------------------------------------------------------------
+
+TEST_CASE_FIXTURE(FenceSites, "a site that returns issues nothing before a far copy has answered") {
+  const Ids voters{1, 2, 3};
+  REQUIRE(issue(recover_learner()));
+  for (const std::uint64_t id : voters) network.cut(raft::NodeId(id));
+  std::function<void()> come_back = [] {};
+  SUBCASE("its network was down") {}
+  SUBCASE("it has started before its network") { reboot(kOld); }
+  SUBCASE("it was stopped") {
+    for (const std::uint64_t id : voters) crash(id);
+    come_back = [this] { reboot(kOld); };
+  }
+  SUBCASE("it was frozen") {
+    for (const std::uint64_t id : voters) freeze(id);
+    come_back = [&] { std::ranges::for_each(voters, std::bind_front(&Cluster::thaw, this)); };
+  }
+  world.run_for(9 * kSecond);
+  network.distance = [](std::uint64_t from, std::uint64_t to) {
+    return from == kLearner || to == kLearner ? 3 * kSecond / 4 : 0;
+  };
+  network.heal();
+  come_back();
+  for (int attempt = 0; attempt < 100; ++attempt) {
+    for (const std::uint64_t id : leaders_of(kOld)) {
+      request(id, Kind::kId, [](auto number) { CHECK_FALSE(number); });
+    }
+    world.run_for(kSecond / 20);
+  }
+  CHECK(stop_of(kOld) == Stop::kEverything);
+}
+
+TEST_CASE_FIXTURE(FenceSites, "a copy that starts issues no invoice before the old site has answered") {
+  const std::uint64_t copy = recover_learner();
+  REQUIRE(issue(kOld, Kind::kInvoice));
+  crash(kLearner);
+  network.heal();
+  network.distance = [](std::uint64_t, std::uint64_t to) { return to == kLearner ? kSecond : 0; };
+  restart(kLearner);
+  CHECK_FALSE(issue(copy, Kind::kInvoice));
+}
+
+TEST_CASE_FIXTURE(FenceSites, "after a normal start, the first leader serves at once") {
+  std::uint64_t cluster = kOld;
+  SUBCASE("all members run") {}
+  SUBCASE("nothing listens at the old addresses of a recovered cluster") {
+    crash_all();
+    cluster = recover(kLearner, {});
+  }
+  reboot(cluster);
+  leader_of(cluster);
+  const raft::Time elected = world.now();
+  CHECK(issue(cluster));
+  CHECK(world.now() - elected < kSecond / 100);
+}
+
+TEST_CASE_FIXTURE(FenceSites, "a leader waits for the reports of connected members, but not long") {
   network.hides_reports = true;
-  net::MemberStatus status{.applied_index = {}, .newest_format = raft::kNewestLogFormat};
-  for (int second = 0; second < 9; ++second) {
-    status.links = {{at(leader).replica->node().self(), world.now().value}};
-    at(leader).replica->on_status(learner, status);
-    world.run_for(kSecond);
+  reboot(kOld);
+  const std::uint64_t leader = leader_of(kOld);
+  world.run_for(search_time / 2);
+  CHECK(fence(leader).delays_requests());
+  world.run_for(search_time);
+  CHECK_FALSE(world.run_until([&] { return fence(leader).delays_requests(); }));
+}
+
+// --- Unrelated clusters --------------------------------------------------------------------------
+
+TEST_CASE_FIXTURE(FenceSites, "an unrelated cluster fences only a node that was told to dial it") {
+  constexpr std::uint64_t kUnrelated = 78, kLone = 9;
+  cluster_id = kUnrelated;
+  bootstrap(kLone);
+  Stop old_stop = Stop::kNothing, lone_stop = Stop::kEverything;
+  SUBCASE("both have one list") {
+    cluster_list = {address_of(1), address_of(2), address_of(3), address_of(kLone)};
+    reboot(kOld);
+    old_stop = Stop::kEverything;
   }
-  CHECK_FALSE(fence(leader).report().in_service_for_us);
+  SUBCASE("only the stranger has a list") { cluster_list = {address_of(1), address_of(kLone)}; }
+  SUBCASE("a lone node has a join address") { at(kLone).join_address = address_of(1); }
+  SUBCASE("a member of a larger cluster has a join address") {
+    at(1).join_address = address_of(kLone);
+    reboot(kOld);
+    lone_stop = Stop::kNothing;
+  }
+  reboot(kUnrelated);
+  CHECK(issue(kUnrelated).has_value() == (lone_stop == Stop::kNothing));
+  CHECK(stop_of(kUnrelated) == lone_stop);
+  CHECK(stop_of(kOld) == old_stop);
 }
 
-TEST_CASE_FIXTURE(TwoSites, "a report that has waited says nothing about a copy's last answer") {
-  net::MemberStatus old_report = at(3).replica->report().own_status();
-  old_report.fence = net::FenceReport{.replacement = at(4).address,
-                                      .replaced_for_us = UINT64_MAX,
-                                      .replacement_id = cluster_id,
-                                      .replacement_silent_for_us = 0};
-  world.run_for(3 * kSecond);
-  at(1).replica->on_status(at(3).replica->node().self(), old_report);
-  CHECK(fenced() == 0);
-  refuse(1, cluster_id);
-  at(1).replica->on_status(at(3).replica->node().self(), old_report);
-  CHECK(fence(1).report().replacement_silent_for_us == 0);
+TEST_CASE_FIXTURE(FenceSites, "a stranger that dials as a member learns no mark, and fences nothing") {
+  net::Hello hello;
+  hello.cluster_id = kOld + 1;
+  hello.from = {raft::NodeId(9), raft::Incarnation(1)};
+  hello.to = at(1).replica->node().self();
+  hello.addresses.peer = "stranger:1";
+  hello.introduction.mark = kSomeMark;
+  CHECK_FALSE(at(1).replica->check_hello(hello)->introduction);
+  CHECK(stop_of(kOld) == Stop::kNothing);
+  hello.cluster_id = relative;
+  CHECK(at(1).replica->check_hello(hello)->introduction);
+  CHECK(stop_of(kOld) == Stop::kEverything);
 }
 
-TEST_CASE_FIXTURE(TwoSites,
-                  "after a restart, a real recovery is not taken for an earlier rehearsal") {
-  prevail();
-  for (const std::uint64_t id : kVoters) network.cut(raft::NodeId(id));
-  refuse(3, successor_of(cluster_id));
-  reboot_old_site();
+// --- Release 1.3.0 -------------------------------------------------------------------------------
+
+TEST_CASE_FIXTURE(FenceSites, "a node without a mark counts as ahead, unless it is fenced") {
+  const std::uint64_t copy = recover_learner({1'000});
+  fence(kLearner).met(kOld, address_of(1), {.is_fenced = true});
+  CHECK(stop_of(copy) == Stop::kNothing);
+  fence(kLearner).met(kOld, address_of(1), {});
+  CHECK(stop_of(copy) == Stop::kEverything);
+}
+
+TEST_CASE_FIXTURE(FenceSites, "a copy over which 1.3.0 has prevailed fences only once it has a mark") {
+  at(1).fence = {kOld, fence::OldVerdicts{.prevailed_over = {relative}}.as_marks()};
+  reboot(kOld);
+  world.run_for(kSecond);
+  fence(2).met(relative, "copy:1", {});
+  CHECK(stop_of(kOld) == Stop::kNothing);
+  fence(2).met(relative, "copy:1", {kSomeMark});
+  CHECK(stop_of(kOld) == Stop::kEverything);
+}
+
+TEST_CASE_FIXTURE(FenceSites, "a node that 1.3.0 has fenced stays so, and shows no mark until `keep`") {
+  for (auto& [id, node] : nodes) {
+    node.fence = {kOld, fence::OldVerdicts{"copy:1", relative}.as_marks(), true};
+  }
+  for (int round = 0; round < 2; ++round) {
+    reboot(kOld);
+    CHECK(stop_of(kOld) == Stop::kEverything);
+    CHECK(fence(1).introduction() == net::Introduction{.is_fenced = true});
+  }
+  SUBCASE("the file is rewritten") {}
+  SUBCASE("the file stays") {
+    write_fence = [](std::uint64_t, const FinishWrite& finish) { finish(false); };
+  }
+  REQUIRE(KeepRun(*this, kOld, 1, {[](const RecoveryPlan&) { return Forward{}; }}).wait());
+  for (auto& [id, node] : nodes) node.disk->checkpoint(0);
+  reboot(kOld);
+  CHECK(stop_of(kOld) == Stop::kNothing);
+  CHECK(fence(1).introduction().mark);
+}
+
+// --- keep ----------------------------------------------------------------------------------------
+
+TEST_CASE("`keep` activates log format 11 with a majority, and fails without one") {
+  FenceSites sites(kPreviousFormat);
+  const std::uint64_t leader = sites.leader_of(Sites::kOld), copy = sites.recover_learner({50});
+  const std::uint64_t highest = sites.issue(copy).value();
+  const std::uint64_t absent = leader % 3 + 1, late = absent % 3 + 1;
+  const auto restart_with = [&](raft::LogFormat format) {
+    sites.crash(late);
+    sites.reads[late] = format;
+    sites.restart(late);
+    sites.world.run_for(kSecond / 10);
+  };
+  restart_with(kPreviousFormat);
+  sites.crash(absent);
+  sites.network.heal();
+  REQUIRE(sites.stop_of(Sites::kOld) == Stop::kEverything);
+  const Result<KeepPlan> refused = KeepRun(sites, Sites::kOld, leader, {}).wait();
+  REQUIRE_FALSE(refused);
+  CHECK(refused.error().message.find("upgrade a majority") != std::string::npos);
+  CHECK(sites.at(leader).replica->log_format() == kPreviousFormat);
+  CHECK(sites.stop_of(copy) == Stop::kNothing);
+
+  restart_with(raft::kNewestLogFormat);
+  REQUIRE(KeepRun(sites, Sites::kOld, leader, {}).wait());
+  CHECK(sites.at(leader).replica->log_format() == fence::kDecisionsSince);
+  CHECK(sites.issue(Sites::kOld) == highest + 1);
+  CHECK_FALSE(sites.issue(copy));
+}
+
+TEST_CASE_FIXTURE(FenceSites, "`keep --forward 0` returns from an unused copy with small ids") {
+  const std::uint64_t last = issue(kOld).value(), copy = recover_learner();
   network.heal();
-  CHECK(fenced() == 3);
+  REQUIRE(stop_of(kOld) == Stop::kEverything);
+  REQUIRE(KeepRun(*this, kOld, 1, {[](const RecoveryPlan&) { return Forward{0}; }}).wait());
+  CHECK(issue(kOld) == last + 1);
+  reboot(copy);
+  CHECK(stop_of(copy) == Stop::kEverything);
+  CHECK(stop_of(kOld) == Stop::kNothing);
 }
 
-TEST_CASE_FIXTURE(TwoSites,
-                  "a fence that release 1.2.0 has stored holds, unless the site has prevailed") {
-  std::ptrdiff_t expected = 3;
-  SUBCASE("no verdict") {}
-  SUBCASE("the others have prevailed") {
-    prevail();
-    separate();
-    expected = 0;
-  }
-  at(3).fence = {old_id, 1, at(4).address, 1};
-  reboot_old_site();
-  CHECK(fenced() == expected);
-}
-
-TEST_CASE_FIXTURE(TwoSites, "with release 1.2.0, any member's fence stops a serving majority") {
-  net::MemberStatus status = at(3).replica->report().own_status();
-  status.fence = net::FenceReport{.replacement = at(4).address, .replaced_for_us = UINT64_MAX};
-  at(1).replica->on_status(learner, status);
-  CHECK(fenced() == 3);
-}
-
-TEST_CASE_FIXTURE(TwoSites, "a cluster that cannot store another verdict still goes on") {
-  for (std::uint64_t copy = 1; copy <= net::kPrevailedOverMax; ++copy) {
-    at(1).fence.prevailed_over.push_back(copy);
-  }
-  at(1).fence.cluster_id = old_id;
-  reboot(1);
-  world.run_for(3 * kSecond);
-  prevail();
-  CHECK(at(2).fence.prevailed_over.size() == net::kPrevailedOverMax);
-}
-
-TEST_CASE_FIXTURE(TwoSites,
-                  "after a cold start, a leader waits for a member's search, but not long") {
-  // The learner accepts connections, but none of its own reports arrives.
-  crash(kNew);
+TEST_CASE_FIXTURE(FenceSites, "`keep` does not trust a file `fence` that an acceptance has outdated") {
+  const std::uint64_t copy = recover_learner({50});
   network.heal();
-  network.distance = [](std::uint64_t from, std::uint64_t) { return from == 4 ? 99 * kSecond : 0; };
-  restart(4);
-  for (const bool ends : {true, false}) {
-    reboot_old_site();
-    const std::uint64_t leader = old_leader();
-    net::Hello hello;
-    hello.cluster_id = old_id;
-    hello.from = learner;
-    hello.to = at(leader).replica->node().self();
-    hello.addresses.peer = at(4).address;
-    REQUIRE_FALSE(at(leader).replica->check_hello(hello));
-    net::MemberStatus status;
-    status.fence = net::FenceReport{.is_searching = true};
-    at(leader).replica->on_status(learner, status);
-    world.run_for(kSecond);
-    CHECK(fence(leader).delays_requests());
-    status.fence->is_searching = !ends;
-    at(leader).replica->on_status(learner, status);
-    const raft::Time asked = world.now();
-    CHECK(issues(leader));
-    CHECK((world.now() - asked < kSecond / 10) == ends);
-  }
-}
-
-TEST_CASE_FIXTURE(TwoSites, "a stored fence of another cluster is ignored") {
-  at(kNew).fence = {old_id, 1, "elsewhere:1", 1};
-  reboot(kNew);
-  CHECK(fence(kNew).report() == net::FenceReport{.is_searching = true});
-}
-
-TEST_CASE("a member that joins later learns that its cluster has served") {
-  Three cluster;
-  CHECK(cluster.at(1).fence.served_ms == 0);
-  cluster.take(cluster.await_leader());
-  REQUIRE(cluster.join(4));
-  cluster.world.run_for(kSecond);
-  CHECK(cluster.at(4).fence.served_ms != 0);
+  REQUIRE(stop_of(kOld) == Stop::kEverything);
+  write_fence = [](std::uint64_t id, const FinishWrite& finish) { finish(id == kLearner); };
+  REQUIRE(KeepRun(*this, kOld, 1, {}).wait());
+  REQUIRE(stop_of(copy) == Stop::kEverything);
+  // The old site cannot store that it is fenced again, so a restart would let it serve.
+  CHECK_FALSE(KeepRun(*this, copy, kLearner, {}).wait());
+  CHECK_FALSE(issue(copy));
 }
 
 }  // namespace

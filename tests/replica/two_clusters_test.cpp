@@ -1,243 +1,174 @@
-// Takes a cluster and its copy through all orders of a few steps. After each step, only the side
-// that the model names may issue numbers.
+// Races of two and three clusters with the same data. These properties hold for ids, locks and
+// series:
+//
+//   known  No leader proposes a number that it knows another cluster to have issued (Ledger).
+//   kept   A cluster continues above the numbers that its recovery or its `keep` has read. After a
+//          `keep`, the other cluster issues nothing.
+//
+// And once the faults have ended:
+//
+//   one    Of two clusters that meet, at most one issues.
+//   quiet  The only copy goes on if the old cluster has no change that it lacks. After a jump to
+//          the clock, its ids and locks always go on.
+//   stays  A cluster that has stopped stays so when the others vanish and it restarts.
+//   way    `keep` on a cluster that has stopped makes it issue.
+//
+// TICKETD_RACES is the number of seeds. To repeat one, set TICKETD_TEST_SEED=N TICKETD_RACES=1.
 #include <doctest/doctest.h>
 
 #include <algorithm>
-#include <array>
+#include <cstdlib>
+#include <map>
+#include <set>
 #include <string>
-#include <vector>
 
-#include "tests/replica/cluster.h"
-#include "tests/replica/two_clusters_model.h"
+#include "tests/replica/two_clusters_race.h"
+#include "tests/seed.h"
 
 namespace ticketd::replica::testing {
 namespace {
 
-/// Each public function is a step, which changes both the replicas and the model.
-class TwoClusters : Cluster {
+/// Longer than a late message, an election and a search together.
+constexpr raft::Micros kSettleTime = 9 * kSecond;
+
+class CheckedRace : Race {
  public:
-  TwoClusters() {
-    search_time = 2 * kSecond;
-    bootstrap(1);
-    REQUIRE((join(2) && join(3) && join(kLearner, false, true)));
-    for (auto& [id, node] : nodes) node.clock_origin_ms = kClockOriginMs;
-    // Like a real cluster, this one has served for longer than a short outage lasts.
-    world.run_for(30 * kSecond);
-  }
-  ~TwoClusters() {
-    for (const auto& [id, node] : nodes) crash(id);
-  }
+  using Race::Race;
 
-  void cut_between_sites() { connect(false, {}); }
-  /// The voter loses its majority first. Otherwise it could still prevail on their behalf.
-  void cut_off_voter_with_copy() {
-    connect(true, {});
-    world.run_for(2 * kSecond);
-    connect(true, {kOddVoter});
-  }
-  void heal_for_one_voter() { connect(false, {kOddVoter}); }
-  void heal() { connect(false, {1, 2, 3}); }
-
-  void recover() {
-    crash(kLearner);
-    if (model_.copy > 0) crash(kCopy);
-    cluster_id = kNextGeneration | static_cast<std::uint64_t>(++model_.copy) << 40;
-    bootstrap(kCopy);
-    at(kCopy).address = at(kLearner).address;
-    at(kCopy).clock_origin_ms = kClockOriginMs;
-    model_.copy_has_served = false;
-    restart_copy();
-  }
-  void take_from_copy() {
-    REQUIRE(std::holds_alternative<ticket::Done>(take(kCopy)) == model_.copy_issues());
-    model_.take_from_copy();
-  }
-  void restart_copy() {
-    reboot(kCopy);
-    model_.copy_runs = true;
-  }
-  void delete_copy() {
-    crash(kCopy);
-    model_.copy_runs = false;
-  }
-
-  /// The last nodes to freeze leave messages in the sockets of the others.
-  void freeze_site() {
-    for (const std::uint64_t id : {3U, 2U, 1U}) {
-      if (at(id).replica != nullptr) freeze(id);
-      world.run_for(3 * kSecond / 10);
-    }
-  }
-  void thaw_site() {
-    ask_site();
-    for (const std::uint64_t id : kVoters) {
-      if (at(id).replica != nullptr) thaw(id);
-    }
-  }
-  void stop_site() {
-    for (const std::uint64_t id : kVoters) crash(id);
-    model_.end_service();
-  }
-  void restart_site() {
-    stop_site();
-    world.run_for(kSecond);
-    for (const std::uint64_t id : kVoters) restart(id);
-  }
-  void stop_voter() { crash(kOddVoter); }
-  void restart_voter() { reboot(kOddVoter); }
-
-  /// Waits for longer than any timeout, while clients keep asking the site.
-  void settle_and_check() {
-    const bool was_in_service = model_.site_issues;
-    for (auto& [id, voter] : model_.voters) {
-      voter.runs = at(id).replica != nullptr && !at(id).loop->freezer.is_frozen();
-    }
-    model_.settle();
-    const bool has_issued_meanwhile = site_issues_within(8);
-    if (!was_in_service && !model_.site_issues) REQUIRE_FALSE(has_issued_meanwhile);
-    REQUIRE(site_issues_within(1) == model_.site_issues);
-    // A take would change a copy that has not served.
-    if (model_.copy_runs && (model_.copy_has_served || !model_.copy_issues())) take_from_copy();
-    for (const auto& [id, voter] : model_.voters) {
-      if (!voter.runs) continue;
-      const net::FenceReport report = at(id).replica->peers().fence().report();
-      REQUIRE(report.replacement.empty() == (voter.fenced_by == 0));
-      REQUIRE(report.running_copy.empty() != model_.meets_copy(voter));
-    }
+  void run() {
+    run_events();
+    end_events();
+    check_one(kSettleTime);
+    check_quiet();
+    if (random_.chance(1, 2)) check_stays();
+    if (random_.chance(1, 2)) keep_at_once();
+    check_way();
+    if (random_.chance(1, 2)) check_stays();
+    run_for(0);
   }
 
  private:
-  static constexpr std::array<std::uint64_t, 3> kVoters{1, 2, 3};
-  static constexpr std::uint64_t kOddVoter = 3, kLearner = 4, kCopy = 9;
-  static constexpr std::uint64_t kNextGeneration = std::uint64_t{1} << 32 | 77;
-  static constexpr std::uint64_t kClockOriginMs = 1'800'000'000'000;
-
-  void reboot(std::uint64_t id) {
-    crash(id);
-    restart(id);
-  }
-  void connect(bool is_odd_voter_apart, const std::set<std::uint64_t>& reaching_copy) {
-    network.heal();
-    for (auto& [id, voter] : model_.voters) {
-      voter.reaches_copy = reaching_copy.contains(id);
-      voter.part = is_odd_voter_apart && id != kOddVoter ? 1 : 0;
-      if (!voter.reaches_copy) network.cut_link(raft::NodeId(id), raft::NodeId(kLearner));
-      if (voter.part != 0) network.cut_link(raft::NodeId(id), raft::NodeId(kOddVoter));
+  /// Asks all clusters at the same instant, before a take could fence the others.
+  void ask_all(const std::set<Kind>& kinds) {
+    std::size_t open = 0;
+    for (const auto& [cluster, site] : clusters_) {
+      for (const Kind kind : kinds) {
+        issuing_[cluster].erase(kind);
+        for (const std::uint64_t id : sites_.leaders_of(cluster)) {
+          ++open;
+          ledger_.request(id, kind, [&, kind, cluster](std::optional<std::uint64_t> number) {
+            --open;
+            if (number) issuing_[cluster].insert(kind);
+          });
+        }
+      }
     }
-  }
-  void ask_site() {
-    const auto count = [this](const ticket::Answer& answer) {
-      if (std::holds_alternative<ticket::Done>(answer)) ++issued_by_site_;
-    };
-    for (const std::uint64_t id : kVoters) {
-      if (at(id).replica == nullptr) continue;
-      at(id).transport->freezer.run([this, id, count] {
-        at(id).tickets->ask(ticket::Request{.value = 1}, ticket::IfFollower::kRefuse, count);
-      });
-    }
-  }
-  bool site_issues_within(int seconds) {
-    const int before = issued_by_site_;
-    for (int second = 0; second < seconds; ++second) {
-      ask_site();
-      world.run_for(kSecond);
-    }
-    return issued_by_site_ > before;
+    REQUIRE(sites_.world.run_until([&] { return open == 0; }));
   }
 
-  TwoClustersModel model_;
-  int issued_by_site_ = 0;
+  void find_issuing() {
+    ask_all({Kind::kId, Kind::kNamedId, Kind::kLock});
+    for (const auto& [cluster, site] : clusters_) resume(cluster);
+    run_for(kSecond / 50);
+    ask_all({Kind::kInvoice});
+    for (const auto& [cluster, kinds] : issuing_) {
+      std::string names;
+      for (const Kind kind : kinds) names += (names.empty() ? "" : ", ") + to_string(kind);
+      note(name_of_cluster(cluster) + " issues: " + (names.empty() ? "nothing" : names));
+    }
+  }
+
+  bool has_leader(std::uint64_t cluster) { return !sites_.leaders_of(cluster).empty(); }
+
+  void check_one(raft::Micros settle_time) {
+    ledger_.forget_meetings();
+    run_for(settle_time);
+    find_issuing();
+    for (const auto& [cluster, site] : clusters_) {
+      const bool has_majority = site.lost_nodes <= (cluster == Sites::kOld ? 1 : 0);
+      if (has_majority && !has_leader(cluster)) {
+        violate("way: " + name_of_cluster(cluster) + " has no leader");
+      }
+      for (const auto& [other, kinds] : issuing_) {
+        if (other == cluster || kinds.empty() || issuing_[cluster].empty()) continue;
+        // The first node of a copy knows the old addresses. Other clusters may never meet.
+        const bool must_meet = other == site.parent && other == Sites::kOld && has_majority;
+        if (!must_meet && !ledger_.have_met(cluster, other)) continue;
+        violate("one: both " + name_of_cluster(cluster) + " and " + name_of_cluster(other) +
+                " issue");
+      }
+    }
+  }
+
+  void check_quiet() {
+    const auto& [copy, site] = *clusters_.rbegin();
+    if (clusters_.size() > 2 || keeps_ > 0 || !has_leader(copy)) return;
+    const std::size_t expected = ledger_.has_all_changes(copy, Sites::kOld) ? kKinds.size()
+                                 : site.has_jumped                          ? kKinds.size() - 1
+                                                                            : 0;
+    if (issuing_[copy].size() < expected) violate("quiet: the copy has stopped");
+  }
+
+  void check_stays() {
+    note("all clusters are cut off, and restart");
+    const auto before = issuing_;
+    std::set<std::uint64_t> with_leader;
+    for (const auto& [cluster, site] : clusters_) {
+      if (has_leader(cluster)) with_leader.insert(cluster);
+      sites_.isolate(cluster);
+    }
+    sites_.crash_all();
+    for (const auto& [id, node] : sites_.nodes) start(id);
+    run_for(4 * kSecond);
+    find_issuing();
+    for (const std::uint64_t cluster : with_leader) {
+      if (std::ranges::includes(before.at(cluster), issuing_[cluster])) continue;
+      violate("stays: " + name_of_cluster(cluster) + " issues again");
+    }
+    note("heal");
+    sites_.network.heal();
+    check_one(3 * kSecond);
+  }
+
+  /// No client moves a mark here, so only the entries of the commands can fence the other side.
+  void keep_at_once() {
+    std::vector<KeepRun*> runs;
+    for (const auto& [cluster, site] : clusters_) {
+      runs.push_back(&keep(cluster, random_.chance(1, 2), true));
+    }
+    for (KeepRun* run : runs) run->wait();
+    check_one(3 * kSecond);
+  }
+
+  void check_way() {
+    std::vector<std::uint64_t> stopped;
+    bool are_all_up = true;
+    for (const auto& [cluster, kinds] : issuing_) {
+      are_all_up = are_all_up && has_leader(cluster);
+      if (has_leader(cluster) && kinds.size() < kKinds.size()) stopped.push_back(cluster);
+    }
+    if (stopped.empty()) return;
+    const std::uint64_t cluster = pick(stopped);
+    // --forward is needed if a majority is down, or the only address that was met.
+    if (!keep(cluster, false, true).wait()) {
+      if (are_all_up && !absent_ && clusters_.size() == 2) violate("way: `keep` has failed");
+      keep(cluster, true, true).wait();
+    }
+    check_one(3 * kSecond);
+    if (issuing_[cluster].size() < kKinds.size()) {
+      violate("way: " + name_of_cluster(cluster) + " does not issue after `keep`");
+    }
+  }
+
+  std::map<std::uint64_t, std::set<Kind>> issuing_;
 };
 
-const std::map<std::string, void (TwoClusters::*)()> kStepsOfTwoClusters{
-    {"cut between the sites", &TwoClusters::cut_between_sites},
-    {"cut off a voter with the copy", &TwoClusters::cut_off_voter_with_copy},
-    {"heal for one voter", &TwoClusters::heal_for_one_voter},
-    {"heal", &TwoClusters::heal},
-    {"recover", &TwoClusters::recover},
-    {"take", &TwoClusters::take_from_copy},
-    {"restart the copy", &TwoClusters::restart_copy},
-    {"delete the copy", &TwoClusters::delete_copy},
-    {"freeze the site", &TwoClusters::freeze_site},
-    {"thaw the site", &TwoClusters::thaw_site},
-    {"stop the site", &TwoClusters::stop_site},
-    {"restart the site", &TwoClusters::restart_site},
-    {"stop a voter", &TwoClusters::stop_voter},
-    {"restart a voter", &TwoClusters::restart_voter}};
-
-/// Interleaves the lists of steps in every possible way. Returns the number of orders.
-int try_all_orders(const std::vector<std::vector<std::string>>& lists) {
-  std::vector<std::size_t> order;
-  for (std::size_t list = 0; list < lists.size(); ++list) {
-    order.insert(order.end(), lists[list].size(), list);
-  }
-  int orders = 0;
-  do {
-    TwoClusters clusters;
-    std::vector<std::size_t> taken(lists.size());
-    std::string history;
-    for (const std::size_t list : order) {
-      const std::string& step = lists[list][taken[list]++];
-      history += step + "; ";
-      INFO(history);
-      (clusters.*kStepsOfTwoClusters.at(step))();
-      clusters.settle_and_check();
-    }
-    ++orders;
-  } while (std::ranges::next_permutation(order).found);
-  return orders;
-}
-
-TEST_CASE("a forgotten rehearsal and a restart") {
-  CHECK(try_all_orders(
-            {{"cut between the sites", "heal"}, {"recover", "take"}, {"restart the site"}}) == 30);
-}
-
-TEST_CASE("a recovery beside a frozen site") {
-  CHECK(try_all_orders(
-            {{"freeze the site", "thaw the site"}, {"recover", "take"}, {"heal for one voter"}}) ==
-        30);
-}
-
-TEST_CASE("a fenced voter returns to a serving majority, with and without the copy") {
-  CHECK(try_all_orders({{"cut between the sites", "recover", "take", "restart the site",
-                         "cut off a voter with the copy", "heal"},
-                        {"restart a voter"}}) == 7);
-  CHECK(try_all_orders({{"cut between the sites", "recover", "take",
-                         "cut off a voter with the copy", "delete the copy", "heal"},
-                        {"restart the site"}}) == 7);
-}
-
-TEST_CASE("a real recovery after a rehearsal") {
-  CHECK(try_all_orders({{"cut between the sites", "recover", "take", "heal", "recover", "take"},
-                        {"stop the site", "restart the site"}}) == 28);
-}
-
-TEST_SUITE("many orders") {
-  TEST_CASE("a cut, a copy's whole life, a freeze and a restart") {
-    CHECK(try_all_orders({{"cut between the sites", "heal"},
-                          {"recover", "take", "delete the copy"},
-                          {"freeze the site", "thaw the site"},
-                          {"restart the site"}}) == 1'680);
-  }
-
-  TEST_CASE("a voter on the side of the copy, and restarts") {
-    CHECK(try_all_orders({{"cut between the sites", "cut off a voter with the copy", "heal"},
-                          {"recover", "take", "delete the copy"},
-                          {"restart a voter"},
-                          {"restart the site"}}) == 1'120);
-  }
-
-  TEST_CASE("two recoveries and an outage") {
-    CHECK(try_all_orders({{"cut between the sites", "heal"},
-                          {"recover", "take", "recover", "take"},
-                          {"stop the site", "restart the site"}}) == 420);
-  }
-
-  TEST_CASE("a voter misses the verdict, and is then the only one that reaches the copy") {
-    CHECK(try_all_orders({{"cut between the sites", "heal", "heal for one voter"},
-                          {"recover", "take", "restart the copy"},
-                          {"stop a voter", "restart the site"}}) == 560);
+TEST_CASE("clusters that have met never issue the same number, and `keep` lets one go on") {
+  const char* const races = std::getenv("TICKETD_RACES");  // NOLINT(concurrency-mt-unsafe)
+  const std::uint64_t count = races != nullptr ? std::stoull(races) : 250;
+  for (std::uint64_t seed = test_seed(); seed - test_seed() < count; ++seed) {
+    // A subcase's name is printed even if an invariant aborts the program.
+    SUBCASE(("seed " + std::to_string(seed)).c_str()) { CheckedRace(seed).run(); }
   }
 }
 
