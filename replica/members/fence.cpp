@@ -66,7 +66,7 @@ void Fence::start(const raft::Restored& log, const services::StateMachines& mach
   const store::FenceFile& file = context_.options.fence;
   if (file.cluster_id != context_.options.cluster_id) return;
   for (const OtherCluster& other : file.others) note(other);
-  stored_stop_ = fence::stop_for(file.others);
+  stored_ = file.others;
   was_replaced_ = file.was_replaced && fence::stop_for(others_) == Stop::kEverything;
   needs_storing_ = file != store::FenceFile{file.cluster_id, others_, was_replaced_};
   follow_stop();
@@ -242,18 +242,29 @@ bool Fence::may_vote_for(raft::MemberId candidate) const {
 void Fence::store() {
   if (is_storing_ || !std::exchange(needs_storing_, false)) return;
   is_storing_ = true;
-  const auto stored = [this, stop = stop_](bool is_durable) {
+  const auto stored = [this, others = others_](bool is_durable) {
     is_storing_ = false;
     if (!is_durable) {
       needs_storing_ = true;
       return;
     }
-    if (std::exchange(stored_stop_, stop) != stop) has_news_ = true;
-    if (stop != stop_) store();
+    const Stop before = stored_stop();
+    stored_ = others;
+    if (stored_stop() != before) has_news_ = true;
+    if (stored_stop() != stop_) store();
     context_.host.wake();
   };
   context_.callbacks.store_fence({context_.options.cluster_id, others_, was_replaced_},
                                  context_.lifetime.guard(stored));
+}
+
+/// Returns what would be stopped after a restart, which finds newer acceptances in the state.
+Stop Fence::stored_stop() const {
+  std::vector<OtherCluster> restarted = stored_;
+  for (OtherCluster& other : restarted) {
+    other.merge({.id = other.id, .accepted = known(other.id).accepted});
+  }
+  return fence::stop_for(restarted);
 }
 
 void Fence::tick() {
@@ -287,7 +298,8 @@ std::string Fence::why_fenced() const {
 }
 
 net::FenceReport Fence::report() const {
-  net::FenceReport report{search_.is_searching(), search_.is_open(), mark(), others_, stored_stop_};
+  net::FenceReport report{search_.is_searching(), search_.is_open(), mark(), others_,
+                          stored_stop()};
   for (const auto& [cluster_id, time] : met_at_) {
     if (context_.now() < time + kContactLasts) report.running.push_back(cluster_id);
   }

@@ -69,6 +69,7 @@ class Fence {
   void accept(const fence::Decisions& decisions);
   void follow_stop();
   void store();
+  fence::Stop stored_stop() const;
 
   const Context& context_;
   const Peers& peers_;
@@ -89,8 +90,8 @@ class Fence {
   /// Addresses at which related clusters have met further ones.
   std::set<std::string> rumors_;
 
-  /// What would be stopped after a restart.
-  fence::Stop stored_stop_ = fence::Stop::kNothing;
+  /// The value of `others_` in the file.
+  std::vector<fence::OtherCluster> stored_;
   bool needs_storing_ = false;
   bool is_storing_ = false;
   bool has_news_ = false;
