@@ -248,7 +248,10 @@ Result<KeepPlan> Keep::take_steps(const KeepPlan& agreed) {
   }
   if (Status planned = plan_moves(*plan); !planned) return planned.error();
   std::vector<std::string> moves = recovery_commands(plan->moves, plan->report.stop(), accepted);
-  const std::string acceptance = moves.back();
+  // The other side may have jumped to the clock since step 1. That does not cover these moves.
+  fence::Decisions last = fence::decode_command(moves.back()).value();
+  last.keeps = 1;
+  const std::string acceptance = fence::encode_command(last);
   moves.pop_back();
   for (const std::string& move : moves) {
     if (Status moved = access_.commit(cluster_, move); !moved) return moved.error();

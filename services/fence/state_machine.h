@@ -21,7 +21,7 @@ inline constexpr std::string_view kDecisionsKey = "f";
 
 /// Both the only record, and the only command. The command is added to the record.
 struct Decisions {
-  /// The number of times that `ticketd keep` has begun.
+  /// The number of times that `ticketd keep` has begun or ended.
   std::uint64_t keeps = 0;
   /// At most one for each cluster, and at most kOthersMax. The newest is last.
   std::vector<Acceptance> accepted{};

@@ -65,32 +65,33 @@ bool FakeTransport::reach(raft::MemberId to, std::function<void(FakeTransport&)>
   hello.to = to;
   const raft::Micros delay =
       network_.delay + network_.distance(self_.from.node.value, to.node.value);
-  network_.world().after(delay, [&network = network_, from = address_, link = found->second, hello,
-                                 sent = network_.world().now(), is_dial = !is_connected(to),
-                                 arrives = hello_arrives_, this, alive = alive_,
-                                 deliver = std::move(deliver)] {
-    const auto fail = [link, sent, is_dial] { link->fail(sent, is_dial); };
-    const auto time_out = [&] { network.world().after(kDialTimeout, fail); };
-    const auto receiver = network.listening.find(link->address);
-    if (!network.listening.contains(from)) return;
-    if (!network.connected(hello.from.node, hello.to.node) || network.loses()) return time_out();
-    if (receiver == network.listening.end()) return fail();
-    FakeTransport& peer = *receiver->second;
-    if (peer.freezer.is_frozen()) {
-      const bool is_member = hello.cluster_id == peer.self_.cluster_id;
-      if (is_member) peer.freezer.run([deliver, &peer] { deliver(peer); });
-      if (is_dial || !is_member) time_out();
-      return;
-    }
-    if (const auto refused = peer.events_->check_hello(hello)) {
-      if (refused->introduction) arrives(peer.self_.from.node.value);
-      if (!*alive || freezer.is_frozen() || network.loses()) return time_out();
-      return refuse(hello.to, peer, *refused, fail);
-    }
-    link->is_connected = true;
-    link->accepted_at = sent;
-    deliver(peer);
-  });
+  network_.world().after(
+      delay, [&network = network_, from = address_, link = found->second, hello,
+              sent = network_.world().now(), is_dial = !is_connected(to), arrives = hello_arrives_,
+              this, alive = alive_, deliver = std::move(deliver)] {
+        const auto fail = [link, sent, is_dial] { link->fail(sent, is_dial); };
+        const auto time_out = [&] { network.world().after(kDialTimeout, fail); };
+        const auto receiver = network.listening.find(link->address);
+        if (!network.listening.contains(from)) return;
+        if (!network.connected(hello.from.node, hello.to.node) || network.loses())
+          return time_out();
+        if (receiver == network.listening.end()) return fail();
+        FakeTransport& peer = *receiver->second;
+        if (peer.freezer.is_frozen()) {
+          const bool is_member = hello.cluster_id == peer.self_.cluster_id;
+          if (is_member) peer.freezer.run([deliver, &peer] { deliver(peer); });
+          if (is_dial || !is_member) time_out();
+          return;
+        }
+        if (const auto refused = peer.events_->check_hello(hello)) {
+          if (refused->introduction) arrives(peer.self_.from.node.value);
+          if (!*alive || freezer.is_frozen() || network.loses()) return time_out();
+          return refuse(hello.to, peer, *refused, fail);
+        }
+        link->is_connected = true;
+        link->accepted_at = sent;
+        deliver(peer);
+      });
   return true;
 }
 

@@ -288,7 +288,8 @@ class FakeTransport : public net::Transport {
   bool reach(raft::MemberId to, std::function<void(FakeTransport&)> deliver);
   /// Takes the answer of `listener`, which this node has dialed as the member `to`. Calls `fail`
   /// when it arrives.
-  void refuse(raft::MemberId to, const FakeTransport& listener, const net::Refused& refused, const std::function<void()>& fail);
+  void refuse(raft::MemberId to, const FakeTransport& listener, const net::Refused& refused,
+              const std::function<void()>& fail);
   /// Returns a function that runs an event in this process, unless that has crashed by then.
   std::function<void(std::function<void()>)> inbox();
 

@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <array>
 #include <set>
+#include <string>
+#include <utility>
 #include <vector>
 
 #include "base/random.h"
@@ -133,8 +135,9 @@ TEST_CASE_FIXTURE(FenceSites, "a recovery accepts an uncommitted tail only in a 
   const raft::Entry take = data.log.back();
   data.hard_state.commit_index = take.index;
   const auto covered_after = [&](raft::Term term) {
-    data.log.push_back({data.log.back().index + 1, term, raft::EntryType::kConfiguration,
-                        raft::Payload(at(1).replica->node().configuration().configuration.encode())});
+    data.log.push_back(
+        {data.log.back().index + 1, term, raft::EntryType::kConfiguration,
+         raft::Payload(at(1).replica->node().configuration().configuration.encode())});
     FakeDisk disk(world, at(kLearner).durable);
     return plan_recovery(disk.opened(), disk.state())->mark;
   };
@@ -155,7 +158,8 @@ TEST_CASE_FIXTURE(FenceSites, "a change in place of a copy's uncommitted tail fe
   const std::uint64_t copy = recover(deposed, {0});
   restart(deposed);
   REQUIRE(issue(kOld, Kind::kInvoice));
-  REQUIRE(mark(leader_of(kOld)).index < fence(deposed).introduction().newest_acceptance->mark.index);
+  REQUIRE(mark(leader_of(kOld)).index <
+          fence(deposed).introduction().newest_acceptance->mark.index);
   network.heal();
   CHECK(stop_of(copy) == Stop::kEverything);
 }
@@ -211,7 +215,8 @@ TEST_CASE_FIXTURE(FenceSites, "a fenced voter elects no leader that is unaware o
   CHECK_FALSE(issue(kOld));
 }
 
-TEST_CASE_FIXTURE(FenceSites, "a failed write of `fence` is repeated, and the fence holds meanwhile") {
+TEST_CASE_FIXTURE(FenceSites,
+                  "a failed write of `fence` is repeated, and the fence holds meanwhile") {
   bool succeeds = false;
   write_fence = [&succeeds](std::uint64_t, const FinishWrite& finish) { finish(succeeds); };
   fence(1).met(relative, "copy:1", {kSomeMark});
@@ -278,7 +283,8 @@ TEST_CASE_FIXTURE(FenceSites, "a site that returns issues nothing before a far c
   CHECK(stop_of(kOld) == Stop::kEverything);
 }
 
-TEST_CASE_FIXTURE(FenceSites, "a copy that starts issues no invoice before the old site has answered") {
+TEST_CASE_FIXTURE(FenceSites,
+                  "a copy that starts issues no invoice before the old site has answered") {
   const std::uint64_t copy = recover_learner();
   REQUIRE(issue(kOld, Kind::kInvoice));
   crash(kLearner);
@@ -337,7 +343,8 @@ TEST_CASE_FIXTURE(FenceSites, "an unrelated cluster fences only a node that was 
   CHECK(stop_of(kOld) == old_stop);
 }
 
-TEST_CASE_FIXTURE(FenceSites, "a stranger that dials as a member learns no mark, and fences nothing") {
+TEST_CASE_FIXTURE(FenceSites,
+                  "a stranger that dials as a member learns no mark, and fences nothing") {
   net::Hello hello;
   hello.cluster_id = kOld + 1;
   hello.from = {raft::NodeId(9), raft::Incarnation(1)};
@@ -361,7 +368,8 @@ TEST_CASE_FIXTURE(FenceSites, "a node without a mark counts as ahead, unless it 
   CHECK(stop_of(copy) == Stop::kEverything);
 }
 
-TEST_CASE_FIXTURE(FenceSites, "a copy over which 1.3.0 has prevailed fences only once it has a mark") {
+TEST_CASE_FIXTURE(FenceSites,
+                  "a copy over which 1.3.0 has prevailed fences only once it has a mark") {
   at(1).fence = {kOld, fence::OldVerdicts{.prevailed_over = {relative}}.as_marks()};
   reboot(kOld);
   world.run_for(kSecond);
@@ -371,7 +379,8 @@ TEST_CASE_FIXTURE(FenceSites, "a copy over which 1.3.0 has prevailed fences only
   CHECK(stop_of(kOld) == Stop::kEverything);
 }
 
-TEST_CASE_FIXTURE(FenceSites, "a node that 1.3.0 has fenced stays so, and shows no mark until `keep`") {
+TEST_CASE_FIXTURE(FenceSites,
+                  "a node that 1.3.0 has fenced stays so, and shows no mark until `keep`") {
   for (auto& [id, node] : nodes) {
     node.fence = {kOld, fence::OldVerdicts{"copy:1", relative}.as_marks(), true};
   }
@@ -432,7 +441,8 @@ TEST_CASE_FIXTURE(FenceSites, "`keep --forward 0` returns from an unused copy wi
   CHECK(stop_of(kOld) == Stop::kNothing);
 }
 
-TEST_CASE_FIXTURE(FenceSites, "`keep` does not trust a file `fence` that an acceptance has outdated") {
+TEST_CASE_FIXTURE(FenceSites,
+                  "`keep` does not trust a file `fence` that an acceptance has outdated") {
   const std::uint64_t copy = recover_learner({50});
   network.heal();
   REQUIRE(stop_of(kOld) == Stop::kEverything);
@@ -442,6 +452,29 @@ TEST_CASE_FIXTURE(FenceSites, "`keep` does not trust a file `fence` that an acce
   // The old site cannot store that it is fenced again, so a restart would let it serve.
   CHECK_FALSE(KeepRun(*this, copy, kLearner, {}).wait());
   CHECK_FALSE(issue(copy));
+}
+
+TEST_CASE_FIXTURE(FenceSites, "a jump to the clock does not cover a `keep` that ends after it") {
+  const std::uint64_t copy = recover_learner({50});
+  REQUIRE(issue(kOld));
+  network.heal();
+  REQUIRE(stop_of(copy) == Stop::kEverything);
+  const auto to_clock = [](const RecoveryPlan&) { return Forward{}; };
+  // The old site's command stalls after its first entry. The copy sees that entry before the cut.
+  bool has_begun = false, has_stalled = false;
+  const auto stall = [&](const std::string& request) -> raft::Micros {
+    if (has_begun && !std::exchange(has_stalled, true)) return 30 * kSecond;
+    has_begun = request == "commit";
+    return 0;
+  };
+  KeepRun slow(*this, kOld, 1, {to_clock, stall});
+  world.run_for(2 * kSecond);
+  isolate(copy);
+  REQUIRE(KeepRun(*this, copy, kLearner, {to_clock}).wait());
+  REQUIRE(slow.wait());
+  REQUIRE(issue(kOld) > issue(copy));
+  network.heal();
+  CHECK(stop_of(copy) == Stop::kEverything);
 }
 
 }  // namespace

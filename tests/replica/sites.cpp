@@ -66,9 +66,8 @@ bool Sites::responds(std::uint64_t id) {
 
 Sites::Ids Sites::leaders_of(std::uint64_t cluster) {
   Ids ids = nodes_of(cluster);
-  std::erase_if(ids, [this](auto id) {
-    return !responds(id) || !at(id).replica->node().ready_to_serve();
-  });
+  std::erase_if(
+      ids, [this](auto id) { return !responds(id) || !at(id).replica->node().ready_to_serve(); });
   return ids;
 }
 
@@ -152,7 +151,8 @@ void Sites::request(std::uint64_t id, Kind kind, const Issued& done) {
       const auto* outcome = std::get_if<lock::Outcome>(&answer);
       done(outcome != nullptr ? std::optional(outcome->locks.at(0).number) : std::nullopt);
     };
-    return at(id).services->locks.take({name, "owner", kLockTtlMs}, [] { return false; }, answered);
+    return at(id).services->locks.take(
+        {name, "owner", kLockTtlMs}, [] { return false; }, answered);
   }
   at(id).tickets->ask(ticket::Request{.sequence = kind == Kind::kId ? "" : kNamedSequence},
                       ticket::IfFollower::kRefuse, [done](const ticket::Answer& answer) {
@@ -201,7 +201,8 @@ std::optional<std::uint64_t> Sites::issue(std::uint64_t cluster, Kind kind) {
 
 bool Sites::resume(std::uint64_t cluster, std::uint64_t last) {
   std::optional<bool> has_resumed;
-  resume(leader_of(cluster), last, [] { return true; }, [&](bool is_ok) { has_resumed = is_ok; });
+  resume(
+      leader_of(cluster), last, [] { return true; }, [&](bool is_ok) { has_resumed = is_ok; });
   REQUIRE(world.run_until([&] { return has_resumed.has_value(); }));
   return *has_resumed;
 }

@@ -105,8 +105,8 @@ void Ledger::request(std::uint64_t id, Kind kind, const Sites::Issued& done) {
                          lookups = lookups_[kind],
                          process = std::weak_ptr(sites_.at(id).process)](auto value) {
     // A former leader passes on its successor's answer, and does not know that entry.
-    const bool still_leads = !process.expired() && leader.leads() &&
-                             leader.node().current_term() == term;
+    const bool still_leads =
+        !process.expired() && leader.leads() && leader.node().current_term() == term;
     if (still_leads && (value || leader.node().last_index() == end)) --history.doubts;
     if (value) highest_[kind] = std::max(highest_[kind], *value);
     if (value && still_leads) {

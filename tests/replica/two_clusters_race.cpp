@@ -73,8 +73,8 @@ void Race::run_for(raft::Micros time) {
 
 /// Short times hit the middle of a commit, and long ones count as an outage.
 raft::Micros Race::any_time() {
-  constexpr std::array<raft::Micros, 10> kLimits{1'000,   5'000,     50'000,    300'000,   300'000,
-                                                 600'000, 1'500'000, 1'500'000, 3'000'000, 9'000'000};
+  constexpr std::array<raft::Micros, 10> kLimits{
+      1'000, 5'000, 50'000, 300'000, 300'000, 600'000, 1'500'000, 1'500'000, 3'000'000, 9'000'000};
   return random_.below(pick(kLimits));
 }
 
@@ -120,7 +120,7 @@ void Race::run_events() {
   const int disaster = static_cast<int>(random_.below(kEvents / 3));
   for (int count = 0; count < kEvents || clusters_.size() == 1; ++count) {
     run_for(any_time());
-    count >= disaster && clusters_.size() == 1 ? make_copy() : (this->*pick(events))();
+    count >= disaster&& clusters_.size() == 1 ? make_copy() : (this->*pick(events))();
   }
 }
 
