@@ -111,7 +111,7 @@ void FakeTransport::refuse(raft::MemberId to, const FakeTransport& listener,
 }
 
 void FakeTransport::probe(const std::string& address, const net::Probe& probe,
-                          ReplicaCallbacks::Probed done) {
+                          const ReplicaCallbacks::Probed& done) {
   FakeNetwork& network = network_;
   const std::uint64_t self = self_.from.node.value;
   const auto fail = [&network, post = inbox(), done](raft::Micros delay) {

@@ -267,7 +267,8 @@ class FakeTransport : public net::Transport {
   void close() override {}
   const std::vector<net::Peer>& peers() const { return peers_; }
   /// Implements ReplicaCallbacks::probe. Fails like an attempt to dial.
-  void probe(const std::string& address, const net::Probe& probe, ReplicaCallbacks::Probed done);
+  void probe(const std::string& address, const net::Probe& probe,
+             const ReplicaCallbacks::Probed& done);
   std::function<net::Probed(const net::Probe&)> answer_probe;
 
   /// Messages to a frozen process wait, as in a socket.

@@ -179,7 +179,7 @@ TEST_CASE("the order in which marks are merged makes no difference") {
     OtherCluster in_turn{.id = 5};
     for (const OtherCluster& each : news) in_turn.merge(each);
     random.shuffle(news);
-    // Members pass on what they have merged, and do so many times.
+    // Members pass on merged marks, and repeat them.
     news[0].merge(news[1]);
     news[2].merge(news[3]);
     news[2].merge(news[0]);

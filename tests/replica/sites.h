@@ -13,7 +13,7 @@
 
 namespace ticketd::replica::testing {
 
-/// What a client can ask for. kNamedId comes from a sequence that its first take creates.
+/// The kinds of numbers. kNamedId comes from a sequence that its first take creates.
 enum class Kind : std::uint8_t { kId, kNamedId, kLock, kInvoice };
 inline constexpr std::array kKinds{Kind::kId, Kind::kNamedId, Kind::kLock, Kind::kInvoice};
 inline constexpr const char* kNamedSequence = "orders";
@@ -67,7 +67,7 @@ class Sites : public Cluster {
   /// returns true once the list is recorded.
   void resume(std::uint64_t id, std::uint64_t last, const std::function<bool()>& may_end,
               const std::function<void(bool has_resumed)>& done);
-  /// These ask the cluster's leader, and wait for its answer.
+  /// Each asks the cluster's leader, and waits for its answer.
   std::optional<std::uint64_t> issue(std::uint64_t cluster, Kind kind = Kind::kId);
   bool resume(std::uint64_t cluster, std::uint64_t last = 0);
 

@@ -14,7 +14,7 @@
 
 namespace ticketd::replica::testing {
 
-/// Records the answers to clients, and follows the messages between the nodes. It never looks at a
+/// Records the answers to clients, and follows the messages between the nodes. It never reads a
 /// mark or a fence. A node *knows* of a number if it has heard from a node of another cluster that
 /// had this number's entry, or from a member that knew of it.
 ///
@@ -43,7 +43,7 @@ class Ledger {
   void kept(std::uint64_t cluster, std::uint64_t other, raft::Index read);
   /// From now on, the cluster must issue nothing after that index. Nullopt lifts that.
   void stop_at(std::uint64_t cluster, std::optional<raft::Index> last);
-  /// Records a change that is no client's.
+  /// Records a change that does not come from request().
   void changed(std::uint64_t cluster, raft::Index index);
 
   /// Returns true if `parent` has certainly made no change that `copy` lacks.
@@ -59,18 +59,18 @@ class Ledger {
     services::LogPosition entry{};
     /// False if an operator has looked up the highest number while this one was under way.
     bool is_listed = false;
-    /// It must be above the numbers in these parts of other logs.
+    /// `value` must be above the numbers in these parts of other logs.
     Prefixes known{}, kept{};
   };
   struct Memory {
-    /// What the node has known since its own log ended at that index. The newest is last.
+    /// The node's knowledge, each with its own last index at that time. The newest is last.
     std::vector<std::pair<raft::Index, Prefixes>> known{{}};
     Prefixes stored;
     /// The last number that was in its log at its start.
     raft::Index logged;
   };
   struct History {
-    /// What its data or a `keep` has covered of other clusters.
+    /// The parts of other logs that its data or a `keep` has covered.
     Prefixes kept;
     std::optional<raft::Index> stopped_at;
     raft::Index last_change;

@@ -133,6 +133,7 @@ class CheckedRace : Race {
   /// No client moves a mark here, so only the entries of the commands can fence the other side.
   void keep_at_once() {
     std::vector<KeepRun*> runs;
+    runs.reserve(clusters_.size());
     for (const auto& [cluster, site] : clusters_) {
       runs.push_back(&keep(cluster, random_.chance(1, 2), true));
     }
