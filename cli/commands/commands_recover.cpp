@@ -119,9 +119,10 @@ std::string include_fence(replica::RecoveryPlan& plan, const std::string& path) 
   std::string text;
   for (const fence::OtherCluster& other : file->others) {
     if (other.stop() == fence::Stop::kNothing) continue;
-    text += "Warning: this node is fenced by the cluster at " + escaped(other.address) +
-            ".\nIf a majority of the nodes can run, use `ticketd keep` instead. Otherwise --forward "
-            "must\nskip that cluster's numbers too.\n\n";
+    text +=
+        "Warning: this node is fenced by the cluster at " + escaped(other.address) +
+        ".\nIf a majority of the nodes can run, use `ticketd keep` instead. Otherwise --forward "
+        "must\nskip that cluster's numbers too.\n\n";
   }
   return text;
 }
