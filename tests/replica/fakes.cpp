@@ -215,6 +215,8 @@ void FakeDisk::fetch(const raft::FetchEntries& request, std::function<void(raft:
 std::string FakeDisk::snapshot_file() const {
   ByteWriter out;
   store::write_position(out, durable_->applied.position);
+  out.u64(durable_->applied.position.changed.index.value);
+  out.u64(durable_->applied.position.changed.term.value);
   out.u64(durable_->applied.configuration.index.value);
   out.string(durable_->applied.configuration.configuration.encode());
   for (const auto& [key, value] : durable_->records) {
@@ -268,6 +270,7 @@ void FakeDisk::install(raft::SnapshotId snapshot_id,
     ByteReader in(incoming_);
     store::AppliedState state;
     store::read_position(in, state.position);
+    state.position.changed = {raft::Index(in.u64()), raft::Term(in.u64())};
     state.configuration.index = raft::Index(in.u64());
     state.configuration.configuration = raft::Configuration::decode(in.string(1 << 20)).value();
     memory_.records.clear();

@@ -116,7 +116,8 @@ TEST_CASE_FIXTURE(FenceSites, "a snapshot brings the mark, and what `keep` has a
   const std::uint64_t absent = old_follower();
   crash(absent);
   REQUIRE(KeepRun(*this, kOld, leader_of(kOld), {}).wait());
-  world.run_for(120 * kSecond);
+  REQUIRE(issue(kOld, Kind::kLock));
+  world.run_for(120 * kSecond);  // the lock expires
   for (const std::uint64_t id : nodes_of(kOld)) {
     if (id != absent) at(id).disk->checkpoint(0);
   }
@@ -124,7 +125,7 @@ TEST_CASE_FIXTURE(FenceSites, "a snapshot brings the mark, and what `keep` has a
   restart(absent);
   REQUIRE(fence(absent).stop() == Stop::kEverything);
   CHECK(stop_of(kOld) == Stop::kNothing);
-  CHECK(at(absent).durable->compacted.index >= mark(absent).index);
+  CHECK(at(absent).durable->compacted.index > mark(absent).index);
   CHECK(mark(absent) == mark(leader_of(kOld)));
   CHECK(stop_of(copy) == Stop::kEverything);
 }

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "replica/services.h"
+#include "services/fence/state_machine.h"
 #include "tests/store/fixture.h"
 
 namespace ticketd::replica::testing {
@@ -166,10 +167,10 @@ TEST_CASE("a recovery with --forward 0 advances no sequence") {
   CHECK(after.sequences == std::vector<ticket::Found>{{"", 0}, {"known", 4}});
 }
 
-TEST_CASE("a recovery of old data writes the log format of the last release") {
+TEST_CASE("a recovery of old data writes the log format that has its acceptance") {
   Survivor node({{Kind::kTake, "known", {5}, ""}});
   CHECK(node.recover(1).members.log_format() == raft::kOldestLogFormat);
-  CHECK(node.plan(0)->members.log_format() == raft::kOldestWrittenLogFormat);
+  CHECK(node.plan(0)->members.log_format() == fence::kDecisionsSince);
 }
 
 TEST_CASE("recovery advances all sequences, even if they do not fit into one entry") {
