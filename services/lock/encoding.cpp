@@ -80,6 +80,7 @@ void fields(auto& io, Is<Sweep> auto& sweep) {
 }
 
 void fields(auto& /*io*/, Is<Resume> auto& /*resume*/) {}
+void fields(auto& /*io*/, Is<Raise> auto& /*raise*/) {}
 void fields(auto& io, Is<Revoke> auto& revoke) { io.list(revoke.names, kPageMax); }
 
 void fields(auto& io, Is<Batch> auto& batch) {

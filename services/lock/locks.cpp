@@ -39,9 +39,10 @@ Answer interrupted(const Wait& wait, std::string why) {
 /// Rejects the requests that only the cluster itself may make.
 std::optional<Request> decode_client_request(std::string_view bytes) {
   std::optional<Request> request = decode_request(bytes);
-  const bool is_internal = request && (std::holds_alternative<Sweep>(*request) ||
-                                       std::holds_alternative<Resume>(*request) ||
-                                       std::holds_alternative<Revoke>(*request));
+  const bool is_internal =
+      request &&
+      (std::holds_alternative<Sweep>(*request) || std::holds_alternative<Resume>(*request) ||
+       std::holds_alternative<Raise>(*request) || std::holds_alternative<Revoke>(*request));
   return is_internal ? std::nullopt : std::move(request);
 }
 

@@ -136,14 +136,18 @@ struct Sweep {
 struct Resume {};
 
 /// Empties the queues of these locks, and prevents their holders from renewing. Written by a
-/// recovery, after the Resume.
+/// recovery, after the Raise.
 struct Revoke {
   std::vector<std::string> names;
 };
 
+/// Raises the fencing number to the entry's clock. Unlike a Resume, which it replaces from log
+/// format 11 on, it can be repeated: `ticketd keep` sends an entry again if the reply was lost.
+struct Raise {};
+
 /// The position of a type in this list is its code in the log, so add new types at the end.
-using Request =
-    std::variant<Take, Renew, Release, Leave, Abandon, Commit, Show, List, Sweep, Resume, Revoke>;
+using Request = std::variant<Take, Renew, Release, Leave, Abandon, Commit, Show, List, Sweep,
+                             Resume, Revoke, Raise>;
 
 /// Returns true if the request can change a lock, so that it needs a log entry.
 inline bool is_change(const Request& request) {

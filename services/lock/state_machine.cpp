@@ -15,6 +15,7 @@ namespace {
 
 /// How far a recovery moves fencing numbers that are ahead of the clock.
 constexpr std::uint64_t kSkipped = std::uint64_t{1} << 32;
+constexpr raft::LogFormat kRaiseSince = 11;
 
 /// Calls `visit` with the name of each lock that the request may change.
 template <class Visit>
@@ -250,6 +251,11 @@ class Execution {
     return Verdict::kDone;
   }
 
+  Verdict apply(const Raise& /*raise*/) {
+    last_number_ = std::max(last_number_, clock_number());
+    return Verdict::kDone;
+  }
+
   Verdict apply(const Revoke& revoke) {
     for (const std::string& name : revoke.names) {
       // Use load(), because find() would pass an expired lock to a waiter.
@@ -355,7 +361,7 @@ bool StateMachine::accepts(std::string_view key, std::string_view value) const {
 std::vector<std::string> StateMachine::recovery(const std::vector<services::Record>& records,
                                                 const services::Resumed& at) const {
   std::vector<std::string> entries;
-  // The numbers of other data may be ahead of this clock. Resume knows only the state's own.
+  // The numbers of this data, or of other data, may be ahead of the clock.
   std::uint64_t clock_ms = at.wall_clock_ms;
   for (const services::Record& record : records) {
     const std::uint64_t last = record.key == kNumberKey ? decode_number(record.value).value() : 0;
@@ -366,7 +372,7 @@ std::vector<std::string> StateMachine::recovery(const std::vector<services::Reco
   const auto write = [&](Request request) {
     entries.push_back(encode(Batch{at.time_us, clock_ms, {std::move(request)}}));
   };
-  write(Resume{});
+  write(at.log_format >= kRaiseSince ? Request(Raise{}) : Resume{});
   Revoke revoke;
   for (const services::Record& record : records) {
     if (!record.key.starts_with(kLockPrefix)) continue;

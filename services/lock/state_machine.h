@@ -66,7 +66,7 @@ class StateMachine final : public services::StateMachine {
   Result<std::unique_ptr<services::Command>> decode(std::string_view entry) const override;
   bool accepts(std::string_view key, std::string_view value) const override;
   std::string_view recovery_prefix() const override { return kLockPrefix; }
-  /// Returns the first commands after a recovery: a Resume, followed by Revokes that cover all
+  /// Returns the first commands after a recovery: a Raise, followed by Revokes that cover all
   /// locks.
   std::vector<std::string> recovery(const std::vector<services::Record>& records,
                                     const services::Resumed& at) const override;

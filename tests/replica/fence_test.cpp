@@ -455,6 +455,15 @@ TEST_CASE_FIXTURE(FenceSites,
   CHECK_FALSE(issue(copy));
 }
 
+TEST_CASE_FIXTURE(FenceSites, "a repeated entry of `keep` does not move locks past the clock") {
+  recover_learner();
+  network.heal();
+  REQUIRE(stop_of(kOld) == Stop::kEverything);
+  bool is_lost = false;
+  REQUIRE(KeepRun(*this, kOld, 1, {.loses_reply = [&] { return is_lost ^= true; }}).wait());
+  CHECK(issue(kOld, Kind::kLock).value() < clock_origin_ms * 1'000 + world.now().value);
+}
+
 TEST_CASE_FIXTURE(FenceSites, "a jump to the clock does not cover a `keep` that ends after it") {
   const std::uint64_t copy = recover_learner({50});
   REQUIRE(issue(kOld));

@@ -380,8 +380,10 @@ TEST_CASE("a leader that is cut off refuses to read a lock") {
 
 TEST_CASE("a peer cannot send the lock service's internal requests (Resume, Revoke, Sweep)") {
   LockCluster cluster;
-  for (const lock::Request& request :
-       {lock::Request(lock::Resume{}), {lock::Revoke{{"a"}}}, {lock::Sweep{{"a"}}}}) {
+  for (const lock::Request& request : {lock::Request(lock::Resume{}),
+                                       {lock::Raise{}},
+                                       {lock::Revoke{{"a"}}},
+                                       {lock::Sweep{{"a"}}}}) {
     const net::ServiceCall call{lock::kServiceNumber, lock::encode(request), 1'000'000};
     CHECK(std::holds_alternative<net::ErrorReply>(cluster.ask(cluster.await_leader(), call)));
   }
