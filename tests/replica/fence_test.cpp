@@ -464,6 +464,25 @@ TEST_CASE_FIXTURE(FenceSites, "a repeated entry of `keep` does not move locks pa
   CHECK(issue(kOld, Kind::kLock).value() < clock_origin_ms * 1'000 + world.now().value);
 }
 
+TEST_CASE_FIXTURE(FenceSites, "`keep` does not accept changes that it sees after its plan") {
+  const std::uint64_t copy = recover_learner({50});
+  network.heal();
+  REQUIRE(stop_of(kOld) == Stop::kEverything);
+  isolate(copy);
+  int commits = 0;
+  const auto heal_after_plan = [&](const std::string& step) -> raft::Micros {
+    if (step != "commit" || ++commits != 2) return 0;
+    request(kLearner, Kind::kId, [this](auto number) {
+      CHECK(number);
+      network.heal();
+    });
+    return 5 * kSecond;
+  };
+  const auto in_place = [](const RecoveryPlan&) { return Forward{0}; };
+  CHECK_FALSE(KeepRun(*this, kOld, 1, {in_place, heal_after_plan}).wait());
+  CHECK(stop_of(kOld) == Stop::kEverything);
+}
+
 TEST_CASE_FIXTURE(FenceSites, "a jump to the clock does not cover a `keep` that ends after it") {
   const std::uint64_t copy = recover_learner({50});
   REQUIRE(issue(kOld));

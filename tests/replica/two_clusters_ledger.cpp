@@ -76,7 +76,11 @@ void Ledger::kept(std::uint64_t cluster, std::uint64_t other, raft::Index read) 
 }
 
 void Ledger::stop_at(std::uint64_t cluster, std::optional<raft::Index> last) {
-  histories_[cluster].stopped_at = last;
+  History& history = histories_[cluster];
+  history.stopped_at = last;
+  if (last && history.last_change > *last) {
+    violated_("kept: " + name_of_cluster(cluster) + " has changed since a `keep` read its numbers");
+  }
 }
 
 void Ledger::changed(std::uint64_t cluster, raft::Index index) {

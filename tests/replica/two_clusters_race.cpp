@@ -397,6 +397,12 @@ KeepRun& Race::keep(std::uint64_t cluster, bool has_forward, bool is_calm) {
   note(name + " begins");
   Site& site = clusters_[cluster];
   ++site.keeps_begun;
+  // The other side then goes on, until the link returns between two steps.
+  const bool is_cut_off = has_forward && !is_calm && random_.chance(1, 2);
+  if (is_cut_off) {
+    note("cut off " + name_of_cluster(cluster));
+    sites_.isolate(cluster);
+  }
   KeepRun::Script script;
   if (has_forward) {
     script.forward = [this, name](const RecoveryPlan& own) {
@@ -413,6 +419,10 @@ KeepRun& Race::keep(std::uint64_t cluster, bool has_forward, bool is_calm) {
       ledger_.stop_at(cluster, std::nullopt);
     }
     if (is_calm) return 0;
+    if (is_cut_off && has_events_ && request == "commit" && random_.chance(1, 4)) {
+      heal();
+      return kSecond;
+    }
     if (random_.chance(1, 60)) return std::nullopt;
     return random_.chance(1, request == "commit" ? 4 : 12) ? any_time() : 0;
   };

@@ -141,6 +141,17 @@ class CheckedRace : Race {
     check_one(3 * kSecond);
   }
 
+  void take_ids_during(const KeepRun& run) {
+    for (int round = 0; round < 50 && !run.has_ended(); ++round) {
+      for (const auto& [cluster, site] : clusters_) {
+        for (const std::uint64_t id : sites_.leaders_of(cluster)) {
+          ledger_.request(id, Kind::kId, [](std::optional<std::uint64_t>) {});
+        }
+      }
+      run_for(2'000);
+    }
+  }
+
   void check_way() {
     std::vector<std::uint64_t> stopped;
     bool are_all_up = true;
@@ -150,8 +161,10 @@ class CheckedRace : Race {
     }
     if (stopped.empty()) return;
     const std::uint64_t cluster = pick(stopped);
+    KeepRun& run = keep(cluster, false, true);
+    if (clusters_.size() == 2) take_ids_during(run);
     // --forward is needed if a majority is down, or the only address that was met.
-    if (!keep(cluster, false, true).wait()) {
+    if (!run.wait()) {
       if (are_all_up && !absent_ && clusters_.size() == 2) violate("way: `keep` has failed");
       keep(cluster, true, true).wait();
     }
