@@ -21,7 +21,7 @@ ticketd_test(replica_models GROUP replica COSTLY
   SOURCES conditions_model_test.cpp limits_model_test.cpp waiting_model_test.cpp
   LINKS replica_fixture)
 
-ticketd_test(replica_fence SOURCES fence_test.cpp LINKS sites_fixture)
+ticketd_test(replica_fence SOURCES fence_test.cpp keep_test.cpp LINKS sites_fixture)
 
 ticketd_test(replica_two_clusters LABELS gate
   SOURCES two_clusters_ledger.cpp two_clusters_race.cpp two_clusters_test.cpp

@@ -1,0 +1,129 @@
+// What `keep` writes into the log, and what the decisions of operators cover.
+#include "replica/keep.h"
+
+#include <doctest/doctest.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "replica/members/lineage.h"
+#include "replica/services.h"
+#include "services/fence/state_machine.h"
+#include "services/lock/encoding.h"
+#include "services/lock/records.h"
+#include "services/tree/records.h"
+#include "tests/replica/keep_run.h"
+#include "tests/replica/sites.h"
+
+namespace ticketd::replica::testing {
+namespace {
+
+TEST_CASE("several decisions about a cluster cover exactly what one of them covers") {
+  // The marks of a cluster that makes two changes, and then counts a `keep`, again and again.
+  std::vector<fence::Mark> history;
+  std::vector<fence::Acceptance> decisions;
+  for (std::uint64_t index = 1; index <= 8; ++index) {
+    history.push_back({raft::Term(1 + index / 4), raft::Index(index), index / 3});
+    for (const bool has_jumped : {false, true}) {
+      decisions.push_back({5, history.back(), has_jumped});
+    }
+  }
+  const auto stop_after = [](const fence::Acceptance& decision, const fence::Mark& seen) {
+    if (seen.index <= decision.mark.index) return fence::Stop::kNothing;
+    const bool is_far_below = decision.has_jumped && seen.keeps == decision.mark.keeps;
+    return is_far_below ? fence::Stop::kSeries : fence::Stop::kEverything;
+  };
+  for (const fence::Acceptance& one : decisions) {
+    for (const fence::Acceptance& other : decisions) {
+      fence::Decisions logged{.accepted = {one}};
+      logged.add({.accepted = {other}});
+      REQUIRE(logged.accepted.size() == 1);
+      for (const fence::Mark& seen : history) {
+        fence::OtherCluster reported{5, "other:1", seen, one};
+        reported.merge({.id = 5, .accepted = other});
+        REQUIRE(reported.stop() == std::min(stop_after(one, seen), stop_after(other, seen)));
+        REQUIRE(reported.accepted == logged.accepted.front());
+      }
+    }
+  }
+}
+
+struct KeptSites : Sites {
+  /// Raises the cluster's fencing numbers, as a leader does whose clock is a day ahead.
+  void run_ahead(std::uint64_t cluster) {
+    constexpr std::uint64_t kDayMs = 86'400'000;
+    Replica& leader = *at(leader_of(cluster)).replica;
+    const std::uint64_t now_ms = clock_origin_ms + world.now().value / 1'000;
+    const services::Resumed ahead{leader.position().time_us, now_ms + kDayMs, leader.log_format()};
+    for (const services::StateMachine* machine : machines().all()) {
+      for (const std::string& command : machine->recovery({}, ahead)) {
+        REQUIRE(leader.propose(command));
+      }
+    }
+    world.run_for(kSecond);
+  }
+  std::map<std::string, std::uint64_t> fencing_numbers(std::uint64_t cluster) {
+    Node& leader = at(leader_of(cluster));
+    leader.disk->checkpoint(0);
+    const auto& records = leader.durable->records;
+    const tree::Totals totals =
+        tree::decode_totals(records.at(std::string(tree::kTotalsKey))).value();
+    return {{"lock", lock::decode_number(records.at(std::string(lock::kNumberKey))).value()},
+            {"zxid", totals.zxid},
+            {"session", totals.next_session}};
+  }
+};
+
+TEST_CASE_FIXTURE(KeptSites, "`keep` passes all fencing numbers of a side whose clock is ahead") {
+  Forward forward;
+  fence::Stop stopped = fence::Stop::kEverything;
+  SUBCASE("only the series have stopped") { stopped = fence::Stop::kSeries; }
+  SUBCASE("everything has stopped") { forward.distance = 1'000; }
+  const std::uint64_t copy = recover(kLearner, forward);
+  run_ahead(kOld);
+  restart(kLearner);
+  world.run_for(4 * kSecond);
+  REQUIRE(fence(kLearner).stop() == stopped);
+  const auto before = fencing_numbers(copy);
+  REQUIRE(KeepRun(*this, copy, kLearner, {}).wait());
+  const auto after = fencing_numbers(copy);
+  for (const auto& theirs : fencing_numbers(kOld)) {
+    CAPTURE(theirs.first);
+    REQUIRE(before.at(theirs.first) < theirs.second);
+    CHECK(after.at(theirs.first) > theirs.second);
+  }
+}
+
+TEST_CASE_FIXTURE(KeptSites, "only a fenced leader logs an entry of `keep`, and no malformed one") {
+  const std::uint64_t leader = leader_of(kOld);
+  const auto is_refused = [&](std::uint64_t id, const std::string& command) {
+    const raft::Index before = at(leader).replica->node().last_index();
+    const net::Reply reply = ask(id, net::ServiceCall{fence::kServiceNumber, command});
+    const bool has_failed = std::holds_alternative<net::ErrorReply>(reply);
+    REQUIRE(at(leader).replica->node().last_index() == before + (has_failed ? 0 : 1));
+    return has_failed;
+  };
+  world.run_for(120 * kSecond);  // the lock expires, which is an entry too
+  const fence::Mark mark{raft::Term(9), raft::Index(900)};
+  const std::string valid = fence::encode_command({1, {{5, mark}}});
+  CHECK(is_refused(leader, valid));
+
+  fence(leader).met(successor_of(kOld), "copy:1", {mark});
+  world.run_for(kSecond);
+  CHECK(is_refused(leader % 3 + 1, valid));
+  for (std::size_t size = 0; size < valid.size(); ++size) {
+    CHECK(is_refused(leader, valid.substr(0, size)));
+  }
+  CHECK(is_refused(leader, valid + '\0'));
+  for (const std::size_t place : {0U, 1U}) {  // the service and the version
+    CHECK(is_refused(leader, std::string(valid).replace(place, 1, "\xff")));
+  }
+  CHECK_FALSE(is_refused(leader, valid));
+}
+
+}  // namespace
+}  // namespace ticketd::replica::testing
