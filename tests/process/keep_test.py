@@ -230,6 +230,40 @@ class TwoFencedNodes(KeepTest):
         self.assert_goes_on(node)
 
 
+class TheFileFence(KeepTest):
+    """A restart must not end a fence, although the disk fails."""
+
+    def test_a_failed_write_is_repeated_after_the_other_cluster_has_gone(self):
+        node, = self.old = self.old[:1]
+        self.serve()
+        self.replace_site()
+        obstacle = node.directory / "fence.new"
+        obstacle.mkdir()
+        node.rejoin().wait_line("trying again, because a restart would forget")
+        self.far.kill()
+        self.assert_stopped(EVERYTHING, node)
+        obstacle.rmdir()
+        wait_until((node.directory / "fence").exists, "a successful write")
+        self.boot()
+        self.assert_stopped(EVERYTHING, node)
+
+    def test_a_damaged_file_is_replaced_with_what_the_other_members_know(self):
+        self.serve()
+        self.replace_site()
+        self.boot()
+        files = [node.directory / "fence" for node in self.old]
+        wait_until(lambda: all(file.exists() for file in files), "a file on each node")
+        self.cluster.kill()
+        intact = files[0].read_bytes()
+        files[0].write_bytes(intact[:len(intact) // 4])
+        self.boot()
+        self.old[0].wait_line("cannot read .*fence")
+        self.assert_stopped(EVERYTHING, *self.old)
+        wait_until(lambda: self.far.peer.encode() in files[0].read_bytes(), "a new file")
+        self.cluster.kill()
+        self.assertIn("fenced: no numbers", self.check(self.old[0].rejoin()).out)
+
+
 class Refusals(KeepTest):
     def test_a_cluster_that_is_not_fenced_is_left_alone(self):
         node = self.far.start()
