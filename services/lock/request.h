@@ -132,7 +132,7 @@ struct Sweep {
 };
 
 /// Advances the fencing number past all numbers that lost members may have issued. Written by a
-/// recovery or a restore.
+/// recovery or a restore up to log format 10.
 struct Resume {};
 
 /// Empties the queues of these locks, and prevents their holders from renewing. Written by a

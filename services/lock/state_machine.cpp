@@ -15,7 +15,6 @@ namespace {
 
 /// How far a recovery moves fencing numbers that are ahead of the clock.
 constexpr std::uint64_t kSkipped = std::uint64_t{1} << 32;
-constexpr raft::LogFormat kRaiseSince = 11;
 
 /// Calls `visit` with the name of each lock that the request may change.
 template <class Visit>
@@ -253,6 +252,7 @@ class Execution {
 
   Verdict apply(const Raise& /*raise*/) {
     last_number_ = std::max(last_number_, clock_number());
+    is_raised_ = true;
     return Verdict::kDone;
   }
 
@@ -291,8 +291,9 @@ class Execution {
       state_.change(key_of(name), loaded.stored, record);
       effects_.changed.push_back(std::move(summary));
     }
-    // Do not create the kNumberKey record until the first fencing number is issued.
-    if (!stored_number_ && effects_.granted == 0) return;
+    // Do not create the kNumberKey record until the first fencing number is issued, here or in the
+    // other data that a Raise passes.
+    if (!stored_number_ && effects_.granted == 0 && !is_raised_) return;
     std::string number = encode_number(last_number_);
     if (number != stored_number_) state_.change(kNumberKey, stored_number_, number);
   }
@@ -304,6 +305,7 @@ class Execution {
   const std::optional<std::string> stored_number_;
   const std::uint64_t number_before_;
   std::uint64_t last_number_;
+  bool is_raised_ = false;
   /// The keys point into batch_.
   std::map<std::string_view, Loaded> loaded_;
   /// The name and the owner of each Take that had to wait. The views point into batch_.
@@ -361,18 +363,17 @@ bool StateMachine::accepts(std::string_view key, std::string_view value) const {
 std::vector<std::string> StateMachine::recovery(const std::vector<services::Record>& records,
                                                 const services::Resumed& at) const {
   std::vector<std::string> entries;
-  // The numbers of this data, or of other data, may be ahead of the clock.
-  std::uint64_t clock_ms = at.wall_clock_ms;
+  std::optional<std::uint64_t> last;
   for (const services::Record& record : records) {
-    const std::uint64_t last = record.key == kNumberKey ? decode_number(record.value).value() : 0;
-    if (last / 1'000 >= at.wall_clock_ms && last != 0) {
-      clock_ms = std::max(clock_ms, (last + kSkipped) / 1'000);
-    }
+    if (record.key == kNumberKey) last = std::max(last, decode_number(record.value));
   }
+  // The numbers of this data, or of other data, may be ahead of the clock.
+  const bool is_ahead = last && *last / 1'000 >= at.wall_clock_ms;
+  const std::uint64_t clock_ms = is_ahead ? (*last + kSkipped) / 1'000 : at.wall_clock_ms;
   const auto write = [&](Request request) {
     entries.push_back(encode(Batch{at.time_us, clock_ms, {std::move(request)}}));
   };
-  write(at.log_format >= kRaiseSince ? Request(Raise{}) : Resume{});
+  if (last) write(Raise{});  // otherwise the first number will come from the clock
   Revoke revoke;
   for (const services::Record& record : records) {
     if (!record.key.starts_with(kLockPrefix)) continue;

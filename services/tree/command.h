@@ -149,7 +149,7 @@ struct Skip {
   /// Jumps to the clock instead of by a fixed distance, so that a second recovery of the same data
   /// repeats no value. Requires raft::kZxidsFromClockSince.
   bool to_clock = false;
-  /// The jump begins at these values if they are higher. They come from another cluster's data.
+  /// With `to_clock`: the highest values in this data, and in other clusters' data.
   std::uint64_t zxid = 0;
   std::uint64_t next_session = 0;
 

@@ -340,18 +340,21 @@ Outcome Execution::apply(const Skip& operation) {
   // Assume that a recovery loses fewer than 2^kLostBits changes, because a cluster never makes that
   // many between two snapshots.
   constexpr int kLostBits = 32;
-  totals_.zxid = std::max(totals_.zxid, operation.zxid);
-  totals_.next_session = std::max(totals_.next_session, operation.next_session);
+  // The entry names the values to start from, so that its repetition changes nothing.
+  const std::uint64_t zxid = operation.to_clock ? operation.zxid : totals_.zxid;
+  const std::uint64_t session = operation.to_clock ? operation.next_session : totals_.next_session;
   // Use the unit of time with which the tree was founded. Only milliseconds give such high zxids.
-  const std::uint64_t unit_ms = totals_.zxid >> 53 == 0 ? 1'000 : 1;
-  const auto skip = [&](std::uint64_t& value, int bits, std::uint64_t by_distance) {
+  const std::uint64_t unit_ms = std::max(totals_.zxid, zxid) >> 53 == 0 ? 1'000 : 1;
+  const auto skipped = [&](std::uint64_t from, int bits, std::uint64_t by_distance) {
     const std::uint64_t clock = (batch_.time_ms << bits) / unit_ms;
     // A clock that is behind the value may be wrong.
-    value = operation.to_clock && clock + 1 >= value ? clock + 1 : by_distance;
+    return operation.to_clock && clock + 1 >= from ? clock + 1 : by_distance;
   };
-  skip(totals_.zxid, kZxidsOfTime, ((totals_.zxid >> kLostBits) + 2) << kLostBits);
-  skip(totals_.next_session, kSessionsOfTime,
-       totals_.next_session + (std::uint64_t{1} << kLostBits));
+  totals_.zxid =
+      std::max(totals_.zxid, skipped(zxid, kZxidsOfTime, ((zxid >> kLostBits) + 2) << kLostBits));
+  totals_.next_session =
+      std::max(totals_.next_session,
+               skipped(session, kSessionsOfTime, session + (std::uint64_t{1} << kLostBits)));
   return {};
 }
 

@@ -5,15 +5,14 @@
 
 #include <algorithm>
 #include <array>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "base/random.h"
 #include "replica/members/lineage.h"
+#include "tests/replica/fence_sites.h"
 #include "tests/replica/keep_run.h"
-#include "tests/replica/sites.h"
 
 namespace ticketd::replica::testing {
 namespace {
@@ -23,34 +22,6 @@ using fence::OtherCluster;
 using fence::Stop;
 
 constexpr Mark kSomeMark{raft::Term(9), raft::Index(900)};
-
-struct FenceSites : Sites {
-  using Sites::Sites;
-
-  /// Recovers the learner, which cannot reach the old site until the network is healed.
-  std::uint64_t recover_learner(const Forward& forward = {}) {
-    const std::uint64_t copy = recover(kLearner, forward);
-    isolate(copy);
-    restart(kLearner);
-    REQUIRE(resume(copy));
-    return copy;
-  }
-  /// Returns what the nodes of the cluster have stopped, once they have exchanged reports.
-  Stop stop_of(std::uint64_t cluster) {
-    world.run_for(4 * kSecond);
-    std::set<Stop> stops;
-    for (const std::uint64_t id : nodes_of(cluster)) {
-      if (responds(id)) stops.insert(fence(id).stop());
-    }
-    REQUIRE(stops.size() == 1);
-    return *stops.begin();
-  }
-  Mark mark(std::uint64_t id) { return fence(id).report().mark.value(); }
-  std::uint64_t old_follower() { return leader_of(kOld) % 3 + 1; }
-
-  /// The id of a cluster with the same origin, which has no nodes.
-  const std::uint64_t relative = successor_of(kOld);
-};
 
 // --- The cases of the manual ---------------------------------------------------------------------
 
@@ -399,111 +370,6 @@ TEST_CASE_FIXTURE(FenceSites,
   reboot(kOld);
   CHECK(stop_of(kOld) == Stop::kNothing);
   CHECK(fence(1).introduction().mark);
-}
-
-// --- keep ----------------------------------------------------------------------------------------
-
-TEST_CASE("`keep` activates log format 11 with a majority, and fails without one") {
-  FenceSites sites(kPreviousFormat);
-  const std::uint64_t leader = sites.leader_of(Sites::kOld), copy = sites.recover_learner({50});
-  const std::uint64_t highest = sites.issue(copy).value();
-  const std::uint64_t absent = leader % 3 + 1, late = absent % 3 + 1;
-  const auto restart_with = [&](raft::LogFormat format) {
-    sites.crash(late);
-    sites.reads[late] = format;
-    sites.restart(late);
-    sites.world.run_for(kSecond / 10);
-  };
-  restart_with(kPreviousFormat);
-  sites.crash(absent);
-  sites.network.heal();
-  REQUIRE(sites.stop_of(Sites::kOld) == Stop::kEverything);
-  const Result<KeepPlan> refused = KeepRun(sites, Sites::kOld, leader, {}).wait();
-  REQUIRE_FALSE(refused);
-  CHECK(refused.error().message.find("upgrade a majority") != std::string::npos);
-  CHECK(sites.at(leader).replica->log_format() == kPreviousFormat);
-  CHECK(sites.stop_of(copy) == Stop::kNothing);
-
-  restart_with(raft::kNewestLogFormat);
-  REQUIRE(KeepRun(sites, Sites::kOld, leader, {}).wait());
-  CHECK(sites.at(leader).replica->log_format() == fence::kDecisionsSince);
-  CHECK(sites.issue(Sites::kOld) == highest + 1);
-  CHECK_FALSE(sites.issue(copy));
-}
-
-TEST_CASE_FIXTURE(FenceSites, "`keep --forward 0` returns from an unused copy with small ids") {
-  const std::uint64_t last = issue(kOld).value(), copy = recover_learner();
-  network.heal();
-  REQUIRE(stop_of(kOld) == Stop::kEverything);
-  REQUIRE(KeepRun(*this, kOld, 1, {[](const RecoveryPlan&) { return Forward{0}; }}).wait());
-  CHECK(issue(kOld) == last + 1);
-  reboot(copy);
-  CHECK(stop_of(copy) == Stop::kEverything);
-  CHECK(stop_of(kOld) == Stop::kNothing);
-}
-
-TEST_CASE_FIXTURE(FenceSites,
-                  "`keep` does not trust a file `fence` that an acceptance has outdated") {
-  const std::uint64_t copy = recover_learner({50});
-  network.heal();
-  REQUIRE(stop_of(kOld) == Stop::kEverything);
-  write_fence = [](std::uint64_t id, const FinishWrite& finish) { finish(id == kLearner); };
-  REQUIRE(KeepRun(*this, kOld, 1, {}).wait());
-  REQUIRE(stop_of(copy) == Stop::kEverything);
-  // The old site cannot store that it is fenced again, so a restart would let it serve.
-  CHECK_FALSE(KeepRun(*this, copy, kLearner, {}).wait());
-  CHECK_FALSE(issue(copy));
-}
-
-TEST_CASE_FIXTURE(FenceSites, "a repeated entry of `keep` does not move locks past the clock") {
-  recover_learner();
-  network.heal();
-  REQUIRE(stop_of(kOld) == Stop::kEverything);
-  bool is_lost = false;
-  REQUIRE(KeepRun(*this, kOld, 1, {.loses_reply = [&] { return is_lost ^= true; }}).wait());
-  CHECK(issue(kOld, Kind::kLock).value() < clock_origin_ms * 1'000 + world.now().value);
-}
-
-TEST_CASE_FIXTURE(FenceSites, "`keep` does not accept changes that it sees after its plan") {
-  const std::uint64_t copy = recover_learner({50});
-  network.heal();
-  REQUIRE(stop_of(kOld) == Stop::kEverything);
-  isolate(copy);
-  int commits = 0;
-  const auto heal_after_plan = [&](const std::string& step) -> raft::Micros {
-    if (step != "commit" || ++commits != 2) return 0;
-    request(kLearner, Kind::kId, [this](auto number) {
-      CHECK(number);
-      network.heal();
-    });
-    return 5 * kSecond;
-  };
-  const auto in_place = [](const RecoveryPlan&) { return Forward{0}; };
-  CHECK_FALSE(KeepRun(*this, kOld, 1, {in_place, heal_after_plan}).wait());
-  CHECK(stop_of(kOld) == Stop::kEverything);
-}
-
-TEST_CASE_FIXTURE(FenceSites, "a jump to the clock does not cover a `keep` that ends after it") {
-  const std::uint64_t copy = recover_learner({50});
-  REQUIRE(issue(kOld));
-  network.heal();
-  REQUIRE(stop_of(copy) == Stop::kEverything);
-  const auto to_clock = [](const RecoveryPlan&) { return Forward{}; };
-  // The old site's command stalls after its first entry. The copy sees that entry before the cut.
-  bool has_begun = false, has_stalled = false;
-  const auto stall = [&](const std::string& request) -> raft::Micros {
-    if (has_begun && !std::exchange(has_stalled, true)) return 30 * kSecond;
-    has_begun = request == "commit";
-    return 0;
-  };
-  KeepRun slow(*this, kOld, 1, {to_clock, stall});
-  world.run_for(2 * kSecond);
-  isolate(copy);
-  REQUIRE(KeepRun(*this, copy, kLearner, {to_clock}).wait());
-  REQUIRE(slow.wait());
-  REQUIRE(issue(kOld) > issue(copy));
-  network.heal();
-  CHECK(stop_of(copy) == Stop::kEverything);
 }
 
 }  // namespace

@@ -32,7 +32,7 @@ struct Applied {
   /// Applies the request and returns the resulting state of the lock.
   View after(Request request) { return apply(std::move(request)).locks.at(0); }
   void recover() {
-    const auto locks = state.list({std::string(machine.recovery_prefix()), "", 1'000'000});
+    const auto locks = state.list({"", "", 1'000'000});
     for (const std::string& entry : machine.recovery(locks, {now_us, wall_clock_ms})) {
       apply_entry(entry);
     }

@@ -223,11 +223,14 @@ TEST_CASE("a recovery invalidates the fencing numbers that were issued before it
 }
 
 TEST_CASE("a recovery passes the fencing numbers of other data, even if its clock is fast") {
+  bool has_locks = true;
+  SUBCASE("this data has locks too") {}
+  SUBCASE("this data has none") { has_locks = false; }
   for (const std::uint64_t ahead_ms : {0U, 1U, 86'400'000U}) {
     Applied here;
     Applied there;
     there.wall_clock_ms += ahead_ms;
-    here.apply(Take{"a", "ann", kTtlMs});
+    if (has_locks) here.apply(Take{"a", "ann", kTtlMs});
     const std::uint64_t theirs = there.after(Take{"a", "bob", kTtlMs}).number;
     const auto records = there.state.list({std::string(kNumberKey), "", 1});
     for (const std::string& entry : here.machine.recovery(records, {0, here.wall_clock_ms})) {
@@ -235,6 +238,16 @@ TEST_CASE("a recovery passes the fencing numbers of other data, even if its cloc
     }
     CHECK(here.after(Take{"b", "ann", kTtlMs}).number > theirs + 1'000'000);
   }
+}
+
+TEST_CASE("an older recovery's entry moves to the clock, or by 2^32 if the clock is behind") {
+  Applied locks;
+  locks.apply(Take{"a", "ann", kTtlMs});
+  locks.wall_clock_ms = 9;
+  locks.apply(Resume{});
+  CHECK(locks.after(Take{"b", "ann", kTtlMs}).number == 9'001);
+  locks.apply(Resume{});
+  CHECK(locks.after(Take{"c", "ann", kTtlMs}).number == 9'002 + (std::uint64_t{1} << 32));
 }
 
 TEST_CASE("a recovery does not give an expired lock to a waiter") {

@@ -276,9 +276,14 @@ Totals recovered(const std::string& first, std::uint64_t now_ms,
                  raft::LogFormat format = raft::kNewestLogFormat) {
   Nodes nodes;
   if (!first.empty()) apply_entry(nodes, first);
-  for (const std::string& entry : StateMachine().recovery({}, {0, now_ms, format})) {
-    apply_entry(nodes, entry);
-  }
+  std::vector<services::Record> records;
+  if (!first.empty()) records.push_back({std::string(kTotalsKey), encode(nodes.totals())});
+  const std::vector<std::string> entries = StateMachine().recovery(records, {0, now_ms, format});
+  for (const std::string& entry : entries) apply_entry(nodes, entry);
+  const Totals once = nodes.totals();
+  apply_entry(nodes, entries.back());  // `keep` repeats an entry after a lost reply
+  CHECK(nodes.totals().zxid <= once.zxid + 1);
+  CHECK(nodes.totals().next_session == once.next_session);
   CHECK(nodes.agrees());
   return nodes.totals();
 }

@@ -11,8 +11,7 @@ BUGS = (
              "      lock.queue.insert(lock.queue.begin(), std::move(waiter));\n"),), LOCK_CLIENTS),
     Bug("lock-numbers-reused-after-recovery",
         "a recovered cluster continues after the last lock number that it knows", (
-        Edit("services/lock/state_machine.cpp",
-             "  write(at.log_format >= kRaiseSince ? Request(Raise{}) : Resume{});\n", ""),),
+        Edit("services/lock/state_machine.cpp", "if (last) write(Raise{});", ""),),
         LOCK_CLIENTS),
     Bug("minute-of-releases-does-not-start-again",
         "a later release does not restart the minute of remembering", (

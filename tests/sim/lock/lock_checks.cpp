@@ -169,7 +169,11 @@ void check_lock_recovery(services::StateStore& state, const LockModel& model) {
   const bool is_clock_wrong = state.find(lock::kNumberKey) && before.index.value % 2 == 0;
   const std::uint64_t wall_clock_ms = is_clock_wrong ? 0 : model.last_number() / 1'000 + 1;
   const services::Resumed resumed{before.time_us, wall_clock_ms};
-  for (const std::string& entry : lock::StateMachine().recovery(lock_records(state), resumed)) {
+  std::vector<services::Record> records = lock_records(state);
+  if (const auto number = state.find(lock::kNumberKey)) {
+    records.push_back({std::string(lock::kNumberKey), *number});
+  }
+  for (const std::string& entry : lock::StateMachine().recovery(records, resumed)) {
     apply_entry(state, entry);
   }
   LockModel recovered = model.recovered(before.index.value);
