@@ -10,6 +10,7 @@ HTTP, add a row to ROUTES, or a header to random_request()."""
 
 import re
 from collections import namedtuple
+from itertools import product
 
 from support import http_client, redis_client
 from support.harness import SLOWDOWN, ProcessTest, main, scaled, seeded_random
@@ -264,8 +265,9 @@ class HttpPipelines(PipelineTest):
 
     def test_each_response_is_that_of_the_same_request_on_a_new_connection(self):
         with http_client.Connection(self.cluster[1].http_endpoint) as connection:
-            for route in ROUTES:  # creates the records, so that later responses stay the same
-                headers = self.users.bearer("root") + ([route.header] if route.header else [])
+            # Create the records and each user's keys, so that later responses stay the same.
+            for user, route in product(("root", "ann"), ROUTES):
+                headers = self.users.bearer(user) + ([route.header] if route.header else [])
                 connection.request(route.method, route.target, headers, route.body.encode())
         self.cluster.wait_equal()
         for turn in range(scaled(24, at_least=9)):

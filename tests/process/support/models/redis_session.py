@@ -20,7 +20,7 @@ class SharedState:
     leader: str  # its Redis address
     suffix_for_ann: str = "a"  # root may use all keys, and ann those that end in this
     numbers: dict = field(default_factory=dict)  # the last number of each sequence
-    replies: dict = field(default_factory=dict)  # by idempotency token
+    replies: dict = field(default_factory=dict)  # by user and idempotency token
     locks: dict = field(default_factory=dict)  # every holder must have a new token
     references: dict = field(default_factory=lambda: defaultdict(list))  # by series
 
@@ -187,9 +187,9 @@ class RedisSession:  # pylint: disable=too-many-instance-attributes,too-many-pub
 
     def do_ticket(self, key, option=None, value=None):
         if option == "IDEMPOTENT":
-            if value not in self.shared.replies:
-                self.shared.replies[value] = self.do_ticket(key)
-            return self.shared.replies[value]
+            if (self.user, value) not in self.shared.replies:
+                self.shared.replies[self.user, value] = self.do_ticket(key)
+            return self.shared.replies[self.user, value]
         first = self.do_ticket_get(key) + 1
         self.shared.numbers[key] = first + int(value or 1) - 1
         return [first, self.shared.numbers[key]] if option == "COUNT" else first
