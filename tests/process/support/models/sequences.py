@@ -9,7 +9,7 @@ KEY_REUSED = Outcome(422, redis_error="ERR", label="refused")
 class Sequences:
     def __init__(self):
         self.lasts = {}  # the last number of each sequence
-        self.keys = {}  # the request and its first number, by idempotency key
+        self.keys = {}  # the request and its first number, by user and idempotency key
         self.issued = 0
 
     @staticmethod
@@ -30,10 +30,10 @@ class Sequences:
         Redis("TICKET {name} [COUNT {count}] [IDEMPOTENT {key}]", expect="reply"),
         Redis("TICKET {name} [IDEMPOTENT {key}] [COUNT {count}]", expect="reply"),
         Cli("next {name} [--count={count}] [--idempotency-key={key}]", expect="line")])
-    def take(self, _user, name, count, key):
+    def take(self, user, name, count, key):
         outcome, size = REPLAYED, count or 1
-        if key in self.keys:
-            request, first = self.keys[key]
+        if (user.name, key) in self.keys:
+            request, first = self.keys[user.name, key]
             if request != (name, size):
                 return KEY_REUSED, {}
         else:
@@ -41,7 +41,7 @@ class Sequences:
             self.lasts[name] = first + size - 1
             self.issued += size
             if key:
-                self.keys[key] = (name, size), first
+                self.keys[user.name, key] = (name, size), first
         last = first + size - 1
         return outcome, {"text": f"{first}-{last}" if count else str(first),
                          "line": f"{first}-{last}" if size > 1 else str(first),
