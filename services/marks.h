@@ -24,7 +24,7 @@ inline constexpr std::size_t kOthersMax = 64;
 struct Mark {
   raft::Term term{};
   raft::Index index{};
-  /// How often `ticketd keep` has begun on that cluster.
+  /// How often `ticketd keep` has begun or ended on that cluster.
   std::uint64_t keeps = 0;
 
   /// The term decides first: a new leader may overwrite entries that a copy of the log still has.
