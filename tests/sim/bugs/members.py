@@ -1,7 +1,7 @@
 """Bugs in founding a cluster, changing its members, and upgrading them."""
 
 from .bug import Bug, Edit
-from .options import CHANGING_MEMBERS, MEMBERSHIP_CHANGES, ONE_BAD_MACHINE, SHORT, mix
+from .options import CHANGING_MEMBERS, MEMBERSHIP_CHANGES, ONE_BAD_MACHINE, mix
 
 FOUNDING = ("--founding",)
 TIMEOUTS_TEST = "tests/process/timeouts_test.py"
