@@ -78,7 +78,8 @@ void fence_report_of_version_9(A& wire, M& m) {
   constexpr std::size_t kPrevailedOverMax = 256;
   using Age = std::optional<std::uint64_t>;
   fence::OldVerdicts verdicts = fence::OldVerdicts::of(m.others);
-  Age in_service_for_us;
+  // A member of 1.3.0 may lift its fence for a cluster in service, so a fenced one never says that.
+  Age in_service_for_us = m.is_open && verdicts.replacement.empty() ? Age(0) : Age();
   wire.dropped("served_for_us", Age());
   wire("in_service_for_us", in_service_for_us);
   wire.text("replacement", verdicts.replacement, raft::Addresses::kMaxAddressBytes);
@@ -88,7 +89,7 @@ void fence_report_of_version_9(A& wire, M& m) {
   wire.list("prevailed_over", verdicts.prevailed_over, kPrevailedOverMax);
   wire.dropped("running_copy", std::string());
   if constexpr (A::kReads) {
-    m.is_open = in_service_for_us.has_value();
+    m.is_open = in_service_for_us && verdicts.replacement.empty();
     m.others = verdicts.as_marks();
     m.stored_stop = m.stop();
   }

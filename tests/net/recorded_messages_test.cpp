@@ -46,16 +46,6 @@ std::string read(const path& file) {
   return {std::istreambuf_iterator<char>(in), {}};
 }
 
-/// Returns the fence of the first member in a status, or null for any other message.
-FenceReport* fence_in(Frame& frame) {
-  auto* response = std::get_if<Response>(&frame);
-  if (response == nullptr) return nullptr;
-  auto* overview = std::get_if<OverviewReply>(&response->reply);
-  auto* status =
-      overview != nullptr ? &overview->status : std::get_if<StatusReply>(&response->reply);
-  return status != nullptr ? &*status->members.front().status->fence : nullptr;
-}
-
 TEST_CASE("there is a sample of every message") {
   std::set<std::pair<FrameType, std::size_t>> found;
   for (const Sample& each : samples()) {
@@ -90,10 +80,8 @@ TEST_CASE("in the last release's version, each of its messages keeps its layout"
     CAPTURE(each.name);
     // The bytes differ in the placeholders, so compare what they mean.
     const auto meaning = [&each](const std::string& bytes) {
-      auto frame = decode(type_of(each.frame), bytes.substr(2), kPreviousProtocolVersion);
+      const auto frame = decode(type_of(each.frame), bytes.substr(2), kPreviousProtocolVersion);
       REQUIRE(frame);
-      if (FenceReport* report = fence_in(*frame))
-        report->is_open = true;  // is read, but never sent
       return *frame;
     };
     CHECK(meaning(read(file)) == meaning(recorded_form(each.frame, kPreviousProtocolVersion)));
