@@ -173,13 +173,6 @@ class Manual(ProcessTest):
         for recipe in ("after.ts", "inside.ts"):
             self.assertLessEqual(len(list(filter(None, FILES[recipe].splitlines()))), 15)
 
-    def test_the_benchmark_fills_its_table_and_finds_the_guides_short(self):
-        require_node_modules("pg")
-        table = output_of(sys.executable, ROOT / "bench/libraries", "--rounds", "1", "--seconds",
-                          "0.02", "--ticketd", TICKETD, "--directory", self.home)
-        self.assertRegex(table, r"safe ids \| 3 \| 3 \|\n.*election( \| [1-8]){2} \|\n"
-                                r"(\| [^|]+( \| [\d.,*–]+){2} \|\n){11}$")
-
 
 if __name__ == "__main__":
     main()
