@@ -60,7 +60,8 @@ int next(const NextCommand& command, RpcClient& rpc) {
   if (!taken) return fail(taken.error());
   // A leader of 1.3.0 ignores `highest` if it still holds an old log format.
   if (command.highest && taken->first <= *command.highest && !taken->replayed) {
-    return fail(Error{ticket::behind_text(taken->first)});
+    return fail(
+        Error{ticket::behind_text(taken->first) + ticket::empty_table_advice(*command.highest)});
   }
   std::string text = std::to_string(taken->first);
   if (command.count > 1) {

@@ -13,8 +13,11 @@ std::string behind_text(std::uint64_t next) {
   return "the sequence is behind your application: its next number, " + std::to_string(next) +
          ", is not above your highest. Check that this is the right cluster, and that it has not "
          "lost its data. Then move the sequence to the largest number that any client holds: "
-         "PUT that number to the sequence's URL, or run `ticketd import FILE`" +
-         (next == 0 ? ". If your table is empty, send an empty highest instead of 0" : "");
+         "PUT that number to the sequence's URL, or run `ticketd import FILE`";
+}
+
+std::string empty_table_advice(std::uint64_t highest) {
+  return highest == 0 ? ". If your table is empty, send an empty highest instead of 0" : "";
 }
 
 Answer to_answer(const Outcome& outcome) {

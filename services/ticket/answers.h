@@ -14,6 +14,9 @@ namespace ticketd::ticket {
 
 /// Returns the message for a take whose first number, `next`, is not above its highest.
 std::string behind_text(std::uint64_t next);
+/// Returns the text to append to behind_text(). It is empty unless `highest` is 0: a caller with
+/// any other number has rows, and would repeat their ids if it sent no highest.
+std::string empty_table_advice(std::uint64_t highest);
 
 Answer to_answer(const Outcome& outcome);
 /// Combines the outcomes of several identical requests (Request::times) into one answer.

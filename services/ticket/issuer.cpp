@@ -15,20 +15,24 @@
 namespace ticketd::ticket {
 namespace {
 
-/// Adds advice to a refusal of `request` that may be due to `beginning`, the start value of new
-/// sequences. Without it, a sequence that does not exist would be reported as already ahead.
-void explain_beginning(const Request& request, std::uint64_t beginning, Waiter& waiter) {
-  const bool moves = request.kind == Kind::kAdvance || request.kind == Kind::kExceed;
-  if (!moves || request.sequence.empty() || request.value >= beginning) return;
-  waiter.done = [beginning, done = std::move(waiter.done)](Answer answer) {
+void advise_on(Reason why, std::string advice, Waiter& waiter) {
+  waiter.done = [why, advice = std::move(advice), done = std::move(waiter.done)](Answer answer) {
     auto* refusal = std::get_if<Refusal>(&answer);
-    if (refusal != nullptr && refusal->why == Reason::kBehind) {
-      refusal->message += ". Since a recovery or a restore, new sequences start at " +
-                          std::to_string(beginning) +
-                          ". If this name was never used, run `ticketd import --never-used FILE`";
-    }
+    if (refusal != nullptr && refusal->why == why) refusal->message += advice;
     done(std::move(answer));
   };
+}
+
+/// Adds the advice that depends on the request, which its outcome does not show. `beginning` is the
+/// start value of new sequences, by which a sequence that does not exist can already be ahead.
+void add_advice(const Request& request, std::uint64_t beginning, Waiter& waiter) {
+  if (request.highest == 0U) advise_on(Reason::kSequenceBehind, empty_table_advice(0), waiter);
+  const bool moves = request.kind == Kind::kAdvance || request.kind == Kind::kExceed;
+  if (!moves || request.sequence.empty() || request.value >= beginning) return;
+  advise_on(Reason::kBehind,
+            ". Since a recovery or a restore, new sequences start at " + std::to_string(beginning) +
+                ". If this name was never used, run `ticketd import --never-used FILE`",
+            waiter);
 }
 
 }  // namespace
@@ -44,7 +48,7 @@ void Issuer::start(services::Host& host) {
                                      AnswerDone done) {
   if (auto refusal = refusal_of({&request, 1})) return done(std::move(*refusal));
   Waiter waiter{std::move(done), now + timeout, request.times};
-  explain_beginning(request, counters().beginning, waiter);
+  add_advice(request, counters().beginning, waiter);
   has_queued_ = true;
   enqueue(now, std::move(request), std::move(waiter));
 }
@@ -55,7 +59,7 @@ void Issuer::change(raft::Time now, std::vector<Request>&& requests, raft::Micro
   Waiters waiters = wait_for_group(requests, now + timeout, std::move(done));
   const std::uint64_t beginning = counters().beginning;
   for (std::size_t i = 0; i < requests.size(); ++i) {
-    explain_beginning(requests[i], beginning, waiters[i]);
+    add_advice(requests[i], beginning, waiters[i]);
   }
   has_queued_ = true;
   enqueue_together(std::move(requests), std::move(waiters));
@@ -133,7 +137,8 @@ void Issuer::watch_refusals(const BatchCommand& applied) {
       if (outcomes[i].result != Outcome::Result::kSequenceBehind) continue;
       const std::string message = "sequence '" + escaped(operation.sequence) + "', highest " +
                                   std::to_string(operation.highest[i]) + ": " +
-                                  behind_text(outcomes[i].first);
+                                  behind_text(outcomes[i].first) +
+                                  empty_table_advice(operation.highest[i]);
       behind_.add(operation.sequence, message, applied.batch().wall_clock_s, wall_clock_s());
     }
     outcomes = outcomes.subspan(operation.values.size());

@@ -41,13 +41,32 @@ class Behind(ProcessTest):
             self.assertEqual("9\n", node.ticketd("next", name, "--highest", 8).out)
             self.assertEqual("10", post(node, f"seq/{name}?highest=").text)
 
-    def test_only_a_new_sequence_says_what_to_send_for_an_empty_table(self):
-        node = self.new_cluster(1, redis=True)[1]
-        advice = "send an empty highest instead of 0"
-        self.assertIn(advice, post(node, "seq/rows?highest=0").text)
-        self.assertIn(advice, str(redis_client.transaction(node, "TICKET rows HIGHEST 0")))
-        self.assertEqual("0", post(node, "seq/rows?highest=").text)
-        self.assertNotIn(advice, post(node, "seq/rows?highest=7").text)
+    def test_only_a_highest_of_0_gets_the_advice_for_an_empty_table(self):
+        def assert_advice(highest, refusal):
+            self.assertIn("behind your application", str(refusal))
+            self.assertEqual(highest == 0, "send an empty highest" in str(refusal), refusal)
+
+        cluster = self.new_cluster(2, "--redis-forward", redis=True)
+        values = (41872, 0, 0, 1, 1, 0, 2**64 - 1)
+        takes = [("TICKET", "rows", "HIGHEST", highest) for highest in values]
+        for node in cluster.running:
+            for highest in set(values):
+                for key in ((), ("-H", "Idempotency-Key: k")):
+                    assert_advice(highest, post(node, f"seq/rows?highest={highest}", *key).text)
+                assert_advice(highest, node.ticketd("next", "rows", "--highest", highest).err)
+            with redis_client.Connection((node.host, node.redis_port)) as connection:
+                commands = [*takes, ["MULTI"], *takes, ["EXEC"]]
+                connection.send(b"".join(redis_client.request(*words) for words in commands))
+                replies = [connection.reply() for _ in commands]
+            for shared in (replies[:len(takes)], replies[-1]):
+                for highest, reply in zip(values, shared, strict=True):
+                    assert_advice(highest, reply)
+        for highest in (0, 41872):
+            post(cluster[1], f"seq/log{highest}?highest={highest}")
+            line = wait_until(lambda name=f"'log{highest}'": next(
+                (each for each in cluster[1].log.lines if name in each), None), "a line in the log")
+            assert_advice(highest, line)
+        self.assertEqual("0", post(cluster[1], "seq/rows?highest=").text)
 
     def test_each_take_of_a_pipeline_or_a_transaction_has_its_own_highest(self):
         def takes(name):
