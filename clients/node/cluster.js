@@ -9,14 +9,14 @@ const { performance } = require("./builtins.js").perfHooks;
 const { clearImmediate, clearTimeout, setImmediate, setTimeout } = require("./builtins.js").timers;
 const { urlToHttpOptions } = require("./builtins.js").url;
 const errors = require("./errors.js");
+const { Slots, firstOf, onAbort } = require("./waits.js");
 
 const LOCAL = /^(localhost|127(\.\d+){3}|\[::1\])$/;
 const DEFAULT_URL = "http://127.0.0.1:8000";
 const NOT_TICKETD = " (port 8000 does not answer like ticketd. Django's server uses it too: give " +
   "ticketd another --http-port, and set TICKETD_NODES)";
-const INSTALL = "Install ticketd 1.3.0 or later on all nodes, and run: ticketd upgrade";
-// The header Server of the releases that this library does not support.
-const TOO_OLD = /^ticketd\/(0|1\.[0-2])\./;
+// The pause after a round in which all nodes have failed. It doubles with each round.
+const FIRST_PAUSE_MS = 2;
 const PAUSE_MS = 100;
 // One URL may be a proxy for several nodes, of which one is silent.
 const MIN_ATTEMPTS = 3;
@@ -35,17 +35,18 @@ class Node {
   #token;
   #transport;
   #agent;
+  #checkAgent; // keeps no connection, because the client may be closed during a check
   #address;
   #prefix;
   #headers;
 
   constructor(url, token, caFile, source) {
     // These messages omit the values, which may be secret.
-    if (!/^https?:\/\/[^\s@?#]+$/.test(url)) {
+    this.url = urlOf(url);
+    if (!this.url) {
       throw new TypeError(`the URL of a node must look like ${DEFAULT_URL}${source}`);
     }
     if (/[^ -~]/.test(token)) throw new TypeError("the token must be one line of ASCII");
-    this.url = new URL(url);
     this.source = source;
     this.#token = token;
     this.#transport = this.url.protocol === "https:" ? https : http;
@@ -55,6 +56,7 @@ class Node {
     }
     const ca = this.#transport === https && caFile ? readFileSync(caFile) : undefined;
     this.#agent = new this.#transport.Agent({ keepAlive: true, ca });
+    this.#checkAgent = new this.#transport.Agent({ ca });
     this.#address = urlToHttpOptions(this.url);
     this.#prefix = this.url.pathname.replace(/\/+$/, "");
     this.#headers = {
@@ -75,21 +77,16 @@ class Node {
     const isDefault = this.url.href.replace("localhost", "127.0.0.1") === `${DEFAULT_URL}/`;
     if (isDefault && !RETRIED_STATUSES.includes(status)) detail += NOT_TICKETD;
     if (status === 200) throw new Error(`unexpected response: ${detail}`);
-    const details = { detail, ...(json.name && json), status };
-    if (TOO_OLD.test(headers.server)) {
-      details.detail += ` (${headers.server} is too old. ${INSTALL})`;
-    }
-    throw refusalOf(details);
+    throw refusalOf({ detail, ...(json.name && json), status });
   }
 
   async isReady() {
     try {
-      const { status, text } = await this.#exchange({ method: "GET", target: "/readyz" }, READY_MS);
+      const { status, text } =
+        await this.#exchange({ method: "GET", target: "/readyz" }, READY_MS, this.#checkAgent);
       return status === 200 && text === "ok\n";
     } catch {
       return false;
-    } finally {
-      this.close(); // the client may have been closed meanwhile
     }
   }
 
@@ -97,37 +94,39 @@ class Node {
     for (const socket of Object.values(this.#agent.freeSockets).flat()) socket.destroy();
   }
 
-  async #exchange(request, timeoutMs) {
+  async #exchange(request, timeoutMs, agent = this.#agent) {
+    if (request.signal?.aborted) throw new Error("aborted");
     const sent = this.#transport.request({
       hostname: this.#address.hostname,
       port: this.#address.port,
-      agent: this.#agent,
+      agent,
       method: request.method,
       path: this.#prefix + request.target,
       headers: { ...this.#headers }, // tracing libraries add their own
     });
-    let stopTimer, abort;
+    let timer, forget;
     try {
       return await new Promise((resolve, reject) => {
-        stopTimer = limitTime(sent, timeoutMs, () => reject(new Error("timed out")));
-        abort = () => reject(new Error("aborted"));
-        request.signal?.addEventListener("abort", abort);
-        sent.on("response", (response) => {
-          // A waiter goes on to the next node, and must not leave a connection at each.
-          if (request.waitMs && response.statusCode >= 409) {
-            sent.shouldKeepAlive = false;
-            response.on("end", () => sent.socket?.destroy()); // before the next one opens
+        timer = limitTime(sent, timeoutMs, () => reject(new Error("timed out")));
+        forget = onAbort(request.signal, () => {
+          if (request.outlivesSignal && sent.socket && !sent.socket.connecting) {
+            timer.unref();
+            sent.socket.unref();
+          } else {
+            reject(new Error("aborted"));
           }
-          read(response, resolve, reject);
         });
+        sent.on("response", (response) => read(response, resolve, reject));
         sent.on("error", reject).end(request.body);
       });
     } catch (error) {
       sent.destroy();
-      if (!sent.reusedSocket || !["ECONNRESET", "EPIPE"].includes(error.code)) throw error;
+      if (!sent.reusedSocket) throw error;
+      this.close(); // a firewall may have dropped the other idle connections too
+      if (!["ECONNRESET", "EPIPE"].includes(error.code)) throw error;
     } finally {
-      stopTimer();
-      request.signal?.removeEventListener("abort", abort);
+      clearTimeout(timer);
+      forget();
     }
     return this.#exchange(request, timeoutMs); // the node had closed an idle connection
   }
@@ -222,9 +221,13 @@ class Failures {
 
 /** The nodes of one cluster. */
 class Cluster {
+  firstPolls = new Slots();
+  #attempts = new Slots();
   #nodes;
   #retrySeconds;
   #preferred;
+  #availableAt = -Infinity;
+  #lastFailure = "";
 
   constructor(urls,
               { source = "", token = "", caFile, retrySeconds = 15, timeoutSeconds = 3 } = {}) {
@@ -242,22 +245,24 @@ class Cluster {
   /** `request` has `method` and `target`, and may have `body` and `signal`. Its `isExpected(json)`
    * tells the reply from a proxy's own page, and from the reply to another request. `waitMs` is how
    * long the node may wait on purpose, and `mayBeRedirected` that only the leader may answer.
-   * The two limits can only shorten those of the client. Each node is asked once before `retryMs`
-   * counts, or a silent one could use up that time. */
+   * With `skipsQueue`, it needs no slot. With `outlivesSignal`, an attempt that was sent goes on
+   * after the abort, but does not keep the process alive.
+   * The two limits can only shorten those of the client, and begin with the first slot. Each node
+   * is asked once before `retryMs` counts, or a silent one could use up that time. */
   async ask(request, { timeoutMs, retryMs = Infinity } = {}) {
-    const began = performance.now();
+    const called = performance.now();
     const attempts = retryMs ? Math.max(this.size, MIN_ATTEMPTS) : this.size;
-    let failures;
-    let index = this.#preferred.index;
-    for (;;) {
+    const slots = request.skipsQueue ? null : this.#attempts;
+    let failures, began, index;
+    for (let pauseMs = FIRST_PAUSE_MS; ;) {
       request.signal?.throwIfAborted();
+      if (slots && !slots.take()) await this.#waitForSlot(request.signal, called);
+      began ??= performance.now();
+      index ??= this.#preferred.index;
       try {
         return await this.askNode(index, request, timeoutMs);
       } catch (error) {
         if (error.isFromCluster) throw error;
-        if (!((error.cause ?? error) instanceof errors.Refusal)) {
-          this.#nodes[index].close(); // a firewall may have dropped the idle connections too
-        }
         // Also after an abort, or callers with short timeouts would never leave a silent node.
         index = (index + 1) % this.size;
         this.#preferred.moveTo(index);
@@ -267,10 +272,24 @@ class Cluster {
         const limitMs = Math.min(failures.count >= attempts ? retryMs : Infinity,
                                  this.#retrySeconds * 1000);
         failures.throwIfFinal(error, performance.now() - began >= limitMs);
-        if (error instanceof errors.Refusal) continue;
+      } finally {
+        slots?.release();
       }
-      await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+      if (failures.count % this.size === 0) {
+        await firstOf([], pauseMs, request.signal);
+        pauseMs = Math.min(2 * pauseMs, PAUSE_MS);
+      }
     }
+  }
+
+  /** Throws after a long outage. Otherwise each call of a long queue would wait for the same silent
+   * nodes in its turn. */
+  async #waitForSlot(signal, called) {
+    await this.#attempts.wait(signal);
+    const ms = Math.max(this.#retrySeconds * 1000, this.size * this.timeoutMs);
+    if (performance.now() - Math.max(called, this.#availableAt) < ms) return;
+    this.#attempts.release();
+    throw new errors.Unavailable(`no node was available for ${ms / 1000} s: ${this.#lastFailure}`);
   }
 
   /** Makes one attempt. Throws Unavailable if the same node may soon do better. */
@@ -279,14 +298,18 @@ class Cluster {
     try {
       const limitMs = Math.min(timeoutMs, this.timeoutMs) + (request.waitMs ?? 0);
       const reply = await node.ask(request, limitMs);
+      this.#availableAt = performance.now();
       this.#preferred.noteAnswer(index, reply.sent);
       return reply;
     } catch (cause) {
       const isRetried = RETRIED_STATUSES.includes(cause.status) ||
         (request.mayBeRedirected && REDIRECTS.includes(cause.status));
-      if (cause instanceof errors.Refusal && !isRetried) throw cause;
-      throw new errors.Unavailable(
-        `${node.url.origin}: ${cause.message || cause.code}${node.source}`, { cause });
+      if (cause instanceof errors.Refusal && !isRetried) {
+        this.#availableAt = performance.now();
+        throw cause;
+      }
+      this.#lastFailure = `${node.url.origin}: ${cause.message || cause.code}${node.source}`;
+      throw new errors.Unavailable(this.#lastFailure, { cause });
     }
   }
 
@@ -301,8 +324,7 @@ class Cluster {
 }
 
 /** Blames the node only for its own delays, and not for those of a busy event loop: each step of
- * connecting gets the whole time, and input is read before `expire` is called. Returns a function
- * that stops the timer. */
+ * connecting gets the whole time, and input is read before `expire` is called. Returns the timer. */
 function limitTime(request, timeoutMs, expire) {
   let lastLook;
   const timer = setTimeout(() => { lastLook = setImmediate(expire); }, timeoutMs);
@@ -315,7 +337,17 @@ function limitTime(request, timeoutMs, expire) {
     if (!socket.connecting) return;
     for (const step of ["lookup", "connect", "secureConnect"]) socket.once(step, restart);
   });
-  return () => clearTimeout(timer);
+  return timer;
+}
+
+/** Returns null unless a request can be sent to the URL. */
+function urlOf(text) {
+  try {
+    const url = new URL(text);
+    return /^https?:\/\/(?!\/)[^\s@?#]+$/.test(text) && url.port !== "0" ? url : null;
+  } catch {
+    return null;
+  }
 }
 
 function read(response, resolve, reject) {
@@ -353,6 +385,4 @@ function conflict(name, detail, values) {
 /** Promises of the clusters that ticketd/testing runs. All clients use the last one. */
 const replacements = [];
 
-module.exports = {
-  Cluster, DEFAULT_URL, INSTALL, PAUSE_MS, RETRIED_STATUSES, conflict, replacements,
-};
+module.exports = { Cluster, DEFAULT_URL, PAUSE_MS, RETRIED_STATUSES, conflict, replacements };

@@ -14,7 +14,8 @@ export interface ClientOptions {
   caFile?: string;
   /** How long a request is repeated. Default: $TICKETD_RETRY_SECONDS, or 15. */
   retrySeconds?: number;
-  /** How long one node may take to answer. Default: 3. */
+  /** How long one node may take to answer. Default: 3. A client sends 64 requests at a time, and
+   * both limits begin when a call has its turn. */
   timeoutSeconds?: number;
 }
 

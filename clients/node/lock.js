@@ -7,8 +7,9 @@ const { performance } = require("./builtins.js").perfHooks;
 const { clearTimeout, setTimeout } = require("./builtins.js").timers;
 const { setImmediate: endOfTurn, setTimeout: sleep } = require("./builtins.js").timersPromises;
 const { milliseconds, only, required, strings } = require("./arguments.js");
-const { INSTALL, PAUSE_MS, conflict } = require("./cluster.js");
+const { PAUSE_MS } = require("./cluster.js");
 const errors = require("./errors.js");
+const { firstOf, onAbort } = require("./waits.js");
 
 const MAX_TTL_SECONDS = 30 * 24 * 3600;
 // The holder is told of a loss after this share of the time to live, and has the rest to stop.
@@ -22,8 +23,10 @@ const FAILOVER_MS = 3000;
 // after half of that time. After two silent nodes, a third must still be in time.
 const POLL_MS = 3000;
 const PLACE_MS = 4 * POLL_MS;
-const POLL_TIMEOUT_MS = 1250;
-const MAX_POLLS = 2;
+const POLL_TIMEOUT_MS = 3000;
+// A first poll gives up its slot after this time, because it is probably waiting in the queue.
+const FIRST_POLL_MS = 100;
+const WARNING_MS = 10_000;
 // A caller that gives up waits for this share of the client's timeout to leave the queue.
 const LEAVING_SHARE = 1 / 3;
 // A take may arrive after its owner has died or released the lock. So it asks for at most this
@@ -104,15 +107,17 @@ class Lock {
   }
 }
 
-/** Sends the requests of one Lock. */
+/** Sends the requests of one Lock. A take or a poll outlives a caller that gives up: it may arrive
+ * after the DELETE, and must then be undone. */
 class Owner {
   #cluster;
   #name;
   #text;
   #id = `${hostname()}:${process.pid}:${randomUUID()}`;
-  #polls = new Set();
   #pollsSent = 0;
-  #openPolls = 0;
+  #mustLeave = false;
+  #isDone = false;
+  #warnAt = -Infinity;
 
   constructor(cluster, name, ttlMs, text) {
     this.ttlMs = ttlMs;
@@ -121,23 +126,17 @@ class Owner {
     this.#text = text;
   }
 
-  /** A wait has used an unknown part of the time to live. So only the reply to a take that did not
-   * wait counts. Such a take renews the lock if the owner has got it meanwhile. */
+  /** Resolves to the reply from whose request the time to live counts. */
   async take(deadline, signal) {
     for (let lateReplies = 0; lateReplies < MAX_LATE_REPLIES;) {
+      const grant = await this.#waitInQueue(deadline, signal) ?? await this.#takeNow(signal);
       try {
-        const retryMs = Math.max(deadline - performance.now(), FAILOVER_MS);
-        const reply = await this.#takeNow({ retryMs }, signal);
+        const reply = await this.#confirmed(grant, deadline, signal);
         if (reply) return reply;
         lateReplies++;
       } catch (error) {
         if (signal.aborted || !error.retry || performance.now() >= deadline) throw error;
-        if (!(error instanceof errors.LockHeld)) {
-          console.warn(`ticketd: still waiting for the lock '${this.#name}': ${error.message}`);
-        } else if (!error.details.keeps_place) {
-          await this.#requirePolls(signal);
-        }
-        await this.#waitInQueue(deadline, signal);
+        this.#warn(error);
       }
     }
     throw new errors.Unavailable(
@@ -150,6 +149,8 @@ class Owner {
 
   /** Without a number, leaves the queue, and releases the lock if the owner has got it. */
   async giveBack(number) {
+    this.#isDone = true;
+    if (!this.#mustLeave) return;
     try {
       await this.#cluster.ask(this.#request("DELETE", { number }),
                               { retryMs: number ? this.ttlMs : FAILOVER_MS });
@@ -163,76 +164,95 @@ class Owner {
     }
   }
 
-  /** Returns null if the reply came too late to be of use. */
-  async #takeNow(limits, signal) {
-    let reply = await this.#cluster.ask(this.#takeRequest(signal), limits);
+  /** Renews a grant that is too short or too old. Returns null if the lock is gone, or if the reply
+   * came too late to be of use. */
+  async #confirmed(grant, deadline, signal) {
+    const isFresh = ({ sent }) => performance.now() - sent < this.ttlMs * TRUSTED_SHARE / 2;
+    if (this.ttlMs <= MAX_GRANT_MS && isFresh(grant)) return grant;
     try {
-      if (this.ttlMs > MAX_GRANT_MS) reply = await this.renew(reply.json.number, limits, signal);
+      const retryMs = Math.max(deadline - performance.now(), FAILOVER_MS);
+      const reply = await this.renew(grant.json.number, { retryMs }, signal);
+      return isFresh(reply) ? reply : null;
     } catch (error) {
       if (error instanceof errors.NotLockHolder) return null;
       throw error;
     }
-    return performance.now() - reply.sent < this.ttlMs * TRUSTED_SHARE / 2 ? reply : null;
   }
 
-  /** Throws if the cluster ignores `poll`, because a waiter could lose its place there. A node
-   * that is catching up ignores it too, so this asks all nodes, for a few seconds. */
-  async #requirePolls(signal) {
-    const nodes = this.#cluster.rotation();
-    const end = performance.now() + FAILOVER_MS;
-    for (let asked = 0; asked < this.#cluster.size || performance.now() < end; asked++) {
-      try {
-        await this.#cluster.askNode(nodes.next().value, this.#takeRequest(signal));
-        return;
-      } catch (error) {
-        if (error.details?.keeps_place) return;
-      }
-      await sleep(PAUSE_MS);
-      signal.throwIfAborted();
-    }
-    throw conflict("old-log-format",
-                   `the lock '${this.#name}' is held, and waiting needs log format 10. ${INSTALL}`);
+  async #takeNow(signal) {
+    const asked = this.#cluster.ask(this.#takeRequest(signal), { retryMs: FAILOVER_MS });
+    const { reply, error } = await firstOf([this.#outcomeOf(asked)], Infinity, signal);
+    if (reply) return reply;
+    if (error instanceof errors.LockHeld && this.#pollsSent === 0) this.#mustLeave = false;
+    throw error;
   }
 
-  /** Resolves when it is worth trying to take the lock again. */
+  /** Resolves to null at the deadline. */
   async #waitInQueue(deadline, signal) {
-    const refusing = new Set(); // the nodes that have refused their last poll
+    const polls = new Set(); // without older ones, which may report a grant that is gone
+    const failures = new Map(); // by node, since the last sign of a working queue
     const nodes = this.#cluster.rotation();
-    for (let now, due = 0; !signal.aborted && (now = performance.now()) < deadline;) {
-      if (now >= due && this.#openPolls < MAX_POLLS) {
-        const node = nodes.next().value;
-        refusing.delete(node);
-        this.#poll(node, signal);
-        due = now + POLL_MS;
+    for (let due = 0; performance.now() < deadline;) {
+      if (performance.now() >= due) {
+        if (this.#pollsSent === 0 && !await this.#takeSlot(deadline, signal)) break;
+        polls.add(this.#poll(nodes.next().value, signal));
+        due = performance.now() + POLL_MS;
       }
-      const pause = now < due ? due - now : POLL_MS;
-      const ended = await firstOf(this.#polls, Math.min(pause, deadline - now));
+      const ended = await firstOf(polls, Math.min(due, deadline) - performance.now(), signal);
       if (!ended) continue;
-      const { poll, node, error } = ended;
-      this.#polls.delete(poll);
-      if (!error) return;
-      if (!error.retry && refusing.add(node).size === this.#cluster.size) throw error;
-      if (!(error instanceof errors.LockHeld)) due = Math.min(due, performance.now() + PAUSE_MS);
+      if (ended.reply) return ended.reply;
+      polls.delete(ended.poll);
+      if (ended.error instanceof errors.LockHeld) failures.clear();
+      else due = Math.min(due, this.#pauseAfter(ended, failures) + performance.now());
     }
+    return null;
+  }
+
+  /** Adds a failed poll to the failures, and throws if it ends the wait. */
+  #pauseAfter({ node, error }, failures) {
+    if (error.isFromCluster && !error.retry) throw error;
+    if (failures.set(node, error).size < this.#cluster.size) return 0;
+    if (![...failures.values()].some((each) => each.retry)) throw error;
+    this.#warn(error);
+    return PAUSE_MS;
+  }
+
+  #takeSlot(deadline, signal) {
+    const slots = this.#cluster.firstPolls;
+    return slots.take() || slots.wait(signal, deadline - performance.now());
   }
 
   #poll(node, signal) {
-    const poll = this.#sendPoll(node, signal)
-      .then(() => ({ poll }), (error) => ({ poll, node, error }));
-    this.#polls.add(poll);
-  }
-
-  #sendPoll(node, signal) {
     const request = this.#takeRequest(signal, { wait_ms: PLACE_MS, poll: ++this.#pollsSent });
-    this.#openPolls++;
-    return this.#cluster.askNode(node, { ...request, waitMs: PLACE_MS / 2 }, POLL_TIMEOUT_MS)
-      .finally(() => this.#openPolls--);
+    const asked = this.#cluster.askNode(node, { ...request, waitMs: PLACE_MS / 2 }, POLL_TIMEOUT_MS);
+    const poll = this.#outcomeOf(asked).then((outcome) => ({ ...outcome, poll, node }));
+    if (this.#pollsSent === 1) {
+      firstOf([poll], FIRST_POLL_MS).then(() => this.#cluster.firstPolls.release());
+    }
+    return poll;
   }
 
-  /** Even a take that does not wait has `poll`, so that its refusal can say `keeps_place`. */
-  #takeRequest(signal, waiting = { poll: 1 }) {
-    const ttlMs = Math.min(this.ttlMs, MAX_GRANT_MS);
-    return this.#request("POST", { ttl_ms: ttlMs, text: this.#text, ...waiting }, signal);
+  async #outcomeOf(asked) {
+    this.#mustLeave = true;
+    try {
+      const reply = await asked;
+      if (this.#isDone) this.giveBack(reply.json.number);
+      return { reply };
+    } catch (error) {
+      if (this.#isDone && error instanceof errors.LockHeld) this.giveBack();
+      return { error };
+    }
+  }
+
+  #warn(error) {
+    if (performance.now() < this.#warnAt) return;
+    this.#warnAt = performance.now() + WARNING_MS;
+    console.warn(`ticketd: still waiting for the lock '${this.#name}': ${error.message}`);
+  }
+
+  #takeRequest(signal, waiting) {
+    const parameters = { ttl_ms: Math.min(this.ttlMs, MAX_GRANT_MS), text: this.#text, ...waiting };
+    return { ...this.#request("POST", parameters, signal), outlivesSignal: true };
   }
 
   #request(method, parameters, signal) {
@@ -250,7 +270,7 @@ async function acquire(cluster, name, options) {
   signal?.throwIfAborted();
   const requests = new AbortController();
   const abort = () => requests.abort(signal?.reason);
-  signal?.addEventListener("abort", abort);
+  const forget = onAbort(signal, abort);
   try {
     const reply = await owner.take(performance.now() + waitMs, requests.signal).finally(abort);
     // Otherwise a caller that yields with setImmediate() would work twice before any timer runs.
@@ -259,7 +279,7 @@ async function acquire(cluster, name, options) {
     await firstOf([owner.giveBack()], cluster.timeoutMs * LEAVING_SHARE);
     throw error;
   } finally {
-    signal?.removeEventListener("abort", abort);
+    forget();
   }
 }
 
@@ -293,16 +313,12 @@ async function* holdersOf(cluster, name, options) {
   }
 }
 
-/** Resolves like the first of the promises, or to undefined after `ms`. */
-function firstOf(promises, ms) {
-  let timer;
-  const late = new Promise((resolve) => { timer = setTimeout(resolve, ms); });
-  return Promise.race([...promises, late]).finally(() => clearTimeout(timer));
-}
-
 function requestOf(method, name, parameters, isExpected, signal) {
   const target = `/lock/${encodeURIComponent(name)}?${new URLSearchParams(strings(parameters))}`;
-  return { method, target, isExpected, signal, waitMs: parameters.wait_ms };
+  const waitMs = parameters.wait_ms;
+  // Other calls must not delay a holder, and a long wait must not delay them.
+  const skipsQueue = Boolean(waitMs) || method === "PUT" || method === "DELETE";
+  return { method, target, isExpected, signal, waitMs, skipsQueue };
 }
 
 module.exports = { Lock, acquire, holderOf, holdersOf };

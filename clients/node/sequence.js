@@ -2,7 +2,7 @@
 "use strict";
 
 const { highestOf, integer, only, required } = require("./arguments.js");
-const { INSTALL, conflict } = require("./cluster.js");
+const { conflict } = require("./cluster.js");
 const { MAX_COUNT, Supply } = require("./supply.js");
 
 const MAX_ID = 2n ** 64n - 1n;
@@ -87,7 +87,7 @@ class Sequence {
     if (highest && first <= highest) {
       throw conflict("sequence-behind", `sequence '${this.name}' is behind the application, ` +
         `which has ${highest}: it has issued ${first}, so the node ignores \`highest\`. ` +
-        INSTALL, { highest: `${highest}` });
+        "Run: ticketd upgrade", { highest: `${highest}` });
     }
     this.#highest.set(cluster, first + BigInt(count - 1));
     return first;

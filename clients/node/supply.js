@@ -3,6 +3,7 @@
 
 const { performance } = require("./builtins.js").perfHooks;
 const { nextTick } = require("./builtins.js").process;
+const { onAbort } = require("./waits.js");
 
 const MAX_COUNT = 1_000_000;
 const PREFETCH_PAUSE_MS = 1000;
@@ -40,18 +41,17 @@ class Supply {
 
   /** Resolves to the first of `count` consecutive ids from the next request. */
   join(count, signal) {
-    let abort;
+    let forget;
     const joined = new Promise((resolve, reject) => {
       const caller = { count, resolve, reject };
       this.#callers.add(caller);
-      abort = () => {
+      forget = onAbort(signal, () => {
         this.#callers.delete(caller);
         reject(signal.reason);
-      };
-      signal?.addEventListener("abort", abort);
+      });
     });
     if (!this.#isSending) this.#send();
-    return signal ? joined.finally(() => signal.removeEventListener("abort", abort)) : joined;
+    return signal ? joined.finally(forget) : joined;
   }
 
   async #send() {

@@ -214,7 +214,7 @@ class WithScriptedServers(ProcessTest):
         ids = Client(f"http://{server.address}").sequence("a")
         self.assertEqual(range(7, 9), ids.take(2))
         for _ in range(2):
-            self.assertRaisesRegex(errors.SequenceBehind, "has 8.*Install ticketd", ids.next)
+            self.assertRaisesRegex(errors.SequenceBehind, "has 8.*ticketd upgrade", ids.next)
         self.assertEqual({None}, {each.headers["Idempotency-Key"] for each in server.requests})
 
     def test_ids_come_from_the_next_node_after_one_has_refused(self):

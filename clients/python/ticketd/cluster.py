@@ -12,19 +12,20 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from http.client import HTTPConnection, HTTPException, HTTPSConnection
 from typing import Any, NamedTuple
-from urllib.parse import quote, urlsplit
+from urllib.parse import SplitResult, quote, urlsplit
 
 from ticketd.errors import Error, Refusal, Unavailable, refusal_of
 from ticketd.exchange import Response, response_on
-from ticketd.forks import Process, fork_count, this_process
+from ticketd.forks import fork_count
+from ticketd.slots import Slots
+from ticketd.threads import Runtime, pause, this_runtime, with_sockets
 
 DEFAULT_URL = "http://127.0.0.1:8000"
 NOT_TICKETD = (" (port 8000 does not answer like ticketd. Django's server uses it too: give ticketd"
                " another --http-port, and set TICKETD_NODES)")
-INSTALL = "Install ticketd 1.3.0 or later on all nodes, and run: ticketd upgrade"
-# The header Server of the releases that this library does not support.
-TOO_OLD = re.compile(r"ticketd/(0|1\.[0-2])\.")
 LOCAL = re.compile(r"localhost|127(\.\d+){3}|::1")
+# The pause after a round in which all nodes have failed. It doubles with each round.
+FIRST_PAUSE_SECONDS = 0.002
 PAUSE_SECONDS = 0.1
 # One URL may be a proxy for several nodes, of which one is silent.
 MIN_ATTEMPTS = 3
@@ -46,6 +47,8 @@ class Request(NamedTuple):
     wait: float = 0
     # With --redirect, only the leader answers such a request.
     may_be_redirected: bool = False
+    # False if other calls must not delay the request, or if it would delay them for long.
+    needs_slot: bool = True
 
 
 class Reply(NamedTuple):
@@ -62,11 +65,11 @@ class Node:
     def __init__(self, url: str, token: str = "", ca_file: str | None = None,
                  source: str = "") -> None:
         # These messages omit the values, which may be secret.
-        if not re.fullmatch(r"https?://(?!/)[^\s@?#]+", url.strip()):
+        if not (parts := _parts_of(url.strip().rstrip("/"))):
             raise ValueError(f"the URL of a node must look like {DEFAULT_URL}{source}")
         if re.search("[^ -~]", token):
             raise ValueError("the token must be one line of ASCII")
-        self.url = urlsplit(url.strip().rstrip("/"))
+        self.url = parts
         self.source = source
         self._token = token
         is_secure = self.url.scheme == "https"
@@ -78,27 +81,32 @@ class Node:
         self._headers = {"Accept": "application/json, application/problem+json"}
         if token:
             self._headers["Authorization"] = f"Bearer {token}"
-        # By process, because the child of a fork must not share its parent's sockets.
-        self._idle: dict[Process, list[HTTPConnection]] = collections.defaultdict(list)
+        self._idle: dict[Runtime, list[HTTPConnection]] = collections.defaultdict(list)
 
     def ask(self, request: Request, timeout: float) -> Reply:
-        # There may be no idle connection, or the node may have closed it.
-        with contextlib.suppress(IndexError, ConnectionError, ssl.SSLError):
-            return self._exchange(self._idle[this_process()].pop(), request, timeout)
-        return self._exchange(self._new_connection(timeout), request, timeout)
+        return with_sockets(self._ask, request, timeout)
 
     def is_ready(self) -> bool:
+        return with_sockets(self._is_ready)
+
+    def close(self) -> None:
+        with contextlib.suppress(IndexError):  # other threads take connections meanwhile
+            while True:
+                with_sockets(self._idle[this_runtime()].pop().close)
+
+    def _ask(self, request: Request, timeout: float) -> Reply:
+        # There may be no idle connection, or the node may have closed it.
+        with contextlib.suppress(IndexError, ConnectionError, ssl.SSLError):
+            return self._exchange(self._idle[this_runtime()].pop(), request, timeout)
+        return self._exchange(self._new_connection(timeout), request, timeout)
+
+    def _is_ready(self) -> bool:
         try:
             with contextlib.closing(self._new_connection(READY_SECONDS)) as connection:
                 response = self._send(connection, Request("GET", "/readyz", bool), READY_SECONDS)
         except (OSError, HTTPException):
             return False
         return response.status == 200 and response.body == b"ok\n"
-
-    def close(self) -> None:
-        with contextlib.suppress(IndexError):  # other threads take connections meanwhile
-            while True:
-                self._idle[this_process()].pop().close()
 
     def _new_connection(self, timeout: float) -> HTTPConnection:
         if self._tls and not isinstance(self._tls, ssl.SSLContext):  # gevent has replaced the class
@@ -107,7 +115,8 @@ class Node:
                 if self._tls else HTTPConnection(self.url.netloc, timeout=timeout))
 
     def _exchange(self, connection: HTTPConnection, request: Request, timeout: float) -> Reply:
-        sent, idle, forks = time.monotonic(), self._idle[this_process()], fork_count()
+        sent, idle, forks = time.monotonic(), self._idle[this_runtime()], fork_count()
+        was_idle = bool(connection.sock)
         try:
             response = self._send(connection, request, timeout)
             text = response.body.decode(errors="replace")
@@ -116,20 +125,16 @@ class Node:
                 raise HTTPException(f"unexpected response: {self._excerpt(text, 200)}")
         except BaseException:
             connection.close()
-            self.close()  # a firewall may have dropped the idle connections too
+            if was_idle:  # a firewall may have dropped the others too
+                self.close()
             raise
-        # A waiter goes on to the next node, and must not leave a connection at each.
-        has_waited_in_vain = request.wait and response.status >= 409
-        if connection.sock and forks == fork_count() and not has_waited_in_vain:
+        if connection.sock and forks == fork_count():
             idle.append(connection)
         else:
             connection.close()
         if response.status != 200:
-            details = {"detail": self._excerpt(text, response.status),
-                       **(body if body.get("name") else {}), "status": response.status}
-            if TOO_OLD.match(response.server):
-                details["detail"] = f"{details['detail']} ({response.server} is too old. {INSTALL})"
-            raise refusal_of(details)
+            raise refusal_of({"detail": self._excerpt(text, response.status),
+                              **(body if body.get("name") else {}), "status": response.status})
         return Reply(body, response.is_replayed, sent)
 
     def _send(self, connection: HTTPConnection, request: Request, timeout: float) -> Response:
@@ -225,7 +230,7 @@ class _Failures:
                            "detail": detail + str(self._doubt)})
 
 
-class Cluster:
+class Cluster:  # pylint: disable=too-many-instance-attributes
     """The nodes of one cluster."""
 
     def __init__(self, nodes: Sequence[Node], retry_seconds: float, timeout: float) -> None:
@@ -235,33 +240,44 @@ class Cluster:
             raise ValueError(f"cannot retry for {retry_seconds} s, with {timeout} s per node")
         self.size = len(nodes)
         self.timeout = timeout
+        self.first_polls = Slots()
+        self._attempts = Slots()
         self._nodes = nodes
         self._retry_seconds = retry_seconds
         self._preferred = Preference(nodes)
+        self._available_at = -math.inf
+        self._last_failure = ""
 
     def ask(self, request: Request, timeout: float = math.inf,
             retry_seconds: float = math.inf) -> Reply:
-        """The two limits can only shorten those of the client. Each node is asked once before
-        `retry_seconds` counts, or a silent one could use up that time."""
-        began, failures = time.monotonic(), None
-        index = self._preferred.index
+        """The two limits can only shorten those of the client, and begin with the first slot. Each
+        node is asked once before `retry_seconds` counts, or a silent one could use up that time."""
+        called = began = time.monotonic()
+        failures, index, pause_seconds = None, 0, FIRST_PAUSE_SECONDS
         attempts = max(self.size, MIN_ATTEMPTS) if retry_seconds else self.size
         while True:
-            try:
-                return self.ask_node(index, request, timeout)
-            except (Refusal, Unavailable) as error:
-                if isinstance(error, Refusal) and error.is_from_cluster:
-                    raise
-                last = error
-            index = (index + 1) % self.size
-            self._preferred.move_to(index)
+            with self._attempts.claim() as slot:
+                if request.needs_slot and not slot.take():
+                    slot.wait()
+                    self._raise_after_outage(called)
+                if not failures:
+                    began, index = time.monotonic(), self._preferred.index
+                try:
+                    return self.ask_node(index, request, timeout)
+                except (Refusal, Unavailable) as error:
+                    if isinstance(error, Refusal) and error.is_from_cluster:
+                        raise
+                    last = error
+                index = (index + 1) % self.size
+                self._preferred.move_to(index)
             failures = failures or _Failures(self.size)
             failures.add(last)
             limit = retry_seconds if failures.count >= attempts else math.inf
             is_late = time.monotonic() - began >= min(limit, self._retry_seconds)
             failures.raise_if_final(last, is_late)
-            if isinstance(last, Unavailable):
-                time.sleep(PAUSE_SECONDS)
+            if failures.count % self.size == 0:
+                pause(pause_seconds)
+                pause_seconds = min(2 * pause_seconds, PAUSE_SECONDS)
 
     def ask_node(self, index: int, request: Request, timeout: float = math.inf) -> Reply:
         """Makes one attempt. Raises Unavailable if the same node may soon do better."""
@@ -271,8 +287,11 @@ class Cluster:
         except (Refusal, OSError, HTTPException) as error:
             if isinstance(error, Refusal) and error.status not in RETRIED_STATUSES and not (
                     request.may_be_redirected and error.status in REDIRECTS):
+                self._available_at = time.monotonic()
                 raise
-            raise Unavailable(f"{node.url.geturl()}: {error}{node.source}") from error
+            self._last_failure = failure = f"{node.url.geturl()}: {error}{node.source}"
+            raise Unavailable(failure) from error
+        self._available_at = time.monotonic()
         self._preferred.note_answer(index, reply.sent)
         return reply
 
@@ -284,12 +303,28 @@ class Cluster:
         for node in self._nodes:
             node.close()
 
+    def _raise_after_outage(self, called: float) -> None:
+        """Otherwise each call of a long queue would wait for the same silent nodes in its turn."""
+        seconds = max(self._retry_seconds, self.size * self.timeout)
+        if time.monotonic() - max(called, self._available_at) >= seconds:
+            raise Unavailable(f"no node was available for {seconds:g} s: {self._last_failure}")
+
 
 def segment_of(name: object) -> str:
     """Returns the name of a sequence or a lock as a part of a path."""
     if not isinstance(name, str) or not name:
         raise ValueError(f"a name must be a text that is not empty, but is {name!r}")
     return quote(name, safe="")
+
+
+def _parts_of(url: str) -> SplitResult | None:
+    """Returns None unless a request can be sent to the URL."""
+    with contextlib.suppress(ValueError):
+        parts = urlsplit(url)
+        if (re.fullmatch(r"https?://[^\s@?#]+", url) and url.isprintable() and parts.path.isascii()
+                and (parts.hostname or "").encode("idna") and parts.port != 0):
+            return parts
+    return None
 
 
 def _object_of(text: str) -> dict[str, Any]:

@@ -13,7 +13,6 @@ class Response(NamedTuple):
     status: int
     body: bytes
     is_replayed: bool
-    server: str
 
 
 class _TimedReader(io.RawIOBase):
@@ -54,5 +53,4 @@ def response_on(connection: HTTPConnection) -> Response:
         body = response.read(MAX_REPLY_BYTES)
         if response.length or response.read(1):
             raise HTTPException("the response is incomplete, or too long")
-        return Response(response.status, body, response.getheader("Idempotency-Replayed") == "true",
-                        response.getheader("Server", ""))
+        return Response(response.status, body, response.getheader("Idempotency-Replayed") == "true")

@@ -3,6 +3,7 @@
 import asyncio
 import collections
 import contextlib
+import functools
 import itertools
 import logging
 import math
@@ -12,14 +13,14 @@ import socket
 import threading
 import time
 import uuid
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple
 from urllib.parse import urlencode
 
 from ticketd import errors
-from ticketd.cluster import INSTALL, PAUSE_SECONDS, Cluster, Reply, Request, segment_of
+from ticketd.cluster import PAUSE_SECONDS, Cluster, Reply, Request, segment_of
 from ticketd.forks import Process, this_process
-from ticketd.threads import in_thread, start
+from ticketd.threads import blocks_other_greenlets, in_thread, pause, start
 
 MAX_TTL_SECONDS = 30 * 24 * 3600
 # The holder is told of a loss after this share of the time to live, and has the rest to stop.
@@ -33,8 +34,10 @@ FAILOVER_SECONDS = 3
 # after half of that time. After two silent nodes, a third must still be in time.
 POLL_SECONDS = 3
 PLACE_SECONDS = 4 * POLL_SECONDS
-POLL_TIMEOUT_SECONDS = 1.25
-MAX_POLLS = 2
+POLL_TIMEOUT_SECONDS = 3
+# A first poll gives up its slot after this time, because it is probably waiting in the queue.
+FIRST_POLL_SECONDS = 0.1
+WARNING_SECONDS = 10
 # A caller that gives up waits for this share of the client's timeout to leave the queue.
 LEAVING_SHARE = 1 / 3
 # A take may arrive after its owner has died or released the lock. So it asks for at most this
@@ -150,6 +153,10 @@ class Lock:
         """Two users of one object would be one owner, and so would both hold the lock."""
         if next(self._uses) or self._process != this_process():
             raise RuntimeError("a Lock serves one turn in one process. Call client.lock() again")
+        if blocks_other_greenlets():
+            raise RuntimeError("gevent has patched sockets but not threads, so a greenlet that "
+                               "waits for a lock would stop its holder. Call "
+                               "gevent.monkey.patch_all() when your program starts")
 
     def _acquire(self) -> "Lock":
         owner = self._owner
@@ -161,14 +168,23 @@ class Lock:
             owner.raise_if_done()
             start(owner.keep_renewing, reply, self.lost)
         except BaseException:
-            owner.finish()
-            owner.leave()
+            if not owner.is_done:
+                owner.finish()
+                owner.leave()
             raise
         return self
 
 
+class _Outcome(NamedTuple):
+    """The end of a take or a poll."""
+
+    result: Reply | Exception
+    node: int
+
+
 class _Owner:  # pylint: disable=too-many-instance-attributes
-    """Sends the requests of one Lock."""
+    """Sends the requests of one Lock. Each take or poll has a thread, which outlives a caller that
+    gives up: the request may arrive after the DELETE, and must then be undone."""
 
     def __init__(self, cluster: Cluster, name: str, ttl: float, text: str) -> None:
         self.is_done = False
@@ -178,9 +194,10 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
         self._text = text
         self._ids: dict[Process, str] = collections.defaultdict(
             lambda: f"{socket.gethostname()}:{os.getpid()}:{uuid.uuid4().hex}")
-        self._polled: queue.SimpleQueue[errors.Error | None] = queue.SimpleQueue()
+        self._outcomes: queue.SimpleQueue[_Outcome | None] = queue.SimpleQueue()
         self._polls_sent = 0
-        self._open_polls: set[int] = set()
+        self._must_leave = False
+        self._warn_at = -math.inf
 
     @property
     def _id(self) -> str:
@@ -188,23 +205,18 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
         return self._ids[this_process()]
 
     def take(self, deadline: float) -> Reply:
-        """A wait has used an unknown part of the time to live. So only the reply to a take that
-        did not wait counts. Such a take renews the lock if the owner has got it meanwhile."""
+        """Returns the reply from whose request the time to live counts."""
         late_replies = 0
         while late_replies < MAX_LATE_REPLIES:
-            self.raise_if_done()
+            grant = self._wait_in_queue(deadline) or self._take_now()
             try:
-                if reply := self._take_now(max(deadline - time.monotonic(), FAILOVER_SECONDS)):
+                if reply := self._confirmed(grant, deadline):
                     return reply
                 late_replies += 1
             except errors.Error as error:
                 if not error.retry or time.monotonic() >= deadline:
                     raise
-                if not isinstance(error, errors.LockHeld):
-                    _log.warning("still waiting for the lock %r: %s", self._name, error)
-                elif not _keeps_place(error):
-                    self._require_polls()
-                self._wait_in_queue(deadline)
+                self._warn(error)
         raise errors.Unavailable(f"replies are too slow for the lock {self._name!r}. Raise its ttl")
 
     def trusted_until(self, reply: Reply) -> float:
@@ -235,7 +247,7 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
 
     def finish(self) -> None:
         self.is_done = True
-        self._polled.put(None)
+        self._outcomes.put(None)
 
     def raise_if_done(self) -> None:
         if self.is_done:
@@ -243,6 +255,8 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
 
     def leave(self) -> None:
         """Goes on in the background if the nodes are silent."""
+        if not self._must_leave:
+            return
         try:
             start(self.give_back, None).join(self._cluster.timeout * LEAVING_SHARE)
         except RuntimeError:  # Python is exiting, or out of threads
@@ -259,77 +273,108 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
             if number and not isinstance(error, errors.NotLockHolder):
                 _log.warning("the lock %r was not released, and will expire: %s", self._name, error)
 
-    def _take_now(self, retry_seconds: float) -> Reply | None:
-        """Returns None if the reply came too late to be of use, or is for the parent process."""
-        reply = self._cluster.ask(self._take_request(), retry_seconds=retry_seconds)
-        if self._ttl > MAX_GRANT_SECONDS:
+    def _confirmed(self, reply: Reply, deadline: float) -> Reply | None:
+        """Renews a grant that is too short or too old. Returns None if the lock is gone, the reply
+        came too late to be of use, or it is for the parent process."""
+        def is_fresh() -> bool:
+            return time.monotonic() - reply.sent < self._ttl * TRUSTED_SHARE / 2
+
+        if self._ttl > MAX_GRANT_SECONDS or not is_fresh():
+            retry_seconds = max(deadline - time.monotonic(), FAILOVER_SECONDS)
             try:
                 reply = self._cluster.ask(self._renewal(reply), retry_seconds=retry_seconds)
             except errors.NotLockHolder:
                 return None
-        is_in_time = time.monotonic() - reply.sent < self._ttl * TRUSTED_SHARE / 2
-        return reply if is_in_time and reply.json["owner"] == self._id else None
+        return reply if is_fresh() and reply.json["owner"] == self._id else None
 
-    def _require_polls(self) -> None:
-        """Raises if the cluster ignores `poll`, because a waiter could lose its place there. A node
-        that is catching up ignores it too, so this asks all nodes, for a few seconds."""
-        end = time.monotonic() + FAILOVER_SECONDS
-        for asked, node in enumerate(self._cluster.rotation()):
-            if asked >= self._cluster.size and time.monotonic() >= end:
-                raise errors.conflict("old-log-format", f"the lock {self._name!r} is held, and "
-                                      f"waiting needs log format 10. {INSTALL}")
-            try:
-                self._cluster.ask_node(node, self._take_request())
-                return
-            except errors.Error as error:
-                if _keeps_place(error):
-                    return
-            time.sleep(PAUSE_SECONDS)
+    def _take_now(self) -> Reply:
+        self._outcomes = queue.SimpleQueue()
+        self._begin(functools.partial(self._cluster.ask, self._take_request(),
+                                      retry_seconds=FAILOVER_SECONDS))
+        while not (outcome := self._outcomes.get()):
+            self.raise_if_done()
+        if isinstance(outcome.result, Reply):
+            return outcome.result
+        if isinstance(outcome.result, errors.LockHeld) and not self._polls_sent:
+            self._must_leave = False
+        raise outcome.result
 
-    def _wait_in_queue(self, deadline: float) -> None:
-        """Returns when it is worth trying to take the lock again."""
-        refusing: set[int] = set()  # the nodes that have refused their last poll
+    def _wait_in_queue(self, deadline: float) -> Reply | None:
+        """Returns None at the deadline."""
+        self._outcomes = queue.SimpleQueue()  # older polls may report a grant that is gone
+        failures: dict[int, errors.Error] = {}  # by node, since the last sign of a working queue
         nodes, due = self._cluster.rotation(), -math.inf
-        while not self.is_done and (now := time.monotonic()) < deadline:
-            if now >= due and len(self._open_polls) < MAX_POLLS:
-                refusing.discard(node := next(nodes))
-                self._polls_sent += 1
-                self._open_polls.add(self._polls_sent)
-                start(self._poll, node, self._polls_sent, refusing)
-                due = now + POLL_SECONDS
-            with contextlib.suppress(queue.Empty):
-                pause = due - now if now < due else POLL_SECONDS
-                error = self._polled.get(timeout=min(pause, deadline - now))
-                if not error:
-                    return
-                if not error.retry and len(refusing) == self._cluster.size:
-                    raise error
-                if not isinstance(error, errors.LockHeld):
-                    due = min(due, time.monotonic() + PAUSE_SECONDS)
+        while (now := time.monotonic()) < deadline:
+            self.raise_if_done()
+            if now >= due:
+                outcome, due = self._poll(next(nodes), deadline)
+            else:
+                outcome = self._next_outcome(min(due, deadline))
+            if not outcome:
+                continue
+            if isinstance(outcome.result, Reply):
+                return outcome.result
+            if isinstance(outcome.result, errors.LockHeld):
+                failures.clear()
+            else:
+                due = min(due, time.monotonic() + self._pause_after(outcome, failures))
+        return None
 
-    def _poll(self, node: int, count: int, refusing: set[int]) -> None:
-        try:
-            reply = self._send_poll(node, count)
-        except errors.Error as error:
-            if not error.retry:
-                refusing.add(node)
-            self._polled.put(error)
-            if self.is_done and isinstance(error, errors.LockHeld):
-                self.give_back(None)  # a poll that arrived after the release has kept a place
-            return
-        self._polled.put(None)
-        if self.is_done:  # the request was overtaken by the release
-            self.give_back(int(reply.json["number"]))
+    def _pause_after(self, outcome: _Outcome, failures: dict[int, errors.Error]) -> float:
+        """Adds a failed poll to the failures, and raises if it ends the wait."""
+        error = outcome.result
+        assert isinstance(error, Exception)
+        if not isinstance(error, errors.Error) or (
+                isinstance(error, errors.Refusal) and error.is_from_cluster and not error.retry):
+            raise error
+        failures[outcome.node] = error
+        if len(failures) < self._cluster.size:
+            return 0
+        if not any(each.retry for each in failures.values()):
+            raise error
+        self._warn(error)
+        return PAUSE_SECONDS
 
-    def _send_poll(self, node: int, count: int) -> Reply:
-        request = self._take_request(PLACE_SECONDS, count)._replace(wait=PLACE_SECONDS / 2)
-        try:
-            return self._cluster.ask_node(node, request, POLL_TIMEOUT_SECONDS)
-        finally:
-            self._open_polls.remove(count)
+    def _poll(self, node: int, deadline: float) -> tuple[_Outcome | None, float]:
+        """Returns an outcome that came at once, and the time for the next poll."""
+        with self._cluster.first_polls.claim() as slot:
+            if not (self._polls_sent or slot.take() or slot.wait(deadline - time.monotonic())):
+                return None, deadline
+            self._polls_sent += 1
+            request = self._take_request(PLACE_SECONDS, poll=self._polls_sent)
+            sent = time.monotonic()
+            self._begin(functools.partial(
+                self._cluster.ask_node, node, request._replace(wait=PLACE_SECONDS / 2),
+                POLL_TIMEOUT_SECONDS), node)
+            return self._next_outcome(min(sent + FIRST_POLL_SECONDS, deadline)), sent + POLL_SECONDS
 
-    def _take_request(self, wait: float = 0, poll: int = 1) -> Request:
-        """Even a take that does not wait has `poll`, so that its refusal can say `keeps_place`."""
+    def _next_outcome(self, deadline: float) -> _Outcome | None:
+        with contextlib.suppress(queue.Empty):
+            return self._outcomes.get(timeout=max(deadline - time.monotonic(), 0))
+        return None
+
+    def _begin(self, ask: Callable[[], Reply], node: int = 0) -> None:
+        def run() -> None:
+            result: Reply | Exception
+            try:
+                result = ask()
+            except Exception as error:  # pylint: disable=broad-except
+                result = error
+            was_overtaken = self.is_done
+            outcomes.put(_Outcome(result, node))
+            if was_overtaken and isinstance(result, (Reply, errors.LockHeld)):
+                self.give_back(int(result.json["number"]) if isinstance(result, Reply) else None)
+
+        outcomes, self._must_leave = self._outcomes, True
+        self.raise_if_done()
+        start(run)
+
+    def _warn(self, error: errors.Error) -> None:
+        if (now := time.monotonic()) >= self._warn_at:
+            self._warn_at = now + WARNING_SECONDS
+            _log.warning("still waiting for the lock %r: %s", self._name, error)
+
+    def _take_request(self, wait: float = 0, poll: int | None = None) -> Request:
         return self._request("POST", wait, text=self._text, poll=poll,
                              ttl_ms=_milliseconds(min(self._ttl, MAX_GRANT_SECONDS)))
 
@@ -342,7 +387,7 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
 
         owner = self._id
         target = _target(self._name, wait, owner=owner, **parameters)
-        return Request(method, target, is_expected, wait=wait)
+        return Request(method, target, is_expected, needs_slot=method == "POST")
 
 
 def holder_of(cluster: Cluster, name: str, other_than: int | None = None) -> Holder | None:
@@ -350,7 +395,8 @@ def holder_of(cluster: Cluster, name: str, other_than: int | None = None) -> Hol
     wait = 0 if other_than is None else POLL_SECONDS
     try:
         held = cluster.ask(Request("GET", _target(name, wait, number=other_than),
-                                   lambda it: it.get("name") == name, wait=wait)).json
+                                   lambda it: it.get("name") == name, wait=wait,
+                                   needs_slot=not wait)).json
     except errors.LockFree:
         return None
     return Holder(int(held["number"]), held["owner"], held["text"], held["since"])
@@ -365,15 +411,11 @@ def holders_of(cluster: Cluster, name: str) -> Iterator[Holder | None]:
             if not error.retry:
                 raise
             _log.warning("cannot see who holds the lock %r: %s", name, error)
-            time.sleep(PAUSE_SECONDS)
+            pause(PAUSE_SECONDS)
             continue
         if (number := holder.number if holder else 0) != known:
             known = number
             yield holder
-
-
-def _keeps_place(error: errors.Error) -> bool:
-    return isinstance(error, errors.LockHeld) and "keeps_place" in error.details
 
 
 def _target(name: str, wait: float, **parameters: object) -> str:

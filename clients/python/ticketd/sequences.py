@@ -2,14 +2,14 @@
 
 import functools
 import re
-import threading
 from collections.abc import Callable
 from typing import Any
 
 from ticketd import errors
-from ticketd.cluster import INSTALL, Cluster, Request, segment_of
-from ticketd.forks import Process, this_process
+from ticketd.cluster import Cluster, Request, segment_of
+from ticketd.forks import this_process
 from ticketd.supply import MAX_COUNT, Supply
+from ticketd.threads import Runtime, this_runtime
 
 MAX_ID = 2**64 - 1
 Highest = int | None | Callable[[], int | None]
@@ -28,9 +28,8 @@ class Sequence:
         requests = _Requests(name, highest)
         self._new_supply: Callable[[Cluster], Supply] = lambda cluster: Supply(
             functools.partial(requests.fetch, cluster), cache)
-        # By cluster too, because each throwaway node begins empty. And by the kind of lock, because
-        # one from before gevent's patch would block all greenlets.
-        self._supplies: dict[tuple[Process, Cluster, object], Supply] = {}
+        # By cluster too, because each throwaway node begins empty.
+        self._supplies: dict[tuple[Runtime, Cluster], Supply] = {}
 
     def next(self) -> int:
         """Returns a new id, which is never 0."""
@@ -55,7 +54,7 @@ class Sequence:
 
     def _supply(self) -> Supply:
         cluster = self._current_cluster()
-        key = this_process(), cluster, threading.Lock
+        key = this_runtime(), cluster
         return self._supplies.get(key) or self._supplies.setdefault(key, self._new_supply(cluster))
 
     def _range(self, first: int, count: int) -> range:
@@ -106,7 +105,7 @@ class _Requests:  # pylint: disable=too-few-public-methods
             raise errors.conflict(
                 "sequence-behind", f"sequence {self._name!r} is behind the application, "
                 f"which has {highest}: it has issued {first}, so the node ignores `highest`. "
-                f"{INSTALL}", highest=str(highest))
+                "Run: ticketd upgrade", highest=str(highest))
         self._highest[cluster] = first + count - 1
         return first
 

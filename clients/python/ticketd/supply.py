@@ -5,11 +5,10 @@ import contextlib
 import copy
 import logging
 import threading
-import time
 from collections.abc import Callable
 
 from ticketd.errors import Error
-from ticketd.threads import in_thread
+from ticketd.threads import in_thread, pause
 
 MAX_COUNT = 1_000_000
 PREFETCH_PAUSE_SECONDS = 1
@@ -134,4 +133,4 @@ class Supply:
                     self._cache.add(self._fetch(self._cache.size))
         except Error as error:
             _log.warning("cannot refill a cache of ids: %s", error)
-            time.sleep(PREFETCH_PAUSE_SECONDS)
+            pause(PREFETCH_PAUSE_SECONDS)

@@ -1,10 +1,26 @@
-"""Runs blocking calls in the background."""
+"""Runs blocking calls in the background, also after gevent has patched all or a part of Python."""
 
 import asyncio
-import concurrent.futures
 import contextvars
+import socket
+import sys
 import threading
 from collections.abc import Callable
+from concurrent.futures import Future
+from typing import Any, TypeVar
+
+from ticketd.forks import Process, this_process
+
+Result = TypeVar("Result")
+Runtime = tuple[Process, object, object]
+
+_hubs: dict[Process, Future[Any]] = {}
+
+
+def this_runtime() -> Runtime:
+    """Returns a key for sockets and mutexes. The child of a fork must not use those of its parent,
+    and one from before gevent's patch would block all greenlets."""
+    return this_process(), threading.Lock, socket.socket
 
 
 def start(function: Callable[..., object], *arguments: object) -> threading.Thread:
@@ -13,16 +29,58 @@ def start(function: Callable[..., object], *arguments: object) -> threading.Thre
     return thread
 
 
+def pause(seconds: float) -> None:
+    """Unlike time.sleep(), lets another greenlet run only if our mutexes can deal with that."""
+    threading.Event().wait(seconds)
+
+
 async def in_thread(function: Callable[[], object]) -> None:
     """Unlike asyncio.to_thread(), uses no pool, in which waiters could block a release. The
     function runs even if the task is canceled."""
-    def run() -> None:
-        try:
-            future.set_result(function())
-        except BaseException as error:  # pylint: disable=broad-except
-            future.set_exception(error)
-
-    future: concurrent.futures.Future[object] = concurrent.futures.Future()
+    future: Future[object] = Future()
     future.set_running_or_notify_cancel()
-    start(contextvars.copy_context().run, run)
+    start(contextvars.copy_context().run, _complete, future, function)
     await asyncio.wrap_future(future)
+
+
+def with_sockets(function: Callable[..., Result], *arguments: object) -> Result:
+    """Calls a function that uses sockets. Those of gevent work only in the thread that has opened
+    them. So if threads are real, one of them runs all such functions, as greenlets."""
+    if not _has_only_green_sockets():
+        return function(*arguments)
+    new: Future[Any] = Future()
+    if _hubs.setdefault(this_process(), new) is new:
+        start(_run_hub, new)
+    hub = _hubs[this_process()].result()
+    if hub.thread_ident == threading.get_ident():
+        return function(*arguments)
+    future: Future[Result] = Future()
+    hub.loop.run_callback_threadsafe(sys.modules["gevent"].spawn, _complete, future, function,
+                                     *arguments)
+    return future.result()
+
+
+def blocks_other_greenlets() -> bool:
+    """Returns true if the caller is one of gevent's greenlets, and its waits stop all others."""
+    gevent: Any = sys.modules.get("gevent")
+    return _has_only_green_sockets() and isinstance(gevent.getcurrent(), gevent.Greenlet)
+
+
+def _has_only_green_sockets() -> bool:
+    """An import of grequests has this effect, for example."""
+    is_patched = getattr(sys.modules.get("gevent.monkey"), "is_module_patched", None)
+    return bool(is_patched and is_patched("socket") and not is_patched("threading"))
+
+
+def _run_hub(started: Future[Any]) -> None:
+    gevent = sys.modules["gevent"]
+    _complete(started, gevent.get_hub)
+    while True:
+        gevent.sleep(3600)
+
+
+def _complete(future: Future[Result], function: Callable[..., Result], *arguments: object) -> None:
+    try:
+        future.set_result(function(*arguments))
+    except BaseException as error:  # pylint: disable=broad-except
+        future.set_exception(error)

@@ -173,7 +173,7 @@ test("each reply is checked, and no request has a key", async (t) => {
   const ids = new Client({ nodes }).sequence("a");
   assert.deepEqual([...await ids.take(2)], [7n, 8n]);
   await assert.rejects(ids.next(), errors.SequenceBehind);
-  await assert.rejects(ids.next(), /which has 8.*Install ticketd/);
+  await assert.rejects(ids.next(), /which has 8.*ticketd upgrade/);
 });
 
 test("ids come from the next node after one has refused", async (t) => {

@@ -1,0 +1,80 @@
+// Waits that a signal can end, and that stay cheap when thousands of calls wait together.
+"use strict";
+
+const { clearTimeout, setTimeout } = require("./builtins.js").timers;
+
+const SLOTS = 64;
+// The callbacks of each signal. They share a listener, because adding one searches all the others.
+const callbacksOf = new WeakMap();
+
+/** Calls `callback` when the optional signal aborts. Returns a function that cancels this. */
+function onAbort(signal, callback) {
+  if (!signal) return () => {};
+  if (!callbacksOf.has(signal)) {
+    const all = new Set();
+    callbacksOf.set(signal, { callbacks: all, listener: () => all.forEach((each) => each()) });
+  }
+  const { callbacks, listener } = callbacksOf.get(signal);
+  if (callbacks.add(callback).size === 1) signal.addEventListener("abort", listener);
+  return () => {
+    if (callbacks.delete(callback) && callbacks.size === 0) {
+      signal.removeEventListener("abort", listener);
+    }
+  };
+}
+
+/** Settles like the first of the promises. Resolves to undefined after `ms`, and rejects when the
+ * signal aborts. */
+function firstOf(promises, ms, signal) {
+  let timer, forget;
+  const ended = new Promise((resolve, reject) => {
+    forget = onAbort(signal, () => reject(signal.reason));
+    signal?.throwIfAborted();
+    if (ms < 2 ** 31) timer = setTimeout(resolve, Math.max(ms, 0)); // a longer one would overflow
+  });
+  return Promise.race([...promises, ended]).finally(() => {
+    clearTimeout(timer);
+    forget();
+  });
+}
+
+/** Limits how many requests are under way, because each needs a connection. Serves callers in
+ * order. */
+class Slots {
+  #free = SLOTS;
+  #waiters = new Set();
+  // This sees later waiters too. A new iterator would have to skip the deleted ones each time.
+  #inOrder = this.#waiters.values();
+
+  /** Returns true if it has taken a free slot. */
+  take() {
+    if (this.#free === 0) return false;
+    this.#free--;
+    return true;
+  }
+
+  /** Call this after take() has returned false. Resolves to true with a slot, or else after `ms`. */
+  async wait(signal, ms = Infinity) {
+    let waiter, hasSlot;
+    const served = new Promise((resolve) => { waiter = resolve; });
+    this.#waiters.add(waiter);
+    try {
+      hasSlot = await firstOf([served], ms, signal);
+      return hasSlot;
+    } finally {
+      if (!this.#waiters.delete(waiter) && !hasSlot) this.release(); // it came too late
+    }
+  }
+
+  release() {
+    if (this.#waiters.size === 0) {
+      this.#free++;
+      return;
+    }
+    const first = this.#inOrder.next().value;
+    this.#waiters.delete(first);
+    first(true);
+  }
+}
+
+module.exports = { Slots, firstOf, onAbort };
