@@ -1,0 +1,246 @@
+package ticketd
+
+import (
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math"
+	"net/http"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	// slotCount is the number of attempts that may be under way. Further callers wait in order.
+	slotCount = 64
+	// After each round in which all nodes have failed, a call pauses twice as long.
+	minPause, maxPause = 2 * time.Millisecond, 100 * time.Millisecond
+	// minAttempts applies even to a hurried request. One URL may be a proxy for several nodes.
+	minAttempts = 3
+	forever     = time.Duration(math.MaxInt64)
+)
+
+// Cluster sends each request to one node after the other, until one of them decides. Create it
+// once. It connects on first use.
+type Cluster struct {
+	config     Config
+	err        error // The wrong setting that NewCluster could not return.
+	nodes      []*node
+	preference preference
+	slots      chan struct{}
+	newWaiters chan struct{} // The slots for the first poll of each waiter.
+	answered   atomic.Pointer[time.Time]
+}
+
+// New returns a cluster, or an error that matches [ErrInvalid].
+func New(config Config) (*Cluster, error) {
+	if err := config.complete(); err != nil {
+		return nil, err
+	}
+	c := &Cluster{config: config, slots: make(chan struct{}, slotCount), newWaiters: make(chan struct{}, slotCount)}
+	c.answered.Store(&time.Time{})
+	for _, address := range config.Nodes {
+		each, err := newNode(address, &config)
+		if err != nil {
+			return nil, err
+		}
+		c.nodes = append(c.nodes, each)
+	}
+	c.preference = preference{nodes: c.nodes, interval: minReturnInterval}
+	return c, nil
+}
+
+// NewCluster is short for [New] with these three fields. If one is wrong, each call returns that
+// error.
+func NewCluster(nodes []string, token string, trust *tls.Config) *Cluster {
+	c, err := New(Config{Nodes: nodes, Token: token, TLS: trust})
+	return or(c, &Cluster{err: err})
+}
+
+// Close closes the idle connections.
+func (c *Cluster) Close() {
+	for _, each := range c.nodes {
+		each.transport.CloseIdleConnections()
+	}
+}
+
+// checkName returns the error that keeps a sequence, a lock or a series from sending requests.
+func (c *Cluster) checkName(name string) error {
+	if c.err == nil && name == "" {
+		return invalid("the name is empty")
+	}
+	return c.err
+}
+
+// ask follows the rules under "When to ask another node" in docs/examples.md.
+func (c *Cluster) ask(ctx context.Context, r *request) (*reply, error) {
+	called, failed, pause := time.Now(), failures{nodes: len(c.nodes)}, minPause
+	var began time.Time
+	for index := 0; ; {
+		if err := c.admit(ctx, r, called); err != nil {
+			return nil, failed.explain(err)
+		}
+		if failed.count == 0 {
+			began, index = time.Now(), (c.preference.first()+r.skippedNodes)%len(c.nodes)
+		}
+		answer, err := c.askNode(ctx, index, r)
+		isFinal := err == nil || isDecision(err)
+		if !isFinal {
+			// Also if ctx has ended, or callers with short deadlines would never leave a silent node.
+			index = (index + 1) % len(c.nodes)
+			c.preference.moveTo(index)
+		}
+		if !r.isUrgent {
+			<-c.slots
+		}
+		if isFinal {
+			return answer, err
+		}
+		if ctx.Err() != nil {
+			return nil, failed.explain(ctx.Err())
+		}
+		failed.add(err)
+		limit := c.config.RetryFor
+		if failed.count >= len(c.nodes) && failed.count >= minAttempts {
+			limit = least(limit, or(r.retryFor, forever))
+		}
+		if err := failed.final(time.Since(began) >= limit); err != nil {
+			return nil, err
+		}
+		if failed.endsRound() {
+			sleep(ctx, pause)
+			pause = least(2*pause, maxPause)
+		}
+	}
+}
+
+// admit gets a slot. It fails during a long silence of all nodes. Otherwise a queue of thousands
+// would take hours to end, one timeout after the other.
+func (c *Cluster) admit(ctx context.Context, r *request, called time.Time) error {
+	if ctx.Err() != nil || r.isUrgent {
+		return ctx.Err()
+	}
+	if err := takeSlot(ctx, c.slots); err != nil {
+		return err
+	}
+	silence := least(time.Since(called), time.Since(*c.answered.Load()))
+	if silence > c.config.RetryFor && silence/time.Duration(len(c.nodes)) > c.config.Timeout {
+		<-c.slots
+		return unavailable("no node has answered for %v%s", silence.Round(time.Second), c.config.source)
+	}
+	return nil
+}
+
+// askNode makes one attempt. It returns an *Unavailable if the same node may soon do better.
+func (c *Cluster) askNode(ctx context.Context, index int, r *request) (*reply, error) {
+	n, answer := c.nodes[index], &reply{sent: time.Now()}
+	response, body, err := n.exchange(ctx, r, least(c.config.Timeout, or(r.timeout, forever))+r.wait)
+	if err != nil {
+		if ctx.Err() == nil {
+			n.transport.CloseIdleConnections() // a firewall may have dropped those too
+		}
+		return nil, unavailable("%s: %w%s", n.url, err, c.config.source)
+	}
+	now, status := time.Now(), response.StatusCode
+	c.answered.Store(&now)
+	if status != http.StatusOK {
+		refusal := n.refusalOf(status, body)
+		if !isOutage(status) && !(r.mayBeRedirected && (status == 301 || status == 307 || status == 308)) {
+			return nil, refusal
+		}
+		outage := unavailable("%s: %v%s", n.url, refusal, c.config.source)
+		if refusal.Name != "" {
+			outage.Reason = refusal
+		}
+		return nil, outage
+	}
+	if json.Unmarshal(body, answer) != nil || !r.isExpected(answer) {
+		return nil, unavailable("%s: unexpected response: %s%s", n.url, n.excerpt(status, body), c.config.source)
+	}
+	answer.isReplayed = response.Header.Get("Idempotency-Replayed") == "true"
+	c.preference.noteAnswer(index, answer.sent)
+	return answer, nil
+}
+
+func (c *Cluster) warn(format string, values ...any) {
+	c.config.Logger.Printf("ticketd: "+format, values...)
+}
+
+func takeSlot(ctx context.Context, slots chan<- struct{}) error {
+	select {
+	case slots <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// sleep reports whether ctx has lasted.
+func sleep(ctx context.Context, duration time.Duration) bool {
+	timer := time.NewTimer(duration)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
+}
+
+// failures has the failed attempts of one request. Each may concern only its node.
+type failures struct {
+	nodes, count int
+	last         error
+	refusal      *Refusal     // The first one.
+	doubt        error        // A failure that may have had an effect.
+	explained    *Unavailable // It says more than the silence of another node.
+	explainedAt  int
+}
+
+func (f *failures) add(err error) {
+	f.count, f.last = f.count+1, err
+	var outage *Unavailable
+	var refusal *Refusal
+	if errors.As(err, &outage) {
+		if f.doubt = err; outage.Reason != nil {
+			f.explained, f.explainedAt = outage, f.count
+		}
+	} else if errors.As(err, &refusal) {
+		if f.refusal = or(f.refusal, refusal); refusal.Status >= 500 && refusal.Status != f.refusal.Status {
+			f.doubt = err
+		}
+	}
+}
+
+func (f *failures) endsRound() bool { return f.count%f.nodes == 0 }
+
+// final returns the error of the call, or nil to go on. After a refusal, the other nodes get their
+// turn. Another round needs a node that has asked for patience, so that a dead one does not delay
+// the news of a wrong token.
+func (f *failures) final(isLate bool) error {
+	isRefused := f.refusal != nil && f.endsRound() && f.count-f.explainedAt >= f.nodes
+	switch {
+	case !isRefused && !(isLate && (f.endsRound() || errors.Is(f.last, ErrUnavailable))):
+		return nil
+	case !isRefused && f.explained != nil:
+		return f.explained
+	case f.refusal == nil:
+		return f.last
+	case f.doubt != nil:
+		f.refusal.Retry = true
+		f.refusal.Text += "; another attempt may have taken effect: " + f.doubt.Error()
+		if f.refusal.Details != nil {
+			f.refusal.Details["retry"], f.refusal.Details["done"] = true, "unknown"
+		}
+	}
+	return f.refusal
+}
+
+// explain adds the last failure to an error that has ended the call early.
+func (f *failures) explain(err error) error {
+	if f.last == nil {
+		return err
+	}
+	return fmt.Errorf("%w, after: %v", err, f.last)
+}

@@ -1,0 +1,3 @@
+module ticketd
+
+go 1.19

@@ -1,0 +1,92 @@
+package ticketd
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"time"
+)
+
+// Lock is one turn at a lock. It renews itself until it is lost or released.
+type Lock struct {
+	// Number is the fencing number. Send it with each write.
+	Number int64
+
+	owner   *owner
+	renewed atomic.Pointer[time.Time] // When the last successful request was sent.
+	ctx     context.Context
+	cancel  context.CancelFunc
+}
+
+// Lock waits for its turn in the queue, also through outages, and takes the lock. The context
+// limits only the wait. The lock expires ttl after its last renewal: from 1 s to 30 days.
+func (c *Cluster) Lock(ctx context.Context, name string, ttl time.Duration) (*Lock, error) {
+	return (&owner{cluster: c, name: name, ttl: ttl, waits: true}).acquire(ctx)
+}
+
+// TryLock is like [Cluster.Lock], but returns [ErrLockHeld] instead of waiting.
+func (c *Cluster) TryLock(ctx context.Context, name string, ttl time.Duration) (*Lock, error) {
+	return (&owner{cluster: c, name: name, ttl: ttl}).acquire(ctx)
+}
+
+func newLock(o *owner, grant *reply) *Lock {
+	l := &Lock{Number: grant.Number, owner: o}
+	l.ctx, l.cancel = context.WithCancel(context.Background())
+	l.renewed.Store(&grant.sent)
+	go l.keepRenewing(time.Since(grant.sent))
+	return l
+}
+
+// Held reports whether you may go on working. It reads the clock, so it is right after a freeze too.
+// If renewals fail, the lock counts as lost while a third of its time to live is left.
+func (l *Lock) Held() bool {
+	if l.trustLeft() <= 0 {
+		l.cancel()
+	}
+	return l.ctx.Err() == nil
+}
+
+// Context is canceled when the lock is lost or released. After a freeze, that takes a moment.
+func (l *Lock) Context() context.Context { return l.ctx }
+
+// Release cancels [Lock.Context], and frees the lock. A failure is only logged, because the lock
+// expires by itself. Further calls do nothing.
+func (l *Lock) Release() {
+	wasDone := l.owner.isDone.Swap(true)
+	if l.cancel(); !wasDone {
+		l.owner.giveBack(l.Number)
+	}
+}
+
+func (l *Lock) trustLeft() time.Duration { return l.owner.ttl*2/3 - time.Since(*l.renewed.Load()) }
+
+func (l *Lock) keepRenewing(roundTrip time.Duration) {
+	expiry := time.AfterFunc(l.trustLeft(), func() { l.Held() })
+	defer expiry.Stop()
+	interval := least(l.owner.ttl/6, 10*time.Second)
+	var failure error
+	for pause := interval - roundTrip; sleep(l.ctx, pause) && l.Held(); {
+		renewal, err := l.owner.renew(l.ctx, l.Number, greatest(interval, 2*roundTrip))
+		switch {
+		case err == nil && l.Held():
+			l.renewed.Store(&renewal.sent)
+			expiry.Reset(l.trustLeft())
+			roundTrip = time.Since(renewal.sent)
+			failure, pause = nil, interval-roundTrip
+		case errors.Is(err, errNotLockHolder) && !l.owner.isDone.Load():
+			l.owner.cluster.warn("lost the lock %q: %v", l.owner.name, err)
+			l.cancel()
+			return
+		case CanRetry(err):
+			failure, pause = err, maxPause
+		case l.Held():
+			failure, pause = err, interval
+		}
+	}
+	if failure == nil {
+		failure = errors.New("no renewal in time")
+	}
+	if l.trustLeft() <= 0 {
+		l.owner.cluster.warn("lost the lock %q: %v", l.owner.name, failure)
+	}
+}

@@ -1,0 +1,189 @@
+package ticketd
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"os"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	errNotLockHolder Named = "not-lock-holder"
+
+	// Polls overlap, at different nodes. Each keeps the waiter's place for placeTime, and is
+	// answered after half of that time. After two silent nodes, a third is still in time.
+	pollInterval = 3 * time.Second
+	placeTime    = 4 * pollInterval
+	// A take may arrive after its owner has died. So it asks for at most this long, and a renewal
+	// asks for the rest.
+	maxGrant        = 10 * time.Second
+	maxLateReplies  = 3
+	warningInterval = 10 * time.Second
+)
+
+// owner sends the requests of one turn at a lock.
+type owner struct {
+	cluster  *Cluster
+	name, id string
+	ttl      time.Duration
+	waits    bool
+	warned   time.Time
+	polls    atomic.Int64
+	isDone   atomic.Bool // The owner has given up, or has released the lock.
+}
+
+type outcome struct {
+	grant *reply
+	err   error
+}
+
+func (o *owner) acquire(ctx context.Context) (*Lock, error) {
+	if err := o.cluster.checkName(o.name); err != nil {
+		return nil, err
+	}
+	if o.ttl < time.Second || o.ttl > 30*24*time.Hour {
+		return nil, invalid("the time to live must be at least 1s, and at most 30 days, but is %v", o.ttl)
+	}
+	host, _ := os.Hostname() // only for people who read the status
+	o.id = fmt.Sprintf("%s:%d:%s", host, os.Getpid(), randomText())
+	for lateReplies := 0; lateReplies < maxLateReplies; {
+		grant, err := o.take(ctx)
+		if err == nil && (o.ttl > maxGrant || !o.isFresh(grant)) {
+			grant, err = o.renew(ctx, grant.Number, 0)
+		}
+		switch {
+		case err == nil && o.isFresh(grant):
+			return newLock(o, grant), nil
+		case err == nil || errors.Is(err, errNotLockHolder):
+			lateReplies++
+		case errors.Is(err, ErrLockHeld) && !o.waits:
+			return nil, err
+		case !o.goesOnAfter(err):
+			return nil, o.giveUp(err)
+		}
+	}
+	return nil, o.giveUp(unavailable("replies are too slow for the lock %q. Raise its time to live", o.name))
+}
+
+// isFresh counts from the request, because a wait has used an unknown part of the time to live.
+func (o *owner) isFresh(grant *reply) bool { return time.Since(grant.sent) < o.ttl/3 }
+
+// take tries once, or polls until the lock is granted.
+func (o *owner) take(ctx context.Context) (*reply, error) {
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	outcomes, ticker := make(chan outcome), time.NewTicker(pollInterval)
+	defer ticker.Stop()
+	freeSlot := func() {}
+	if o.waits { // Thousands of waiters that begin together would time out while they connect.
+		if err := takeSlot(ctx, o.cluster.newWaiters); err != nil {
+			return nil, err
+		}
+		var once sync.Once
+		freeSlot = func() { once.Do(func() { <-o.cluster.newWaiters }) }
+		time.AfterFunc(maxPause, freeSlot)
+	}
+	defer freeSlot()
+	go o.poll(ctx, 0, outcomes)
+	for polls := 1; ; {
+		select {
+		case <-ticker.C:
+			if o.waits {
+				go o.poll(ctx, polls, outcomes)
+				polls++
+			}
+		case ended := <-outcomes:
+			if !o.goesOnAfter(ended.err) {
+				return ended.grant, ended.err
+			}
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+}
+
+// goesOnAfter reports whether the owner keeps waiting, and warns of an outage.
+func (o *owner) goesOnAfter(err error) bool {
+	goesOn := o.waits && CanRetry(err)
+	if goesOn && !errors.Is(err, ErrLockHeld) && time.Since(o.warned) >= warningInterval {
+		o.cluster.warn("still waiting for the lock %q: %v", o.name, err)
+		o.warned = time.Now()
+	}
+	return goesOn
+}
+
+// poll reports its outcome while ctx lasts, and gives back what it has got too late.
+func (o *owner) poll(ctx context.Context, count int, outcomes chan<- outcome) {
+	r := o.request("POST", "ttl_ms", milliseconds(least(o.ttl, maxGrant)))
+	if r.polls, r.isUrgent = &o.polls, o.waits; o.waits {
+		r.target += "&wait_ms=" + milliseconds(placeTime)
+		r.wait, r.timeout, r.skippedNodes = placeTime/2, pollInterval, count
+	}
+	grant, err := o.cluster.ask(ctx, r)
+	if o.isDone.Load() && (err == nil || errors.Is(err, ErrLockHeld)) {
+		o.giveBack(or(grant, &reply{}).Number)
+	}
+	select {
+	case outcomes <- outcome{grant, err}:
+	case <-ctx.Done():
+	}
+}
+
+// giveUp leaves the queue, and returns err. If the nodes are silent, it goes on in the background.
+func (o *owner) giveUp(err error) error {
+	if o.isDone.Store(true); o.polls.Load() > 0 {
+		left, hasLeft := context.WithCancel(context.Background())
+		go func() {
+			defer hasLeft()
+			o.giveBack(0)
+		}()
+		sleep(left, o.cluster.config.Timeout/3)
+	}
+	return err
+}
+
+// giveBack releases the lock. With the number 0 it leaves the queue, and releases the lock if the
+// owner has got it.
+func (o *owner) giveBack(number int64) {
+	r := o.request("DELETE", "number", decimal(number))
+	if r.isExpected = func(it *reply) bool { return it.Held != nil }; number != 0 {
+		r.retryFor = o.ttl
+	}
+	_, err := o.cluster.ask(context.Background(), r)
+	var refusal *Refusal
+	if errors.As(err, &refusal) && refusal.Name == "fencing-number-missing" && number == 0 {
+		lock, _ := refusal.Details["lock"].(map[string]any)
+		if number, _ = strconv.ParseInt(fmt.Sprint(lock["number"]), 10, 64); number != 0 {
+			o.giveBack(number)
+		}
+	} else if number != 0 && err != nil && !errors.Is(err, errNotLockHolder) {
+		o.cluster.warn("the lock %q was not released, and will expire: %v", o.name, err)
+	}
+}
+
+func (o *owner) renew(ctx context.Context, number int64, timeout time.Duration) (*reply, error) {
+	r := o.request("PUT", "number", decimal(number), "ttl_ms", milliseconds(o.ttl))
+	r.timeout = timeout
+	return o.cluster.ask(ctx, r)
+}
+
+func (o *owner) request(method string, pairs ...string) *request {
+	return &request{method: method, isUrgent: true, retryFor: pollInterval,
+		target:     targetOf([]string{"lock", o.name}, append([]string{"owner", o.id}, pairs...)...),
+		isExpected: func(it *reply) bool { return it.Owner == o.id && it.Number > 0 }}
+}
+
+func milliseconds(d time.Duration) string { return decimal((d + time.Millisecond - 1).Milliseconds()) }
+
+func randomText() string {
+	var random [16]byte
+	if _, err := rand.Read(random[:]); err != nil {
+		panic(err) // as crypto/rand itself does since Go 1.24
+	}
+	return fmt.Sprintf("%x", random)
+}
