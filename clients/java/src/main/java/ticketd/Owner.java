@@ -1,0 +1,253 @@
+package ticketd;
+
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import ticketd.Request.Reply;
+
+/** Sends the requests of one turn at a lock. Times are in nanoseconds. */
+final class Owner {
+  // Polls overlap, at different nodes. Each keeps the waiter's place for PLACE_TIME, and is
+  // answered after half of that time. After two silent nodes, a third is still in time.
+  private static final long POLL_INTERVAL = SECONDS.toNanos(3);
+  private static final long PLACE_TIME = 4 * POLL_INTERVAL;
+  // A take may arrive after its owner has died. So it asks for at most this long, and a renewal
+  // asks for the rest.
+  private static final long MAX_GRANT = SECONDS.toNanos(10);
+  private static final long WARNING_INTERVAL = SECONDS.toNanos(10);
+  private static final int MAX_LATE_REPLIES = 3;
+
+  private record Outcome(Reply grant, TicketdException failure) {}
+
+  final Cluster cluster;
+  final String name;
+  final long ttl;
+  private final String id = ProcessHandle.current().pid() + ":" + UUID.randomUUID();
+  private final long deadline;
+  private final AtomicLong polls = new AtomicLong();
+  /** The owner has given up, or has released the lock. */
+  private final AtomicBoolean isDone = new AtomicBoolean();
+  private long warned = System.nanoTime() - WARNING_INTERVAL;
+
+  Owner(Cluster cluster, String name, Duration ttl, Duration wait) {
+    this.cluster = cluster;
+    this.name = Request.requireName(name);
+    this.ttl = Settings.nanosOf(ttl);
+    deadline = System.nanoTime() + Settings.nanosOf(wait);
+    Request.require(ttl.toSeconds() >= 1 && ttl.compareTo(Duration.ofDays(30)) <= 0,
+        "the time to live must be at least 1s, and at most 30 days, but is " + ttl);
+  }
+
+  /** Returns a reply that has most of the time to live ahead of it, unless the lock is held. */
+  Optional<Reply> acquire() throws TicketdException, InterruptedException {
+    boolean hasWaited = waitLeft() > 0;
+    boolean mustLeave = true;
+    try {
+      Reply grant = takeInTime();
+      mustLeave = false;
+      return Optional.of(grant);
+    } catch (TicketdException e) {
+      if (!e.name().equals("lock-held")) {
+        throw e;
+      }
+      mustLeave = hasWaited;
+      return Optional.empty();
+    } finally {
+      if (mustLeave) {
+        finish(0, cluster.timeout / 3);
+      }
+    }
+  }
+
+  Request renewal(long number) {
+    return request("PUT").with("number", number).with("ttl_ms", millisOf(ttl));
+  }
+
+  /** Calls giveBack() once, and waits for it within the limit, even after an interrupt. */
+  void finish(long number, long limit) {
+    if (isDone.getAndSet(true) || polls.get() == 0) {
+      return;
+    }
+    var hasEnded = new CountDownLatch(1);
+    Background.run(() -> {
+      try {
+        giveBack(number);
+      } finally {
+        hasEnded.countDown();
+      }
+    });
+    boolean isInterrupted = Thread.interrupted();
+    try {
+      hasEnded.await(limit, NANOSECONDS);
+    } catch (InterruptedException e) {
+      isInterrupted = true;
+    }
+    if (isInterrupted) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** Counts from the request, because a wait has used an unknown part of the time to live. */
+  private Reply takeInTime() throws TicketdException, InterruptedException {
+    for (int lateReplies = 0; lateReplies < MAX_LATE_REPLIES; ) {
+      Reply grant = take();
+      try {
+        if (ttl > MAX_GRANT || grant.age() >= ttl / 3) {
+          grant = cluster.ask(renewal(grant.number("number")));
+        }
+        if (grant.age() < ttl / 3) {
+          return grant;
+        }
+        lateReplies++;
+      } catch (TicketdException e) {
+        if (e.name().equals("not-lock-holder")) {
+          lateReplies++;
+        } else {
+          goOnAfter(e, waitLeft() > 0);
+        }
+      }
+    }
+    throw new Cluster.Unavailable(
+        "replies are too slow for the lock '" + name + "'. Raise its time to live");
+  }
+
+  /** Polls while the caller waits, and then tries once without waiting. */
+  private Reply take() throws TicketdException, InterruptedException {
+    Reply grant = null;
+    // Thousands of waiters that begin together would time out while they connect.
+    if (waitLeft() > 0 && cluster.newWaiters.tryAcquire(waitLeft(), NANOSECONDS)) {
+      grant = waitInQueue();
+    }
+    if (grant != null) {
+      return grant;
+    }
+    Outcome ended = send(takeRequest(), new LinkedBlockingQueue<>()).take();
+    if (ended.failure != null) {
+      throw ended.failure.with("");
+    }
+    return ended.grant;
+  }
+
+  /** Frees the slot of a new waiter after a moment. Returns null when the wait is over. */
+  private Reply waitInQueue() throws TicketdException, InterruptedException {
+    var outcomes = new LinkedBlockingQueue<Outcome>();
+    var isWanted = new AtomicBoolean(true);
+    try {
+      long due = System.nanoTime() + POLL_INTERVAL;
+      Outcome ended;
+      try {
+        ended = send(poll(0, isWanted), outcomes).poll(Cluster.MAX_PAUSE, NANOSECONDS);
+      } finally {
+        cluster.newWaiters.release();
+      }
+      for (int count = 1; ended == null || ended.grant == null; ) {
+        if (ended != null) {
+          goOnAfter(ended.failure, true);
+        }
+        if (waitLeft() <= 0) {
+          return null;
+        }
+        if (System.nanoTime() - due >= 0) {
+          send(poll(count++, isWanted), outcomes);
+          due = System.nanoTime() + POLL_INTERVAL;
+        }
+        ended = outcomes.poll(Math.min(due - System.nanoTime(), waitLeft()), NANOSECONDS);
+      }
+      return ended.grant;
+    } finally {
+      isWanted.set(false);
+    }
+  }
+
+  /** Throws the failure, unless the owner keeps waiting. Warns of an outage. */
+  private void goOnAfter(TicketdException failure, boolean waits) throws TicketdException {
+    if (!waits || !failure.canRetry()) {
+      throw failure.with("");
+    }
+    if (!failure.name().equals("lock-held") && System.nanoTime() - warned >= WARNING_INTERVAL) {
+      Background.warn("still waiting for the lock '" + name + "': " + failure.getMessage());
+      warned = System.nanoTime();
+    }
+  }
+
+  /**
+   * Sends a take or a poll on a thread that nobody interrupts. The request may still arrive after
+   * its owner has left the queue, and only its reply tells us to give back what it has got.
+   */
+  private BlockingQueue<Outcome> send(Request request, BlockingQueue<Outcome> outcomes) {
+    Background.run(() -> {
+      Outcome ended;
+      try {
+        ended = new Outcome(cluster.ask(request), null);
+      } catch (TicketdException e) {
+        ended = new Outcome(null, e);
+      }
+      if (isDone.get() && (ended.grant != null || ended.failure.name().equals("lock-held"))) {
+        giveBack(ended.grant == null ? 0 : ended.grant.number("number"));
+      }
+      outcomes.add(ended);
+    });
+    return outcomes;
+  }
+
+  /** Releases the lock. With the number 0 it leaves the queue, and releases a lock that it got. */
+  private void giveBack(long number) throws InterruptedException {
+    var request = request("DELETE").with("number", number == 0 ? null : number);
+    request.retryFor = number == 0 ? POLL_INTERVAL : ttl;
+    try {
+      cluster.ask(request);
+    } catch (TicketdException e) {
+      if (number == 0 && e.name().equals("fencing-number-missing")
+          && e.details().get("lock") instanceof Map<?, ?> lock) {
+        giveBack(Long.parseLong(Json.text(lock, "number")));
+      } else if (number != 0 && !e.name().equals("not-lock-holder")) {
+        Background.warn(
+            "the lock '" + name + "' was not released, and will expire: " + e.getMessage());
+      }
+    }
+  }
+
+  private Request poll(int count, AtomicBoolean isWanted) {
+    var request = takeRequest().with("wait_ms", millisOf(PLACE_TIME));
+    request.wait = PLACE_TIME / 2;
+    request.timeout = POLL_INTERVAL;
+    request.skippedNodes = count;
+    request.isUrgent = true;
+    request.isWanted = isWanted::get;
+    return request;
+  }
+
+  private Request takeRequest() {
+    var request = request("POST").with("ttl_ms", millisOf(Math.min(ttl, MAX_GRANT)));
+    request.polls = polls;
+    request.isUrgent = false;
+    request.isWanted = () -> !isDone.get();
+    return request;
+  }
+
+  private Request request(String method) {
+    var request = new Request(method, reply -> method.equals("DELETE")
+        ? reply.json().containsKey("held")
+        : reply.text("owner").equals(id) && reply.number("number") != null, "lock", name);
+    request.isUrgent = true;
+    request.retryFor = POLL_INTERVAL;
+    return request.with("owner", id);
+  }
+
+  private long waitLeft() {
+    return deadline - System.nanoTime();
+  }
+
+  private static long millisOf(long nanos) {
+    return (nanos + 999_999) / 1_000_000;
+  }
+}

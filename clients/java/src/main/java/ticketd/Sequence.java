@@ -1,0 +1,253 @@
+package ticketd;
+
+import static ticketd.Request.require;
+
+import java.util.concurrent.locks.ReentrantLock;
+import ticketd.Cluster.Refusal;
+
+/**
+ * Issues ids. Keep it: callers that wait together share one request, and each request names the
+ * largest id so far, so that a cluster that has lost data cannot repeat it.
+ */
+public final class Sequence {
+  /**
+   * Consecutive ids.
+   *
+   * @param first the smallest id
+   * @param last the largest id, which is included
+   */
+  public record Range(long first, long last) {}
+
+  /** Has the options of a sequence. */
+  public static final class Builder {
+    private final Cluster cluster;
+    private final String name;
+    private final long highest;
+    private int cacheSize;
+    private long max = Long.MAX_VALUE;
+
+    private Builder(Cluster cluster, String name, long highest) {
+      require(highest >= 0, "highest cannot be negative");
+      this.cluster = cluster;
+      this.name = Request.requireName(name);
+      this.highest = highest;
+    }
+
+    /**
+     * Fetches up to 1,000,000 ids ahead, which go on serving during an outage. Ids are then ordered
+     * only within one sequence object.
+     */
+    public Builder cache(int size) {
+      require(0 <= size && size <= MAX_COUNT, "the cache must have from 0 to 1,000,000 ids");
+      cacheSize = size;
+      return this;
+    }
+
+    /** Protects a narrow column: a larger id is refused as "sequence-used-up". */
+    public Builder max(long id) {
+      require(id > 0, "max must be positive");
+      max = id;
+      return this;
+    }
+
+    /** Returns the sequence, without a request. */
+    public Sequence build() {
+      return new Sequence(this);
+    }
+  }
+
+  /**
+   * Callers that share a request. A caller joins only a group that has not been sent. So without a
+   * cache, its ids are larger than all that any process got before the call.
+   */
+  private static final class Group {
+    /** Its first holder sends the request. If that one is interrupted, the next sends it again. */
+    final ReentrantLock turn = new ReentrantLock();
+    int count;
+    long first;
+    TicketdException failure;
+  }
+
+  private static final int MAX_COUNT = 1_000_000;
+  private static final long PREFETCH_PAUSE_MS = 1000;
+
+  private final Cluster cluster;
+  private final String name;
+  private final int cacheSize;
+  private final long max;
+  /** Is held while a request is under way, and guards highest. All ids in here are unsigned. */
+  private final ReentrantLock sending = new ReentrantLock(true);
+  private long highest;
+
+  // The monitor guards these. The spare ids come after the cached ones, and fill a whole cache.
+  private final Object monitor = new Object();
+  private Group unsent = new Group();
+  private long cachedFirst;
+  private int cachedCount;
+  private long spareFirst;
+  private boolean isPrefetching;
+
+  /**
+   * Makes a sequence, without a request. Pass the largest id that you have stored, or 0. If the
+   * sequence has not reached that id, its calls are refused as "sequence-behind".
+   */
+  public Sequence(Cluster cluster, String name, long highest) {
+    this(builder(cluster, name, highest));
+  }
+
+  private Sequence(Builder options) {
+    cluster = options.cluster;
+    name = options.name;
+    highest = options.highest;
+    cacheSize = options.cacheSize;
+    max = options.max;
+  }
+
+  /** Is like the constructor, but allows options. */
+  public static Builder builder(Cluster cluster, String name, long highest) {
+    return new Builder(cluster, name, highest);
+  }
+
+  /** Returns a new id, which is never 0. */
+  public long next() throws TicketdException, InterruptedException {
+    return take(1).first();
+  }
+
+  /** Returns from 1 to 1,000,000 consecutive new ids. */
+  public Range take(int count) throws TicketdException, InterruptedException {
+    require(1 <= count && count <= MAX_COUNT, "count must be from 1 to 1,000,000");
+    long cached = takeCached(count);
+    long first = cached != 0 ? cached : takeInGroup(count);
+    long last = first + count - 1;
+    if (Long.compareUnsigned(last, max) > 0) {
+      throw new Refusal("sequence-used-up", "sequence '" + name + "' has reached "
+          + Long.toUnsignedString(last) + ", which is above your max of " + max
+          + ". Widen the column, and raise max");
+    }
+    return new Range(first, last);
+  }
+
+  private long takeInGroup(int count) throws TicketdException, InterruptedException {
+    Group group;
+    int offset;
+    synchronized (monitor) {
+      group = unsent = unsent.count + count > MAX_COUNT ? new Group() : unsent;
+      offset = group.count;
+      group.count += count;
+    }
+    group.turn.lockInterruptibly();
+    try {
+      if (group.first == 0 && group.failure == null) {
+        serve(group);
+      }
+      if (group.failure != null) {
+        throw group.failure.with("");
+      }
+      return group.first + offset;
+    } finally {
+      group.turn.unlock();
+    }
+  }
+
+  private void serve(Group group) throws InterruptedException {
+    sending.lockInterruptibly();
+    try {
+      synchronized (monitor) {
+        unsent = unsent == group ? new Group() : unsent;
+      }
+      group.first = takeCached(group.count);
+      if (group.first == 0) {
+        int count = Math.min(group.count + cacheSize, MAX_COUNT);
+        group.first = fetch(count);
+        synchronized (monitor) { // Older ids would now be out of order.
+          cachedFirst = group.first + group.count;
+          cachedCount = count - group.count;
+          spareFirst = 0;
+        }
+      }
+    } catch (TicketdException e) {
+      group.failure = e;
+    } finally {
+      sending.unlock();
+    }
+  }
+
+  /** Returns 0 if the cache is too short. */
+  private long takeCached(int count) {
+    synchronized (monitor) {
+      if (cachedCount < count && count <= cacheSize && spareFirst != 0) {
+        cachedFirst = spareFirst;
+        cachedCount = cacheSize;
+        spareFirst = 0;
+      }
+      if (cachedCount < count) {
+        return 0;
+      }
+      cachedFirst += count;
+      cachedCount -= count;
+      if (!isPrefetching && isLow()) {
+        Background.run(this::prefetch);
+        isPrefetching = true;
+      }
+      return cachedFirst - count;
+    }
+  }
+
+  private boolean isLow() {
+    synchronized (monitor) {
+      return spareFirst == 0 && 2 * cachedCount <= cacheSize;
+    }
+  }
+
+  private void prefetch() throws InterruptedException {
+    try {
+      fetchSpare();
+    } catch (TicketdException e) {
+      Background.warn("cannot refill a cache of ids: " + e.getMessage());
+      Thread.sleep(PREFETCH_PAUSE_MS);
+    } finally {
+      synchronized (monitor) {
+        isPrefetching = false;
+      }
+    }
+  }
+
+  private void fetchSpare() throws TicketdException, InterruptedException {
+    sending.lock();
+    try {
+      if (isLow()) { // A caller's own request may have refilled the cache.
+        long first = fetch(cacheSize);
+        synchronized (monitor) {
+          spareFirst = first;
+        }
+      }
+    } finally {
+      sending.unlock();
+    }
+  }
+
+  /** Skips the id 0, with which a new sequence begins, because ORMs read it as "not saved". */
+  private long fetch(int count) throws TicketdException, InterruptedException {
+    long first = ask(count);
+    return first != 0 ? first : ask(1) == count ? 1 : fetch(count);
+  }
+
+  private long ask(int count) throws TicketdException, InterruptedException {
+    String known = highest == 0 ? "" : Long.toUnsignedString(highest);
+    var request = new Request("POST", reply -> reply.number("first") != null
+        && reply.json().get("count") instanceof Number got && got.intValue() == count, "seq", name);
+    request.mayBeRedirected = true;
+    try {
+      long first = cluster.ask(request.with("count", count).with("highest", known)).number("first");
+      if (highest != 0 && Long.compareUnsigned(first, highest) <= 0) {
+        throw new Refusal("sequence-behind", "the sequence is behind your application: it has"
+            + " issued " + first + ", so the node ignores `highest`. Upgrade ticketd");
+      }
+      highest = first + count - 1;
+      return first;
+    } catch (Refusal e) {
+      throw !e.name().equals("sequence-behind") ? e
+          : e.with(". The sequence is '" + name + "', and your highest is " + known);
+    }
+  }
+}

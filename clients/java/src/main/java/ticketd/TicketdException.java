@@ -1,0 +1,56 @@
+package ticketd;
+
+import java.io.IOException;
+import java.util.Map;
+
+/** A call has failed: it is a {@link Cluster.Refusal} or a {@link Cluster.Unavailable}. */
+public abstract sealed class TicketdException extends IOException
+    permits Cluster.Refusal, Cluster.Unavailable {
+  private static final long serialVersionUID = 1;
+
+  /** The HTTP status of the refusal. In an outage it is 0, unless ticketd has named a reason. */
+  public final int status;
+
+  private final transient Map<String, Object> details;
+  private final boolean canRetry;
+
+  TicketdException(String message, int status, Map<String, Object> details, boolean canRetry) {
+    super(message);
+    this.status = status;
+    this.details = details;
+    this.canRetry = canRetry;
+  }
+
+  /** Returns a name of docs/errors.md, such as "period-closed", or "" if ticketd has sent none. */
+  public String name() {
+    return Json.text(details(), "name");
+  }
+
+  /** Returns the problem details, with values such as "earliest_date". */
+  public Map<String, Object> details() {
+    return details == null ? Map.of() : details;
+  }
+
+  /** Returns true if the same call may succeed later. If so, this one may have taken effect. */
+  public boolean canRetry() {
+    return canRetry;
+  }
+
+  /** Returns true if each node would say the same, whatever its access file, disk or proxy. */
+  boolean isDecision() {
+    return switch (status) {
+      case 409, 410, 422 -> true;
+      case 400, 404, 413 -> !name().isEmpty() && !name().equals("no-route");
+      default -> false;
+    };
+  }
+
+  /** Returns a copy with the caller's own stack trace, and with a note after the message. */
+  TicketdException with(String note) {
+    var copy = this instanceof Cluster.Refusal
+        ? new Cluster.Refusal(getMessage() + note, status, details, canRetry)
+        : new Cluster.Unavailable(getMessage() + note, status, details);
+    copy.initCause(getCause());
+    return copy;
+  }
+}
