@@ -31,7 +31,7 @@ type Cluster struct {
 	preference preference
 	slots      chan struct{}
 	newWaiters chan struct{} // The slots for the first poll of each waiter.
-	answered   atomic.Pointer[time.Time]
+	served     atomic.Pointer[time.Time]
 }
 
 // New returns a cluster, or an error that matches [ErrInvalid].
@@ -40,7 +40,7 @@ func New(config Config) (*Cluster, error) {
 		return nil, err
 	}
 	c := &Cluster{config: config, slots: make(chan struct{}, slotCount), newWaiters: make(chan struct{}, slotCount)}
-	c.answered.Store(&time.Time{})
+	c.served.Store(&time.Time{})
 	for _, address := range config.Nodes {
 		each, err := newNode(address, &config)
 		if err != nil {
@@ -76,91 +76,83 @@ func (c *Cluster) checkName(name string) error {
 
 // ask follows the rules under "When to ask another node" in docs/examples.md.
 func (c *Cluster) ask(ctx context.Context, r *request) (*reply, error) {
-	called, failed, pause := time.Now(), failures{nodes: len(c.nodes)}, minPause
-	var began time.Time
-	for index := 0; ; {
-		if err := c.admit(ctx, r, called); err != nil {
-			return nil, failed.explain(err)
-		}
-		if failed.count == 0 {
-			began, index = time.Now(), (c.preference.first()+r.skippedNodes)%len(c.nodes)
-		}
-		answer, err := c.askNode(ctx, index, r)
-		isFinal := err == nil || isDecision(err)
-		if !isFinal {
+	if err := c.admitFirst(ctx, r); err != nil {
+		return nil, err
+	}
+	size, preferred, began := len(c.nodes), c.preference.first(), time.Now()
+	failed, pause := failures{nodes: size}, minPause
+	for index := (preferred + r.skippedNodes) % size; ; preferred = index {
+		answer, err := c.askNode(ctx, c.nodes[index], r)
+		if err == nil {
+			c.preference.move(preferred, index)
+		} else if index = (index + 1) % size; !isDecision(err) {
 			// Also if ctx has ended, or callers with short deadlines would never leave a silent node.
-			index = (index + 1) % len(c.nodes)
-			c.preference.moveTo(index)
+			c.preference.move(preferred, index)
 		}
 		if !r.isUrgent {
 			<-c.slots
 		}
-		if isFinal {
+		if err == nil || isDecision(err) {
 			return answer, err
 		}
-		if ctx.Err() != nil {
-			return nil, failed.explain(ctx.Err())
-		}
-		failed.add(err)
 		limit := c.config.RetryFor
-		if failed.count >= len(c.nodes) && failed.count >= minAttempts {
+		if failed.count+1 >= size && failed.count+1 >= minAttempts {
 			limit = least(limit, or(r.retryFor, forever))
 		}
-		if err := failed.final(time.Since(began) >= limit); err != nil {
-			return nil, err
+		if final := failed.add(err, time.Since(began) >= limit); final != nil && ctx.Err() == nil {
+			return nil, final
 		}
-		if failed.endsRound() {
+		if failed.count%size == 0 {
 			sleep(ctx, pause)
 			pause = least(2*pause, maxPause)
+		}
+		if ctx.Err() != nil || !r.isUrgent && takeSlot(ctx, c.slots) != nil {
+			return nil, fmt.Errorf("%w, after: %v", ctx.Err(), err)
 		}
 	}
 }
 
-// admit gets a slot. It fails during a long silence of all nodes. Otherwise a queue of thousands
-// would take hours to end, one timeout after the other.
-func (c *Cluster) admit(ctx context.Context, r *request, called time.Time) error {
-	if ctx.Err() != nil || r.isUrgent {
-		return ctx.Err()
+// admitFirst gets a slot. It fails during a long outage, or a queue of thousands would take hours
+// to end, one timeout after the other.
+func (c *Cluster) admitFirst(ctx context.Context, r *request) error {
+	called := time.Now()
+	if err := ctx.Err(); err != nil || r.isUrgent {
+		return err
 	}
 	if err := takeSlot(ctx, c.slots); err != nil {
 		return err
 	}
-	silence := least(time.Since(called), time.Since(*c.answered.Load()))
-	if silence > c.config.RetryFor && silence/time.Duration(len(c.nodes)) > c.config.Timeout {
-		<-c.slots
-		return unavailable("no node has answered for %v%s", silence.Round(time.Second), c.config.source)
+	outage := least(time.Since(called), time.Since(*c.served.Load()))
+	if outage <= c.config.RetryFor || outage/time.Duration(len(c.nodes)) <= c.config.Timeout {
+		return nil
 	}
-	return nil
+	<-c.slots
+	return unavailable("no node has served the requests before this one%s", c.config.source)
 }
 
 // askNode makes one attempt. It returns an *Unavailable if the same node may soon do better.
-func (c *Cluster) askNode(ctx context.Context, index int, r *request) (*reply, error) {
-	n, answer := c.nodes[index], &reply{sent: time.Now()}
+func (c *Cluster) askNode(ctx context.Context, n *node, r *request) (*reply, error) {
+	answer := &reply{sent: time.Now()}
 	response, body, err := n.exchange(ctx, r, least(c.config.Timeout, or(r.timeout, forever))+r.wait)
 	if err != nil {
-		if ctx.Err() == nil {
-			n.transport.CloseIdleConnections() // a firewall may have dropped those too
-		}
 		return nil, unavailable("%s: %w%s", n.url, err, c.config.source)
 	}
 	now, status := time.Now(), response.StatusCode
-	c.answered.Store(&now)
-	if status != http.StatusOK {
+	if isOutage(status) || r.mayBeRedirected && (status == 301 || status == 307 || status == 308) {
 		refusal := n.refusalOf(status, body)
-		if !isOutage(status) && !(r.mayBeRedirected && (status == 301 || status == 307 || status == 308)) {
-			return nil, refusal
-		}
 		outage := unavailable("%s: %v%s", n.url, refusal, c.config.source)
 		if refusal.Name != "" {
 			outage.Reason = refusal
 		}
 		return nil, outage
 	}
+	if c.served.Store(&now); status != http.StatusOK {
+		return nil, n.refusalOf(status, body)
+	}
 	if json.Unmarshal(body, answer) != nil || !r.isExpected(answer) {
 		return nil, unavailable("%s: unexpected response: %s%s", n.url, n.excerpt(status, body), c.config.source)
 	}
 	answer.isReplayed = response.Header.Get("Idempotency-Replayed") == "true"
-	c.preference.noteAnswer(index, answer.sent)
 	return answer, nil
 }
 
@@ -191,42 +183,36 @@ func sleep(ctx context.Context, duration time.Duration) bool {
 // failures has the failed attempts of one request. Each may concern only its node.
 type failures struct {
 	nodes, count int
-	last         error
-	refusal      *Refusal     // The first one.
-	doubt        error        // A failure that may have had an effect.
-	explained    *Unavailable // It says more than the silence of another node.
+	refusal      *Refusal // The first one.
+	doubt        error    // A failure that may have had an effect.
+	explained    error    // It says more than the silence of another node.
 	explainedAt  int
 }
 
-func (f *failures) add(err error) {
-	f.count, f.last = f.count+1, err
-	var outage *Unavailable
-	var refusal *Refusal
-	if errors.As(err, &outage) {
-		if f.doubt = err; outage.Reason != nil {
-			f.explained, f.explainedAt = outage, f.count
-		}
-	} else if errors.As(err, &refusal) {
-		if f.refusal = or(f.refusal, refusal); refusal.Status >= 500 && refusal.Status != f.refusal.Status {
-			f.doubt = err
-		}
-	}
-}
-
-func (f *failures) endsRound() bool { return f.count%f.nodes == 0 }
-
-// final returns the error of the call, or nil to go on. After a refusal, the other nodes get their
+// add returns the error of the call, or nil to go on. After a refusal, the other nodes get their
 // turn. Another round needs a node that has asked for patience, so that a dead one does not delay
 // the news of a wrong token.
-func (f *failures) final(isLate bool) error {
-	isRefused := f.refusal != nil && f.endsRound() && f.count-f.explainedAt >= f.nodes
+func (f *failures) add(err error, isLate bool) error {
+	f.count++
+	var outage *Unavailable
+	var refusal *Refusal
+	if errors.As(err, &refusal) {
+		f.refusal = or(f.refusal, refusal)
+	} else if errors.As(err, &outage) && outage.Reason != nil {
+		f.explained, f.explainedAt = err, f.count
+	}
+	if refusal == nil || refusal.Status >= 500 && refusal.Status != f.refusal.Status {
+		f.doubt = err
+	}
+	endsRound := f.count%f.nodes == 0
+	isRefused := f.refusal != nil && endsRound && f.count-f.explainedAt >= f.nodes
 	switch {
-	case !isRefused && !(isLate && (f.endsRound() || errors.Is(f.last, ErrUnavailable))):
+	case !isRefused && !(isLate && (endsRound || refusal == nil)):
 		return nil
 	case !isRefused && f.explained != nil:
 		return f.explained
 	case f.refusal == nil:
-		return f.last
+		return err
 	case f.doubt != nil:
 		f.refusal.Retry = true
 		f.refusal.Text += "; another attempt may have taken effect: " + f.doubt.Error()
@@ -235,12 +221,4 @@ func (f *failures) final(isLate bool) error {
 		}
 	}
 	return f.refusal
-}
-
-// explain adds the last failure to an error that has ended the call early.
-func (f *failures) explain(err error) error {
-	if f.last == nil {
-		return err
-	}
-	return fmt.Errorf("%w, after: %v", err, f.last)
 }

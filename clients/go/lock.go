@@ -7,6 +7,8 @@ import (
 	"time"
 )
 
+var errLate = errors.New("no renewal in time")
+
 // Lock is one turn at a lock. It renews itself until it is lost or released.
 type Lock struct {
 	// Number is the fencing number. Send it with each write.
@@ -61,32 +63,28 @@ func (l *Lock) Release() {
 func (l *Lock) trustLeft() time.Duration { return l.owner.ttl*2/3 - time.Since(*l.renewed.Load()) }
 
 func (l *Lock) keepRenewing(roundTrip time.Duration) {
-	expiry := time.AfterFunc(l.trustLeft(), func() { l.Held() })
-	defer expiry.Stop()
 	interval := least(l.owner.ttl/6, 10*time.Second)
-	var failure error
-	for pause := interval - roundTrip; sleep(l.ctx, pause) && l.Held(); {
-		renewal, err := l.owner.renew(l.ctx, l.Number, greatest(interval, 2*roundTrip))
+	pause, failure := interval-roundTrip, errLate
+	for sleep(l.ctx, least(pause, l.trustLeft())) && l.Held() {
+		ctx, cancel := context.WithTimeout(l.ctx, l.trustLeft())
+		renewal, err := l.owner.renew(ctx, l.Number, greatest(interval, 2*roundTrip))
+		cancel()
 		switch {
 		case err == nil && l.Held():
 			l.renewed.Store(&renewal.sent)
-			expiry.Reset(l.trustLeft())
 			roundTrip = time.Since(renewal.sent)
-			failure, pause = nil, interval-roundTrip
-		case errors.Is(err, errNotLockHolder) && !l.owner.isDone.Load():
-			l.owner.cluster.warn("lost the lock %q: %v", l.owner.name, err)
+			pause, failure = interval-roundTrip, errLate
+		case errors.Is(err, errNotLockHolder):
 			l.cancel()
-			return
+			failure = err
 		case CanRetry(err):
-			failure, pause = err, maxPause
-		case l.Held():
-			failure, pause = err, interval
+			pause, failure = maxPause, err
+		case err != nil:
+			pause, failure = interval, err
 		}
 	}
-	if failure == nil {
-		failure = errors.New("no renewal in time")
-	}
-	if l.trustLeft() <= 0 {
+	// The holder may have seen the loss first, and released the lock because of it.
+	if !l.owner.isDone.Load() || l.trustLeft() <= 0 {
 		l.owner.cluster.warn("lost the lock %q: %v", l.owner.name, failure)
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"strconv"
-	"sync"
 	"sync/atomic"
 	"time"
 )
@@ -79,16 +78,16 @@ func (o *owner) take(ctx context.Context) (*reply, error) {
 	defer stop()
 	outcomes, ticker := make(chan outcome), time.NewTicker(pollInterval)
 	defer ticker.Stop()
-	freeSlot := func() {}
-	if o.waits { // Thousands of waiters that begin together would time out while they connect.
-		if err := takeSlot(ctx, o.cluster.newWaiters); err != nil {
+	if slots := o.cluster.newWaiters; o.waits {
+		// Thousands of waiters that begin together would time out while they connect.
+		if err := takeSlot(ctx, slots); err != nil {
 			return nil, err
 		}
-		var once sync.Once
-		freeSlot = func() { once.Do(func() { <-o.cluster.newWaiters }) }
-		time.AfterFunc(maxPause, freeSlot)
+		go func() {
+			sleep(ctx, maxPause)
+			<-slots
+		}()
 	}
-	defer freeSlot()
 	go o.poll(ctx, 0, outcomes)
 	for polls := 1; ; {
 		select {

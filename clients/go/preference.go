@@ -8,53 +8,46 @@ import (
 const minReturnInterval, maxReturnInterval = 10 * time.Second, 10 * time.Minute
 
 // preference chooses the node with which a request begins: the one that has answered last, until a
-// node earlier in the list is ready again. Requests trigger the search for that node, so an idle
-// client sends nothing.
+// node earlier in the list is ready again. Requests trigger the search, so an idle client sends
+// nothing.
 type preference struct {
 	nodes []*node
 
 	mutex             sync.Mutex
 	index, returnedTo int
 	// interval doubles with each return, until one lasts. A ready node may still refuse requests.
-	interval             time.Duration
-	searchAt, returnedAt time.Time
+	interval time.Duration
+	since    time.Time
 }
 
 func (p *preference) first() int {
 	p.mutex.Lock()
 	defer p.mutex.Unlock()
+	if time.Since(p.since) >= p.interval {
+		if p.since = time.Now(); p.index == p.returnedTo {
+			p.interval = minReturnInterval
+		}
+		go p.search(p.index)
+	}
 	return p.index
 }
 
-func (p *preference) moveTo(index int) {
+// move does nothing if the preference has changed since the request began.
+func (p *preference) move(from, to int) {
 	p.mutex.Lock()
 	defer p.mutex.Unlock()
-	p.index, p.searchAt = index, time.Now().Add(p.interval)
-}
-
-func (p *preference) noteAnswer(index int, sent time.Time) {
-	p.mutex.Lock()
-	defer p.mutex.Unlock()
-	if sent.Before(p.returnedAt) { // a late reply must not undo the return
-		return
-	}
-	if p.index = index; sent.After(p.searchAt) {
-		if index == p.returnedTo {
-			p.interval = minReturnInterval
-		}
-		p.searchAt = time.Now().Add(p.interval)
-		go p.search(index)
+	if p.index == from && from != to {
+		p.index, p.since = to, time.Now()
 	}
 }
 
-func (p *preference) search(end int) {
-	for index, each := range p.nodes[:end] {
+func (p *preference) search(current int) {
+	for index, each := range p.nodes[:current] {
 		if each.isReady() {
 			p.mutex.Lock()
-			defer p.mutex.Unlock()
-			p.interval = least(2*p.interval, maxReturnInterval)
-			p.index, p.returnedTo, p.returnedAt = index, index, time.Now()
-			p.searchAt = p.returnedAt.Add(p.interval)
+			p.returnedTo, p.interval = index, least(2*p.interval, maxReturnInterval)
+			p.mutex.Unlock()
+			p.move(current, index)
 			return
 		}
 	}

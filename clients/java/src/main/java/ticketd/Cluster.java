@@ -58,7 +58,7 @@ public final class Cluster {
   private final String source;
   private final List<Node> nodes;
   private final Preference preference;
-  private volatile long answered = System.nanoTime();
+  private volatile long served = System.nanoTime();
 
   /** Reads all settings from the variables that {@link Settings} lists. */
   public Cluster() {
@@ -85,61 +85,57 @@ public final class Cluster {
 
   /** Follows the rules under "When to ask another node" in docs/examples.md. */
   Reply ask(Request request) throws TicketdException, InterruptedException {
-    final long called = System.nanoTime();
-    var failures = new Failures(nodes.size());
-    long began = called;
-    int index = 0;
-    for (long pause = MIN_PAUSE; ; ) {
-      admit(request, called);
-      if (failures.count == 0) {
-        began = System.nanoTime();
-        index = (preference.first() + request.skippedNodes) % nodes.size();
-      }
+    final int size = nodes.size();
+    var failures = new Failures(size);
+    long began = admitFirst(request);
+    int preferred = preference.first();
+    int index = (preferred + request.skippedNodes) % size;
+    for (long pause = MIN_PAUSE; ; index = (index + 1) % size) {
+      // Also after an interrupt, or impatient callers would never leave a silent node.
+      int next = (index + 1) % size;
       try {
-        return askNode(index, request);
-      } catch (InterruptedException e) { // Or impatient callers would never leave a silent node.
-        preference.moveTo((index + 1) % nodes.size());
-        throw e;
+        Reply reply = askNode(nodes.get(index), request);
+        next = index;
+        return reply;
       } catch (TicketdException failure) {
         if (failure.isDecision()) {
+          next = preferred;
           throw failure;
         }
-        index = (index + 1) % nodes.size();
-        preference.moveTo(index);
-        failures.add(failure);
-        boolean mayHurry = failures.count >= Math.max(nodes.size(), MIN_ATTEMPTS);
+        boolean mayHurry = failures.count + 1 >= Math.max(size, MIN_ATTEMPTS);
         long limit = mayHurry ? Math.min(retryFor, request.retryFor) : retryFor;
-        failures.throwIfFinal(failure, System.nanoTime() - began >= limit);
+        failures.add(failure, System.nanoTime() - began >= limit);
       } finally {
-        slots.release(request.isUrgent ? 0 : 1);
+        preference.move(preferred, next);
+        preferred = next;
+        if (!request.isUrgent) slots.release();
       }
-      if (failures.endsRound()) {
+      if (failures.count % size == 0) {
         NANOSECONDS.sleep(pause);
         pause = Math.min(2 * pause, MAX_PAUSE);
       }
+      if (!request.isWanted.getAsBoolean()) throw failures.last;
+      if (!request.isUrgent) slots.acquire();
     }
   }
 
   /**
-   * Gets a slot, but fails during a long silence of all nodes. Otherwise a queue of thousands would
+   * Gets a slot, and returns the time. Fails during a long outage, or a queue of thousands would
    * take hours to end, one timeout after the other.
    */
-  private void admit(Request request, long called) throws Unavailable, InterruptedException {
-    if (!request.isUrgent) {
-      slots.acquire();
-    }
+  private long admitFirst(Request request) throws Unavailable, InterruptedException {
+    long called = System.nanoTime();
+    if (request.isUrgent) return called;
+    slots.acquire();
     long now = System.nanoTime();
-    long silence = request.isUrgent ? 0 : Math.min(now - called, now - answered);
-    boolean isHopeless = silence > retryFor && silence / nodes.size() > timeout;
-    if (isHopeless || !request.isWanted.getAsBoolean()) {
-      slots.release(request.isUrgent ? 0 : 1);
-      throw new Unavailable("no node has answered in time" + source);
-    }
+    long outage = Math.min(now - called, now - served);
+    if (outage <= retryFor || outage / nodes.size() <= timeout) return now;
+    slots.release();
+    throw new Unavailable("no node has served the requests before this one" + source);
   }
 
   /** Makes one attempt. Throws Unavailable if the same node may soon do better. */
-  private Reply askNode(int index, Request request) throws TicketdException, InterruptedException {
-    Node node = nodes.get(index);
+  private Reply askNode(Node node, Request request) throws TicketdException, InterruptedException {
     final long sent = System.nanoTime();
     Node.Response response;
     try {
@@ -147,20 +143,19 @@ public final class Cluster {
     } catch (IOException e) {
       throw (Unavailable) new Unavailable(node.url + ": " + e + source).initCause(e);
     }
-    answered = System.nanoTime();
     int status = response.status();
+    boolean isRetried = Node.isOutage(status)
+        || request.mayBeRedirected && (status == 301 || status == 307 || status == 308);
+    if (!isRetried) served = System.nanoTime();
     if (status != 200) {
       Refusal refusal = node.refusalOf(response);
-      boolean isRedirect = request.mayBeRedirected && List.of(301, 307, 308).contains(status);
-      throw !Node.isOutage(status) && !isRedirect ? refusal : new Unavailable(
-          node.url + ": " + refusal.getMessage() + source, refusal.name().isEmpty() ? 0 : status,
-          refusal.details());
+      throw !isRetried ? refusal : new Unavailable(node.url + ": " + refusal.getMessage() + source,
+          refusal.is("") ? 0 : status, refusal.details());
     }
     var reply = new Reply(Json.parse(response.body()), response.isReplayed(), sent);
     if (!request.isExpected.test(reply)) {
       throw new Unavailable(node.url + ": unexpected response: " + node.excerpt(response) + source);
     }
-    preference.noteAnswer(index, sent);
     return reply;
   }
 }

@@ -3,11 +3,11 @@ package ticketd;
 import java.util.HashMap;
 import java.util.Map;
 import ticketd.Cluster.Refusal;
-import ticketd.Cluster.Unavailable;
 
 /** The failed attempts of one request. Each may concern only its node. */
 final class Failures {
   int count;
+  TicketdException last;
   private final int nodes;
   private TicketdException refusal; // The first one.
   private TicketdException doubt; // A failure that may have had an effect.
@@ -18,41 +18,29 @@ final class Failures {
     this.nodes = nodes;
   }
 
-  boolean endsRound() {
-    return count % nodes == 0;
-  }
-
-  void add(TicketdException failure) {
-    count++;
-    if (failure instanceof Refusal) {
-      refusal = refusal == null ? failure : refusal;
-      doubt = failure.status >= 500 && failure.status != refusal.status ? failure : doubt;
-      return;
-    }
-    doubt = failure;
-    if (!failure.name().isEmpty()) {
-      explained = failure;
+  /**
+   * Throws if the call is over. After a refusal, the other nodes get their turn. Another round
+   * needs a node that has asked for patience, so that a dead one does not delay the news of a wrong
+   * token.
+   */
+  void add(TicketdException failure, boolean isLate) throws TicketdException {
+    last = failure;
+    final boolean endsRound = ++count % nodes == 0;
+    boolean isOutage = !(last instanceof Refusal);
+    if (!isOutage && refusal == null) refusal = last;
+    if (isOutage || last.status >= 500 && last.status != refusal.status) doubt = last;
+    if (isOutage && !last.name().isEmpty()) {
+      explained = last;
       explainedAt = count;
     }
-  }
-
-  /**
-   * After a refusal, the other nodes get their turn. Another round needs a node that has asked for
-   * patience, so that a dead one does not delay the news of a wrong token.
-   */
-  void throwIfFinal(TicketdException last, boolean isLate) throws TicketdException {
-    if (refusal != null && endsRound() && count - explainedAt >= nodes) {
-      throw refusalWithDoubt();
-    }
-    if (isLate && (endsRound() || last instanceof Unavailable)) {
+    if (refusal != null && endsRound && count - explainedAt >= nodes) throw refusalWithDoubt();
+    if (isLate && (endsRound || isOutage)) {
       throw explained != null ? explained : refusal != null ? refusalWithDoubt() : last;
     }
   }
 
   private TicketdException refusalWithDoubt() {
-    if (doubt == null) {
-      return refusal;
-    }
+    if (doubt == null) return refusal;
     var details = new HashMap<>(refusal.details());
     details.putAll(Map.of("retry", true, "done", "unknown"));
     return new Refusal(refusal.getMessage() + "; another attempt may have taken effect: "

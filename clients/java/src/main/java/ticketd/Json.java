@@ -105,17 +105,13 @@ final class Json {
   }
 
   private boolean skip(char wanted) {
-    while (input.charAt(at) <= ' ') {
-      at++;
-    }
+    while (input.charAt(at) <= ' ') at++;
     boolean isNext = input.charAt(at) == wanted;
     at += isNext ? 1 : 0;
     return isNext;
   }
 
   private void expect(char wanted) {
-    if (!skip(wanted)) {
-      throw new IllegalArgumentException("expected " + wanted);
-    }
+    if (!skip(wanted)) throw new IllegalArgumentException("expected " + wanted);
   }
 }

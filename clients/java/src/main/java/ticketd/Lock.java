@@ -1,5 +1,6 @@
 package ticketd;
 
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import java.time.Duration;
@@ -11,22 +12,19 @@ import ticketd.Request.Reply;
 
 /** One turn at a lock. It renews itself until it is lost or closed. */
 public final class Lock implements AutoCloseable {
-  private static final String TOO_LATE = "no renewal in time";
-
   private final Owner owner;
   private final long number;
   private final long interval;
   private final CompletableFuture<Void> lost = new CompletableFuture<>();
   private volatile Reply renewed;
-  private volatile String failure = TOO_LATE;
+  private volatile String failure;
   private volatile Future<?> nextRenewal;
-  private volatile Future<?> nextCheck;
 
   private Lock(Owner owner, Reply grant) {
     this.owner = owner;
     number = grant.number("number");
     interval = Math.min(owner.ttl / 6, SECONDS.toNanos(10));
-    renewed = grant;
+    trust(grant);
   }
 
   /**
@@ -48,7 +46,7 @@ public final class Lock implements AutoCloseable {
   public static Optional<Lock> tryAcquire(Cluster cluster, String name, Duration ttl, Duration wait)
       throws TicketdException, InterruptedException {
     var owner = new Owner(cluster, name, ttl, wait);
-    return owner.acquire().map(grant -> new Lock(owner, grant).start());
+    return owner.acquire().map(grant -> new Lock(owner, grant));
   }
 
   /** Returns the fencing number. Send it with each write. */
@@ -61,9 +59,7 @@ public final class Lock implements AutoCloseable {
    * renewals fail, the lock counts as lost while a third of its time to live is left.
    */
   public boolean isHeld() {
-    if (trustLeft() <= 0) {
-      lose();
-    }
+    if (trustLeft() <= 0) lose();
     return !lost.isDone();
   }
 
@@ -79,62 +75,41 @@ public final class Lock implements AutoCloseable {
   @Override
   public void close() {
     lost.complete(null);
+    nextRenewal.cancel(false);
     owner.finish(number, Long.MAX_VALUE);
-  }
-
-  private Lock start() {
-    renewAfter(renewed);
-    nextCheck = Background.runAfter(trustLeft(), this::check);
-    lost.thenRun(() -> {
-      nextRenewal.cancel(false);
-      nextCheck.cancel(false);
-    });
-    return this;
   }
 
   private long trustLeft() {
     return owner.ttl * 2 / 3 - renewed.age();
   }
 
-  private void check() {
-    if (isHeld()) {
-      nextCheck = Background.runAfter(trustLeft(), this::check);
-    }
-  }
-
   private void lose() {
-    if (lost.complete(null)) {
-      Background.warn("lost the lock '" + owner.name + "': " + failure);
-    }
+    if (lost.complete(null)) Background.warn("lost the lock '" + owner.name + "': " + failure);
   }
 
-  private void renewAfter(Reply reply) {
-    long roundTrip = reply.age();
-    renewIn(interval - roundTrip, Math.max(interval, 2 * roundTrip));
-  }
-
-  private void renewIn(long pause, long timeout) {
-    nextRenewal = Background.runAfter(pause, () -> renew(timeout));
+  private void trust(Reply reply) {
+    renewed = reply;
+    failure = "no renewal in time";
+    long timeout = Math.max(interval, 2 * reply.age());
+    nextRenewal = Background.runAfter(interval - reply.age(), () -> renew(timeout));
   }
 
   private void renew(long timeout) throws InterruptedException {
+    Future<?> expiry = Background.runAfter(trustLeft(), this::isHeld);
     Request request = owner.renewal(number);
     request.timeout = timeout;
     request.isWanted = this::isHeld;
-    try {
-      Reply reply = owner.cluster.ask(request);
-      if (isHeld()) {
-        renewed = reply;
-        failure = TOO_LATE;
-        renewAfter(reply);
-      }
-    } catch (TicketdException e) {
-      failure = e.getMessage();
-      if (e.name().equals("not-lock-holder")) {
-        lose();
-      } else if (isHeld()) {
-        renewIn(e.canRetry() ? Cluster.MAX_PAUSE : interval, timeout);
+    while (isHeld()) {
+      try {
+        Reply reply = owner.cluster.ask(request);
+        if (isHeld()) trust(reply);
+        break;
+      } catch (TicketdException e) {
+        failure = e.getMessage();
+        if (e.is("not-lock-holder")) lose();
+        NANOSECONDS.sleep(e.canRetry() ? Cluster.MAX_PAUSE : interval);
       }
     }
+    expiry.cancel(false);
   }
 }

@@ -51,9 +51,7 @@ final class Node {
             request.body == null ? BodyPublishers.noBody() : BodyPublishers.ofString(request.body))
         .header("Accept", "application/json, application/problem+json")
         .timeout(Duration.ofNanos(timeout));
-    if (!token.isEmpty()) {
-      message.header("Authorization", "Bearer " + token);
-    }
+    if (!token.isEmpty()) message.header("Authorization", "Bearer " + token);
     var body = new Body();
     try {
       var response = http.send(message.build(), head -> body);
@@ -109,9 +107,7 @@ final class Node {
       return url.toString();
     } catch (UnknownHostException e) {
       InetAddress known = lastAddress;
-      if (known == null) {
-        throw e;
-      }
+      if (known == null) throw e;
       String host = known.getHostAddress();
       return url.getScheme() + "://" + (known instanceof Inet6Address ? "[" + host + "]" : host)
           + (url.getPort() < 0 ? "" : ":" + url.getPort()) + url.getRawPath();
@@ -144,9 +140,7 @@ final class Node {
         buffer.get(part);
         bytes.writeBytes(part);
       }
-      if (bytes.size() > MAX_REPLY_BYTES) {
-        onError(new IOException("the response is too long"));
-      }
+      if (bytes.size() > MAX_REPLY_BYTES) onError(new IOException("the response is too long"));
     }
 
     @Override

@@ -7,9 +7,10 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import ticketd.Request.Reply;
@@ -26,8 +27,6 @@ final class Owner {
   private static final long WARNING_INTERVAL = SECONDS.toNanos(10);
   private static final int MAX_LATE_REPLIES = 3;
 
-  private record Outcome(Reply grant, TicketdException failure) {}
-
   final Cluster cluster;
   final String name;
   final long ttl;
@@ -36,7 +35,7 @@ final class Owner {
   private final AtomicLong polls = new AtomicLong();
   /** The owner has given up, or has released the lock. */
   private final AtomicBoolean isDone = new AtomicBoolean();
-  private long warned = System.nanoTime() - WARNING_INTERVAL;
+  private volatile long warned = System.nanoTime() - WARNING_INTERVAL;
 
   Owner(Cluster cluster, String name, Duration ttl, Duration wait) {
     this.cluster = cluster;
@@ -49,22 +48,14 @@ final class Owner {
 
   /** Returns a reply that has most of the time to live ahead of it, unless the lock is held. */
   Optional<Reply> acquire() throws TicketdException, InterruptedException {
-    boolean hasWaited = waitLeft() > 0;
-    boolean mustLeave = true;
+    final boolean waits = waitLeft() > 0;
     try {
-      Reply grant = takeInTime();
-      mustLeave = false;
-      return Optional.of(grant);
-    } catch (TicketdException e) {
-      if (!e.name().equals("lock-held")) {
-        throw e;
-      }
-      mustLeave = hasWaited;
-      return Optional.empty();
-    } finally {
-      if (mustLeave) {
-        finish(0, cluster.timeout / 3);
-      }
+      return Optional.of(takeInTime());
+    } catch (TicketdException | InterruptedException e) {
+      boolean isHeld = e instanceof TicketdException failure && failure.is("lock-held");
+      if (waits || !isHeld) finish(0, cluster.timeout / 3);
+      if (isHeld) return Optional.empty();
+      throw e;
     }
   }
 
@@ -74,9 +65,7 @@ final class Owner {
 
   /** Calls giveBack() once, and waits for it within the limit, even after an interrupt. */
   void finish(long number, long limit) {
-    if (isDone.getAndSet(true) || polls.get() == 0) {
-      return;
-    }
+    if (isDone.getAndSet(true) || polls.get() == 0) return;
     var hasEnded = new CountDownLatch(1);
     Background.run(() -> {
       try {
@@ -91,9 +80,7 @@ final class Owner {
     } catch (InterruptedException e) {
       isInterrupted = true;
     }
-    if (isInterrupted) {
-      Thread.currentThread().interrupt();
-    }
+    if (isInterrupted) Thread.currentThread().interrupt();
   }
 
   /** Counts from the request, because a wait has used an unknown part of the time to live. */
@@ -104,16 +91,11 @@ final class Owner {
         if (ttl > MAX_GRANT || grant.age() >= ttl / 3) {
           grant = cluster.ask(renewal(grant.number("number")));
         }
-        if (grant.age() < ttl / 3) {
-          return grant;
-        }
+        if (grant.age() < ttl / 3) return grant;
         lateReplies++;
       } catch (TicketdException e) {
-        if (e.name().equals("not-lock-holder")) {
-          lateReplies++;
-        } else {
-          goOnAfter(e, waitLeft() > 0);
-        }
+        if (e.is("not-lock-holder")) lateReplies++;
+        else if (waitLeft() <= 0 || !goesOnAfter(e)) throw e;
       }
     }
     throw new Cluster.Unavailable(
@@ -122,81 +104,64 @@ final class Owner {
 
   /** Polls while the caller waits, and then tries once without waiting. */
   private Reply take() throws TicketdException, InterruptedException {
-    Reply grant = null;
-    // Thousands of waiters that begin together would time out while they connect.
-    if (waitLeft() > 0 && cluster.newWaiters.tryAcquire(waitLeft(), NANOSECONDS)) {
-      grant = waitInQueue();
-    }
-    if (grant != null) {
-      return grant;
-    }
-    Outcome ended = send(takeRequest(), new LinkedBlockingQueue<>()).take();
-    if (ended.failure != null) {
-      throw ended.failure.with("");
-    }
-    return ended.grant;
-  }
-
-  /** Frees the slot of a new waiter after a moment. Returns null when the wait is over. */
-  private Reply waitInQueue() throws TicketdException, InterruptedException {
-    var outcomes = new LinkedBlockingQueue<Outcome>();
-    var isWanted = new AtomicBoolean(true);
+    var grant = new CompletableFuture<Reply>();
     try {
-      long due = System.nanoTime() + POLL_INTERVAL;
-      Outcome ended;
-      try {
-        ended = send(poll(0, isWanted), outcomes).poll(Cluster.MAX_PAUSE, NANOSECONDS);
-      } finally {
-        cluster.newWaiters.release();
+      // Thousands of waiters that begin together would time out while they connect.
+      if (waitLeft() > 0 && cluster.newWaiters.tryAcquire(waitLeft(), NANOSECONDS)) {
+        var hasBegun = grant.copy();
+        hasBegun.whenComplete((reply, failure) -> cluster.newWaiters.release());
+        Background.runAfter(Cluster.MAX_PAUSE, () -> hasBegun.complete(null));
       }
-      for (int count = 1; ended == null || ended.grant == null; ) {
-        if (ended != null) {
-          goOnAfter(ended.failure, true);
+      for (int count = 0; waitLeft() > 0; count++) {
+        send(count, true, grant);
+        try {
+          return grant.get(Math.min(POLL_INTERVAL, waitLeft()), NANOSECONDS);
+        } catch (TimeoutException e) {
+          continue;
         }
-        if (waitLeft() <= 0) {
-          return null;
-        }
-        if (System.nanoTime() - due >= 0) {
-          send(poll(count++, isWanted), outcomes);
-          due = System.nanoTime() + POLL_INTERVAL;
-        }
-        ended = outcomes.poll(Math.min(due - System.nanoTime(), waitLeft()), NANOSECONDS);
       }
-      return ended.grant;
+      send(0, false, grant);
+      return grant.get();
+    } catch (ExecutionException e) {
+      throw ((TicketdException) e.getCause()).with("");
     } finally {
-      isWanted.set(false);
-    }
-  }
-
-  /** Throws the failure, unless the owner keeps waiting. Warns of an outage. */
-  private void goOnAfter(TicketdException failure, boolean waits) throws TicketdException {
-    if (!waits || !failure.canRetry()) {
-      throw failure.with("");
-    }
-    if (!failure.name().equals("lock-held") && System.nanoTime() - warned >= WARNING_INTERVAL) {
-      Background.warn("still waiting for the lock '" + name + "': " + failure.getMessage());
-      warned = System.nanoTime();
+      grant.cancel(false);
     }
   }
 
   /**
-   * Sends a take or a poll on a thread that nobody interrupts. The request may still arrive after
+   * Sends a poll or a try on a thread that nobody interrupts. The request may still arrive after
    * its owner has left the queue, and only its reply tells us to give back what it has got.
    */
-  private BlockingQueue<Outcome> send(Request request, BlockingQueue<Outcome> outcomes) {
+  private void send(int count, boolean waits, CompletableFuture<Reply> grant) {
+    var request = request("POST").with("ttl_ms", millisOf(Math.min(ttl, MAX_GRANT)));
+    request.polls = polls;
+    request.isUrgent = waits;
+    request.isWanted = () -> !grant.isDone();
+    if (waits) {
+      request.with("wait_ms", millisOf(PLACE_TIME));
+      request.wait = PLACE_TIME / 2;
+      request.timeout = POLL_INTERVAL;
+      request.skippedNodes = count;
+    }
     Background.run(() -> {
-      Outcome ended;
       try {
-        ended = new Outcome(cluster.ask(request), null);
+        Reply reply = cluster.ask(request);
+        if (!grant.complete(reply) && isDone.get()) giveBack(reply.number("number"));
       } catch (TicketdException e) {
-        ended = new Outcome(null, e);
+        if (!grant.isDone() && !(waits && goesOnAfter(e))) grant.completeExceptionally(e);
+        else if (isDone.get() && e.is("lock-held")) giveBack(0);
       }
-      if (isDone.get() && (ended.grant != null || ended.failure.name().equals("lock-held"))) {
-        giveBack(ended.grant == null ? 0 : ended.grant.number("number"));
-      }
-      outcomes.add(ended);
     });
-    return outcomes;
+  }
+
+  /** Returns true if a waiter goes on, and warns of an outage. */
+  private boolean goesOnAfter(TicketdException e) {
+    if (e.canRetry() && !e.is("lock-held") && System.nanoTime() - warned >= WARNING_INTERVAL) {
+      warned = System.nanoTime();
+      Background.warn("still waiting for the lock '" + name + "': " + e.getMessage());
+    }
+    return e.canRetry();
   }
 
   /** Releases the lock. With the number 0 it leaves the queue, and releases a lock that it got. */
@@ -206,32 +171,14 @@ final class Owner {
     try {
       cluster.ask(request);
     } catch (TicketdException e) {
-      if (number == 0 && e.name().equals("fencing-number-missing")
+      if (number == 0 && e.is("fencing-number-missing")
           && e.details().get("lock") instanceof Map<?, ?> lock) {
         giveBack(Long.parseLong(Json.text(lock, "number")));
-      } else if (number != 0 && !e.name().equals("not-lock-holder")) {
+      } else if (number != 0 && !e.is("not-lock-holder")) {
         Background.warn(
             "the lock '" + name + "' was not released, and will expire: " + e.getMessage());
       }
     }
-  }
-
-  private Request poll(int count, AtomicBoolean isWanted) {
-    var request = takeRequest().with("wait_ms", millisOf(PLACE_TIME));
-    request.wait = PLACE_TIME / 2;
-    request.timeout = POLL_INTERVAL;
-    request.skippedNodes = count;
-    request.isUrgent = true;
-    request.isWanted = isWanted::get;
-    return request;
-  }
-
-  private Request takeRequest() {
-    var request = request("POST").with("ttl_ms", millisOf(Math.min(ttl, MAX_GRANT)));
-    request.polls = polls;
-    request.isUrgent = false;
-    request.isWanted = () -> !isDone.get();
-    return request;
   }
 
   private Request request(String method) {

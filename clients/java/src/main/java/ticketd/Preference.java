@@ -14,50 +14,41 @@ final class Preference {
 
   private final List<Node> nodes;
   private int index;
+  private int returnedTo;
   /** Doubles with each return, until one lasts. A ready node may still refuse our requests. */
   private long interval = MIN_INTERVAL;
-  private long searchAt = System.nanoTime();
-  private int returnedTo;
-  private long returnedAt = searchAt;
+  private long since = System.nanoTime();
 
   Preference(List<Node> nodes) {
     this.nodes = nodes;
   }
 
   synchronized int first() {
+    if (System.nanoTime() - since >= interval) {
+      since = System.nanoTime();
+      if (index == returnedTo) interval = MIN_INTERVAL;
+      int current = index;
+      Background.run(() -> search(current));
+    }
     return index;
   }
 
-  synchronized void moveTo(int node) {
-    index = node;
-    searchAt = System.nanoTime() + interval;
+  /** Does nothing if the preference has changed since the request began. */
+  synchronized void move(int from, int to) {
+    if (index != from || from == to) return;
+    index = to;
+    since = System.nanoTime();
   }
 
-  synchronized void noteAnswer(int node, long sent) {
-    if (sent - returnedAt < 0) { // A late reply must not undo the return.
+  private void search(int current) throws InterruptedException {
+    for (int node = 0; node < current; node++) {
+      if (!nodes.get(node).isReady()) continue;
+      synchronized (this) {
+        interval = Math.min(2 * interval, MAX_INTERVAL);
+        returnedTo = node;
+        move(current, node);
+      }
       return;
     }
-    index = node;
-    if (sent - searchAt >= 0) {
-      interval = node == returnedTo ? MIN_INTERVAL : interval;
-      moveTo(node);
-      Background.run(() -> search(node));
-    }
-  }
-
-  private void search(int end) throws InterruptedException {
-    for (int node = 0; node < end; node++) {
-      if (nodes.get(node).isReady()) {
-        returnTo(node);
-        return;
-      }
-    }
-  }
-
-  private synchronized void returnTo(int node) {
-    interval = Math.min(2 * interval, MAX_INTERVAL);
-    returnedTo = node;
-    returnedAt = System.nanoTime();
-    moveTo(node);
   }
 }

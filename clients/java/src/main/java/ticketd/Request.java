@@ -56,9 +56,7 @@ final class Request {
   Request(String method, Predicate<Reply> isExpected, String... segments) {
     this.method = method;
     this.isExpected = isExpected;
-    for (String segment : segments) {
-      target.append('/').append(encode(segment));
-    }
+    for (String segment : segments) target.append('/').append(encode(segment));
   }
 
   /** Adds a parameter, unless its value is null or empty. */
@@ -76,9 +74,7 @@ final class Request {
 
   /** Throws an IllegalArgumentException unless the condition holds. */
   static void require(boolean condition, String message) {
-    if (!condition) {
-      throw new IllegalArgumentException(message);
-    }
+    if (!condition) throw new IllegalArgumentException(message);
   }
 
   static String requireName(String name) {

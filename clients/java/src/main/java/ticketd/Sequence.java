@@ -137,12 +137,8 @@ public final class Sequence {
     }
     group.turn.lockInterruptibly();
     try {
-      if (group.first == 0 && group.failure == null) {
-        serve(group);
-      }
-      if (group.failure != null) {
-        throw group.failure.with("");
-      }
+      if (group.first == 0 && group.failure == null) serve(group);
+      if (group.failure != null) throw group.failure.with("");
       return group.first + offset;
     } finally {
       group.turn.unlock();
@@ -180,9 +176,7 @@ public final class Sequence {
         cachedCount = cacheSize;
         spareFirst = 0;
       }
-      if (cachedCount < count) {
-        return 0;
-      }
+      if (cachedCount < count) return 0;
       cachedFirst += count;
       cachedCount -= count;
       if (!isPrefetching && isLow()) {
@@ -246,7 +240,7 @@ public final class Sequence {
       highest = first + count - 1;
       return first;
     } catch (Refusal e) {
-      throw !e.name().equals("sequence-behind") ? e
+      throw !e.is("sequence-behind") ? e
           : e.with(". The sequence is '" + name + "', and your highest is " + known);
     }
   }

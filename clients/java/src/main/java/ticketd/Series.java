@@ -102,9 +102,7 @@ public final class Series {
   /** Is like {@link #takeMany(List)}, but sends {@code highest} unless that is null or empty. */
   public List<String> takeMany(List<Document> documents, String highest)
       throws TicketdException, InterruptedException {
-    if (documents.isEmpty()) {
-      return List.of();
-    }
+    if (documents.isEmpty()) return List.of();
     String sent = orNewest(highest);
     var takes = new StringJoiner(",", "{" + field("highest", sent) + "\"takes\":[", "]}");
     for (Document each : documents) {
@@ -142,9 +140,7 @@ public final class Series {
         takeMany(List.of(new Document(probe, LocalDate.now(), "a", document.period),
             new Document(probe, LocalDate.now(), "b", document.period)), highest);
       } catch (TicketdException e) {
-        if (!e.isDecision() || e.name().equals("register-behind")) {
-          throw e;
-        }
+        if (!e.isDecision() || e.is("register-behind")) throw e;
       }
     }
     return text;
@@ -155,9 +151,7 @@ public final class Series {
     try {
       return cluster.ask(request);
     } catch (Cluster.Refusal e) {
-      if (!e.name().equals("no-series") || definition.isEmpty()) {
-        throw e;
-      }
+      if (!e.is("no-series") || definition.isEmpty()) throw e;
     }
     create();
     return cluster.ask(request);

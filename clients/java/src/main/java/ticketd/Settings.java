@@ -82,9 +82,7 @@ public final class Settings {
   }
 
   long retryNanos() {
-    if (retryFor != null) {
-      return nanosOf(retryFor);
-    }
+    if (retryFor != null) return nanosOf(retryFor);
     String text = variable("TICKETD_RETRY_SECONDS", "15").strip();
     require(text.matches("\\d*\\.?\\d+"),
         "TICKETD_RETRY_SECONDS must be a number of seconds, but is '" + text + "'");
@@ -113,9 +111,7 @@ public final class Settings {
             + " get the token in plain text, although TICKETD_TLS_CA or caFile is set: write https"
             + source());
       }
-      if (urls.stream().anyMatch(Settings::isSecure)) {
-        builder.sslContext(trusting(Path.of(file)));
-      }
+      if (urls.stream().anyMatch(Settings::isSecure)) builder.sslContext(trusting(Path.of(file)));
     }
     HttpClient http = builder.build();
     return urls.stream().map(url -> new Node(url, http, secret)).toList();

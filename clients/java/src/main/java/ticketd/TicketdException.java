@@ -4,8 +4,7 @@ import java.io.IOException;
 import java.util.Map;
 
 /** A call has failed: it is a {@link Cluster.Refusal} or a {@link Cluster.Unavailable}. */
-public abstract sealed class TicketdException extends IOException
-    permits Cluster.Refusal, Cluster.Unavailable {
+public abstract class TicketdException extends IOException {
   private static final long serialVersionUID = 1;
 
   /** The HTTP status of the refusal. In an outage it is 0, unless ticketd has named a reason. */
@@ -36,13 +35,14 @@ public abstract sealed class TicketdException extends IOException
     return canRetry;
   }
 
+  boolean is(String refusal) {
+    return name().equals(refusal);
+  }
+
   /** Returns true if each node would say the same, whatever its access file, disk or proxy. */
   boolean isDecision() {
-    return switch (status) {
-      case 409, 410, 422 -> true;
-      case 400, 404, 413 -> !name().isEmpty() && !name().equals("no-route");
-      default -> false;
-    };
+    return status == 409 || status == 410 || status == 422
+        || (status == 400 || status == 404 || status == 413) && !is("") && !is("no-route");
   }
 
   /** Returns a copy with the caller's own stack trace, and with a note after the message. */
@@ -50,7 +50,6 @@ public abstract sealed class TicketdException extends IOException
     var copy = this instanceof Cluster.Refusal
         ? new Cluster.Refusal(getMessage() + note, status, details, canRetry)
         : new Cluster.Unavailable(getMessage() + note, status, details);
-    copy.initCause(getCause());
-    return copy;
+    return (TicketdException) copy.initCause(getCause());
   }
 }
