@@ -168,7 +168,7 @@ final class TicketdClient
             if (hrtime(true) > $deadline && ($isUnavailable || $endsRound)) {
                 throw $temporary ?? $refused?->after($doubt) ?? $doubt;
             }
-            usleep($isUnavailable ? 100_000 : 0);
+            usleep($endsRound ? min(1000 * 2 ** ($count / count($this->nodes)), 100_000) : 0);
         }
     }
 
