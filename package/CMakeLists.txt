@@ -41,10 +41,10 @@ install(FILES ${CMAKE_CURRENT_BINARY_DIR}/ticketd.fish
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/ticketd.conf ${dashboard}
         DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 # The manual keeps the layout of the repository, so that its links and its examples work.
-install(FILES ../README.md ../CHANGELOG.md ../CONTRIBUTING.md ../LICENSE
+install(FILES ../README.md ../CHANGELOG.md ../CONTRIBUTING.md ../LICENSE ../go.work
         DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(DIRECTORY ../docs ../examples ../clients ../contrib DESTINATION ${CMAKE_INSTALL_DOCDIR}
-        USE_SOURCE_PERMISSIONS PATTERN __pycache__ EXCLUDE)
+        USE_SOURCE_PERMISSIONS PATTERN __pycache__ EXCLUDE PATTERN target EXCLUDE)
 install(FILES sysusers.conf DESTINATION lib/sysusers.d RENAME ticketd.conf)
 install(FILES ticketd-backup.timer DESTINATION lib/systemd/system)
 install(FILES ${PROJECT_SOURCE_DIR}/contrib/prometheus/alerts.yml

@@ -26,12 +26,13 @@ COMMON = {"bin/ticketd", "share/man/man1/ticketd.1.gz", "share/man/man5/ticketd.
           "lib/systemd/system/ticketd.service", "share/doc/ticketd/examples/ticketd.conf",
           "share/doc/ticketd/examples/grafana-dashboard.json", "share/ticketd/alerts.yml",
           "lib/systemd/system/ticketd-backup.service", "lib/systemd/system/ticketd-backup.timer",
-          "share/doc/ticketd/README.md", "share/doc/ticketd/LICENSE",
+          "share/doc/ticketd/README.md", "share/doc/ticketd/LICENSE", "share/doc/ticketd/go.work",
           "share/doc/ticketd/CHANGELOG.md", "share/doc/ticketd/CONTRIBUTING.md",
           *(f"share/doc/ticketd/{path.relative_to(ROOT)}"
             for folder in ("docs", "examples", "clients", "contrib")
             for path in (ROOT / folder).rglob("*")
-            if path.is_file() and "__pycache__" not in path.parts)}
+            if path.is_file()
+            and {"__pycache__", "target"}.isdisjoint(path.relative_to(ROOT).parts))}
 
 
 class Install(unittest.TestCase):
