@@ -24,7 +24,7 @@ jobs:
 
   libraries:
     needs: chart
-    runs-on: ubuntu-24.04  # has pip and npm
+    runs-on: ubuntu-24.04  # has pip, npm, Maven and Java 17
     timeout-minutes: 10
     steps:
       - uses: actions/checkout@v4

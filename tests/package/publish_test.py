@@ -54,6 +54,8 @@ TOOLS = {"gh": GH,
          "helm": 'built "$4/ticketd-7.8.9.tgz"',
          "npm": 'built "$3/ticketd-7.8.9.tgz"',
          "python3": 'built "$6/ticketd-7.8.9-py3-none-any.whl"',
+         "mvn": 'built "$4/target/ticketd-7.8.9.jar"; built "$4/target/ticketd-7.8.9-sources.jar"',
+         "tar": 'built "$2"',
          "cmake": "built build/release/ticketd-7.8.9-linux-$machine.tar.gz",
          "cpack": "built ticketd_7.8.9_$dpkg_arch.deb; built ticketd-dbgsym_7.8.9_$dpkg_arch.ddeb",
          "buildah": '[[ $1 != push ]] || built "$(cut -d: -f2 <<<"$3")"'}
@@ -78,6 +80,8 @@ class Publishing(unittest.TestCase):
         self.artifacts, self.github = self.checkout / "artifacts", self.checkout / "github"
         self.github.mkdir()
         (self.checkout / "CMakeLists.txt").write_text("project(ticketd VERSION 7.8.9 )\n", "ascii")
+        shutil.copytree(ROOT / "clients", self.checkout / "clients")
+        shutil.copy(ROOT / "LICENSE", self.checkout)
         scripts = shutil.copytree(ROOT / "scripts", self.checkout / "scripts")
         for name, commands in TOOLS.items():
             (scripts / name).write_text(f"#!/bin/bash -e\n{commands}\n", "ascii")
@@ -113,9 +117,10 @@ class Publishing(unittest.TestCase):
         return {file.name: file.read_text("ascii").strip() for file in self.github.glob("public/*")}
 
     def test_each_file_comes_from_the_right_job_and_has_a_checksum_and_its_documented_name(self):
-        expected = {"ticketd-chart-7.8.9.tgz": "chart x86_64",
-                    "ticketd-node-7.8.9.tgz": "libraries x86_64",
-                    "ticketd-7.8.9-py3-none-any.whl": "libraries x86_64"}
+        expected = {"ticketd-chart-7.8.9.tgz": "chart x86_64"}
+        expected |= dict.fromkeys(
+            ("ticketd-node-7.8.9.tgz", "ticketd-7.8.9-py3-none-any.whl", "ticketd-go-7.8.9.tar.gz",
+             "ticketd-7.8.9.jar", "ticketd-7.8.9-sources.jar"), "libraries x86_64")
         for variant in variants(self.jobs["packages"]):
             expected |= {name.format(**variant): origin.format(**variant) for name, origin in (
                 ("ticketd_7.8.9_{debian}_{dpkg_arch}.deb", "packages {debian} {machine}"),

@@ -1,7 +1,6 @@
 #!/usr/bin/python3
 """The workflows are valid, and all parts of a release have the same version."""
 
-import importlib.util
 import os
 import re
 import shutil
@@ -17,14 +16,11 @@ sys.path.insert(0, str(ROOT / "tests/process"))
 
 # pylint: disable=import-error,wrong-import-position
 import releases
-from support.packages import absent, require
+from support.offline import offline, require_package_managers
+from support.packages import require
 from support.tiers import tier
 
 WORKFLOW = ROOT / ".github/workflows/release.yml"
-OFFLINE = {"PIP_NO_INDEX": "1",
-           "PIP_NO_BUILD_ISOLATION": "0",  # despite the 0, this makes pip use the installed flit
-           "npm_config_offline": "true", "npm_config_audit": "false",
-           "npm_config_update_notifier": "false"}
 
 
 def find(pattern, file):
@@ -74,9 +70,7 @@ class Release(unittest.TestCase):
         self.assertEqual({f"ticketd:{VERSION}"}, set(re.findall(r'image: "?([^"\s]+)', rendered)))
 
     def test_the_packaged_libraries_can_be_installed_and_have_all_their_files(self):
-        require("npm", "npm")
-        if not all(map(importlib.util.find_spec, ("flit_core", "pip"))):
-            self.skipTest(absent("flit", "python3-pip"))
+        require_package_managers()
         script = f"""
             TICKETD_DIST=$HOME/dist scripts/release libraries
             cd
@@ -84,15 +78,24 @@ class Release(unittest.TestCase):
             diff -r -x __pycache__ site/ticketd "$OLDPWD/clients/python/ticketd"
             npm install --prefix . ./dist/ticketd-node-{VERSION}.tgz
             diff -r node_modules/ticketd/clients/node "$OLDPWD/clients/node"
-            node -e 'new (require("ticketd").Client)(); require.resolve("ticketd/guard.sql")'"""
-        done = run("bash", "-ec", script, HOME=str(self.directory), **OFFLINE,
-                   PATH=f"{Path(sys.executable).parent}:{os.environ['PATH']}")
+            node -e 'new (require("ticketd").Client)(); require.resolve("ticketd/guard.sql")'
+            tar -xf dist/ticketd-go-{VERSION}.tar.gz
+            diff -r -x LICENSE ticketd-go-{VERSION} "$OLDPWD/clients/go"
+            python3 -m zipfile -e dist/ticketd-{VERSION}.jar jar
+            diff jar/META-INF/maven/ticketd/ticketd/pom.xml "$OLDPWD/clients/java/pom.xml"
+            java --module-path dist/ticketd-{VERSION}.jar -d ticketd | grep 'exports ticketd'
+            python3 -m zipfile -e dist/ticketd-{VERSION}-sources.jar sources
+            diff -r -x META-INF sources "$OLDPWD/clients/java/src/main/java"
+            for folder in node_modules/ticketd ticketd-go-{VERSION} jar/META-INF sources/META-INF
+            do diff $folder/LICENSE "$OLDPWD"; done"""
+        done = run("bash", "-ec", script, **offline(self.directory))
         self.assertEqual(0, done.returncode, done.stdout)
 
     def test_the_libraries_and_the_api_have_the_version_of_the_program(self):
         for file in ("clients/node/package.json", "clients/python/pyproject.toml",
                      "package.json", "http/openapi.json"):
             self.assertEqual(VERSION, find(r'^ *"?version(?:":| =) "(.*)"', file), file)
+        self.assertEqual(VERSION, find(r"^  <version>(.*)<", "clients/java/pom.xml"))
 
     def test_the_table_of_releases_has_this_version_and_its_formats(self):
         # Between releases, a row "later builds" above this version has the newer formats.
