@@ -8,6 +8,24 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 
+GO = """// Main prints a line.
+package main
+
+import "fmt"
+
+// Print prints a line.
+func Print() { fmt.Printf("%d\\n", 1) }
+
+func main() { Print() }
+"""
+JAVA = """import java.util.List;
+
+/** Has a {@link List}. */
+class One {
+  List<String> names;
+}
+"""
+
 
 class NewFiles(unittest.TestCase):
     def lint(self, name, text, others=()):
@@ -37,6 +55,16 @@ class NewFiles(unittest.TestCase):
         self.assert_finds("unused-import", "a.py", "import os\n")
         self.assert_finds("no-untyped-def", "a.py", "def one():\n    return 1\n")
 
+    def test_each_tool_for_go_and_java_reports_its_errors(self):
+        for word, right, wrong in (("+func main() {", "main() {", "main(){"),
+                                   ("wrong type", "%d", "%s"),
+                                   ("ST1020", "// Print prints", "// Prints")):
+            self.assert_finds(word, "a.go", GO.replace(right, wrong))
+        for word, right, wrong in (("[rawtypes]", "<String>", ""),
+                                   ("reference not found", "@link List", "@link Gone"),
+                                   ("[MemberName]", "names", "Names")):
+            self.assert_finds(word, "One.java", JAVA.replace(right, wrong))
+
     def test_a_header_is_checked_once_whether_or_not_a_source_includes_it(self):
         fault = "#pragma once\ninline int rest(int* p) { return sizeof(p) / sizeof(*p); }\n"
         between = ("b.h", '#pragma once\n#include "DIRECTORY/a.h"\n')
@@ -48,7 +76,8 @@ class NewFiles(unittest.TestCase):
 
     def test_correct_files_pass(self):
         for name, text in (("a.cpp", "int one() { return 1; }\n"),
-                           ("a.py", "def one() -> int:\n    return 1\n")):
+                           ("a.py", "def one() -> int:\n    return 1\n"),
+                           ("a.go", GO), ("One.java", JAVA)):
             done = self.lint(name, text)
             self.assertEqual(0, done.returncode, done)
 

@@ -95,7 +95,7 @@ public final class Lock implements AutoCloseable {
   }
 
   private void renew(long timeout) throws InterruptedException {
-    Future<?> expiry = Background.runAfter(trustLeft(), this::isHeld);
+    final Future<?> expiry = Background.runAfter(trustLeft(), this::isHeld);
     Request request = owner.renewal(number);
     request.timeout = timeout;
     request.isWanted = this::isHeld;

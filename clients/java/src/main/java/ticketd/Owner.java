@@ -94,8 +94,11 @@ final class Owner {
         if (grant.age() < ttl / 3) return grant;
         lateReplies++;
       } catch (TicketdException e) {
-        if (e.is("not-lock-holder")) lateReplies++;
-        else if (waitLeft() <= 0 || !goesOnAfter(e)) throw e;
+        if (e.is("not-lock-holder")) {
+          lateReplies++;
+        } else if (waitLeft() <= 0 || !goesOnAfter(e)) {
+          throw e;
+        }
       }
     }
     throw new Cluster.Unavailable(
@@ -149,8 +152,11 @@ final class Owner {
         Reply reply = cluster.ask(request);
         if (!grant.complete(reply) && isDone.get()) giveBack(reply.number("number"));
       } catch (TicketdException e) {
-        if (!grant.isDone() && !(waits && goesOnAfter(e))) grant.completeExceptionally(e);
-        else if (isDone.get() && e.is("lock-held")) giveBack(0);
+        if (!grant.isDone() && !(waits && goesOnAfter(e))) {
+          grant.completeExceptionally(e);
+        } else if (isDone.get() && e.is("lock-held")) {
+          giveBack(0);
+        }
       }
     });
   }
