@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""Processes of both libraries share a sequence and a lock while everything fails. The checkers of
-ticketd-jepsen judge the results. TICKETD_TEST_SCALE=5 makes five rounds of the faults."""
+"""Processes of all four libraries share a sequence and a lock while everything fails. The checkers
+of ticketd-jepsen judge the results. TICKETD_TEST_SCALE=5 makes five rounds of the faults."""
 
 import collections
 import contextlib
@@ -14,7 +14,7 @@ from pathlib import Path
 from random import Random
 
 from support import isolation
-from support.copied_code import build_go, build_java
+from support.compiled import go_program, java_program
 from support.cut_links import CutLinks
 from support.harness import ProcessTest, main, seeded_random, wait_until
 from support.libraries import environment, require_gevent
@@ -31,10 +31,19 @@ COMMANDS = {"threads": [*PYTHON, "threads"], "asyncio": [*PYTHON, "asyncio"],
             "gevent": [sys.executable, "-Bm", "gevent.monkey", PYTHON[-1], "gevent"],
             "late gevent": [*PYTHON, "gevent"],
             "node": ["node", HERE / "drivers/trial_worker.mjs"]}
+STEADY_KINDS = ("ordered", "cached")  # which workers take without a command
 ROUNDS = scaled(1)
 OUTAGE_SECONDS = 10
 # assert_holds() asks at most ten times per second, so a cache of this size lasts on any machine.
 RESERVE = 10 * OUTAGE_SECONDS + 1
+
+
+def command_of(style):
+    if style == "go":
+        return go_program(HERE / "drivers/trial_worker.go")
+    if style == "java":
+        return java_program("TrialWorker", HERE / "drivers/TrialWorker.java")
+    return COMMANDS[style]
 
 
 class Links(contextlib.ExitStack):
@@ -53,7 +62,7 @@ class Links(contextlib.ExitStack):
 
 
 class Worker:
-    """Runs a process of drivers/trial_worker.*, and adds its records to those of the trial."""
+    """Runs a process of a trial worker in drivers/, and adds its records to the trial's."""
 
     def __init__(self, trial, style):
         self._trial, self._style = trial, style
@@ -65,7 +74,7 @@ class Worker:
 
     def start(self):
         self.process = subprocess.Popen(  # pylint: disable=consider-using-with
-            ["setpriv", "--pdeathsig", "KILL", *self._trial.commands[self._style],
+            ["setpriv", "--pdeathsig", "KILL", *command_of(self._style),
              str(self._trial.random.randrange(1, 2**30)), str(RESERVE)],
             env=environment(TICKETD_NODES=",".join(self.links.urls),
                             PYTHONPATH=f"{ROOT / 'clients/python'}:{HERE}"),
@@ -114,10 +123,7 @@ class Worker:
 
 
 class Trial(ProcessTest):
-    commands = COMMANDS
-    styles = ("threads", "asyncio", "node", "node")  # two workers of each language
-    id_kinds = ("ordered", "cached")
-    can_fork = True
+    python_styles = ("threads", "asyncio")
 
     def setUp(self):
         require("node", "nodejs")
@@ -126,14 +132,16 @@ class Trial(ProcessTest):
         self.records = []
         self.peer_links = self.enterContext(CutLinks())
         self.cluster = self.new_cluster(3, links=self.peer_links)
-        self.workers = [Worker(self, style) for style in self.styles]
+        self.pythons = [Worker(self, style) for style in self.python_styles]
+        self.others = [Worker(self, style) for style in ("node", "go", "java")]
+        self.workers = self.pythons + self.others
 
     def work(self, without=None):
         """Waits until each worker has got ids of each kind, and has held the lock."""
         since = time.monotonic_ns()
         for worker in self.workers:
             if worker is not without:
-                for kind in (*self.id_kinds, "holds"):
+                for kind in (*STEADY_KINDS, "holds"):
                     worker.wait_for(kind, since)
 
     def take_from_reserves(self):
@@ -195,12 +203,13 @@ class Trial(ProcessTest):
 
     def faults(self):
         yield (self.kill_all_nodes,)
-        languages = self.workers[:2], self.workers[2:]
         for _ in range(ROUNDS):
             faults = [(self.kill_leader,), (self.freeze_leader,), (self.cut_off_leader,)]
-            faults += [(self.fork_holder, worker) for worker in languages[0] if self.can_fork]
-            for fault in (self.kill_holder, self.freeze_holder, self.cut_off_holder):
-                faults += [(fault, self.random.choice(each)) for each in languages]
+            faults += [(self.fork_holder, worker) for worker in self.pythons]
+            faults += [(self.kill_holder, self.random.choice(self.workers))]
+            for fault in (self.freeze_holder, self.cut_off_holder):
+                faults += [(fault, worker)
+                           for worker in (self.random.choice(self.pythons), *self.others)]
             self.random.shuffle(faults)
             yield from faults
 
@@ -214,10 +223,10 @@ class Trial(ProcessTest):
 
     def assert_one_wrong_record_is_found(self):
         ordered, holds = map(self.of_kind, ("ordered", "holds"))
-        self.assert_finds("issued twice", check_ids, self.of_kind(self.id_kinds[-1])[-1], pid=0,
+        self.assert_finds("issued twice", check_ids, self.of_kind("cached")[-1], pid=0,
                           first=ordered[0].last, last=ordered[0].last)
         now = time.monotonic_ns()
-        for call, *_ in map(self.of_kind, self.id_kinds):
+        for call, *_ in map(self.of_kind, STEADY_KINDS):
             self.assert_finds("got a lower number", check_ids, call, began=now, ended=now)
         successor = next(each for each in holds if each.pid != holds[0].pid)
         last = holds[holds.index(successor) - 1]
@@ -246,28 +255,8 @@ class Trial(ProcessTest):
 
 @tier("long")
 class WithGevent(Trial):
-    styles = ("gevent", "late gevent", "node", "node")  # patched before and after the import
+    python_styles = ("gevent", "late gevent")  # patched before and after the import
     setUpClass = staticmethod(require_gevent)
-
-
-@tier("long")
-class GoAndJava(Trial):
-    """The code of docs/go-and-java.md, which has no caches."""
-    styles = ("go", "go", "java", "java")
-    id_kinds = ("ordered",)
-    can_fork = False
-
-    @classmethod
-    def setUpClass(cls):
-        cls.commands = {"go": build_go().driver, "java": build_java().driver}
-
-    def kill_all_nodes(self):
-        with self.random.choice(self.workers).holding():
-            self.cluster.kill()
-            for worker in self.workers:
-                worker.wait_for("failed", 0)
-            for node in self.cluster.nodes.values():
-                node.rejoin()
 
 
 if __name__ == "__main__":
