@@ -4,6 +4,7 @@ package main
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"math/rand"
 	"os"
@@ -49,7 +50,7 @@ func record(kind string, began, ended, first, last int64) {
 }
 
 func recordFailure(ctx context.Context, began int64, err error) {
-	if !ticketd.CanRetry(err) && err != ctx.Err() {
+	if !ticketd.CanRetry(err) && !errors.Is(err, ctx.Err()) {
 		panic(err)
 	}
 	record("failed", began, now(), 0, 0)
