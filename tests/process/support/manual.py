@@ -37,9 +37,9 @@ CODE_TESTS = [
     Reader("docs/clients.md", "clients_manual.Manual.test_the_python_code_runs"),
     Reader("docs/clients.md", "clients_manual.Manual.test_the_typescript_code_compiles_and_runs"),
     Reader("docs/go-and-java.md",
-           "go_and_java.Go.test_the_code_of_the_page_gets_the_id_1_and_releases_its_lock"),
+           "go_and_java_manual.Manual.test_the_go_code_runs_and_releases_its_lock"),
     Reader("docs/go-and-java.md",
-           "go_and_java.Java.test_the_code_of_the_page_gets_the_id_1_and_releases_its_lock"),
+           "go_and_java_manual.Manual.test_the_java_code_runs_and_releases_its_lock"),
     Reader("docs/guard.md",
            "claims_guard.Guard.test_the_manual_enters_an_old_invoice_and_lifts_nothing_else"),
     Reader("docs/guides/recipe.md", "lost_register.Guide."
