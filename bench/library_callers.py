@@ -1,9 +1,7 @@
-"""Gets ids in each way of bench/libraries: library_callers.py ROUNDS SECONDS
-
-Prints a line for each measurement: the way, the ids, the seconds, and the processor's seconds.
-"""
+"""The callers of bench/libraries in Python. library_programs.py describes input and output."""
 
 import asyncio
+import functools
 import http.client
 import importlib
 import json
@@ -11,10 +9,12 @@ import os
 import sys
 import threading
 import time
+import traceback
 import uuid
 from collections.abc import Awaitable, Callable
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
+from urllib.parse import urlsplit
 
 # pylint: disable=import-error
 import ticketd
@@ -22,8 +22,10 @@ from ticketd.supply import Supply
 
 CALLERS = 64
 CACHE_SIZE = 10_000
-# Reading the clock would be much of the time of a quick call.
-QUICK_CALLS = 1_000
+TIMEOUT_SECONDS = 3
+CALLS_BEFORE_KILL = 50
+
+Call = Callable[[], int]
 
 
 class Pool:
@@ -39,8 +41,8 @@ class Pool:
                 "PREPARE many(int) AS SELECT nextval('ids') FROM generate_series(1, $1)")
             self._pool.putconn(connection)
 
-    def one(self) -> object:
-        return self._rows("EXECUTE one")[0][0]
+    def one(self) -> int:
+        return int(self._rows("EXECUTE one")[0][0])
 
     def many(self, count: int) -> range:
         rows = self._rows(f"EXECUTE many({count})")
@@ -56,57 +58,128 @@ class Pool:
             self._pool.putconn(connection)
 
 
-def repeat(call: Callable[[], object], end: float, at_once: int = 1) -> int:
-    count = 0
-    while not count or time.monotonic() < end:
-        for _ in range(at_once):
-            call()
-        count += at_once
-    return count
+class Raw(threading.local):  # pylint: disable=too-few-public-methods
+    """Takes ids from one node with http.client. Each thread keeps a connection."""
+
+    def __init__(self, url: str) -> None:
+        parts = urlsplit(url)
+        self._path = f"{parts.path}/seq/ordered"
+        self._connection = http.client.HTTPConnection(parts.netloc, timeout=TIMEOUT_SECONDS)
+
+    def next(self) -> int:
+        try:
+            self._connection.request("POST", self._path)
+            response = self._connection.getresponse()
+            body = response.read()
+        except (OSError, http.client.HTTPException):
+            self._connection.close()
+            raise
+        if response.status != 200:
+            raise http.client.HTTPException(body)
+        return int(body)
 
 
-def in_threads(threads: ThreadPoolExecutor, call: Callable[[], object], end: float) -> int:
-    return sum(threads.map(repeat, [call] * CALLERS, [end] * CALLERS))
+def repeat(call: Call, is_over: Callable[[], bool]) -> list[int]:
+    """Returns the numbers of the calls. The last call begins after `is_over` is true."""
+    numbers, is_last = [], False
+    try:
+        while not is_last:
+            is_last = is_over()
+            numbers.append(call())
+    except Exception:  # pylint: disable=broad-except
+        traceback.print_exc()
+        # Other threads may wait for this one.
+        os._exit(1)  # pylint: disable=protected-access
+    return numbers
 
 
-async def in_tasks(call: Callable[[], Awaitable[object]], end: float) -> int:
-    async def task() -> int:
-        count = 0
-        while not count or time.monotonic() < end:
-            await call()
-            count += 1
-        return count
-    return sum(await asyncio.gather(*(task() for _ in range(CALLERS))))
+def last_of(call: Call, repeats: int) -> int:
+    last = 0
+    for _ in range(repeats):
+        if (number := call()) < last:
+            raise ValueError(f"{number} came after {last}")
+        last = number
+    return last
 
 
-def ways(threads: ThreadPoolExecutor) -> dict[str, Callable[[float], int]]:
-    def bare() -> int:
-        connection.request("POST", "/seq/bare")
-        return int(connection.getresponse().read())
+async def in_tasks(call: Callable[[], Awaitable[int]], callers: int, end: float) -> list[list[int]]:
+    async def task() -> list[int]:
+        numbers = [await call()]
+        while time.monotonic() < end:
+            numbers.append(await call())
+        return numbers
+    return await asyncio.gather(*(task() for _ in range(callers)))
 
-    connection = http.client.HTTPConnection(os.environ["TICKETD_NODES"].removeprefix("http://"),
-                                            timeout=60)
+
+def failover(threads: ThreadPoolExecutor, urls: list[str]) -> object:
+    raw, node, has_moved = [Raw(url) for url in urls], 0, threading.Event()
+    ready = threading.Barrier(2, lambda: print('"ready"', flush=True))
+
+    def raw_next() -> int:
+        nonlocal node
+        while True:
+            try:
+                number = raw[node].next()
+            except (OSError, http.client.HTTPException):
+                node = (node + 1) % len(raw)
+            else:
+                if node != 0:
+                    has_moved.set()
+                return number
+
+    def watch(call: Call) -> tuple[float, list[int]]:
+        longest = 0.0
+
+        def timed() -> int:
+            nonlocal longest
+            began = time.monotonic()
+            number = call()
+            longest = max(longest, time.monotonic() - began)
+            return number
+
+        repeat(lambda: last_of(call, CALLS_BEFORE_KILL), lambda: True)
+        ready.wait()
+        numbers = repeat(timed, has_moved.is_set)
+        return longest, numbers
+
+    return list(zip(*threads.map(watch, [ticketd.Client(urls).sequence("ordered").next, raw_next])))
+
+
+def main(threads: ThreadPoolExecutor) -> None:
+    def turn() -> int:
+        with client.lock("contended") as lock:
+            return lock.number
+
+    def random_uuid() -> int:
+        uuid.uuid4()
+        return 0
+
+    def measure(name: str, callers: int, repeats: int, seconds: float) -> object:
+        began = time.monotonic()
+        end = began + seconds
+        if name == "asyncio":
+            numbers = asyncio.run(in_tasks(ordered.next_async, callers, end))
+        else:
+            call = calls[name]
+            if repeats > 1:
+                call = functools.partial(last_of, call, repeats)
+            numbers = list(threads.map(lambda _: repeat(call, lambda: time.monotonic() >= end),
+                                       range(callers)))
+        return time.monotonic() - began, numbers
+
     client, pool = ticketd.Client(), Pool()
-    ordered, cached = client.sequence("ordered"), client.sequence("cached", cache=CACHE_SIZE)
-    merged = Supply(pool.many, 0)
-    return {"shared": lambda end: in_threads(threads, ordered.next, end),
-            "nextval": lambda end: in_threads(threads, pool.one, end),
-            "shared nextval": lambda end: in_threads(threads, lambda: merged.take(1), end),
-            "asyncio": lambda end: asyncio.run(in_tasks(ordered.next_async, end)),
-            "alone": lambda end: repeat(ordered.next, end),
-            "bare": lambda end: repeat(bare, end),
-            "cached": lambda end: repeat(cached.next, end, QUICK_CALLS),
-            "uuid": lambda end: repeat(uuid.uuid4, end, QUICK_CALLS)}
-
-
-def main(rounds: int, seconds: float) -> None:
-    with ThreadPoolExecutor(CALLERS) as threads:
-        in_threads(threads, threading.Barrier(CALLERS).wait, 0)  # starts all of them
-        for name, way in [*ways(threads).items()] * (1 + rounds):
-            began, used = time.monotonic(), time.process_time()
-            count = way(began + seconds)
-            print(json.dumps([name, count, time.monotonic() - began, time.process_time() - used]))
+    ordered, merged = client.sequence("ordered"), Supply(pool.many, 0)
+    calls: dict[str, Call] = {
+        "ordered": ordered.next, "raw": Raw(os.environ["TICKETD_NODES"]).next,
+        "cached": client.sequence("cached", cache=CACHE_SIZE).next, "uuid": random_uuid,
+        "lock": turn, "nextval": pool.one, "shared_nextval": lambda: merged.take(1)}
+    print(json.dumps([f"Python 3.{sys.version_info.minor}", [*calls, "asyncio"]]), flush=True)
+    for command, *words in map(str.split, sys.stdin):
+        answer = (failover(threads, words[0].split(",")) if command == "failover" else
+                  measure(command, int(words[0]), int(words[1]), float(words[2])))
+        print(json.dumps(answer), flush=True)
 
 
 if __name__ == "__main__":
-    main(int(sys.argv[1]), float(sys.argv[2]))
+    with ThreadPoolExecutor(CALLERS) as executor:
+        main(executor)
