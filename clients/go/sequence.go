@@ -48,8 +48,9 @@ type span struct{ first, count uint64 }
 // So without a cache, its ids are larger than all that any process got before the call.
 type group struct {
 	span
-	err  error
-	done chan struct{}
+	err     error
+	done    chan struct{}
+	waiting sync.WaitGroup
 }
 
 // Sequence returns a sequence, without a request. Pass the largest id that you have stored, or 0.
@@ -101,11 +102,17 @@ func (s *Sequence) take(ctx context.Context, count uint64) (uint64, error) {
 	select {
 	case s.sending <- struct{}{}:
 		defer func() { <-s.sending }()
+		g.waiting.Done()
 		if err := s.serve(ctx, g); err != nil {
 			return 0, err
 		}
+		// Let the others wake up first. Those that call again then share the next request, instead
+		// of missing it by microseconds.
+		g.waiting.Wait()
 	case <-g.done:
+		g.waiting.Done()
 	case <-ctx.Done():
+		g.waiting.Done()
 		return 0, ctx.Err()
 	}
 	return g.first + offset, g.err
@@ -118,14 +125,12 @@ func (s *Sequence) join(count uint64) (g *group, offset uint64) {
 		s.unsent = &group{done: make(chan struct{})}
 	}
 	s.unsent.count += count
+	s.unsent.waiting.Add(1)
 	return s.unsent, s.unsent.count - count
 }
 
 // serve finishes the group, unless ctx ends first. Then the group's next caller sends it again.
 func (s *Sequence) serve(ctx context.Context, g *group) error {
-	if g.first != 0 || g.err != nil {
-		return nil
-	}
 	s.mutex.Lock()
 	if s.unsent == g {
 		s.unsent = nil
