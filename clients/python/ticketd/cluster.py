@@ -95,10 +95,11 @@ class Node:
                 with_sockets(self._idle[this_runtime()].pop().close)
 
     def _ask(self, request: Request, timeout: float) -> Reply:
+        idle = self._idle[this_runtime()]
         # There may be no idle connection, or the node may have closed it.
         with contextlib.suppress(IndexError, ConnectionError, ssl.SSLError):
-            return self._exchange(self._idle[this_runtime()].pop(), request, timeout)
-        return self._exchange(self._new_connection(timeout), request, timeout)
+            return self._exchange(idle.pop(), idle, request, timeout)
+        return self._exchange(self._new_connection(timeout), idle, request, timeout)
 
     def _is_ready(self) -> bool:
         try:
@@ -114,9 +115,9 @@ class Node:
         return (HTTPSConnection(self.url.netloc, timeout=timeout, context=self._tls)
                 if self._tls else HTTPConnection(self.url.netloc, timeout=timeout))
 
-    def _exchange(self, connection: HTTPConnection, request: Request, timeout: float) -> Reply:
-        sent, idle, forks = time.monotonic(), self._idle[this_runtime()], fork_count()
-        was_idle = bool(connection.sock)
+    def _exchange(self, connection: HTTPConnection, idle: list[HTTPConnection], request: Request,
+                  timeout: float) -> Reply:
+        sent, forks, was_idle = time.monotonic(), fork_count(), bool(connection.sock)
         try:
             response = self._send(connection, request, timeout)
             text = response.body.decode(errors="replace")

@@ -2,13 +2,11 @@
 
 import asyncio
 import collections
-import contextlib
 import functools
 import itertools
 import logging
 import math
 import os
-import queue
 import socket
 import threading
 import time
@@ -20,7 +18,7 @@ from urllib.parse import urlencode
 from ticketd import errors
 from ticketd.cluster import PAUSE_SECONDS, Cluster, Reply, Request, segment_of
 from ticketd.forks import Process, this_process
-from ticketd.threads import blocks_other_greenlets, in_thread, pause, start
+from ticketd.threads import Inbox, blocks_other_greenlets, in_thread, pause, start
 
 MAX_TTL_SECONDS = 30 * 24 * 3600
 # The holder is told of a loss after this share of the time to live, and has the rest to stop.
@@ -194,7 +192,7 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
         self._text = text
         self._ids: dict[Process, str] = collections.defaultdict(
             lambda: f"{socket.gethostname()}:{os.getpid()}:{uuid.uuid4().hex}")
-        self._outcomes: queue.SimpleQueue[_Outcome | None] = queue.SimpleQueue()
+        self._outcomes: Inbox[_Outcome | None] = Inbox()
         self._polls_sent = 0
         self._must_leave = False
         self._warn_at = -math.inf
@@ -255,10 +253,16 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
 
     def leave(self) -> None:
         """Goes on in the background if the nodes are silent."""
+        def run() -> None:
+            self.give_back(None)
+            left.put(None)
+
         if not self._must_leave:
             return
+        left: Inbox[None] = Inbox()
         try:
-            start(self.give_back, None).join(self._cluster.timeout * LEAVING_SHARE)
+            start(run)
+            left.get(self._cluster.timeout * LEAVING_SHARE)
         except RuntimeError:  # Python is exiting, or out of threads
             self.give_back(None)
 
@@ -288,7 +292,7 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
         return reply if is_fresh() and reply.json["owner"] == self._id else None
 
     def _take_now(self) -> Reply:
-        self._outcomes = queue.SimpleQueue()
+        self._outcomes = Inbox()
         self._begin(functools.partial(self._cluster.ask, self._take_request(),
                                       retry_seconds=FAILOVER_SECONDS))
         while not (outcome := self._outcomes.get()):
@@ -301,7 +305,7 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
 
     def _wait_in_queue(self, deadline: float) -> Reply | None:
         """Returns None at the deadline."""
-        self._outcomes = queue.SimpleQueue()  # older polls may report a grant that is gone
+        self._outcomes = Inbox()  # older polls may report a grant that is gone
         failures: dict[int, errors.Error] = {}  # by node, since the last sign of a working queue
         nodes, due = self._cluster.rotation(), -math.inf
         while (now := time.monotonic()) < deadline:
@@ -309,7 +313,7 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
             if now >= due:
                 outcome, due = self._poll(next(nodes), deadline)
             else:
-                outcome = self._next_outcome(min(due, deadline))
+                outcome = self._outcomes.get(min(due, deadline) - now)
             if not outcome:
                 continue
             if isinstance(outcome.result, Reply):
@@ -346,12 +350,7 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
             self._begin(functools.partial(
                 self._cluster.ask_node, node, request._replace(wait=PLACE_SECONDS / 2),
                 POLL_TIMEOUT_SECONDS), node)
-            return self._next_outcome(min(sent + FIRST_POLL_SECONDS, deadline)), sent + POLL_SECONDS
-
-    def _next_outcome(self, deadline: float) -> _Outcome | None:
-        with contextlib.suppress(queue.Empty):
-            return self._outcomes.get(timeout=max(deadline - time.monotonic(), 0))
-        return None
+            return self._outcomes.get(min(FIRST_POLL_SECONDS, deadline - sent)), sent + POLL_SECONDS
 
     def _begin(self, ask: Callable[[], Reply], node: int = 0) -> None:
         def run() -> None:

@@ -3,7 +3,7 @@
 import collections
 import threading
 
-from ticketd.threads import Runtime, this_runtime
+from ticketd.threads import Inbox, Runtime, this_runtime
 
 SLOTS = 64
 
@@ -12,8 +12,8 @@ class _Queue:  # pylint: disable=too-few-public-methods
     def __init__(self) -> None:
         self.guard = threading.Lock()
         self.holders: set[Slot] = set()
-        # A waiter blocks on its mutex. There are none unless all slots are taken.
-        self.waiters: collections.OrderedDict[Slot, threading.Lock] = collections.OrderedDict()
+        # Empty unless all slots are taken.
+        self.waiters: collections.OrderedDict[Slot, Inbox[bool]] = collections.OrderedDict()
 
 
 class Slot:
@@ -29,15 +29,13 @@ class Slot:
             if len(queue.holders) < SLOTS:
                 queue.holders.add(self)
                 return True
-            mutex = threading.Lock()
-            mutex.acquire()  # pylint: disable=consider-using-with
-            queue.waiters[self] = mutex
+            queue.waiters[self] = Inbox()
             return False
 
     def wait(self, seconds: float = threading.TIMEOUT_MAX) -> bool:
         """Call this after take() has returned false. Returns false if the time is over first."""
-        mutex = self._queue.waiters.get(self)
-        return not mutex or mutex.acquire(timeout=min(max(seconds, 0), threading.TIMEOUT_MAX))
+        inbox = self._queue.waiters.get(self)
+        return not inbox or bool(inbox.get(seconds))
 
     def __enter__(self) -> "Slot":
         return self
@@ -48,9 +46,9 @@ class Slot:
             queue.waiters.pop(self, None)
             queue.holders.discard(self)
             if queue.waiters and len(queue.holders) < SLOTS:
-                first, mutex = queue.waiters.popitem(last=False)
+                first, inbox = queue.waiters.popitem(last=False)
                 queue.holders.add(first)
-                mutex.release()
+                inbox.put(True)
 
 
 class Slots:  # pylint: disable=too-few-public-methods
