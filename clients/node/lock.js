@@ -269,10 +269,10 @@ async function acquire(cluster, name, options) {
   const owner = new Owner(cluster, required("name", name), ttlMs, strings({ text }).text);
   signal?.throwIfAborted();
   const requests = new AbortController();
-  const abort = () => requests.abort(signal?.reason);
-  const forget = onAbort(signal, abort);
+  const forget = onAbort(signal, () => requests.abort(signal.reason));
   try {
-    const reply = await owner.take(performance.now() + waitMs, requests.signal).finally(abort);
+    const reply = await owner.take(performance.now() + waitMs, requests.signal)
+      .finally(() => requests.abort("the wait is over"));
     // Otherwise a caller that yields with setImmediate() would work twice before any timer runs.
     return await endOfTurn(new Lock(owner, reply));
   } catch (error) {

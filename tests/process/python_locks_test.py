@@ -1,8 +1,10 @@
 #!/usr/bin/python3
-"""What only the locks of the Python library do. library_locks_test.py tests both libraries."""
+"""What only the Python library does with locks, and with the slots that limit its requests."""
 
 import asyncio
+import contextlib
 import json
+import socket
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -15,6 +17,7 @@ from support.scripted_server import SILENCE, ScriptedServer, response
 
 ticketd = python_library()
 errors = ticketd.errors
+SLOTS = 64
 
 
 class Locks(ProcessTest):
@@ -74,36 +77,62 @@ class Locks(ProcessTest):
             self.assertRaisesRegex(errors.Error, "released before", acquired.result)
         wait_until(lambda: not self.client.holder("a"), "a free lock", 5)
 
-    def test_a_poll_that_was_overtaken_by_the_release_leaves_no_place_in_the_queue(self):
+    def interrupt_a_take(self, wait):
+        """Lets the take arrive after its caller has given up, and waits for the next release."""
         def overtaken(index, request, timeout):
-            if request.wait:
-                lock.release()
-                gave_up.wait()
-                polls.append(threading.current_thread())
-            return ask_node(index, request, 60 if request.wait else timeout)
-        self.enterContext(self.client.lock("a", ttl=600))
-        lock, ask_node, polls = self.client.lock("a"), self.client.cluster.ask_node, []
-        gave_up = threading.Event()
-        self.addCleanup(gave_up.set)
-        self.client.cluster.ask_node = overtaken
-        with mock.patch("ticketd.locks.PLACE_SECONDS", 2):
-            self.assertRaises(errors.Error, lock.acquire)
-            gave_up.set()
-            wait_until(lambda: polls, "the poll")
-        polls[0].join()
-        self.assertEqual(0, self.waiting())
-
-    def test_an_interrupted_take_gives_the_lock_back(self):
-        ask = self.client.cluster.ask
-
-        def interrupted(request, **limits):
-            reply = ask(request, **limits)
             if request.method == "POST":
-                raise KeyboardInterrupt
+                gave_up.wait()
+            reply = ask_node(index, request, 60 if request.wait else timeout)
+            if request.method == "DELETE" and gave_up.is_set():
+                undone.set()
             return reply
-        self.client.cluster.ask = interrupted
-        self.assertRaises(KeyboardInterrupt, self.client.lock("a").acquire)
-        self.assertIsNone(self.client.holder("a"))
+
+        def interrupted(inbox, *seconds):
+            if threading.current_thread() is threading.main_thread() and interrupts:
+                raise interrupts.pop()
+            return get(inbox, *seconds)
+        ask_node, get = self.client.cluster.ask_node, ticketd.threads.Inbox.get
+        gave_up, undone, interrupts = threading.Event(), threading.Event(), [KeyboardInterrupt]
+        self.addCleanup(gave_up.set)
+        with (mock.patch.object(self.client.cluster, "ask_node", overtaken),
+              mock.patch.object(ticketd.threads.Inbox, "get", interrupted)):
+            self.assertRaises(KeyboardInterrupt, self.client.lock("a", wait=wait).acquire)
+            gave_up.set()
+            self.assertTrue(undone.wait(60))
+
+    def test_an_interrupted_take_that_arrives_late_gives_the_lock_back(self):
+        for wait in (None, 0):
+            self.interrupt_a_take(wait)
+            self.assertIsNone(self.client.holder("a"))
+
+    def test_an_interrupted_poll_that_arrives_late_leaves_no_place_in_the_queue(self):
+        with self.client.lock("a", ttl=600), mock.patch("ticketd.locks.PLACE_SECONDS", 2):
+            self.interrupt_a_take(None)
+            self.assertEqual(0, self.waiting())
+
+    def test_a_bug_in_the_thread_of_a_take_reaches_the_caller(self):
+        def broken(index, request, timeout):
+            if request.method == "POST":
+                raise ZeroDivisionError
+            return ask_node(index, request, timeout)
+        ask_node, self.client.cluster.ask_node = self.client.cluster.ask_node, broken
+        for wait in (None, 0):
+            self.assertRaises(ZeroDivisionError, self.client.lock("a", wait=wait).acquire)
+
+    def test_a_failed_name_lookup_closes_no_other_connection(self):
+        def fail(*_):
+            first.release()
+            reply.result()  # its connection is idle now
+            raise socket.gaierror
+        client = self.enterContext(ticketd.Client(self.node.url, timeout=60, retry_seconds=0))
+        ids = client.sequence("ids")
+        with ThreadPoolExecutor() as pool, self.client.lock("a") as first:
+            reply = pool.submit(client.lock("a").acquire)
+            wait_until(self.waiting, "the waiter")
+            with mock.patch("socket.getaddrinfo", fail):
+                self.assertRaises(errors.Unavailable, ids.next)
+                self.assertGreater(ids.next(), 0)
+                reply.result().release()
 
     def test_more_tasks_than_threads_of_the_loop_take_turns_and_a_canceled_one_leaves(self):
         async def turn():
@@ -148,6 +177,64 @@ class Locks(ProcessTest):
             self.assertRaises((TypeError, ValueError), self.client.lock, **{"name": "a", **wrong})
         self.assertRaises(errors.InvalidRequest, self.client.lock("a", text="x" * 256).acquire)
         self.assertRaises(errors.InvalidRequest, next, self.client.watch(name="x" * 256))
+
+
+class Slots(ProcessTest):
+    """Lookups of names that begin with "slow" stay under way until `proceed` is released."""
+
+    def setUp(self):
+        def ask_node(index, request, timeout):
+            if request.target.startswith("/lock/slow"):
+                self.begun.append(request.target)
+                self.proceed.acquire()  # pylint: disable=consider-using-with
+            return original(index, request, timeout)
+        self.client = self.enterContext(ticketd.Client(self.new_cluster(1)[1].url, timeout=60))
+        original, self.client.cluster.ask_node = self.client.cluster.ask_node, ask_node
+        self.begun, self.proceed = [], threading.Semaphore(0)
+        self.pool = self.enterContext(ThreadPoolExecutor(2 * SLOTS))
+        self.addCleanup(self.proceed.release, 2 * SLOTS)
+        for _ in range(SLOTS):
+            self.pool.submit(self.client.holder, "slow")
+        wait_until(lambda: len(self.begun) == SLOTS, "all slots")
+
+    @contextlib.contextmanager
+    def on_wait(self, function):
+        """Calls the function when a caller has joined the queue."""
+        def wait(slot):
+            function()
+            return original(slot)
+        original = ticketd.slots.Slot.wait
+        with mock.patch.object(ticketd.slots.Slot, "wait", wait):
+            yield
+
+    def test_the_child_of_a_fork_has_all_its_slots(self):
+        self.assertEqual(1, in_fork(self.client.sequence("ids").next))
+
+    def test_callers_get_a_slot_in_order_and_an_interrupted_one_gets_none(self):
+        with self.on_wait(mock.Mock(side_effect=KeyboardInterrupt)):
+            self.assertRaises(KeyboardInterrupt, self.client.holder, "slow-interrupted")
+        joined = threading.Semaphore(0)
+        with self.on_wait(joined.release):
+            for index in range(3):
+                self.pool.submit(self.client.holder, f"slow{index}")
+                self.assertTrue(joined.acquire(timeout=60))  # pylint: disable=consider-using-with
+        for index in range(3):
+            self.proceed.release()
+            wait_until(lambda known=SLOTS + index: len(self.begun) > known, "the next caller")
+            self.assertEqual([f"/lock/slow{index}?"], self.begun[SLOTS + index:])
+
+    def test_a_task_waits_for_a_slot_without_blocking_its_loop_or_a_lock(self):
+        async def run():
+            task = asyncio.create_task(self.client.sequence("ids").next_async())
+            await asyncio.to_thread(joined.wait)
+            async with self.client.lock("a", ttl=600):
+                pass
+            self.assertFalse(task.done())
+            self.proceed.release()
+            return await task
+        joined = threading.Event()
+        with self.on_wait(joined.set):
+            self.assertEqual(1, asyncio.run(run()))
 
 
 if __name__ == "__main__":

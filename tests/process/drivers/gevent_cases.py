@@ -1,12 +1,16 @@
 """Runs one case of python_gevent_test.py. The second argument says when gevent patches Python.
 
-    gevent_cases.py CASE before-import|after-import|after-use
+    gevent_cases.py CASE before-import|after-import|after-use [UNPATCHED...]
+
+UNPATCHED names the parts that gevent leaves alone, such as `thread`.
 """
 
+import asyncio
 import importlib
 import os
 import signal
 import sys
+import threading
 
 import gevent
 from gevent import monkey
@@ -14,7 +18,7 @@ from gevent import monkey
 
 def patch_if(moment):
     if sys.argv[2] == moment:
-        monkey.patch_all()
+        monkey.patch_all(**dict.fromkeys(sys.argv[3:], False))
 
 
 signal.alarm(60)
@@ -23,7 +27,6 @@ client = importlib.import_module("ticketd").Client(retry_seconds=60)
 ordered, cached = client.sequence("ids"), client.sequence("ids", cache=20)
 patch_if("after-import")
 ordered.next()
-client.close()
 patch_if("after-use")
 
 
@@ -79,6 +82,48 @@ def fork_during_a_wait():
     waiter = gevent.spawn(turn)
     wait_for_queue(1)
     fork([waiter], resign)
+
+
+def crowd():
+    def counted(*arguments):
+        under_way.add(gevent.getcurrent())
+        sizes.append(len(under_way))
+        try:
+            gevent.sleep(0.01)
+            return ask_node(*arguments)
+        finally:
+            under_way.remove(gevent.getcurrent())
+    under_way, sizes, ask_node = set(), [], client.cluster.ask_node
+    client.cluster.ask_node = counted
+    print_results([gevent.spawn(client.sequence("ids").next) for _ in range(200)])
+    assert max(sizes) == 64, max(sizes)
+
+
+def work_in_the_background():
+    """Each of the library's threads uses a connection that another thread has opened."""
+    async def in_tasks():
+        async with client.lock("a") as lock:
+            return [lock.number, await ordered.next_async()]
+
+    failures = []
+    threading.excepthook = failures.append
+    with client.lock("a", ttl=3) as held:
+        assert not held.lost.wait(3.5)
+    print(held.number, *asyncio.run(in_tasks()), *(cached.next() for _ in range(50)), flush=True)
+    print_results([gevent.spawn(call) for call in 4 * (ordered.next, cached.next)])
+    fork([])
+    print(turn(), flush=True)
+    client.close()
+    assert not failures, failures
+
+
+def lock_in_a_greenlet():
+    def refusal():
+        try:
+            return turn()
+        except RuntimeError as error:
+            return error
+    print_results([gevent.spawn(refusal)])
 
 
 globals()[sys.argv[1]]()

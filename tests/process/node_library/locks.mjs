@@ -1,9 +1,13 @@
-// What only the locks of Node.js do.
+// What only the Node.js library does with locks, and with the slots that limit its requests.
 // libraries_test.py runs this with an empty node in TICKETD_NODES.
 import assert from "node:assert/strict";
-import { getEventListeners } from "node:events";
+import { execFile } from "node:child_process";
+import dns from "node:dns";
+import { getEventListeners, once } from "node:events";
+import net from "node:net";
 import { test } from "node:test";
 import { setImmediate as endOfTurn } from "node:timers/promises";
+import { promisify } from "node:util";
 import { Client, errors } from "../../../clients/node/index.js";
 import { proxy, serve, until } from "./servers.mjs";
 
@@ -64,6 +68,103 @@ test("an abort does not wait until each silent node was asked", async (t) => {
   await assert.rejects(silent.lock("a", { signal: wait.signal }), { name: "AbortError" });
   assert.ok(requests < 4);
   await until(() => requests === 4);
+});
+
+test("a take that arrives after its abort is undone", async (t) => {
+  for (const waitSeconds of [0, 60]) {
+    const [wait, sent] = [new AbortController(), []];
+    let grant;
+    const nodes = await serve(t, ({ method, url }, response) => {
+      const query = Object.fromEntries(new URLSearchParams(url.split("?")[1]));
+      sent.push([method, query.number]);
+      if (method === "DELETE") return response.end('{"held":false}');
+      grant = () => response.end(JSON.stringify({ owner: query.owner, number: "7" }));
+      wait.abort();
+    });
+    const asked = new Client({ nodes, timeoutSeconds: 60 })
+      .lock("a", { waitSeconds, signal: wait.signal });
+    await assert.rejects(asked, { name: "AbortError" });
+    grant();
+    await until(() => sent.length === 3);
+    assert.deepEqual(sent, [["POST", undefined], ["DELETE", undefined], ["DELETE", "7"]]);
+  }
+});
+
+test("an open poll does not keep the process alive", async (t) => {
+  // Prints a line if a poll ends without a response, as it does after its timeout.
+  const program = `
+    const { prototype } = require("node:http").ClientRequest, { destroy } = prototype;
+    prototype.destroy = function () {
+      if (this.method === "POST") console.log("cut off");
+      return destroy.call(this);
+    };
+    const [library, nodes, ms] = process.argv.slice(1);
+    new (require(library).Client)({ nodes }).lock("exit", { signal: AbortSignal.timeout(+ms) })
+      .then((lock) => lock.release().then(() => "released"), (error) => error.name)
+      .then(console.log);`;
+  const library = new URL("../../../clients/node", import.meta.url).pathname;
+  const run = async (nodes, ms) => (await promisify(execFile)(
+    process.execPath, ["-e", program, library, nodes, ms], { timeout: 60_000 })).stdout;
+  const silent = net.createServer((socket) => socket.resume()).listen(0, "127.0.0.1");
+  t.after(() => silent.close());
+  await once(silent, "listening");
+  const forgetful = await serve(t, ({ method }, response) => {
+    if (method === "DELETE") response.end('{"held":false}');
+  });
+  const outputs = await Promise.all([run(forgetful, 2000), ...["http", "https"].map((scheme) =>
+    run(`${scheme}://127.0.0.1:${silent.address().port},${process.env.TICKETD_NODES}`, 60_000))]);
+  assert.deepEqual(outputs, ["TimeoutError\n", "released\n", "released\n"]);
+});
+
+test("aborted calls leave the queue at once, with one listener, and lose no slot", async (t) => {
+  const [open, names, queued] = [[], [], new AbortController()];
+  const nodes = await serve(t, ({ url }, response) => {
+    names.push(url.slice("/lock/".length, -1));
+    open.push(() => response.writeHead(404).end('{"name":"lock-free"}'));
+  });
+  const crowded = new Client({ nodes, timeoutSeconds: 60 });
+  const ask = (count, name, options) =>
+    Array.from({ length: count }, () => crowded.holder(name, options));
+  const first = ask(64, "first");
+  const aborted = ask(8000, "aborted", { signal: queued.signal });
+  const last = ask(64, "last");
+  await until(() => open.length === 64);
+  assert.equal(getEventListeners(queued.signal, "abort").length, 1);
+  queued.abort();
+  for (const { reason } of await Promise.allSettled(aborted)) {
+    assert.equal(reason, queued.signal.reason);
+  }
+  for (const calls of [first, last]) {
+    await until(() => open.length === 64);
+    for (const answer of open.splice(0)) answer();
+    await Promise.all(calls);
+  }
+  assert.deepEqual(names, [...Array(64).fill("first"), ...Array(64).fill("last")]);
+});
+
+test("a connection that cannot be opened closes no other", async (t) => {
+  const [sockets, open] = [new Set(), []];
+  const nodes = await serve(t, ({ socket }, response) => {
+    sockets.add(socket);
+    open.push(() => response.writeHead(404).end('{"name":"lock-free"}'));
+  });
+  const named = new Client({ nodes: nodes.replace("127.0.0.1", "node.test"), retrySeconds: 0 });
+  const lookups = [];
+  t.mock.method(dns, "lookup", (_, { all }, done) => lookups.push((error) =>
+    (all ? done(error, [{ address: "127.0.0.1", family: 4 }]) : done(error, "127.0.0.1", 4))));
+  const answer = async (call) => {
+    await until(() => open.length);
+    open.pop()();
+    await call;
+  };
+  const [served, failed] = [named.holder("a"), named.holder("a")];
+  await until(() => lookups.length === 2);
+  lookups[0](null);
+  await answer(served);
+  lookups[1](new Error("no such name"));
+  await assert.rejects(failed, /no such name/);
+  await answer(named.holder("a"));
+  assert.deepEqual([sockets.size, lookups.length], [1, 2]);
 });
 
 const block = (ms) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
