@@ -224,7 +224,8 @@ class Owner {
 
   #poll(node, signal) {
     const request = this.#takeRequest(signal, { wait_ms: PLACE_MS, poll: ++this.#pollsSent });
-    const asked = this.#cluster.askNode(node, { ...request, waitMs: PLACE_MS / 2 }, POLL_TIMEOUT_MS);
+    request.waitMs = PLACE_MS / 2;
+    const asked = this.#cluster.askNode(node, request, POLL_TIMEOUT_MS);
     const poll = this.#outcomeOf(asked).then((outcome) => ({ ...outcome, poll, node }));
     if (this.#pollsSent === 1) {
       firstOf([poll], FIRST_POLL_MS).then(() => this.#cluster.firstPolls.release());

@@ -53,7 +53,7 @@ class Slots {
     return true;
   }
 
-  /** Call this after take() has returned false. Resolves to true with a slot, or else after `ms`. */
+  /** Call this after take() has returned false. Resolves to true if a slot comes in time. */
   async wait(signal, ms = Infinity) {
     let waiter, hasSlot;
     const served = new Promise((resolve) => { waiter = resolve; });

@@ -223,6 +223,20 @@ class Slots(ProcessTest):
             wait_until(lambda known=SLOTS + index: len(self.begun) > known, "the next caller")
             self.assertEqual([f"/lock/slow{index}?"], self.begun[SLOTS + index:])
 
+    def test_a_try_that_was_given_up_in_the_queue_is_never_sent(self):
+        lock = self.client.lock("slow-try", wait=0)
+        joined = threading.Event()
+        with self.on_wait(joined.set):
+            tried = self.pool.submit(lock.acquire)
+            self.assertTrue(joined.wait(60))
+        with mock.patch("ticketd.locks._Owner.leave"):
+            lock.release()
+        self.assertRaisesRegex(errors.Error, "released before", tried.result)
+        self.pool.submit(self.client.holder, "slow-next")
+        self.proceed.release()
+        wait_until(lambda: len(self.begun) > SLOTS, "the next caller")
+        self.assertEqual(["/lock/slow-next?"], self.begun[SLOTS:])
+
     def test_a_task_waits_for_a_slot_without_blocking_its_loop_or_a_lock(self):
         async def run():
             task = asyncio.create_task(self.client.sequence("ids").next_async())

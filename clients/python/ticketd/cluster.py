@@ -49,6 +49,8 @@ class Request(NamedTuple):
     may_be_redirected: bool = False
     # False if other calls must not delay the request, or if it would delay them for long.
     needs_slot: bool = True
+    # Runs before each attempt, and raises if nobody waits for the reply.
+    check_wanted: Callable[[], None] = lambda: None
 
 
 class Reply(NamedTuple):
@@ -261,6 +263,7 @@ class Cluster:  # pylint: disable=too-many-instance-attributes
                 if request.needs_slot and not slot.take():
                     slot.wait()
                     self._raise_after_outage(called)
+                request.check_wanted()
                 if not failures:
                     began, index = time.monotonic(), self._preferred.index
                 try:

@@ -293,8 +293,8 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
 
     def _take_now(self) -> Reply:
         self._outcomes = Inbox()
-        self._begin(functools.partial(self._cluster.ask, self._take_request(),
-                                      retry_seconds=FAILOVER_SECONDS))
+        request = self._take_request()._replace(check_wanted=self.raise_if_done)
+        self._begin(functools.partial(self._cluster.ask, request, retry_seconds=FAILOVER_SECONDS))
         while not (outcome := self._outcomes.get()):
             self.raise_if_done()
         if isinstance(outcome.result, Reply):
