@@ -324,7 +324,8 @@ class Cluster {
 }
 
 /** Blames the node only for its own delays, and not for those of a busy event loop: each step of
- * connecting gets the whole time, and input is read before `expire` is called. Returns the timer. */
+ * connecting gets the whole time, and input is read before `expire` is called. Returns the
+ * timer. */
 function limitTime(request, timeoutMs, expire) {
   let lastLook;
   const timer = setTimeout(() => { lastLook = setImmediate(expire); }, timeoutMs);

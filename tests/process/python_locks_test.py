@@ -81,6 +81,7 @@ class Locks(ProcessTest):
         """Lets the take arrive after its caller has given up, and waits for the next release."""
         def overtaken(index, request, timeout):
             if request.method == "POST":
+                begun.set()
                 gave_up.wait()
             reply = ask_node(index, request, 60 if request.wait else timeout)
             if request.method == "DELETE" and gave_up.is_set():
@@ -89,10 +90,12 @@ class Locks(ProcessTest):
 
         def interrupted(inbox, *seconds):
             if threading.current_thread() is threading.main_thread() and interrupts:
+                self.assertTrue(begun.wait(60))
                 raise interrupts.pop()
             return get(inbox, *seconds)
         ask_node, get = self.client.cluster.ask_node, ticketd.threads.Inbox.get
-        gave_up, undone, interrupts = threading.Event(), threading.Event(), [KeyboardInterrupt]
+        begun, gave_up, undone = (threading.Event() for _ in range(3))
+        interrupts = [KeyboardInterrupt]
         self.addCleanup(gave_up.set)
         with (mock.patch.object(self.client.cluster, "ask_node", overtaken),
               mock.patch.object(ticketd.threads.Inbox, "get", interrupted)):
