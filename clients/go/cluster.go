@@ -46,8 +46,10 @@ func New(config Config) (*Cluster, error) {
 		if err != nil {
 			return nil, err
 		}
+		each.index = len(c.nodes)
 		c.nodes = append(c.nodes, each)
 	}
+	c.config.Token = "" // or printing the cluster would show it
 	c.preference = preference{nodes: c.nodes, interval: minReturnInterval}
 	return c, nil
 }
@@ -79,15 +81,12 @@ func (c *Cluster) ask(ctx context.Context, r *request) (*reply, error) {
 	if err := c.admitFirst(ctx, r); err != nil {
 		return nil, err
 	}
-	size, preferred, began := len(c.nodes), c.preference.first(), time.Now()
-	failed, pause := failures{nodes: size}, minPause
-	for index := (preferred + r.skippedNodes) % size; ; preferred = index {
-		answer, err := c.askNode(ctx, c.nodes[index], r)
-		if err == nil {
-			c.preference.move(preferred, index)
-		} else if index = (index + 1) % size; !isDecision(err) {
-			// Also if ctx has ended, or callers with short deadlines would never leave a silent node.
-			c.preference.move(preferred, index)
+	size, began := len(c.nodes), time.Now()
+	n, failed, pause := or(r.first, c.nodes[c.preference.first()]), failures{nodes: size}, minPause
+	for ; ; n = c.nodes[(n.index+1)%size] {
+		answer, err := c.askNode(ctx, n, r)
+		if err != nil && !isDecision(err) && (ctx.Err() == nil || n.noteAbandoned(began)) {
+			c.preference.move(n.index, (n.index+1)%size)
 		}
 		if !r.isUrgent {
 			<-c.slots
@@ -132,7 +131,7 @@ func (c *Cluster) admitFirst(ctx context.Context, r *request) error {
 
 // askNode makes one attempt. It returns an *Unavailable if the same node may soon do better.
 func (c *Cluster) askNode(ctx context.Context, n *node, r *request) (*reply, error) {
-	answer := &reply{sent: time.Now()}
+	answer := &reply{sent: time.Now(), node: n}
 	response, body, err := n.exchange(ctx, r, least(c.config.Timeout, or(r.timeout, forever))+r.wait)
 	if err != nil {
 		return nil, unavailable("%s: %w%s", n.url, err, c.config.source)

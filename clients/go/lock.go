@@ -67,7 +67,7 @@ func (l *Lock) keepRenewing(roundTrip time.Duration) {
 	pause, failure := interval-roundTrip, errLate
 	for sleep(l.ctx, least(pause, l.trustLeft())) && l.Held() {
 		ctx, cancel := context.WithTimeout(l.ctx, l.trustLeft())
-		renewal, err := l.owner.renew(ctx, l.Number, greatest(interval, 2*roundTrip))
+		renewal, err := l.owner.renew(ctx, l.Number, nil, greatest(interval, 2*roundTrip))
 		cancel()
 		switch {
 		case err == nil && l.Held():

@@ -9,6 +9,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptrace"
 	"net/url"
 	"os"
 	"strconv"
@@ -27,7 +28,7 @@ type request struct {
 	// These limits can only shorten those of the Config. 0 leaves them as they are.
 	timeout, retryFor time.Duration
 	wait              time.Duration // The node may wait this long on purpose.
-	skippedNodes      int           // The first attempt goes this far past the preferred node.
+	first             *node         // It replaces the preferred node.
 	isUrgent          bool          // The request does not wait for a slot.
 	mayBeRedirected   bool          // With --redirect, only the leader answers.
 	// polls numbers the attempts to take a lock. Such an attempt is never canceled: it may still
@@ -45,6 +46,7 @@ type reply struct {
 	Numbers    []string
 	Held       *bool
 	isReplayed bool
+	node       *node
 	sent       time.Time // Before the successful attempt.
 }
 
@@ -52,7 +54,9 @@ type reply struct {
 // goes nowhere else.
 type node struct {
 	url, token string
+	index      int
 	transport  *http.Transport
+	abandoned  atomic.Pointer[time.Time] // When the oldest call began that was canceled since the last response.
 }
 
 func newNode(address string, config *Config) (*node, error) {
@@ -98,9 +102,11 @@ func (n *node) exchange(ctx context.Context, r *request, timeout time.Duration) 
 	if r.polls != nil {
 		ctx, target = context.Background(), target+"&poll="+decimal(r.polls.Add(1))
 	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	var isReused bool
+	attempt, cancel := context.WithTimeout(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
+		GotConn: func(got httptrace.GotConnInfo) { isReused = got.Reused }}), timeout)
 	defer cancel()
-	message, err := http.NewRequestWithContext(ctx, r.method, target, bytes.NewReader(r.body))
+	message, err := http.NewRequestWithContext(attempt, r.method, target, bytes.NewReader(r.body))
 	if err != nil {
 		return nil, nil, err
 	}
@@ -112,11 +118,22 @@ func (n *node) exchange(ctx context.Context, r *request, timeout time.Duration) 
 	}
 	response, err := n.transport.RoundTrip(message)
 	if err != nil {
+		if isReused && ctx.Err() == nil { // a firewall may have dropped the idle connections too
+			n.transport.CloseIdleConnections()
+		}
 		return nil, nil, err
 	}
 	defer response.Body.Close()
+	n.abandoned.Store(nil)
 	body, err := io.ReadAll(http.MaxBytesReader(nil, response.Body, maxReplyBytes))
 	return response, body, err
+}
+
+// noteAbandoned reports whether canceled calls have waited long enough to blame the node. Otherwise
+// callers with short deadlines would never leave a silent one.
+func (n *node) noteAbandoned(began time.Time) bool {
+	n.abandoned.CompareAndSwap(nil, &began)
+	return time.Since(*or(n.abandoned.Load(), &began)) >= maxPause
 }
 
 func (n *node) isReady() bool {

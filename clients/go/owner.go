@@ -53,7 +53,7 @@ func (o *owner) acquire(ctx context.Context) (*Lock, error) {
 	for lateReplies := 0; lateReplies < maxLateReplies; {
 		grant, err := o.take(ctx)
 		if err == nil && (o.ttl > maxGrant || !o.isFresh(grant)) {
-			grant, err = o.renew(ctx, grant.Number, 0)
+			grant, err = o.renew(ctx, grant.Number, grant.node, 0)
 		}
 		switch {
 		case err == nil && o.isFresh(grant):
@@ -121,7 +121,8 @@ func (o *owner) poll(ctx context.Context, count int, outcomes chan<- outcome) {
 	r := o.request("POST", "ttl_ms", milliseconds(least(o.ttl, maxGrant)))
 	if r.polls, r.isUrgent = &o.polls, o.waits; o.waits {
 		r.target += "&wait_ms=" + milliseconds(placeTime)
-		r.wait, r.timeout, r.skippedNodes = placeTime/2, pollInterval, count
+		r.wait, r.timeout = placeTime/2, pollInterval
+		r.first = o.cluster.nodes[(o.cluster.preference.first()+count)%len(o.cluster.nodes)]
 	}
 	grant, err := o.cluster.ask(ctx, r)
 	if o.isDone.Load() && (err == nil || errors.Is(err, ErrLockHeld)) {
@@ -165,9 +166,9 @@ func (o *owner) giveBack(number int64) {
 	}
 }
 
-func (o *owner) renew(ctx context.Context, number int64, timeout time.Duration) (*reply, error) {
+func (o *owner) renew(ctx context.Context, number int64, first *node, timeout time.Duration) (*reply, error) {
 	r := o.request("PUT", "number", decimal(number), "ttl_ms", milliseconds(o.ttl))
-	r.timeout = timeout
+	r.first, r.timeout = first, timeout
 	return o.cluster.ask(ctx, r)
 }
 

@@ -7,9 +7,8 @@ import (
 
 const minReturnInterval, maxReturnInterval = 10 * time.Second, 10 * time.Minute
 
-// preference chooses the node with which a request begins: the one that has answered last, until a
-// node earlier in the list is ready again. Requests trigger the search, so an idle client sends
-// nothing.
+// preference chooses the node with which a request begins. It moves on when that node fails, and
+// returns once an earlier node is ready. Requests trigger the search, so an idle client sends nothing.
 type preference struct {
 	nodes []*node
 
@@ -32,7 +31,7 @@ func (p *preference) first() int {
 	return p.index
 }
 
-// move does nothing if the preference has changed since the request began.
+// move does nothing unless from is the preferred node.
 func (p *preference) move(from, to int) {
 	p.mutex.Lock()
 	defer p.mutex.Unlock()

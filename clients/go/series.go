@@ -13,7 +13,8 @@ import (
 // unset matches how programs print a value that was never set, including the nil UUID.
 var unset = regexp.MustCompile(`^([0-]{24,}|None|null|NULL|undefined|<nil>|\[object \w+])$`)
 
-// Definition says how a series counts and prints. An empty field has the default of docs/series.md.
+// Definition says how a series counts and prints. An empty field has the default of docs/series.md,
+// so a Start of 0 means 1.
 type Definition struct {
 	Format, Restart, Dates string
 	Start, Max             int64
@@ -123,7 +124,12 @@ func (s *Series) Void(ctx context.Context, d Document, reason, highest string) (
 	}
 	// A batch with two fingerprints for one reference takes nothing, but checks highest first.
 	probe, today := randomText(), time.Now().Format("2006-01-02")
-	_, err = s.takeBatch(ctx, []Document{{probe, today, "a", d.Period}, {probe, today, "b", d.Period}}, highest)
+	for _, period := range []string{"", "any"} { // the format decides whether a take needs one
+		_, err = s.takeBatch(ctx, []Document{{probe, today, "a", period}, {probe, today, "b", period}}, highest)
+		if !errors.Is(err, Named("invalid-period")) {
+			break
+		}
+	}
 	if isDecision(err) && !errors.Is(err, ErrRegisterBehind) {
 		return "", nil
 	}

@@ -83,38 +83,39 @@ public final class Cluster {
     return new Settings();
   }
 
+  /** Returns the node that is this far past the preferred one. */
+  Node node(int distance) {
+    return nodes.get((preference.first() + distance) % nodes.size());
+  }
+
   /** Follows the rules under "When to ask another node" in docs/examples.md. */
   Reply ask(Request request) throws TicketdException, InterruptedException {
     final int size = nodes.size();
     var failures = new Failures(size);
     long began = admitFirst(request);
-    int preferred = preference.first();
-    int index = (preferred + request.skippedNodes) % size;
-    for (long pause = MIN_PAUSE; ; index = (index + 1) % size) {
-      // Also after an interrupt, or impatient callers would never leave a silent node.
-      int next = (index + 1) % size;
+    Node node = request.first != null ? request.first : node(0);
+    for (long pause = MIN_PAUSE; ; node = nodes.get((node.index + 1) % size)) {
       try {
-        Reply reply = askNode(nodes.get(index), request);
-        next = index;
-        return reply;
-      } catch (TicketdException failure) {
-        if (failure.isDecision()) {
-          next = preferred;
-          throw failure;
+        if (!request.isWanted.getAsBoolean()) throw new InterruptedException();
+        return askNode(node, request);
+      } catch (InterruptedException e) {
+        if (request.isWanted.getAsBoolean() && node.noteAbandoned(began)) {
+          preference.move(node.index, (node.index + 1) % size);
         }
+        throw e;
+      } catch (TicketdException failure) {
+        if (failure.isDecision()) throw failure;
+        preference.move(node.index, (node.index + 1) % size);
         boolean mayHurry = failures.count + 1 >= Math.max(size, MIN_ATTEMPTS);
         long limit = mayHurry ? Math.min(retryFor, request.retryFor) : retryFor;
         failures.add(failure, System.nanoTime() - began >= limit);
       } finally {
-        preference.move(preferred, next);
-        preferred = next;
         if (!request.isUrgent) slots.release();
       }
       if (failures.count % size == 0) {
         NANOSECONDS.sleep(pause);
         pause = Math.min(2 * pause, MAX_PAUSE);
       }
-      if (!request.isWanted.getAsBoolean()) throw failures.last;
       if (!request.isUrgent) slots.acquire();
     }
   }
@@ -152,7 +153,7 @@ public final class Cluster {
       throw !isRetried ? refusal : new Unavailable(node.url + ": " + refusal.getMessage() + source,
           refusal.is("") ? 0 : status, refusal.details());
     }
-    var reply = new Reply(Json.parse(response.body()), response.isReplayed(), sent);
+    var reply = new Reply(Json.parse(response.body()), response.isReplayed(), sent, node);
     if (!request.isExpected.test(reply)) {
       throw new Unavailable(node.url + ": unexpected response: " + node.excerpt(response) + source);
     }

@@ -7,7 +7,6 @@ import ticketd.Cluster.Refusal;
 /** The failed attempts of one request. Each may concern only its node. */
 final class Failures {
   int count;
-  TicketdException last;
   private final int nodes;
   private TicketdException refusal; // The first one.
   private TicketdException doubt; // A failure that may have had an effect.
@@ -23,8 +22,7 @@ final class Failures {
    * needs a node that has asked for patience, so that a dead one does not delay the news of a wrong
    * token.
    */
-  void add(TicketdException failure, boolean isLate) throws TicketdException {
-    last = failure;
+  void add(TicketdException last, boolean isLate) throws TicketdException {
     final boolean endsRound = ++count % nodes == 0;
     boolean isOutage = !(last instanceof Refusal);
     if (!isOutage && refusal == null) refusal = last;

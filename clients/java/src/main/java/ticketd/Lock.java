@@ -42,7 +42,7 @@ public final class Lock implements AutoCloseable {
     return tryAcquire(cluster, name, ttl, Duration.ZERO);
   }
 
-  /** Takes the lock unless it is still held after {@code wait}. An outage adds a few seconds. */
+  /** Takes the lock unless it is still held after {@code wait}. Silent nodes add timeouts. */
   public static Optional<Lock> tryAcquire(Cluster cluster, String name, Duration ttl, Duration wait)
       throws TicketdException, InterruptedException {
     var owner = new Owner(cluster, name, ttl, wait);
@@ -63,9 +63,9 @@ public final class Lock implements AutoCloseable {
     return !lost.isDone();
   }
 
-  /** Completes when the lock is lost or closed. After a freeze, that takes a moment. */
+  /** Returns a new future that completes when the lock is lost or closed. */
   public CompletableFuture<Void> lost() {
-    return lost;
+    return lost.copy();
   }
 
   /**
@@ -96,9 +96,10 @@ public final class Lock implements AutoCloseable {
 
   private void renew(long timeout) throws InterruptedException {
     final Future<?> expiry = Background.runAfter(trustLeft(), this::isHeld);
-    Request request = owner.renewal(number);
+    Request request = owner.renewal(number, null);
     request.timeout = timeout;
     request.isWanted = this::isHeld;
+    request.retryFor = 0; // The loop goes on, and keeps the reason for the warning.
     while (isHeld()) {
       try {
         Reply reply = owner.cluster.ask(request);

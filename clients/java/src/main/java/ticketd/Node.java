@@ -14,6 +14,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodySubscriber;
+import java.net.http.HttpTimeoutException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -23,6 +24,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Flow;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
 import ticketd.Cluster.Refusal;
 
 /** Sends requests to one URL. */
@@ -33,13 +35,20 @@ final class Node {
   record Response(int status, String body, boolean isReplayed) {}
 
   final URI url;
-  private final HttpClient http;
+  final int index;
+  private final HttpClient.Builder builder;
   private final String token;
+  private final AtomicReference<HttpClient> http = new AtomicReference<>();
+  /** When the oldest call began that was interrupted since the last response. */
+  private final AtomicReference<Long> abandoned = new AtomicReference<>();
+  private volatile HttpClient lastAnswered;
   private volatile InetAddress lastAddress;
 
-  Node(URI url, HttpClient http, String token) {
+  Node(URI url, int index, HttpClient.Builder builder, String token) {
     this.url = url;
-    this.http = http;
+    this.index = index;
+    this.builder = builder;
+    http.set(builder.build());
     this.token = token;
   }
 
@@ -53,16 +62,34 @@ final class Node {
         .timeout(Duration.ofNanos(timeout));
     if (!token.isEmpty()) message.header("Authorization", "Bearer " + token);
     var body = new Body();
+    HttpClient client = http.get();
     try {
-      var response = http.send(message.build(), head -> body);
+      var response = client.send(message.build(), head -> body);
+      lastAnswered = client;
+      abandoned.set(null);
       String text = body.text.get(timeout - (System.nanoTime() - began), NANOSECONDS);
       return new Response(response.statusCode(), text,
           response.headers().allValues("Idempotency-Replayed").contains("true"));
+    } catch (HttpTimeoutException e) {
+      // A firewall may have dropped the idle connections too. Only a new client has none.
+      if (client == lastAnswered && client == http.get()) {
+        http.compareAndSet(client, builder.build());
+      }
+      throw e;
     } catch (ExecutionException | TimeoutException | IllegalArgumentException e) {
       throw new IOException("broken response: " + e, e);
     } finally {
       body.text.cancel(false);
     }
+  }
+
+  /**
+   * Returns true if interrupted calls have waited long enough to blame the node. Otherwise
+   * impatient callers would never leave a silent one.
+   */
+  boolean noteAbandoned(long began) {
+    long since = abandoned.updateAndGet(oldest -> oldest == null ? (Long) began : oldest);
+    return System.nanoTime() - since >= Cluster.MAX_PAUSE;
   }
 
   boolean isReady() throws InterruptedException {

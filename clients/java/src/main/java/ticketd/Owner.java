@@ -39,9 +39,9 @@ final class Owner {
 
   Owner(Cluster cluster, String name, Duration ttl, Duration wait) {
     this.cluster = cluster;
-    this.name = Request.requireName(name);
+    this.name = Request.requireName(cluster, name);
     this.ttl = Settings.nanosOf(ttl);
-    deadline = System.nanoTime() + Settings.nanosOf(wait);
+    deadline = System.nanoTime() + (wait.isNegative() ? 0 : Settings.nanosOf(wait));
     Request.require(ttl.toSeconds() >= 1 && ttl.compareTo(Duration.ofDays(30)) <= 0,
         "the time to live must be at least 1s, and at most 30 days, but is " + ttl);
   }
@@ -59,8 +59,10 @@ final class Owner {
     }
   }
 
-  Request renewal(long number) {
-    return request("PUT").with("number", number).with("ttl_ms", millisOf(ttl));
+  Request renewal(long number, Node first) {
+    var request = request("PUT").with("number", number).with("ttl_ms", millisOf(ttl));
+    request.first = first;
+    return request;
   }
 
   /** Calls giveBack() once, and waits for it within the limit, even after an interrupt. */
@@ -89,7 +91,7 @@ final class Owner {
       Reply grant = take();
       try {
         if (ttl > MAX_GRANT || grant.age() >= ttl / 3) {
-          grant = cluster.ask(renewal(grant.number("number")));
+          grant = cluster.ask(renewal(grant.number("number"), grant.node()));
         }
         if (grant.age() < ttl / 3) return grant;
         lateReplies++;
@@ -126,7 +128,8 @@ final class Owner {
       send(0, false, grant);
       return grant.get();
     } catch (ExecutionException e) {
-      throw ((TicketdException) e.getCause()).with("");
+      if (e.getCause() instanceof TicketdException failure) throw failure.with("");
+      throw new IllegalStateException(e.getCause());
     } finally {
       grant.cancel(false);
     }
@@ -145,7 +148,7 @@ final class Owner {
       request.with("wait_ms", millisOf(PLACE_TIME));
       request.wait = PLACE_TIME / 2;
       request.timeout = POLL_INTERVAL;
-      request.skippedNodes = count;
+      request.first = cluster.node(count);
     }
     Background.run(() -> {
       try {
@@ -157,6 +160,8 @@ final class Owner {
         } else if (isDone.get() && e.is("lock-held")) {
           giveBack(0);
         }
+      } catch (RuntimeException | Error e) { // Or the caller would wait forever.
+        grant.completeExceptionally(e);
       }
     });
   }

@@ -5,8 +5,8 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import java.util.List;
 
 /**
- * Chooses the node with which a request begins: the one that has answered last, until a node
- * earlier in the list is ready again. Requests trigger the search, so an idle client sends nothing.
+ * Chooses the node with which a request begins. It moves on when that node fails, and returns once
+ * an earlier node is ready. Requests trigger the search, so an idle client sends nothing.
  */
 final class Preference {
   private static final long MIN_INTERVAL = SECONDS.toNanos(10);
@@ -33,7 +33,7 @@ final class Preference {
     return index;
   }
 
-  /** Does nothing if the preference has changed since the request began. */
+  /** Does nothing unless {@code from} is the preferred node. */
   synchronized void move(int from, int to) {
     if (index != from || from == to) return;
     index = to;

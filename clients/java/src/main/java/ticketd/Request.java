@@ -4,14 +4,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.net.URLEncoder;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /** What to ask, and how patiently. Times are in nanoseconds. */
 final class Request {
-  /** The JSON of a success, and System.nanoTime() before its attempt. */
-  record Reply(Map<String, Object> json, boolean isReplayed, long sent) {
+  /** The JSON of a success, System.nanoTime() before its attempt, and who has sent it. */
+  record Reply(Map<String, Object> json, boolean isReplayed, long sent, Node node) {
     String text(String name) {
       return Json.text(json, name);
     }
@@ -39,13 +40,13 @@ final class Request {
   long retryFor = Long.MAX_VALUE;
   /** The node may wait this long on purpose. */
   long wait;
-  /** The first attempt goes this far past the preferred node. */
-  int skippedNodes;
+  /** Replaces the preferred node, unless it is null. */
+  Node first;
   /** The request does not wait for a slot. */
   boolean isUrgent;
   /** With --redirect, only the leader answers. */
   boolean mayBeRedirected;
-  /** Ends the retries, but not the current attempt. */
+  /** False ends the call like an interrupt, but only before the next attempt. */
   BooleanSupplier isWanted = () -> true;
   /** Numbers the attempts to take a lock. */
   AtomicLong polls;
@@ -77,7 +78,8 @@ final class Request {
     if (!condition) throw new IllegalArgumentException(message);
   }
 
-  static String requireName(String name) {
+  static String requireName(Cluster cluster, String name) {
+    Objects.requireNonNull(cluster, "cluster");
     require(name != null && !name.isEmpty(), "the name is empty");
     return name;
   }

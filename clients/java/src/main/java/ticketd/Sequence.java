@@ -29,7 +29,7 @@ public final class Sequence {
     private Builder(Cluster cluster, String name, long highest) {
       require(highest >= 0, "highest cannot be negative");
       this.cluster = cluster;
-      this.name = Request.requireName(name);
+      this.name = Request.requireName(cluster, name);
       this.highest = highest;
     }
 

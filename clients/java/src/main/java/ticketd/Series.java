@@ -63,7 +63,7 @@ public final class Series {
    */
   public Series(Cluster cluster, String name, String highest, Map<String, String> definition) {
     this.cluster = cluster;
-    this.name = Request.requireName(name);
+    this.name = Request.requireName(cluster, name);
     this.definition = Map.copyOf(definition);
     newest = new AtomicReference<>(onlyText(highest == null ? "" : highest, false));
   }
@@ -133,17 +133,20 @@ public final class Series {
     String text = change(new Request("PUT", reply -> isAbout(reply, document, "void"),
         "series", name, "refs", document.reference, "void")
         .with("reason", reason).with("fingerprint", document.fingerprint)).text("text");
-    if (text.isEmpty() && !orNewest(highest).isEmpty()) {
-      // A batch with two fingerprints for one reference takes nothing, but checks highest first.
-      String probe = UUID.randomUUID().toString();
-      try {
-        takeMany(List.of(new Document(probe, LocalDate.now(), "a", document.period),
-            new Document(probe, LocalDate.now(), "b", document.period)), highest);
-      } catch (TicketdException e) {
-        if (!e.isDecision() || e.is("register-behind")) throw e;
-      }
-    }
+    if (text.isEmpty() && !orNewest(highest).isEmpty()) check(highest, null);
     return text;
+  }
+
+  /** A batch with two fingerprints for one reference takes nothing, but checks highest first. */
+  private void check(String highest, String period) throws TicketdException, InterruptedException {
+    String probe = UUID.randomUUID().toString();
+    try {
+      takeMany(List.of(new Document(probe, LocalDate.now(), "a", period),
+          new Document(probe, LocalDate.now(), "b", period)), highest);
+    } catch (TicketdException e) {
+      if (!e.isDecision() || e.is("register-behind")) throw e;
+      if (e.is("invalid-period") && period == null) check(highest, "any");
+    }
   }
 
   /** Creates the series if the request finds it missing. */
@@ -179,7 +182,7 @@ public final class Series {
   }
 
   private static Reply onlyText(String text, boolean isReplayed) {
-    return new Reply(Map.of("text", text), isReplayed, 0);
+    return new Reply(Map.of("text", text), isReplayed, 0, null);
   }
 
   private static boolean isAbout(Reply reply, Document document, String state) {

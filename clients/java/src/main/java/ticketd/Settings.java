@@ -13,6 +13,7 @@ import java.security.KeyStore;
 import java.security.cert.CertificateFactory;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.IntStream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
@@ -113,8 +114,8 @@ public final class Settings {
       }
       if (urls.stream().anyMatch(Settings::isSecure)) builder.sslContext(trusting(Path.of(file)));
     }
-    HttpClient http = builder.build();
-    return urls.stream().map(url -> new Node(url, http, secret)).toList();
+    return IntStream.range(0, urls.size())
+        .mapToObj(index -> new Node(urls.get(index), index, builder, secret)).toList();
   }
 
   private List<String> addresses() {
@@ -134,6 +135,8 @@ public final class Settings {
     require(address != null && address.strip().matches("https?://[^@?#,]+"), advice);
     try {
       var url = new URI(address.strip().replaceAll("/+$", ""));
+      require(url.getHost() != null || !address.contains("_"),
+          advice + ", and Java allows no underscore in its host");
       require(url.getHost() != null && url.getPort() != 0 && url.getPort() <= 65535, advice);
       return url;
     } catch (URISyntaxException e) {
