@@ -10,7 +10,7 @@ from support import isolation
 from support.harness import Cluster, ProcessTest, close_cleanly, main
 from support.http_client import Connection, curl, request_bytes
 from support.node import ticketd
-from support.pace import SLOWDOWN, wait_until
+from support.pace import SLOWDOWN, assert_holds, wait_until
 from support.redis_client import redis_cli
 
 # Use a private network, because a restore fails if anything listens at an old member's address.
@@ -171,6 +171,22 @@ class SharedCluster(LockTest):
 
 
 class OwnCluster(LockTest):
+    def test_an_older_poll_gets_the_lock_if_the_node_of_the_newest_is_frozen(self):
+        cluster = self.new_cluster(3)
+        healthy, frozen = cluster.leader(), cluster.followers()[0]
+        number = self.take(healthy, "ann")
+        newest = self.send(frozen, "POST", owner="bob", ttl_ms=LONG_MS, wait_ms=LONG_MS, poll=2)
+        wait_until(lambda: self.show(healthy)["waiting"], "bob in the queue")
+        frozen.pause()
+        self.addCleanup(frozen.resume)
+        older = self.send(healthy, "POST", owner="bob", wait_ms=LONG_MS, poll=1)
+        self.enqueue(healthy, "cy")
+        self.ask("DELETE", healthy, owner="ann", number=number)
+        self.assertEqual(200, older.response().status)
+        newest.close()
+        frozen.resume()
+        assert_holds(lambda: self.show(healthy)["owner"] == "bob", "the lock is held", 2)
+
     def test_a_renewal_keeps_the_time_to_live_after_a_wait_and_a_restart(self):
         cluster = self.new_cluster(2)
         number = self.take(cluster[1], "ann", ttl_ms=2 * LONG_MS)

@@ -1,9 +1,8 @@
 #!/usr/bin/python3
-"""Sequences in the Python library. node_library/sequences.mjs has the same cases for Node.js."""
+"""What only the sequences of the Python library do. behavior_ids_test.py tests all libraries."""
 
 import asyncio
 import decimal
-import json
 import os
 import threading
 from concurrent.futures import ThreadPoolExecutor
@@ -12,7 +11,6 @@ from unittest import mock
 from support.harness import TICKETD, ProcessTest, main, wait_until
 from support.http_client import curl
 from support.libraries import in_fork, python_library
-from support.scripted_server import ScriptedServer, response
 
 ticketd = python_library()
 Client, errors = ticketd.Client, ticketd.errors
@@ -55,27 +53,6 @@ class OnANode(ProcessTest):
             return await asyncio.gather(*tasks, return_exceptions=True)
         return asyncio.run(run())
 
-    def test_a_new_sequence_begins_at_one(self):
-        self.assertEqual(1, self.client.sequence(name="a").next())
-        self.assertEqual(range(1, 501), self.client.sequence("b").take(count=500))
-        self.assertEqual(1, self.client.sequence("c", cache=100, highest=0).next())
-
-    def test_the_replacement_of_zero_avoids_the_ids_of_others(self):
-        other, taken = self.enterContext(Client(self.node.url, timeout=60)).sequence("a"), []
-        self.before_reply = lambda: taken.append(other.next())
-        self.assertEqual(range(6, 9), self.client.sequence("a").take(3))
-        self.assertEqual([3, 5, 9], taken)
-
-    def test_callers_share_only_a_request_that_was_not_sent_yet(self):
-        self.assertEqual([range(12, 13), range(13, 16), range(16, 18)],
-                         self.while_a_reply_is_held(self.after(10), [1, 3, 2]))
-        self.assertEqual(["count=1", "count=6&highest=11"], self.queries)
-
-    def test_a_shared_request_stays_within_the_limit_of_the_server(self):
-        counts = [999_999, 1, 1, 1_000_000]
-        self.assertEqual(counts, list(map(len, self.while_a_reply_is_held(self.after(10), counts))))
-        self.assertEqual(4, len(self.queries))
-
     def test_a_canceled_task_leaves_a_gap_and_strands_nobody(self):
         ids = self.after(10)
         canceled, served = self.while_a_reply_is_held(ids, [1, 1], lambda tasks: tasks[0].cancel())
@@ -91,13 +68,6 @@ class OnANode(ProcessTest):
             await asyncio.wait([canceled])
             return await ids.next_async()
         self.assertEqual(12, asyncio.run(run(self.after(10))))
-
-    def test_all_callers_of_a_failed_request_get_its_error(self):
-        ids = self.after(10)
-        failures = self.while_a_reply_is_held(ids, [1, 1], lambda _: self.node.kill())
-        self.assertEqual([errors.Unavailable] * 2, list(map(type, failures)))
-        self.node.rejoin()
-        self.assertEqual(12, ids.next())
 
     def test_threads_get_ascending_ids_once_although_senders_are_interrupted(self):
         def interrupt():
@@ -119,30 +89,6 @@ class OnANode(ProcessTest):
                 lists = list(pool.map(take, [self.client.sequence("a", cache=cache)] * 16))
             self.assertEqual(list(map(sorted, lists)), lists)
             self.assertEqual(sum(map(len, lists)), len(set().union(*lists)))
-
-    def test_a_cache_fetches_ahead_and_outlasts_each_outage(self):
-        ids = self.after(10, cache=10)
-        for first in (11, 32):
-            self.queries.clear()
-            self.assertEqual([*range(first, first + 6)], [ids.next() for _ in range(6)])
-            wait_until(lambda: len(self.queries) == 2, "the next range")
-            self.node.kill()
-            self.assertRaises(errors.Unavailable, ids.take, 50)
-            threads = set(threading.enumerate())
-            with self.assertLogs("ticketd") as logged:
-                self.assertEqual([*range(first + 6, first + 21)], [ids.next() for _ in range(15)])
-                self.assertRaises(errors.Unavailable, ids.next)
-                for prefetcher in set(threading.enumerate()) - threads:
-                    prefetcher.join()
-            self.assertIn("cannot refill", logged.output[0])
-            self.node.rejoin()
-
-    def test_a_take_beyond_the_cache_drops_all_older_ids(self):
-        ids = self.after(10, cache=10)
-        self.assertEqual((11, range(12, 17)), (ids.next(), ids.take(5)))
-        wait_until(lambda: len(self.queries) == 2, "the next range")
-        self.assertEqual(range(32, 1_000_032), ids.take(1_000_000))
-        self.assertEqual(1_000_032, ids.next())
 
     def test_a_fork_drops_the_cache_but_remembers_the_highest_id(self):
         ids = self.after(10, cache=100)
@@ -184,17 +130,14 @@ class OnANode(ProcessTest):
                                                max=maximum)
                     self.assertEqual(last, call(ids))
                     self.assertRaises(errors.SequenceUsedUp, call, ids)
-        ids = self.after(2**64 - 2)
-        self.assertEqual(2**64 - 1, ids.next())
-        self.assertRaises(errors.SequenceUsedUp, ids.next)
 
     def test_wrong_arguments_take_nothing(self):
-        for wrong in ({"name": None}, {"name": ""}, {"cache": True}, {"cache": 1_000_001},
-                      {"highest": 1.0}, {"highest": ""}, {"highest": -1}, {"max": 0}):
+        for wrong in ({"name": None}, {"cache": True}, {"highest": 1.0}, {"highest": ""}):
             self.assertRaises(ValueError, self.client.sequence, **{"name": "a", **wrong})
-        for count in (-1, 1.5, None, 1_000_001):
+        for count in (1.5, None):
             self.assertRaises(ValueError, self.client.sequence("a").take, count)
-        self.assertEqual((range(0), []), (self.client.sequence("a").take(0), self.queries))
+        ids = self.client.sequence(name="a")
+        self.assertEqual((range(0), []), (ids.take(count=0), self.queries))
 
     def test_a_throwaway_node_shares_no_ids_with_the_cluster(self):
         ids = self.after(10, cache=100)
@@ -202,35 +145,6 @@ class OnANode(ProcessTest):
         with python_library("testing").throwaway(TICKETD):
             self.assertEqual(1, ids.next())
         self.assertEqual(12, ids.next())
-
-
-class WithScriptedServers(ProcessTest):
-    def serve(self, *replies):
-        return ScriptedServer(self, [response(200, json.dumps(each)) for each in replies])
-
-    def test_each_reply_is_checked_and_no_request_has_a_key(self):
-        server = self.serve({}, {"first": "5", "count": 1}, {"first": "7", "count": 2},
-                            {"first": "8", "count": 1})
-        ids = Client(f"http://{server.address}").sequence("a")
-        self.assertEqual(range(7, 9), ids.take(2))
-        for _ in range(2):
-            self.assertRaisesRegex(errors.SequenceBehind, "has 8.*ticketd upgrade", ids.next)
-        self.assertEqual({None}, {each.headers["Idempotency-Key"] for each in server.requests})
-
-    def test_ids_come_from_the_next_node_after_one_has_refused(self):
-        for status, name in ((401, "wrong-token"), (403, "forbidden"), (507, "no-space")):
-            refusing = ScriptedServer(self, [response(status, json.dumps({"name": name}))])
-            working = self.serve({"first": "7", "count": 1}, {"first": "8", "count": 1})
-            ids = Client([f"http://{each.address}" for each in (refusing, working)],
-                         timeout=60, retry_seconds=0).sequence("a")
-            self.assertEqual((7, 8, 1), (ids.next(), ids.next(), len(refusing.requests)))
-
-    def test_a_follower_that_redirects_is_skipped(self):
-        leader, stranger = self.serve({"first": "7", "count": 1}), self.serve({})
-        for status in (301, 307, 308):
-            follower = ScriptedServer(self, [response(status, "", f"http://{stranger.address}/")])
-            client = Client([f"http://{each.address}" for each in (follower, leader)])
-            self.assertEqual((7, 0), (client.sequence("a").next(), stranger.connections))
 
 
 if __name__ == "__main__":

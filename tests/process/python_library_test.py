@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""What only the Python library does. examples_test.py has the rules that all clients share."""
+"""What only the Python library does. behavior_*_test.py have the rules that all libraries share."""
 
 import contextlib
 import datetime
@@ -8,18 +8,14 @@ import math
 import os
 import pickle
 import socket
-import threading
 import time
-import traceback
 import uuid
-from concurrent.futures import ThreadPoolExecutor
 from http.client import HTTPConnection
 from unittest import mock
 
 from support.harness import TICKETD, ProcessTest, main, seeded_uuid
 from support.libraries import in_fork, python_library
 from support.pace import wait_until
-from support.scripted_server import ScriptedServer, response
 
 ticketd = python_library()
 throwaway = python_library("testing").throwaway
@@ -74,38 +70,18 @@ class OnANode(ProcessTest):
                          (error.name, error.status, error.retry, error.details["reference"]))
         self.assertRaises(ValueError, self.take, None)
         self.assertRaises(ValueError, self.client.series, None, start=1)
-        for unset in (Take(uuid.UUID(int=0), period="x"), Take("a", period="None")):
-            self.assertRaises(ValueError, self.series.take_many, [unset])
+        self.assertRaises(ValueError, self.series.take_many, [Take(uuid.UUID(int=0), period="x")])
         self.assertRaises(TypeError, self.series.take, "a", date=datetime.datetime(2020, 1, 2))
         self.assertRaises(TypeError, self.series.take, "a", fingerprint=b"digest")
-        self.assertEqual([], self.series.take_many([]))
         self.assertEqual("x-1", self.take("c"))
 
-    def test_highest_follows_batches_and_ignores_old_numbers(self):
-        self.series.take_many(Take(each, period="x") for each in "abcdefghija")
-        self.take("a")
-        self.series.take_many([Take("b", period="x")])
-        self.assertEqual("x-10", self.highest())
-        self.client.series("a/b").take("its reply was lost", period="x")
-        self.series.take_many([Take("its reply was lost", period="x")])
-        self.assertEqual("x-11", self.highest())
-        self.take("k", "a")
-        self.take("j")
-        self.assertEqual("a-1", self.highest())
+    def test_an_old_number_does_not_hide_the_result_of_the_function_for_highest(self):
+        self.series.take_many(Take(each, period="x") for each in "abcdefghij")
         self.series = self.client.series("a/b", highest=lambda: "x-5")
         self.take("a")
         self.assertEqual("x-5", self.highest())
         self.take("j")
         self.assertEqual("x-10", self.highest())
-
-    def test_each_field_of_a_batch_counts_and_two_series_with_one_format_share_nothing(self):
-        take = Take("a", "2020-01-02", "f", "x")
-        for series in (self.series, self.client.series("twin", format="{period}-{number}")):
-            self.assertEqual(["y-1", "x-1"], series.take_many([Take("b", period="y"), take]))
-            for change in ({"date": "2020-01-03"}, {"fingerprint": "g"}, {"period": "y"}):
-                self.assertRaises(errors.OtherDocument, series.take_many, [take._replace(**change)])
-            self.assertRaises(errors.RegisterBehind, series.take, "c", period="x", highest="x-2")
-            self.assertEqual("x-2", series.take("c", period="x").text)
 
     def test_the_function_for_highest_is_asked_again_after_each_failure(self):
         stored = mock.Mock(side_effect=[OSError(), "x-7", None])
@@ -113,13 +89,6 @@ class OnANode(ProcessTest):
         self.assertRaises(OSError, self.take, "a")
         self.assertRaises(errors.RegisterBehind, self.take, "a")
         self.assertEqual("x-1", self.take("a"))
-
-    def test_a_batch_is_all_or_nothing_at_its_limits_of_count_and_bytes(self):
-        def take(count, prefix):
-            return self.series.take_many(Take(f"{prefix}{n}", period="x") for n in range(count))
-        self.assertRaisesRegex(errors.InvalidRequest, "10,000 takes", take, 10_001, "a")
-        self.assertRaisesRegex(errors.InvalidRequest, "1 MiB", take, 4_500, "r" * 250)
-        self.assertEqual("x-10000", take(10_000, "b")[-1])
 
     def test_a_connection_is_reused_but_not_by_a_fork(self):
         with mock.patch("socket.create_connection", wraps=socket.create_connection) as connect:
@@ -177,15 +146,6 @@ class OnANode(ProcessTest):
             return preference.index
         self.assertEqual((0, 1), (in_fork(index_after_a_late_reply), preference.index))
 
-    def test_a_stale_connection_costs_no_attempt(self):
-        self.take("a")
-        impatient = Client(self.node.url, retry_seconds=0, timeout=60).series("a/b")
-        impatient.lookup("a")
-        self.node.stop()
-        self.node.rejoin()
-        self.take("b")
-        self.assertEqual("x-2", impatient.lookup("b").text)
-
     def test_throwaway_nodes_replace_the_cluster_and_stop_in_any_order(self):
         self.take("a")
         before = dict(os.environ)
@@ -199,36 +159,6 @@ class OnANode(ProcessTest):
         self.assertEqual("x-2", self.take("d"))
         with self.assertRaisesRegex(errors.Error, "(?s)did not start.*/missing"):
             self.enterContext(throwaway("/missing"))
-
-
-class WithBrokenServers(ProcessTest):
-    def test_a_response_that_drips_times_out(self):
-        def drip(listener, beginning):
-            with listener.accept()[0] as connection, contextlib.suppress(OSError):
-                connection.sendall(beginning)
-                while not threading.Event().wait(0.02):
-                    connection.sendall(b"x")
-
-        for beginning in (b"HTTP/1.1 200 OK\r\nSlow: ", b"HTTP/1.1 200 OK\r\n\r\n"):
-            with socket.create_server(("127.0.0.1", 0)) as listener, ThreadPoolExecutor() as pool:
-                pool.submit(drip, listener, beginning)
-                url = f"http://127.0.0.1:{listener.getsockname()[1]}"
-                with self.assertRaisesRegex(errors.Unavailable, "timed out"):
-                    Client(url, retry_seconds=0, timeout=0.2).series("a").take("b")
-
-    def test_a_batch_is_repeated_until_each_take_has_a_number(self):
-        server = ScriptedServer(self, [response(200, json.dumps({"numbers": numbers}))
-                                       for numbers in ([], ["7", "8"], "7", ["1"])])
-        self.assertEqual(["1"],
-                         Client(f"http://{server.address}").series("a").take_many([Take("b")]))
-
-    def test_no_message_has_a_secret(self):
-        echo = ScriptedServer(self, [lambda it: response(429, it.headers["Authorization"])])
-        for user, token in (("", "secret\nsecond line"), ("me:secret@", ""), ("", "secret")):
-            with self.assertRaises((ValueError, errors.Refusal)) as raised:
-                Client(f"http://{user}{echo.address}", token=token).series("a").take("b")
-            self.assertNotIn("secret", "".join(traceback.format_exception(raised.exception)))
-        self.assertEqual((None, True), (raised.exception.name, raised.exception.retry))
 
 
 if __name__ == "__main__":

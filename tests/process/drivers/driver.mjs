@@ -1,33 +1,87 @@
-// Calls the Node.js library. support/client_drivers.py describes the input and the output.
+// Calls the Node.js library. support/drivers.py describes the input and the output.
+import { once } from "node:events";
+import { open } from "node:fs";
 import { createInterface } from "node:readline";
-import { Client } from "../../../clients/node/index.js";
+import { inspect } from "node:util";
+import { Client, errors } from "../../../clients/node/index.js";
 
-const client = new Client();
-const stored = {};
-const kept = {};
+const [objects, calls, storedNumbers] = [new Map(), new Map(), new Map()];
+const form = (text) => Object.fromEntries(new URLSearchParams(text));
+const numeric = (text) => text && +text;
 
-async function call(action, name, ...args) {
-  const { reference, reason, ...given } = Object.fromEntries(args.map((it) => it.split(/=(.*)/s)));
-  const series = kept[name] ?? client.series(name);
-  if (action === "take") return (await series.take(reference, given)).text;
-  if (action === "create") {
-    await client.series(name, given).create();
-  } else if (action === "store") {
-    stored[name] = given.number;
-    kept[name] ??= client.series(name, { highest: () => stored[name] });
-  } else {
-    const { text } = await series.void(reference, reason, given);
-    if (given.number) return text;
-  }
-  return "";
+/** Each command gets its object, its arguments with the call's signal, and the call's tag. */
+const commands = {
+  ping() {},
+  client(_, { nodes, token, ca, retry, timeout }, tag) {
+    const times = { retrySeconds: numeric(retry), timeoutSeconds: numeric(timeout) };
+    objects.set(tag, new Client({ nodes: nodes?.split(","), token, caFile: ca, ...times }));
+  },
+  cancel: (_, { call }) => calls.get(call).abort(),
+  fill(_, { fifo }) {
+    for (let thread = 0; thread < 4; thread++) open(fifo, () => {});
+  },
+  sequence(client, { name, highest, cache, max }, tag) {
+    objects.set(tag, client.sequence(name, { highest, cache: numeric(cache), max }));
+  },
+  series(client, { name, stored, signal, ...options }, tag) {
+    if (stored) options.highest = () => storedNumbers.get(objects.get(tag)) ?? null;
+    objects.set(tag, client.series(name, options));
+  },
+  async lock(client, { name, ttl, wait, ...options }, tag) {
+    const times = { ttlSeconds: numeric(ttl), waitSeconds: numeric(wait) };
+    objects.set(tag, await client.lock(name, { ...times, ...options }));
+    return objects.get(tag).number;
+  },
+  async watch(client, { name }) {
+    for await (const holder of client.watch(name)) {
+      console.error(holder ? `holder ${holder.number} ${holder.text}` : "free");
+    }
+  },
+  async next(sequence, { times = 1, signal }) {
+    const ids = [];
+    while (ids.length < times) ids.push(await sequence.next({ signal }));
+    return ids.join(" ");
+  },
+  range: (sequence, { count, signal }) =>
+    sequence.take(+count, { signal }).then(({ first, last }) => `${first} ${last}`),
+  create: (series, options) => series.create(options),
+  take: async (series, { reference, ...options }) => (await series.take(reference, options)).text,
+  batch: async (series, { documents, ...options }) =>
+    (await series.takeMany(documents.split("\n").filter(Boolean).map(form), options)).join("\n"),
+  void: async (series, { reference, reason, ...options }) =>
+    (await series.void(reference, reason, options)).text,
+  store(series, { number }) { storedNumbers.set(series, number); },
+  held: (lock) => !lock.lost.aborted,
+  async lost(lock) {
+    if (!lock.lost.aborted) await once(lock.lost, "abort");
+  },
+  spin(lock) {
+    console.error("spinning");
+    let last = 0;
+    for (let now = Date.now(); !lock.lost.aborted; now = Date.now()) last = now;
+    return last / 1000;
+  },
+  release: (lock) => lock.release(),
+};
+
+function nameOf(error) {
+  if (error instanceof errors.Refusal) return error.code ?? "";
+  if (error instanceof errors.Unavailable) return "unavailable";
+  if (error instanceof TypeError || error instanceof RangeError || error.syscall) return "invalid";
+  return error.name === "AbortError" ? "canceled" : error.name;
 }
 
-function describe(error) {
-  if (error instanceof TypeError) return "invalid argument";
-  const { code, status = 0, retry, details, message } = error;
-  return [code, status, retry, details?.earliest_date, message].join("|").replaceAll("\n", " ");
-}
+const describe = (error) => ({
+  error: nameOf(error), status: error.status ?? 0, retry: error.retry, message: error.message,
+  trace: inspect(error, { depth: null }), details: new URLSearchParams(error.details),
+});
 
 for await (const line of createInterface({ input: process.stdin })) {
-  console.log(await call(...line.split("|")).catch(describe));
+  const [tag, target, command, text] = line.split(" ");
+  const { task, ...given } = form(text);
+  const { signal } = calls.set(tag, new AbortController()).get(tag);
+  (async () => commands[command](objects.get(target), { ...given, signal }, tag))()
+    .then((value = "") => ({ value }), describe)
+    .then((fields) => console.log(`${tag} ${new URLSearchParams(fields)}`));
 }
+process.kill(process.pid); // exit() would wait for a blocked pool

@@ -1,22 +1,31 @@
 <?php
-// Calls take.php. support/client_drivers.py describes the input and the output.
+// Calls take.php, one call at a time. support/drivers.py describes the input and the output.
 require __DIR__ . '/../../../examples/take.php';
 
-$client = new TicketdClient();
+$objects = [[null, null, null]];
 while ($line = fgets(STDIN)) {
-    [$action, $series] = $words = explode('|', rtrim($line, "\n"));
-    $pairs = array_map(fn ($word) => explode('=', $word, 2), array_slice($words, 2));
-    $given = array_column($pairs, 1, 0);
+    [$tag, $target, $command, $text] = explode(' ', rtrim($line, "\n"));
+    parse_str($text, $given);
+    [$client, $series, $definition] = $objects[$target];
     try {
-        echo match ($action) {
-            'create' => $client->create($series, $given),
+        $result = match ($command) {
+            'client' => [new TicketdClient(
+                isset($given['nodes']) ? explode(',', $given['nodes']) : [],
+                $given['token'] ?? null, $given['ca'] ?? null, $given['retry'] ?? null,
+            ), null, null],
+            'series' => [$client, $given['name'], array_diff_key($given, ['name' => 0])],
+            'create' => $client->create($series, $definition),
             'take' => $client->take($series, ...$given),
             'void' => $client->void($series, ...$given),
-        }, "\n";
+        };
+        $objects[$tag] = $result;
+        $fields = ['value' => is_string($result) ? $result : ''];
     } catch (TicketdException $error) {
-        echo implode('|', [$error->name, $error->status, json_encode($error->retry),
-            $error->details['earliest_date'] ?? '', strtr($error->getMessage(), "\n", ' ')]), "\n";
-    } catch (InvalidArgumentException) {
-        echo "invalid argument\n";
+        $fields = ['error' => $error->name ?? ($error->status ? '' : 'unavailable'),
+            'status' => $error->status, 'retry' => json_encode($error->retry),
+            'message' => $error->getMessage(), 'details' => http_build_query($error->details)];
+    } catch (InvalidArgumentException $error) {
+        $fields = ['error' => 'invalid', 'message' => $error->getMessage()];
     }
+    echo "$tag ", http_build_query($fields), "\n";
 }

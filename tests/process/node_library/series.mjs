@@ -67,10 +67,8 @@ test("refused batches and wrong arguments take nothing", async (t) => {
     await assert.rejects(series.take("a", options), TypeError);
   }
   await assert.rejects(series.take(undefined, x), TypeError);
-  await assert.rejects(series.takeMany(takesOf(["undefined"])), /never set/);
   await assert.rejects(series.takeMany([{ reference: "a", date: new Date() }]), /time zone/);
   await assert.rejects(series.take("a", { signal: AbortSignal.abort(), ...x }), /abort/);
-  assert.deepEqual(await series.takeMany([]), []);
   assert.equal((await series.take("c", x)).text, "x-1");
 });
 
@@ -82,50 +80,14 @@ test("the function for highest is asked again after a failure, and may give null
   assert.equal((await series.take("a")).text, "1");
 });
 
-test("each field of a batch counts, and two series with one format share nothing", async () => {
-  const take = { reference: "a", date: "2020-01-02", fingerprint: "f", ...x };
-  for (const series of ["one", "twin"].map((name) => client.series(name, { format }))) {
-    assert.deepEqual(await series.takeMany([{ reference: "b", period: "y" }, take]),
-                     ["y-1", "x-1"]);
-    for (const change of [{ date: "2020-01-03" }, { fingerprint: "g" }, { period: "y" }]) {
-      await assert.rejects(series.takeMany([{ ...take, ...change }]), errors.OtherDocument);
-    }
-    await assert.rejects(series.takeMany(takesOf("c"), { highest: "x-2" }), errors.RegisterBehind);
-    assert.equal((await series.take("c", x)).text, "x-2");
-  }
-});
-
-test("a batch is all or nothing at its limits of count and bytes", async (t) => {
-  const series = client.series(t.name, { format });
-  const take = (prefix, count) => series.takeMany(takesOf(numbered(prefix, count)));
-  await assert.rejects(take("a", 10_001), /10,000 takes/);
-  await assert.rejects(take("r".repeat(250), 4_500), /1 MiB/);
-  assert.equal((await take("b", 10_000)).at(-1), "x-10000");
-});
-
-test("a batch is repeated until each take has a number", async (t) => {
-  const replies = [[], ["7", "8"], "7", ["1"]].map((numbers) => JSON.stringify({ numbers }));
-  const nodes = await serve(t, (_, response) => response.end(replies.shift()));
-  assert.deepEqual(await new Client({ nodes }).series("a").takeMany(takesOf("b")), ["1"]);
-});
-
-test("highest follows batches and ignores old numbers", async (t) => {
+test("an old number does not hide the result of the function for highest", async (t) => {
   const { mock } = t.mock.method(http, "request");
   let series = client.series(t.name, { format });
   async function highest() {
     await series.take("a", x);
     return /highest=(.*)/.exec(mock.calls.at(-1).result.path)[1];
   }
-  await series.takeMany(takesOf("abcdefghija"));
-  await series.take("a", x);
-  await series.takeMany(takesOf("b"));
-  assert.equal(await highest(), "x-10");
-  await client.series(t.name).take("its reply was lost", x);
-  await series.takeMany(takesOf(["its reply was lost"]));
-  assert.equal(await highest(), "x-11");
-  await series.take("k", { period: "a" });
-  await series.take("j", x);
-  assert.equal(await highest(), "a-1");
+  await series.takeMany(takesOf("abcdefghij"));
   series = client.series(t.name, { highest: async () => "x-5" });
   await series.take("a", x);
   assert.equal(await highest(), "x-5");
@@ -149,23 +111,6 @@ test("takes reuse a connection, and leave no listener on their signal", async (t
   assert.deepEqual(getEventListeners(signal, "abort"), []);
 });
 
-test("a stale connection costs no attempt", async (t) => {
-  const nodes = await serve(t, ({ socket }, response) =>
-    (socket.bytesWritten ? socket.destroy() : response.end('{"name":"a"}')));
-  const series = new Client({ nodes, retrySeconds: 0, timeoutSeconds: 60 }).series("a");
-  await series.create();
-  await series.create();
-});
-
-test("a response that drips times out", async (t) => {
-  const nodes = await serve(t, (_, response) => {
-    const timer = setInterval(() => response.write("x"), 20).unref();
-    response.on("close", () => clearInterval(timer));
-  });
-  const series = new Client({ nodes, retrySeconds: 0, timeoutSeconds: 0.2 }).series("a");
-  await assert.rejects(series.take("b"), { name: "Unavailable", retry: true, message: /timed/ });
-});
-
 test("a signal ends a request that is on its way", async (t) => {
   const controller = new AbortController();
   const nodes = await serve(t, () => controller.abort(new RangeError()));
@@ -173,15 +118,8 @@ test("a signal ends a request that is on its way", async (t) => {
   await assert.rejects(series.take("b", { signal: controller.signal }), RangeError);
 });
 
-test("nothing that is printed has the token", async (t) => {
-  const nodes = await serve(t, (request, response) =>
-    response.writeHead(429).end(request.headers.authorization));
-  const isDiscreet = (it) => !inspect(it, { depth: null }).includes("secret");
-  const own = new Client({ nodes, token: "secret" });
-  assert(isDiscreet(own));
-  await assert.rejects(own.series("a").take("b"), (error) => isDiscreet(error) && error.retry);
-  assert.throws(() => new Client({ nodes, token: "secret\nsecond line" }), isDiscreet);
-  assert.throws(() => new Client({ nodes: nodes.replace("//", "//me:secret@") }), isDiscreet);
+test("a printed client does not show its token", () => {
+  assert.doesNotMatch(inspect(new Client({ token: "secret" }), { depth: null }), /secret/);
 });
 
 // This test is the last, because no client works after a node has failed to start.

@@ -13,11 +13,10 @@ export async function serve(t, handler) {
   return `http://127.0.0.1:${server.address().port}`;
 }
 
-/** Passes the requests of its `client` to the node, unless `isCut`, and lists their `queries`. */
+/** Passes the requests of its `client` to the node, and lists their `queries`. */
 export async function proxy(t) {
-  const link = { queries: [], isCut: false, beforeReply() {} };
+  const link = { queries: [], beforeReply() {} };
   const nodes = await serve(t, ({ method, url, headers }, response) => {
-    if (link.isCut) return response.destroy();
     http.request(new URL(url, process.env.TICKETD_NODES), { method, headers }, async (reply) => {
       link.queries.push(url.split("?")[1]);
       await link.beforeReply();

@@ -19,16 +19,17 @@ def _new_directory():
 
 
 @functools.cache
-def go_program(*sources):
+def go_program(*sources, go="go", race=False):
     """The sources are one package `main`, which imports "ticketd"."""
-    require("go", "golang-go")
+    require(go, "golang-go")
     built = _new_directory()
     for source in sources:
         shutil.copy(source, built)
     (built / "go.mod").write_text("module program\ngo 1.19\nrequire ticketd v0.0.0\n"
                                   f'replace ticketd => "{ROOT}/clients/go"\n', "utf-8")
-    output_of("go", "build", "-buildvcs=false", "-ldflags=-w", cwd=built, GOPROXY="off",
-              GOCACHE=built / "cache", GOPATH=built / "go")
+    # All tests share the cache, because the standard library takes long to compile.
+    output_of(go, "build", "-buildvcs=false", "-ldflags=-w", f"-race={race}", cwd=built,
+              GOPROXY="off", GOCACHE=ROOT / "build/go-cache", GOPATH=built / "go")
     return [built / "program"]
 
 

@@ -1,8 +1,9 @@
 """Skips a test whose packages are missing. In scripts/test, which has installed them, such a test
 fails instead (see tests/run_cases.py), unless they come from conda-forge.
 
-If scripts/setup finds micromamba, it also installs the newest PostgreSQL, and the newest Python
-with Django and SQLAlchemy. To use both, run a test with build/newest/bin/python."""
+If scripts/setup finds micromamba, it also installs the newest Go, the newest PostgreSQL, and the
+newest Python with Django and SQLAlchemy. To use the last two, run a test with
+build/newest/bin/python."""
 
 import os
 import shutil
@@ -13,8 +14,10 @@ from pathlib import Path
 # The newest Python, Django and PostgreSQL, with SQLAlchemy and drivers. See scripts/setup.
 NEWEST = (Path(__file__).resolve().parents[3] / "build/newest").resolve()
 NEWEST_POSTGRESQL = NEWEST.with_name("newest-postgresql")
+NEWEST_GO = Path(__file__).resolve().parents[3] / "build/newest-go"
 RUNS_IN_NEWEST = Path(sys.prefix).resolve() == NEWEST
-FROM_CONDA_FORGE = {"actionlint", "helm", "the newest postgres", "the newest python"}
+FROM_CONDA_FORGE = {"actionlint", "helm", "the newest go", "the newest postgres",
+                    "the newest python"}
 
 
 def absent(*packages):
@@ -32,8 +35,9 @@ def require(program, *packages):
 
 
 def newest(program):
-    """Returns the path of the newest "python" or "postgres", or skips the current test."""
-    path = {"python": NEWEST, "postgres": NEWEST_POSTGRESQL}[program] / "bin" / program
+    """Returns the path of the newest "python", "postgres" or "go", or skips the current test."""
+    prefix = {"python": NEWEST, "postgres": NEWEST_POSTGRESQL, "go": NEWEST_GO}[program]
+    path = prefix / "bin" / program
     require(path, f"the newest {program}")
     return path
 

@@ -3,8 +3,9 @@
 import collections
 import http.server
 import threading
+import time
 
-Request = collections.namedtuple("Request", "target headers body")
+Request = collections.namedtuple("Request", "target headers body method time")
 # Instead of a response: the server keeps the connection open and sends nothing.
 SILENCE = None
 # After a response with this header, the server waits for another request.
@@ -22,6 +23,9 @@ class ScriptedServer(http.server.ThreadingHTTPServer):
     text is repeated. A function in `script` gets the request and returns the text. GET is a
     health check: it gets `health`, and counts in `checks`. Serves until the end of `test`."""
 
+    # pylint: disable=too-many-instance-attributes
+    request_queue_size = 1024
+
     def __init__(self, test, script, tls=None, port=0):
         super().__init__(("127.0.0.1", port), _Handler)
         if tls:
@@ -31,6 +35,7 @@ class ScriptedServer(http.server.ThreadingHTTPServer):
         self.health = response(200)
         self.connections = self.checks = 0
         self.address = f"127.0.0.1:{self.server_port}"
+        self.url = f"{'https' if tls else 'http'}://{self.address}"
         threading.Thread(target=self.serve_forever, args=(0.01,), daemon=True).start()
         test.addCleanup(self.server_close)
         test.addCleanup(self.shutdown)
@@ -49,17 +54,20 @@ class _Handler(http.server.BaseHTTPRequestHandler):
     def do_GET(self):  # pylint: disable=invalid-name
         health = self.server.health
         self.server.checks += 1
-        self._send(health)
+        self._send(health, self._request())
 
     def do_POST(self):  # pylint: disable=invalid-name
-        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        request = Request(self.path, self.headers, body)
+        request = self._request()
         self.server.requests.append(request)
         script = self.server.script
-        text = script.pop(0) if len(script) > 1 else script[0]
-        self._send(text(request) if callable(text) else text)
+        self._send(script.pop(0) if len(script) > 1 else script[0], request)
 
-    def _send(self, text):
+    def _request(self):
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        return Request(self.path, self.headers, body, self.command, time.monotonic())
+
+    def _send(self, step, request):
+        text = step(request) if callable(step) else step
         if text is SILENCE:
             self.rfile.read()
         else:

@@ -1,0 +1,182 @@
+#!/usr/bin/python3
+"""The table of behavior: addresses, tokens, TLS and variables. See support/behavior.py."""
+
+import ssl
+
+from support import isolation
+from support.behavior import Rows, issued, refusal, row
+from support.certificates import Authority
+from support.harness import main
+from support.libraries import output_of
+from support.scripted_server import response
+from support.users import Users
+
+WRONG_URLS = ("", " ", "secret", "secret:8000", "ftp://secret", "http://", "http:///secret",
+              "http://:8000/secret", "http://secret:0", "http://secret:65536", "http://host:secret",
+              "http://a secret", "http://me:secret@host", "http://secret@host",
+              "http://host?secret", "http://host/#secret", "http://[secret", "http://host\n/secret")
+
+
+def take(client):
+    return client.series("s").take("a")
+
+
+class Settings(Rows):
+    def authority(self, name="ours"):
+        return Authority(self.new_cluster().directory, name)
+
+    def serve_with_tls(self, authority, **options):
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(*authority.issue("node", **options))
+        return self.serve(issued, tls=tls)
+
+    def assert_refused_discreetly(self, **settings):
+        with self.noting(settings), self.fails("invalid") as raised:
+            self.driver.client(**settings)
+        self.assertNotIn("secret", raised.exception.trace)
+
+    @row()
+    def test_addresses_and_tokens_are_trimmed(self):
+        servers = [self.serve(each) for each in (response(503), response(503), issued)]
+        urls = f" {servers[0].url} , {servers[1].url}/,\t{servers[2].url}/\n"
+        by_variables = self.new_driver(TICKETD_NODES=urls, TICKETD_TOKEN=" secret\r\n")
+        self.assertEqual("7", take(by_variables.client(timeout=60)))
+        self.assertEqual("7", take(self.client(urls, token="\tsecret\n")))
+        for server in servers:
+            self.assertEqual(2 * [("/series/s/refs/a", "Bearer secret")],
+                             [(it.target, it.headers["Authorization"]) for it in server.requests])
+
+    @row()
+    def test_a_wrong_address_is_refused_when_the_client_is_made_and_is_not_printed(self):
+        for url in WRONG_URLS:
+            self.assert_refused_discreetly(nodes=f"{self.serve().url},{url}")
+
+    @row()
+    def test_a_wrong_token_is_refused_when_the_client_is_made_and_is_not_printed(self):
+        for token in ("secret\nsecond line", "secret\rx", "secret\0x", "secret\x7f", "secreté"):
+            self.assert_refused_discreetly(nodes=self.serve().url, token=token)
+
+    @row()
+    def test_an_error_does_not_quote_the_token_from_a_page_of_a_proxy(self):
+        for status, name in ((429, ""), (503, "unavailable"), (200, "unavailable")):
+            echo = self.serve(lambda it, code=status: response(code, it.headers["Authorization"]))
+            with self.fails(name, says="Bearer") as raised:
+                take(self.client(echo, token="secret", retry=0))
+            self.assertNotIn("secret", raised.exception.trace)
+
+    @row()
+    def test_a_client_with_an_authority_sends_a_token_in_plain_text_only_to_its_own_machine(self):
+        self.isolate()
+        server, settings = self.serve(issued), {"token": "secret", "ca": self.authority().file}
+        for host in ("192.0.2.1", "localhost.example", "127.0.0.1.example", "[2001:db8::1]"):
+            with self.fails("invalid", says="token in plain text.*write https"):
+                self.client(server, f"http://{host}", **settings)
+        self.assertEqual("7", take(self.client(server, "http://localhost", "http://[::1]",
+                                               **settings)))
+
+    @row(also="PHP")
+    def test_a_node_with_tls_and_permissions_needs_the_token_and_the_authority(self):
+        other = self.authority("other")
+        users = Users(other.directory / "access", shop="take:s")
+        node, url, ours = self.node_with_tls("--access", users.file)
+        self.assert_exit(0, node.ticketd("series", "create", "s"))
+        both = other.directory / "both.pem"
+        both.write_bytes(other.file.read_bytes() + ours.file.read_bytes())
+        token = users.secrets["shop"] + "\n"  # as from a file
+        with self.fails("no-token", 401, False, says="401 a token is required"):
+            take(self.client(url, ca=both))
+        for trust in ({"ca": other.file}, {}):
+            with self.fails("unavailable", says=f"{url}: .*(certificate|SSLHandshakeException)"):
+                take(self.client(url, token=token, retry=0, **trust))
+        driver = self.new_driver(TICKETD_NODES=url, TICKETD_TOKEN=token, TICKETD_TLS_CA=both)
+        self.assertEqual("1", take(driver.client(timeout=60)))
+
+    @row()
+    def test_ids_and_locks_work_with_the_authorities_of_the_system_and_need_permissions(self):
+        users = Users(self.new_cluster().directory / "access", shop="take lock:mine")
+        _, url, authority = self.node_with_tls("--access", users.file)
+        variables = {"SSL_CERT_FILE": authority.file, "NODE_EXTRA_CA_CERTS": authority.file}
+        if self.language == "Java":
+            store = authority.file.with_suffix(".p12")
+            output_of("keytool", "-importcert", "-noprompt", "-file", authority.file,
+                      "-keystore", store, "-storepass", "public")
+            variables["JDK_JAVA_OPTIONS"] = (f"-Djavax.net.ssl.trustStore={store} "
+                                             "-Djavax.net.ssl.trustStorePassword=public")
+        client = self.new_driver(**variables).client(nodes=url, token=users.secrets["shop"],
+                                                     timeout=60)
+        self.assertEqual(1, client.sequence("a").next())
+        self.assertTrue(client.lock("mine", ttl=600).held())
+        with self.fails("forbidden", 403, False):
+            client.lock("other", ttl=600)
+
+    @row(also="PHP")
+    def test_a_trusted_certificate_for_another_host_gets_no_token(self):
+        authority = self.authority()
+        server = self.serve_with_tls(authority, names="subjectAltName=DNS:other.example")
+        with self.fails("unavailable", 0, True):
+            take(self.client(server, retry=0, token="secret", ca=authority.file))
+        self.assertEqual((1, []), (server.connections, server.requests))
+
+    @row(also="PHP")
+    def test_the_token_follows_no_redirect_and_passes_no_proxy(self):
+        elsewhere = self.serve(issued)
+        driver = self.new_driver(http_proxy=elsewhere.url, no_proxy="", JDK_JAVA_OPTIONS=(
+            f"-Dhttp.proxyHost=127.0.0.1 -Dhttp.proxyPort={elsewhere.server_port} "
+            "-Dhttp.nonProxyHosts="))
+        for status in (302, 307):  # libraries follow the first with a GET, the second with a PUT
+            server = self.serve(response(status, "moved", location=elsewhere.url))
+            with self.fails("", status, False, says=f"{status} moved"):
+                take(driver.client(nodes=server.url, token="secret", timeout=60))
+            self.assertEqual(["Bearer secret"],
+                             [request.headers["Authorization"] for request in server.requests])
+        self.assertEqual(0, elsewhere.connections)
+
+    @row(also="PHP")
+    def test_variables_of_other_programs_have_no_effect_and_errors_name_ours(self):
+        self.isolate()
+        ours, other = self.serve(issued, issued, response(503)), self.serve(issued)
+
+        def driver(**variables):
+            return self.new_driver(NODES=other.url, RETRY_SECONDS="soon",
+                                   THROWAWAY_TICKETD=other.url, **variables)
+        unset = driver(TICKETD_NODES="", TICKETD_RETRY_SECONDS="")
+        self.assertEqual("7", take(unset.client(nodes=ours.url, timeout=60)))
+        with self.fails("invalid", says="NODES is ignored: set TICKETD_NODES"):
+            unset.client()
+        impatient = driver(TICKETD_NODES=ours.url, TICKETD_RETRY_SECONDS=0).client(timeout=60)
+        self.assertEqual("7", take(impatient))
+        with self.fails("unavailable", says="503.*from TICKETD_NODES"):
+            take(impatient)
+        wrong = driver(TICKETD_NODES="no URL", TICKETD_RETRY_SECONDS="soon")
+        with self.fails(says="from TICKETD_NODES"):
+            take(wrong.client(retry=0))
+        with self.fails("invalid", says="TICKETD_RETRY_SECONDS must be"):
+            wrong.client(nodes=ours.url)
+        self.assertEqual((3, 0, []), (len(ours.requests), other.connections,
+                                      unset.log.lines + impatient.driver.log.lines))
+
+    @row(also="PHP")
+    def test_another_program_on_the_default_port_is_reported(self):
+        self.isolate()
+        client = self.driver.client(retry=0, timeout=60)
+        with self.fails("unavailable", says="TICKETD_NODES is not set"):
+            take(client)
+        server = self.serve(port=8000)
+        for name, *server.script in (("", response(404, "<html>")),
+                                     ("unavailable", response(200, "<html>")),
+                                     ("wrong-token", refusal(401, "wrong-token"))):
+            with self.fails(name) as raised:
+                take(client)
+            self.assertEqual(name != "wrong-token", "not answer like" in raised.exception.message)
+
+    @row(also="PHP")
+    def test_the_final_error_names_the_node_and_the_cause(self):
+        for url, cause in ((self.serve(response(503, "paused")).url, "503 paused"),
+                           (f"http://127.0.0.1:{isolation.free_port()}", "(?i:refused|connect)"),
+                           (self.serve_with_tls(self.authority()).url, "certificat")):
+            with self.fails("unavailable", 0, True, says=f"{url}: .*{cause}"):
+                take(self.client(url, retry=0))
+
+
+if __name__ == "__main__":
+    main()
