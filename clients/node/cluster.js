@@ -28,6 +28,8 @@ const MAX_REPLY_LENGTH = 16 << 20;
 const MIN_RETURN_MS = 10_000;
 const MAX_RETURN_MS = 600_000;
 const READY_MS = 1000;
+// A node counts as silent if calls are aborted, and it has answered none for this long.
+const SILENCE_MS = 100;
 
 /** Keeps idle connections to one URL. It uses no proxy and follows no redirect, so the token goes
  * nowhere else. Messages end with `source`, which names the variable that has the URL. */
@@ -55,6 +57,9 @@ class Node {
                           `caFile is set: write https${source}`);
     }
     const ca = this.#transport === https && caFile ? readFileSync(caFile) : undefined;
+    if (ca && !ca.includes("CERTIFICATE-----")) { // Node.js could trust the usual authorities
+      throw new TypeError(`${caFile} has no certificate. TICKETD_TLS_CA or caFile must be PEM`);
+    }
     this.#agent = new this.#transport.Agent({ keepAlive: true, ca });
     this.#checkAgent = new this.#transport.Agent({ ca });
     this.#address = urlToHttpOptions(this.url);
@@ -227,6 +232,7 @@ class Cluster {
   #retrySeconds;
   #preferred;
   #availableAt = -Infinity;
+  #abortedSince = -Infinity; // when the first attempt of a run of aborted ones was sent
   #lastFailure = "";
 
   constructor(urls,
@@ -257,15 +263,16 @@ class Cluster {
     for (let pauseMs = FIRST_PAUSE_MS; ;) {
       request.signal?.throwIfAborted();
       if (slots && !slots.take()) await this.#waitForSlot(request.signal, called);
-      began ??= performance.now();
+      const sent = performance.now();
+      began ??= sent;
       index ??= this.#preferred.index;
       try {
         return await this.askNode(index, request, timeoutMs);
       } catch (error) {
         if (error.isFromCluster) throw error;
-        // Also after an abort, or callers with short timeouts would never leave a silent node.
         index = (index + 1) % this.size;
-        this.#preferred.moveTo(index);
+        const hasFailed = !request.signal?.aborted || (!request.waitMs && this.#isSilent(sent));
+        if (hasFailed) this.#preferred.moveTo(index);
         request.signal?.throwIfAborted();
         failures ??= new Failures(this.size);
         failures.add(error);
@@ -280,6 +287,13 @@ class Cluster {
         pauseMs = Math.min(2 * pauseMs, PAUSE_MS);
       }
     }
+  }
+
+  /** Call this after an abort. One that comes early says nothing about the node, but callers with
+   * short timeouts must still leave a silent one. */
+  #isSilent(sent) {
+    if (this.#abortedSince <= this.#availableAt) this.#abortedSince = sent;
+    return performance.now() - Math.max(this.#abortedSince, this.#availableAt) >= SILENCE_MS;
   }
 
   /** Throws after a long outage. Otherwise each call of a long queue would wait for the same silent

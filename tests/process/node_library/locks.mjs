@@ -142,6 +142,30 @@ test("aborted calls leave the queue at once, with one listener, and lose no slot
   assert.deepEqual(names, [...Array(64).fill("first"), ...Array(64).fill("last")]);
 });
 
+test("an early abort keeps the node, but aborts without any answer between leave it", async (t) => {
+  let [call, now] = [null, performance.now()];
+  t.mock.method(performance, "now", () => (now += 0.001));
+  const asked = [];
+  const nodes = await Promise.all(["near", "far"].map((name) => serve(t, ({ url }, response) => {
+    asked.push(name);
+    now += 60;
+    if (url.includes("aborted")) call.abort();
+    else response.writeHead(404).end('{"name":"lock-free"}');
+  })));
+  const own = new Client({ nodes, timeoutSeconds: 60 });
+  for (const name of ["aborted", "a", "aborted", "a", "aborted", "aborted", "a"]) {
+    call = new AbortController();
+    await own.holder(name, { signal: call.signal }).catch(() => {});
+  }
+  assert.deepEqual(asked, [...Array(6).fill("near"), "far"]);
+});
+
+test("a CA file without a certificate is refused", () => {
+  for (const caFile of ["/dev/null", new URL(import.meta.url).pathname]) {
+    assert.throws(() => new Client({ nodes: "https://127.0.0.1:1", caFile }), /no certificate/);
+  }
+});
+
 test("a connection that cannot be opened closes no other", async (t) => {
   const [sockets, open] = [new Set(), []];
   const nodes = await serve(t, ({ socket }, response) => {
