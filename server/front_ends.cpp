@@ -170,9 +170,10 @@ void FrontEnds::start(replica::LocalMember& member, replica::Services& services)
   std::vector<http::Route> routes = http::ticket_routes(member.tickets(), http_->options());
   std::ranges::move(http::lock_routes(services.locks), std::back_inserter(routes));
   std::ranges::move(http::series_routes(services.series), std::back_inserter(routes));
-  const register_pages::Source source{services.series,
-                                      std::bind_front(&replica::Replica::catch_up, &replica),
-                                      [this] { return cluster_time_ms(); }};
+  const register_pages::Source source{
+      services.series, std::bind_front(&replica::Replica::catch_up, &replica),
+      [this] { return cluster_time_ms(); },
+      [&replica] { return replica.peers().fence().stop() != fence::Stop::kNothing; }};
   std::ranges::move(register_pages::routes(source), std::back_inserter(routes));
   monitor_.set(std::bind_front(register_pages::write_status_section, source));
   http_->start(std::move(routes));

@@ -32,6 +32,8 @@ struct Visit {
   /// True if the client has not logged in, and may therefore not read all series.
   bool needs_login = false;
   std::uint64_t time_s = 0;
+  /// True if a fence keeps the series from issuing numbers.
+  bool is_fenced = false;
   /// False if the leader has not confirmed that this node's data is up to date.
   bool is_current = false;
   /// See series::Scan::awaits_resume().

@@ -180,7 +180,7 @@ class PageRequest : public http::Parameters {
             exchange_.may(Permission::kObserve),
             client.has_access_file() && client.user() == nullptr &&
                 !client.may(Permission::kRead, {.name = "", .is_prefix = true}),
-            source_.wall_clock_ms() / 1'000};
+            source_.wall_clock_ms() / 1'000, source_.is_fenced()};
   }
 
   const Source& source_;
@@ -286,7 +286,7 @@ void write_status_section(const Source& source, const http::Exchange& exchange,
       std::make_shared<series::DocumentSearch>(selection, document, kDocumentsPerPage);
   run_all(source.series, document.empty() ? Scans{first} : Scans{first, search},
           [=, done = std::move(done)](const series::Answer& /*answer*/) {
-            done(status_section({}, *first, document, *search));
+            done(status_section({.is_fenced = source.is_fenced()}, *first, document, *search));
           });
 }
 

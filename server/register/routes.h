@@ -18,6 +18,7 @@ struct Source {
   /// See replica::Replica::catch_up().
   std::function<void(raft::Micros timeout, std::function<void(bool is_current)> done)> catch_up;
   std::function<std::uint64_t()> wall_clock_ms;
+  std::function<bool()> is_fenced;
 };
 
 std::vector<http::Route> routes(const Source& source);

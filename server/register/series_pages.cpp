@@ -17,8 +17,9 @@ Html link_to(const Visit& visit, const series::Summary& summary) {
   return visit.link(text(summary.name), "/series", {{"series", summary.name}});
 }
 
-Html state_of(const series::Summary& summary) {
-  if (summary.is_paused) return Html() << "<mark>paused since a recovery</mark>";
+Html state_of(const Visit& visit, const series::Summary& summary) {
+  if (visit.is_fenced && !summary.closed) return Html() << "<mark>fenced</mark>";
+  if (summary.is_paused) return Html() << "<mark>paused since a recovery or a keep</mark>";
   if (summary.is_paused_by_operator) return Html() << "<mark>paused</mark>";
   return words(summary.closed ? "closed" : "open");
 }
@@ -72,7 +73,7 @@ Html definition_section(const Visit& visit, const series::Summary& summary) {
                                                  ? series::word_for(definition.restart)
                                                  : "")},
                           {"Dates", words(definition.has_ordered_dates ? "in order" : "")},
-                          {"State", state_of(summary)},
+                          {"State", state_of(visit, summary)},
                           {"Books closed until", date_if_any(summary.closed_until)},
                           {"Closed", summary.closed ? stamp(*summary.closed) : Html()}})
                 << "<nav aria-label=\"More\">"
@@ -128,7 +129,7 @@ Page all_series(const Visit& visit, const Wanted& wanted, const series::NameSear
   for (const series::Summary& each : search.found()) {
     table.add({link_to(visit, each), text(each.definition.format), last_number(each),
                count(each.counts.issued), count(each.counts.voids),
-               marked(count_if_any(each.counts.lost)), state_of(each),
+               marked(count_if_any(each.counts.lost)), state_of(visit, each),
                date_if_any(each.closed_until)});
   }
   Page page{"All series"};
@@ -219,7 +220,7 @@ Html status_section(const Visit& visit, const series::NameSearch& search,
   if (search.found().empty()) return Html() << "<div id=\"series\" data-live></div>";
   Table table({{"Series"}, {"Last number"}, {"State"}});
   for (const series::Summary& each : search.found()) {
-    table.add({link_to(visit, each), last_number(each), state_of(each)});
+    table.add({link_to(visit, each), last_number(each), state_of(visit, each)});
   }
   Html found = cards(visit, documents);
   if (!document.empty()) {

@@ -123,8 +123,8 @@ std::string pause_note(const net::StatusReply& node) {
   return number(paused) + (paused == 1 ? " series is" : " series are") +
          (paused == totals.series_paused_by_operator
               ? " paused by an operator: to end that, run `ticketd series resume NAME`"
-              : " paused since a recovery or a restore: run `ticketd series resume NAME FILE`, "
-                "or `ticketd series resume --all FILE`");
+              : " paused since a recovery, a restore or a `keep`: run `ticketd series resume NAME "
+                "FILE`, or `ticketd series resume --all FILE`");
 }
 
 std::string behind_note(const net::StatusReply& node) {
@@ -154,8 +154,8 @@ std::string range_note(const net::StatusReply& node) {
 std::string open_pause_note(const net::StatusReply& node) {
   const series::Totals totals = series_totals(node);
   if (!totals.is_paused || totals.series == 0 || totals.paused_series > 0) return "";
-  return "new series would be paused since a recovery or a restore: run `ticketd series resume "
-         "--all`";
+  return "new series would be paused since a recovery, a restore or a `keep`: run `ticketd series "
+         "resume --all`";
 }
 
 std::string growth_note(const net::StatusReply& node, std::uint64_t now_s) {
