@@ -11,5 +11,5 @@ ticketd_library(replica
           status/space_advice.cpp
           tickets/duplicate_filter.cpp tickets/forwarder.cpp tickets/reply_conversion.cpp
           tickets/tickets.cpp
-          decisions.cpp
+          awaited_numbers.cpp decisions.cpp
   LINKS net store ${service_libraries} services raft metrics base)

@@ -60,7 +60,8 @@ struct KeepPlan {
 ///
 /// 1. An empty command moves this cluster's mark, which fences the others.
 /// 2. Each other cluster is read once it is fenced and has applied its log.
-/// 3. The entries of a recovery move the numbers past the others', and pause the series.
+/// 3. The entries of a recovery move the numbers past the others', and pause the series. A
+///    series that is behind another cluster's awaits its numbers.
 /// 4. The last entry accepts exactly the marks of step 2.
 ///
 /// Two simultaneous calls on the two sides may each read the other's mark in step 2. So step 3

@@ -175,6 +175,7 @@ void RecoveryPlan::add_record(const services::Record& record) {
     found = {std::string(*name), ticket::decode_last(record.value)};
     return;
   }
+  if (record.key.front() == series::kPeriodTag) periods.emplace(record.key, record.value);
   if (record.key == fence::kDecisionsKey) {
     fence::Decisions decisions = fence::decode_record(record.value).value();
     mark.keeps = decisions.keeps;

@@ -67,6 +67,8 @@ struct RecoveryPlan {
   /// Records that the services need in order to build their recovery commands
   /// (services::StateMachine::recovery()).
   std::vector<services::Record> records;
+  /// The records of the series' periods, by key. Only plan_restoration() reads them.
+  std::map<std::string, std::string> periods;
   /// The replicated clock's value in the state from which `records` were read.
   std::uint64_t stamp_us = 0;
   /// Peer addresses at which the new cluster looks for old members, besides those in `members`.

@@ -47,8 +47,9 @@ std::string different_series(const KeepPlan& plan, const replica::RecoveryPlan& 
   std::map<std::string, std::uint64_t> here = series_sizes(plan.own);
   SomeMessages lines;
   for (const auto& [name, there] : series_sizes(other)) {
+    const char* const note = here.contains(name) ? "" : " (keep creates it here)";
     if (here[name] == there) continue;
-    lines.add(fmt::format("  {}  {} here, {} there", escaped(name), here[name], there));
+    lines.add(fmt::format("  {}  {} here, {} there{}", escaped(name), here[name], there, note));
   }
   if (lines.empty()) return "";
   return "These series have different counts of numbers:\n  " + lines.text() + "\n";
@@ -81,7 +82,9 @@ std::string both_sides(const KeepPlan& plan) {
     text += "It has met " + replica::describe_other(plan.status.cluster_id, other.known) + ".\n" +
             replica::compare_changes(other.known, plan.report.mark.value_or(fence::Mark{})) + "\n" +
             activity_of(other);
-    if (other.numbers) text += different_series(plan, *other.numbers);
+    text += other.numbers ? different_series(plan, *other.numbers)
+                          : "Its series are unknown, so `resume` cannot notice if your lists lack "
+                            "its documents.\n";
   }
   return text;
 }

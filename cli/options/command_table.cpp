@@ -271,8 +271,7 @@ that you store with the document. To get started, read docs/guides/first-invoice
   close NAME             make a --period or the whole series final, and print its SHA-256
   close NAME --until DAY close the books: no more takes or voids with a date up to that day
   close NAME FILE        after a recovery: restore a closed period from its CSV, and close it again
-  pause NAME             stop new numbers
-  resume NAME            end such a pause
+  pause NAME             stop new numbers, until `resume NAME`
   resume NAME FILE...    after a recovery: add the numbers and voids in FILE, and end the pause
   resume --all [FILE]... the same for all series, including new ones
   continue NAME LAST     continue after the numbers of another system

@@ -207,8 +207,8 @@ inline constexpr OptionRow kOptions[] = {
      "with the options of create"},
     {membership(only(kJoin)), "learner", 0, nullptr, nullptr, FIELD(begin.learner),
      "only receive a copy of the data, and never become a voter"},
-    {membership(only(kDrop, kRecover, kRestore, kKeep, kSeries)), "yes", 0, nullptr, nullptr, kNoField,
-     "do not ask for confirmation"},
+    {membership(only(kDrop, kRecover, kRestore, kKeep, kSeries)), "yes", 0, nullptr, nullptr,
+     kNoField, "do not ask for confirmation"},
     {membership(only(kRecover, kRestore, kKeep)), "forward", 0, "N", nullptr, kNoField,
      "how many numbers every sequence skips, or clock to raise it to the microseconds since 1970. "
      "recover and restore require it"},
@@ -221,11 +221,11 @@ inline constexpr OptionRow kOptions[] = {
      "check an existing backup instead of making one"},
     {client(only(kImport, kCopyTree, kSeries)), "dry_run", 0, nullptr, nullptr,
      FIELD(copy.copy.dry_run), "change nothing, and print what would happen"},
-    {client(only(kImport)), "never_used", 0, nullptr, nullptr, kNoField,
-     "confirm that the names in FILE were never used, so that new sequences may begin low even "
-     "after `recover` or `restore`"},
+    {client(only(kImport, kSeries)), "never_used", 0, nullptr, nullptr, kNoField,
+     "import: the names are new, so they may begin low. "
+     "series resume: nobody used the other cluster's numbers"},
     {client(kClientCommands), "peer", 0, "HOST:PORT", nullptr, FIELD(peers, .repeats = true),
-     "peer address of a member; may be repeated, or a list separated by commas"},
+     "peer addresses of members, repeated or separated by commas"},
     {client(kProven), "token_file", 0, "FILE", nullptr, FIELD(token.file),
      "file with a user's token, as printed by `ticketd token`, for users without the cluster key "
      "[the variable TICKETD_TOKEN]"},
@@ -301,8 +301,8 @@ inline constexpr OptionRow kOptions[] = {
      "dmy, mdy or ymd, if the dates in FILE allow several orders"},
     {kOfSeries, "where", 0, "TITLE=VALUE", nullptr, kManyTexts,
      "read only the lines with this value; may be repeated"},
-    {client(only(kImport, kSeries, kRecover, kRestore, kKeep)), "encoding", 0, "NAME", nullptr, kNoField,
-     "the encoding of a list that is not UTF-8, such as windows-1250"},
+    {client(only(kImport, kSeries, kRecover, kRestore, kKeep)), "encoding", 0, "NAME", nullptr,
+     kNoField, "the encoding of a list that is not UTF-8, such as windows-1250"},
     {kOfSeries, "no_strict", 0, nullptr, nullptr, kNoField,
      "check, resume: read an old system's export, and merge its items"},
     {kOfSeries, "strict", 0, nullptr, nullptr, kNoField,

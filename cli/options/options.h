@@ -192,6 +192,8 @@ struct SeriesCommand {
   std::optional<char> csv_separator{};
   bool dry_run = false;
   bool yes = false;
+  /// For `resume`: the numbers that a series awaits may be issued again.
+  bool never_used = false;
 };
 
 struct NextCommand {

@@ -66,8 +66,9 @@ const std::vector<ActionRow>& action_rows() {
        "NAME [FILE] [--period LABEL] [--last N] [--yes], or close NAME --until YYYY-MM-DD [--yes]",
        true},
       {kPause, "pause", 1, 1, {"output"}, "NAME"},
-      {kResume, "resume", 1, kManyFiles, {"all", "strict", "no_strict", "dry_run", "yes", "output"},
-       "NAME [FILE]... [--dry-run] [--yes], or resume --all [FILE]... [--dry-run] [--yes]", true},
+      {kResume, "resume", 1, kManyFiles, {"all", "strict", "no_strict", "dry_run", "yes", "output",
+                                          "never_used"},
+       "(NAME | --all) [FILE]... [--dry-run] [--yes] [--never-used]", true},
       {kContinue, "continue", 2, 2, {"period", "instead_of", "yes", "output"},
        "NAME LAST [--period LABEL] [--instead-of N] [--yes]"},
       {kImport, "import", 2, 2, {"dry_run", "yes", "output", "replace", "format", "start", "max",
@@ -192,9 +193,11 @@ std::pair<std::string, std::string> retyped(const Given& given, const std::strin
 }
 
 std::string check_of_same_list(const Given& given) {
-  const auto [head, tail] = retyped(
-      given, given.flag("all") ? "check --all" : "check",
-      [](Option option) { return option == "all" || option == "dry_run" || option == "output"; });
+  const auto [head, tail] =
+      retyped(given, given.flag("all") ? "check --all" : "check", [](Option option) {
+        return option == "all" || option == "dry_run" || option == "output" ||
+               option == "never_used";
+      });
   return head + " --ignore-last 0" + tail;
 }
 
@@ -372,6 +375,7 @@ SeriesCommand series_command(Values& values, Target target) {
   command.json = values.is_json();
   command.dry_run = given.flag("dry_run");
   command.yes = given.flag("yes");
+  command.never_used = given.flag("never_used");
   command.nearly_full = given.flag("nearly_full");
   if (command.nearly_full && !given.further.empty()) values.wrong("--nearly-full takes no NAME");
   const char separator = values.choice("separator") == 0 ? ',' : ';';

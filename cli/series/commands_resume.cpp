@@ -38,6 +38,12 @@ Error missing_series(const SeriesCommand& command) {
                (proposed ? "" : "\n" + proposed.error().message)};
 }
 
+constexpr std::string_view kAdviceForAwaited =
+    "\nThey would be issued again. Export the documents of every application that has used the "
+    "other cluster, or read them from its backup (docs/recovery.md#compare-both-clusters), and add "
+    "that list as another FILE. If they are lost, add a line that has only the number above: the "
+    "missing numbers are then recorded as lost. If nobody has used them, add --never-used";
+
 /// One run of `import` or `resume`. All plans are complete before anything changes.
 class Insertion {
  public:
@@ -79,6 +85,9 @@ class Insertion {
       if (each.is_paused && !is_import_) paused_.push_back(&each);
     }
     if (command_.files.empty()) {
+      for (const series::Summary* each : paused_) {
+        if (!each->awaited.empty() && !command_.never_used) return Error{series::pause_text(*each)};
+      }
       if (!paused_.empty()) doubt(doubt_about_missing_list(paused_));
       return {};
     }
@@ -139,6 +148,7 @@ class Insertion {
       Result<Survey> survey = fetch(name, list);
       if (!survey) return Error{prefix(name) + survey.error().message};
       Plan plan = is_import_ ? plan_import(*survey, named_max) : plan_resume(*survey, named_max);
+      const bool is_behind = !is_import_ && add_unreached(*survey, plan);
       if (command_.json) json_.add_plan(*survey, plan);
       if (plan.contradiction_count > 0) {
         std::string text =
@@ -148,6 +158,7 @@ class Insertion {
         if (is_import_)
           text +=
               command_.list.titles.empty() ? std::string_view(list_.advice) : kAdviceForMixedSeries;
+        if (is_behind) text += kAdviceForAwaited;
         if (verdict) verdict = Error{prefix(name) + text};
         if (command_.json) continue;
         break;
@@ -160,6 +171,14 @@ class Insertion {
     }
     if (!verdict) json_.ending = JsonReport::Ending::kContradicted;
     return verdict;
+  }
+
+  /// Returns true if the plan's only fault is that it ends before another cluster's numbers.
+  bool add_unreached(const Survey& survey, Plan& plan) const {
+    if (command_.never_used || plan.contradiction_count > 0) return false;
+    plan.contradictions = unreached_numbers(survey, plan);
+    plan.contradiction_count = plan.contradictions.size();
+    return plan.contradiction_count > 0;
   }
 
   void doubt_plan(const Survey& survey, const Plan& plan) {
@@ -283,15 +302,18 @@ class Insertion {
   }
 
   Status end_recovery_pause() {
-    // Only a series' own request seals a closing that was repeated during the pause.
-    std::vector<series::Request> closed;
+    const auto request_for = [](const series::Summary& summary) {
+      return series::EndRecoveryPause{summary.name, summary.awaited};
+    };
+    // Only a series' own request settles its awaited numbers, or a closing during the pause.
+    std::vector<series::Request> unsettled;
     for (const series::Summary* each : paused_) {
-      if (is_for_all_ && each->closed_until.is_set())
-        closed.emplace_back(series::EndRecoveryPause{each->name});
+      if (is_for_all_ && (each->closed_until.is_set() || !each->awaited.empty()))
+        unsettled.emplace_back(request_for(*each));
     }
-    if (Status sealed = client_.change_all(closed); !sealed) return sealed;
+    if (Status settled = client_.change_all(unsettled); !settled) return settled;
     const auto resumed = is_for_all_ ? client_.ask(series::EndAllRecoveryPauses{})
-                                     : client_.ask(series::EndRecoveryPause{command_.name});
+                                     : client_.ask(request_for(summaries_.front()));
     if (!resumed) return resumed.error();
     if (resumed->verdict == series::Verdict::kDone) json_.has_changes = true;
     return {};

@@ -1,6 +1,7 @@
 // The reasons to ask the user before a plan is carried out.
 #include <algorithm>
 
+#include "base/text/escaped.h"
 #include "cli/series/plan.h"
 #include "services/series/text/words.h"
 
@@ -261,6 +262,21 @@ Doubts doubts_about(const Survey& survey, const Plan& plan, bool has_states) {
   }
   if (survey.summary().definition.has_ordered_dates) doubt_dates(survey, plan, all);
   is_import ? doubt_import(survey, plan, all) : doubt_resume(survey, plan, has_states, all);
+  return all;
+}
+
+std::vector<Objection> unreached_numbers(const Survey& survey, const Plan& plan) {
+  NumberByPeriod listed;
+  for (const Listed& added : survey.list.documents.at(plan.additions))
+    listed[added.place.period] = added.place.number + 1;
+  std::vector<Objection> all;
+  for (const auto& [period, number, text] : survey.summary().awaited) {
+    const std::uint64_t next = std::max(first_free(survey, plan, period), listed[period]);
+    if (next > number || is_final(survey.shown, period, {})) continue;
+    all.push_back({"behind-other-cluster", "another cluster has issued the numbers up to " +
+                                               escaped(text) + ", but the list lacks the last " +
+                                               std::to_string(number + 1 - next) + " of them"});
+  }
   return all;
 }
 

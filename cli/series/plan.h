@@ -70,6 +70,9 @@ std::vector<std::string> notes_about(const Survey& survey, const Plan& plan);
 
 // Pure functions, defined in doubts.cpp. `has_states` is DocumentList::has_states.
 std::vector<Objection> doubts_about(const Survey& survey, const Plan& plan, bool has_states);
+/// Returns a contradiction for each number of Summary::awaited that the series could still issue
+/// after the plan.
+std::vector<Objection> unreached_numbers(const Survey& survey, const Plan& plan);
 /// Returns the doubt for a `sign` that the list lacks numbers of the lost time.
 Objection distrust(std::string_view kind, const std::string& sign);
 

@@ -178,7 +178,7 @@ Status OperatedWorkload::issue_and_fail(std::uint32_t node) {
   return {};
 }
 
-Status OperatedWorkload::resume(std::uint32_t node) {
+Status OperatedWorkload::resume(std::uint32_t node, bool is_after_keep) {
   const std::size_t enough = paused_answers() + kPausedAnswersMin;
   Status paused = wait_until("the series is paused", [&] { return paused_answers() >= enough; });
   if (!paused) return paused;
@@ -194,8 +194,9 @@ Status OperatedWorkload::resume(std::uint32_t node) {
     std::ofstream file(list);
     if (!(file << stored_list(dated) << std::flush)) return Error{"cannot write " + list};
     // The list may lack the last number of a period, if its take had an unknown outcome.
-    Status resumed = command_at(node, {"series", "resume", name, list, "--yes"});
-    if (!resumed) return resumed;
+    std::vector<std::string> words{"series", "resume", name, list, "--yes"};
+    if (is_after_keep) words.emplace_back("--never-used");
+    if (Status resumed = command_at(node, words); !resumed) return resumed;
   }
   return command_at(node, {"series", "resume", "--all"});
 }
@@ -251,7 +252,7 @@ Status OperatedWorkload::keep(const Nodes& new_site) {
   announce(name, "the series are fenced");
   if (Status kept = command_at(new_site.back(), {name, "--yes"}); !kept) return kept;
   announce(std::string(kHealedFault) + name, "the series are paused");
-  if (Status resumed = resume(new_site.front()); !resumed) return resumed;
+  if (Status resumed = resume(new_site.front(), true); !resumed) return resumed;
   announce(std::string(kEndFault) + name, "the series is resumed");
   return {};
 }

@@ -57,7 +57,7 @@ class OperatedWorkload : public Workload {
   /// Lets the clients get more numbers at `node`, and kills all nodes.
   Status issue_and_fail(std::uint32_t node);
   /// Resumes the paused series with the numbers that the clients have stored.
-  Status resume(std::uint32_t node);
+  Status resume(std::uint32_t node, bool is_after_keep = false);
 
   /// Replaces a majority of the nodes, starts them again, and follows the manual from there.
   Status replace_and_return(std::uint32_t survivor);

@@ -52,6 +52,7 @@ struct Descriptions {
   }
   static Description of(const LegacyInsert&) { return {kAdmin, kRepeatable, kRefused, kNothing}; }
   static Description of(const BeginRecoveryPause&) { return {kAdmin, kOnce, kRefused, kNothing}; }
+  static Description of(const AwaitNumbers&) { return {kAdmin, kOnce, kRefused, kNothing}; }
   static Description of(const EndRecoveryPause&) {
     return {kAdmin, kRepeatable, kServed, kNothing};
   }

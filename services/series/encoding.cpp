@@ -183,7 +183,16 @@ void fields(auto& io, Is<SetOperatorPause> auto& request) {
   io.flag(request.is_paused);
 }
 
-void fields(auto& io, Is<EndRecoveryPause> auto& resume) { io.name(resume.series); }
+void fields(auto& io, Is<AwaitNumbers> auto& request) {
+  io.name(request.series);
+  io.nested(request.awaited);
+}
+
+void fields(auto& io, Is<EndRecoveryPause> auto& resume) {
+  io.name(resume.series);
+  io.added(resume.awaited);
+}
+
 void fields(auto& /*io*/, Is<EndAllRecoveryPauses> auto& /*resume*/) {}
 void fields(auto& /*io*/, Is<BeginRecoveryPause> auto& /*pause*/) {}
 
@@ -259,7 +268,8 @@ void fields(auto& io, Is<Summary> auto& summary) {
   io.text(summary.last_period);
   io.text(summary.last_text);
   io.flag(summary.is_paused);
-  io.added(summary.is_paused_by_operator, summary.earlier, summary.closed, summary.closed_until);
+  io.added(summary.is_paused_by_operator, summary.earlier, summary.closed, summary.closed_until,
+           summary.awaited);
 }
 
 void fields(auto& io, Is<Detail> auto& detail) {

@@ -49,7 +49,8 @@ Summary OpenSeries::summary(const Totals& totals) const {
           .is_paused_by_operator = stored.is_paused_by_operator,
           .earlier = stored.earlier,
           .closed = stored.closed,
-          .closed_until = stored.closed_until()};
+          .closed_until = stored.closed_until(),
+          .awaited = stored.past.awaited};
 }
 
 std::vector<Detail> OpenSeries::details() const {

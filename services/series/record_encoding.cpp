@@ -21,7 +21,7 @@ void fields(auto& io, Is<Totals> auto& totals) {
   io.nested(totals.older);
   io.nested(totals.newer);
   io.added(totals.paused_s, totals.series_paused_by_operator, totals.nearly_full_series,
-           totals.oldest, totals.waiting_closings);
+           totals.oldest, totals.unsettled);
 }
 
 void fields(auto& io, Is<Place> auto& place) {
@@ -60,7 +60,7 @@ void fields(auto& io, Is<Past> auto& past) {
   io.text(past.newest_continued);
   io.list(past.continued_empty, kContinuedEmptyMax);
   io.flag(past.is_format_unused);
-  io.added(past.shut_before, past.oldest_own, past.move, past.waiting_closing);
+  io.added(past.shut_before, past.oldest_own, past.move, past.waiting_closing, past.awaited);
 }
 
 void fields(auto& io, Is<StoredSeries> auto& series) {

@@ -79,6 +79,16 @@ void Key::append_varint(std::uint64_t number) {
   bytes_.at(size_++) = static_cast<char>(number);
 }
 
+void add_awaited(std::vector<LastNumber>& awaited, const LastNumber& last) {
+  const auto at = std::ranges::lower_bound(awaited, last.period, {}, &LastNumber::period);
+  if (at == awaited.end() || at->period != last.period) {
+    awaited.insert(at, last);
+  } else if (at->number < last.number) {
+    *at = last;
+  }
+  if (awaited.size() > kAwaitedPeriodsMax) awaited.erase(awaited.begin());
+}
+
 std::string series_key(std::string_view name) { return std::string(1, kSeriesTag).append(name); }
 
 std::string period_key(std::uint64_t id, std::string_view period) {

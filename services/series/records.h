@@ -68,8 +68,9 @@ struct Totals {
   std::uint64_t nearly_full_series = 0;
   /// The previous value of `older`, which tells a burst from steady growth.
   Sample oldest{};
-  /// Number of series with a Past::waiting_closing.
-  std::uint64_t waiting_closings = 0;
+  /// Number of series with a Past::waiting_closing, plus those with Past::awaited numbers. Only a
+  /// series' own EndRecoveryPause settles these.
+  std::uint64_t unsettled = 0;
 };
 
 struct EmptyPeriod {
@@ -120,6 +121,8 @@ struct Past {
   std::optional<Move> move{};
   /// A CloseUntil that waits for the end of a recovery's pause. Needs log format 9.
   std::optional<Closing> waiting_closing{};
+  /// See Summary::awaited. Needs log format 11.
+  std::vector<LastNumber> awaited{};
 
   /// Returns true if an entry of this LogEntry::version needs no list of the periods.
   bool is_complete_for(std::uint8_t version) const {
@@ -276,6 +279,10 @@ class NumberInKey {
   std::array<char, 1 + sizeof(std::uint64_t)> bytes_{};
   std::size_t length_;
 };
+
+/// Adds the number to a Summary::awaited, unless that has a higher one for its period. If there are
+/// too many periods, drops the one whose label sorts first.
+void add_awaited(std::vector<LastNumber>& awaited, const LastNumber& last);
 
 std::string series_key(std::string_view name);
 std::string period_key(std::uint64_t id, std::string_view period);

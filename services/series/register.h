@@ -127,6 +127,18 @@ struct Period {
   bool operator==(const Period&) const = default;
 };
 
+/// The last number that another cluster has issued in a period.
+struct LastNumber {
+  std::string period;
+  std::uint64_t number = 0;
+  std::string text{};
+
+  bool operator==(const LastNumber&) const = default;
+};
+
+/// Maximum size of Summary::awaited.
+inline constexpr std::size_t kAwaitedPeriodsMax = 32;
+
 struct Summary {
   std::string name;
   Definition definition{};
@@ -142,6 +154,8 @@ struct Summary {
   std::optional<Stamp> closed{};
   /// See CloseUntil.
   Date closed_until{};
+  /// See AwaitNumbers. Sorted by period, and empty unless `is_paused` is set.
+  std::vector<LastNumber> awaited{};
 
   bool operator==(const Summary&) const = default;
 };

@@ -230,13 +230,23 @@ struct SetOperatorPause {
 /// Ends a recovery's pause of one series.
 struct EndRecoveryPause {
   std::string series;
+  /// Must equal Summary::awaited, which shows that the caller has accounted for these numbers.
+  std::vector<LastNumber> awaited{};
 };
 
-/// Ends a recovery's pause of all series, including future ones. Refused while a CloseUntil waits.
+/// Ends a recovery's pause of all series, including future ones. Refused while a CloseUntil waits,
+/// or a series awaits numbers.
 struct EndAllRecoveryPauses {};
 
-/// Keeps all series from issuing numbers. Written by a recovery or a restore.
+/// Keeps all series from issuing numbers. Written by a recovery, a restore or `ticketd keep`.
 struct BeginRecoveryPause {};
+
+/// Records that another cluster has issued these numbers of a paused series, so that `resume` can
+/// refuse a list without them. Written by `ticketd keep`. Needs log format 11.
+struct AwaitNumbers {
+  std::string series;
+  std::vector<LastNumber> awaited{};
+};
 
 // --- Reads ---------------------------------------------------------------------------------------
 
@@ -285,7 +295,7 @@ using Request =
     std::variant<Declare, Delete, Take, Void, Continue, LegacyInsert, EndRecoveryPause,
                  EndAllRecoveryPauses, BeginRecoveryPause, Find, Numbers, Show, List, Correct,
                  ShowPause, Reformat, VoidNumber, Insert, Close, SetOperatorPause, FindNumber,
-                 CloseUntil, TakeMany, BeginReplacement, EndReplacement>;
+                 CloseUntil, TakeMany, BeginReplacement, EndReplacement, AwaitNumbers>;
 
 template <class... Kinds>
 bool is_one_of(const Request& request) {

@@ -44,6 +44,16 @@ void fields(auto& io, Is<Counts> auto& counts) {
   io.number(counts.lost);
 }
 
+void fields(auto& io, Is<LastNumber> auto& last) {
+  io.text(last.period, kPeriodBytesMax);
+  io.number(last.number);
+  io.text(last.text);
+}
+
+void fields(auto& io, Is<std::vector<LastNumber>> auto& awaited) {
+  io.list(awaited, kAwaitedPeriodsMax);
+}
+
 void fields(auto& io, Is<Contents> auto& contents) {
   io.number(contents.imported);
   io.number(contents.gaps);

@@ -7,7 +7,9 @@ import shutil
 
 from support.certificates import Certificate
 from support.harness import SLOWDOWN, main, wait_until
+from support.http_client import curl
 from support.node import spawn, ticketd
+from support.register_pages import facts_of, rows_of
 from support.suggested_commands import follow
 from support.tiers import tier
 from support.two_clusters import EVERYTHING, SERIES, TwoClustersTest, metric
@@ -94,6 +96,102 @@ class AfterADisaster(KeepTest):
         self.assertEqual("7001\n", self.far.ticketd("next", "new").out)
         self.assert_stopped(EVERYTHING, self.old[2].rejoin())
         self.assert_goes_on(self.far)
+
+
+class InvoicesOfTheOtherSide(KeepTest):
+    """The old site has issued invoices that the learner lacked: 2 and 3 of `bills`, two in each of
+    two years of `dated`, and one of a series that the learner does not know."""
+
+    def setUp(self):
+        super().setUp()
+        self.old = self.old[:1]
+        self.serve()
+        site = self.old[0]
+        self.series(0, site, "create", "dated", "--format", "D{year}-{month}-{number}",
+                    "--restart", "yearly")
+        self.series(0, site, "take", "dated", "d0", "--date", "2025-01-01")
+        self.cluster.wait_equal()
+        self.far.stop()
+        for reference in ("b", "c"):
+            self.invoices[int(self.series(0, site, "take", "bills", reference).out)] = reference
+        for reference, day in enumerate(("2025-02-01", "2025-03-01", "2026-01-01", "2026-02-01")):
+            self.series(0, site, "take", "dated", f"d{reference + 1}", "--date", day)
+        self.series(0, site, "create", "new", "--format", "N{number}")
+        self.series(0, site, "take", "new", "n")
+        site.kill()
+        self.recover(self.far).rejoin()
+        self.boot()
+        self.assert_stopped(SERIES, self.far)
+
+    def series(self, code, node, *words, error=""):
+        return self.assert_exit(code, node.ticketd("series", *words), error)
+
+    def listed(self, name, documents):
+        lines = "".join(f"{reference},{number}\n" for number, reference in documents)
+        return self.file(f"{name}.csv", "reference,number\n" + lines)
+
+    def known(self):
+        """Returns a new export of an application that has only the first invoice."""
+        return self.listed("known", [(1, self.invoices[1])])
+
+    def assert_refused(self, *words, error):
+        before = self.far.status()["digest"]
+        self.series(1, self.far, "resume", *words, "--yes", error=error)
+        self.assertEqual(before, self.far.status()["digest"])
+
+    def test_resume_refuses_each_list_that_lacks_them(self):
+        self.assertRegex(self.keep(self.far).err, r"new  0 here, 1 there \(keep creates it here")
+        self.old[0].kill()
+        self.boot([self.far])
+        self.assertEqual("paused", self.answer(self.far, "series"))
+        self.assert_refused("bills", self.known(), error="(?s)up to 3, .* last 2 .*--never-used")
+        self.assert_refused("bills", self.known(), "--dry-run", error="up to 3")
+        self.assert_refused("bills", self.known(), self.listed("b", [(2, "b")]), error="last 1 ")
+        self.assert_refused("bills", error="up to 3")
+        self.assert_refused("--all", error="up to 3")
+        self.assert_refused("--all", self.file("all.csv", "series,reference,number\nbills,c,3\n"),
+                            error="dated: .*\n.*up to D2025-03-3.*\n.*up to D2026-02-2")
+        self.assert_refused("dated", self.listed("late", [("D2026-02-2", "d4")]),
+                            error=r"\(1\):\n.*up to D2025-03-3")
+        self.assert_refused("new", self.listed("empty", []), error="up to N1")
+        report = self.series(1, self.far, "resume", "bills", self.known(), "-o", "json").out
+        self.assertIn('"behind-other-cluster"', report)
+
+        self.assert_goes_on(self.far)
+        self.assertEqual([1, 2, 3, 4], sorted(self.invoices))
+        self.assert_refused("--all", error="up to D2026-02-2")
+        rest = "series,reference,number\ndated,d2,D2025-03-3\ndated,d4,D2026-02-2\nnew,n,N1\n"
+        self.series(0, self.far, "resume", "--all", self.file("rest.csv", rest), "--yes")
+        self.assertEqual("N2\n", self.series(0, self.far, "take", "new", "next").out)
+
+    def test_a_lost_list_is_replaced_by_its_last_number_and_unused_numbers_are_issued_again(self):
+        self.keep(self.far)
+        self.series(0, self.far, "resume", "bills", self.known(), self.listed("last", [(3, "")]))
+        self.assertEqual("4\n", self.series(0, self.far, "take", "bills", "next").out)
+        self.assertIn("2 lost", self.series(0, self.far, "list").out)
+        self.series(0, self.far, "resume", "--all", "--never-used", "--yes")
+        self.assertEqual("N1\n", self.series(0, self.far, "take", "new", "next").out)
+
+    def test_another_recovery_still_awaits_them(self):
+        self.keep(self.far)
+        self.cluster.kill()
+        self.recover(self.far).rejoin()
+        self.assertEqual("paused", self.answer(self.far, "series"))
+        self.assert_refused("bills", self.known(), error="up to 3")
+
+    def test_the_pages_show_the_fence_and_then_the_pause(self):
+        def states(node):
+            status, register, one = (curl("-H", "Accept: text/html", node.url + path) for path in
+                                     ("status", "register", "register/series?series=bills"))
+            return [rows_of(status, "first-series")[0]["State"],
+                    rows_of(register, "all")[0]["State"], facts_of(one)[0]["State"]]
+
+        self.assert_stopped(EVERYTHING, *self.old)
+        for node in (self.far, *self.old):
+            self.assertEqual(["fenced"] * 3, states(node))
+        self.keep(self.far)
+        self.assertEqual(["paused since a recovery or a keep"] * 3, states(self.far))
+        self.assertIn("since a recovery, a restore or a `keep`", self.check(self.far).out)
 
 
 class TheWayBack(KeepTest):

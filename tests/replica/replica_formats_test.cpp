@@ -7,6 +7,7 @@
 #include <memory>
 
 #include "base/log/log_event.h"
+#include "services/series/encoding.h"
 #include "tests/replica/cluster.h"
 
 namespace ticketd::replica::testing {
@@ -160,6 +161,23 @@ TEST_CASE("an upgrade activates the newer log format only if every member can re
   for (const std::uint64_t id : {1U, 2U, 3U})
     CHECK(cluster.log_format(id) == raft::kNewestLogFormat);
   CHECK(contains(std::get<net::DoneReply>(cluster.upgrade()).message, "already"));
+}
+
+TEST_CASE("no awaited numbers enter a log that the last release must read") {
+  MixedReleases cluster;
+  const std::vector<series::LastNumber> awaited{{"", 7, "7"}};
+  const auto is_refused = [&cluster](const series::Request& request) {
+    const net::ServiceCall call{series::kServiceNumber, series::encode(request), kSecond};
+    const auto reply = std::get<net::ServiceReply>(cluster.ask(cluster.await_leader(), call));
+    return contains(reply.reply, std::string(services::kNeedsNewerFormat));
+  };
+  for (const bool is_old : {true, false}) {
+    CHECK(is_refused(series::AwaitNumbers{"s", awaited}) == is_old);
+    CHECK(is_refused(series::EndRecoveryPause{"s", awaited}) == is_old);
+    CHECK_FALSE(is_refused(series::EndRecoveryPause{"s"}));
+    cluster.restart_with(3, raft::kNewestLogFormat);
+    REQUIRE(cluster.refusal().empty());
+  }
 }
 
 TEST_CASE("an upgrade is refused while a member is down, because its release is not certain") {

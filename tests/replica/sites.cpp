@@ -172,14 +172,20 @@ void Sites::resume(std::uint64_t id, std::uint64_t last, const std::function<boo
       });
     });
   };
-  const auto end_pause = [=](const series::Outcome&) {
+  const auto end_all_pauses = [=](const series::Outcome&) {
     if (!may_end()) return done(false);
     send(series::EndAllRecoveryPauses{}, [done](const series::Outcome&) { done(true); });
   };
   send(series::Show{kSeries}, [=](const series::Outcome& shown) {
+    const std::vector<series::LastNumber> awaited = shown.series.at(0).awaited;
+    const auto end_pause = [=](const series::Outcome& outcome) {
+      if (awaited.empty() || !may_end()) return end_all_pauses(outcome);
+      send(series::EndRecoveryPause{kSeries, awaited}, end_all_pauses);
+    };
+    const std::uint64_t end = std::max(last, awaited.empty() ? 0 : awaited.front().number);
     series::Insert list{kSeries, "", series::Source::kList, {}};
     const series::Counts counts = shown.series.at(0).counts;
-    for (std::uint64_t number = counts.issued + counts.lost + 1; number <= last; ++number) {
+    for (std::uint64_t number = counts.issued + counts.lost + 1; number <= end; ++number) {
       list.documents.push_back(
           {.state = series::State::kLost, .number = number, .text = std::to_string(number)});
     }

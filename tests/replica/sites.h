@@ -63,8 +63,8 @@ class Sites : public Cluster {
   void adjust(RecoveryPlan& plan, const Forward& forward);
 
   void request(std::uint64_t id, Kind kind, const Issued& done);
-  /// Like `ticketd resume`, with a list that ends at `last`. Ends the pause only if `may_end`
-  /// returns true once the list is recorded.
+  /// Like `ticketd resume`, with a list that ends at `last`, or at the awaited number if that is
+  /// higher. Ends the pause only if `may_end` returns true once the list is recorded.
   void resume(std::uint64_t id, std::uint64_t last, const std::function<bool()>& may_end,
               const std::function<void(bool has_resumed)>& done);
   /// Each asks the cluster's leader, and waits for its answer.

@@ -81,6 +81,7 @@ const std::vector<std::pair<Permission, net::Call>>& calls() {
       {Permission::kAdmin, of_series(series::EndRecoveryPause{"a"})},
       {Permission::kAdmin, of_series(series::EndAllRecoveryPauses{})},
       {Permission::kAdmin, of_series(series::BeginRecoveryPause{})},
+      {Permission::kAdmin, of_series(series::AwaitNumbers{"a"})},
       {Permission::kTake, change(ticket::Kind::kTake)},
       {Permission::kAdvance, change(ticket::Kind::kAdvance)},
       {Permission::kAdvance, import_of({{"a", 7}, {"b", 8}})},

@@ -37,7 +37,8 @@ class FieldTexts {
                  now_s, paused_s, runs)
   TICKETD_FIELDS(series::Detail, name, value)
   TICKETD_FIELDS(series::Summary, name, definition, counts, last_period, last_text, is_paused,
-                 is_paused_by_operator, earlier, closed, closed_until)
+                 is_paused_by_operator, earlier, closed, closed_until, awaited)
+  TICKETD_FIELDS(series::LastNumber, period, number, text)
   TICKETD_FIELDS(series::Definition, format, start, max, restart, has_ordered_dates)
   TICKETD_FIELDS(series::Counts, issued, voids, lost)
   TICKETD_FIELDS(series::Stamp, time_s, user)

@@ -67,6 +67,9 @@ class Execution {
     return {.verdict = verdict, .series = {series.summary(totals_)}};
   }
   Outcome paused(const OpenSeries& series) const { return series::paused(series.summary(totals_)); }
+  Outcome list_required(const OpenSeries& series) const {
+    return {Verdict::kListRequired, pause_text(series.summary(totals_))};
+  }
 
   // --- Definitions -------------------------------------------------------------------------------
 
@@ -120,7 +123,9 @@ class Execution {
     }
     // Only a series without numbers gets another restart, so its first take need not list periods.
     if (entry_.version > 2 && definition.restart != stored.definition.restart) {
-      stored.past = {.newest_continued = std::string(kNoneContinued), .move = stored.past.move};
+      stored.past = {.newest_continued = std::string(kNoneContinued),
+                     .move = stored.past.move,
+                     .awaited = stored.past.awaited};
       if (entry_.version > 3) stored.past.shut_before = kNoneContinued;
     }
     stored.definition = definition;
@@ -145,6 +150,7 @@ class Execution {
       return {Verdict::kSeriesInUse,
               name_of(series) + " has closed numbers, so it cannot be deleted"};
     }
+    if (!series.stored.past.awaited.empty()) return list_required(series);
     --totals_.series;
     if (!series.stored.issues_numbers(totals_)) --totals_.paused_series;
     if (series.stored.is_paused_by_operator) --totals_.series_paused_by_operator;
@@ -283,7 +289,7 @@ class Execution {
     const Closing closing{close.date, edits_.stamp(close.user)};
     // The pause blocks takes and voids, and `resume` must still add the lost documents.
     if (stored.is_paused(totals_)) {
-      if (!stored.past.waiting_closing) ++totals_.waiting_closings;
+      if (!stored.past.waiting_closing) ++totals_.unsettled;
       stored.past.waiting_closing = closing;
     } else {
       seal(series, closing);
@@ -312,20 +318,30 @@ class Execution {
   // --- Pauses ------------------------------------------------------------------------------------
 
   Outcome apply(OpenSeries& series, const SetOperatorPause& request) {
-    if (series.stored.is_paused(totals_) && !request.is_paused)
-      return {Verdict::kListRequired, pause_text(series.summary(totals_))};
+    if (series.stored.is_paused(totals_) && !request.is_paused) return list_required(series);
     std::optional<Move>& move = series.stored.past.move;
     if (move && !request.is_paused) move->is_incomplete = false;
     const bool is_new = edits_.set_operator_pause(series, request.is_paused);
     return with_summary(is_new ? Verdict::kDone : Verdict::kRepeated, series);
   }
 
-  Outcome apply(OpenSeries& series, const EndRecoveryPause& /*resume*/) {
+  Outcome apply(OpenSeries& series, const AwaitNumbers& request) {
+    if (!series.stored.is_paused(totals_))
+      return {Verdict::kConflict, name_of(series) + " is not paused"};
+    std::vector<LastNumber>& awaited = series.stored.past.awaited;
+    if (awaited.empty() && !request.awaited.empty()) ++totals_.unsettled;
+    for (const LastNumber& last : request.awaited) add_awaited(awaited, last);
+    return {};
+  }
+
+  Outcome apply(OpenSeries& series, const EndRecoveryPause& resume) {
     if (!series.stored.is_paused(totals_)) return {Verdict::kRepeated};
+    if (resume.awaited != series.stored.past.awaited) return list_required(series);
+    if (!std::exchange(series.stored.past.awaited, {}).empty()) --totals_.unsettled;
     series.stored.resumed = totals_.pauses;
     if (series.stored.issues_numbers(totals_)) --totals_.paused_series;
     if (const auto closing = std::exchange(series.stored.past.waiting_closing, std::nullopt)) {
-      --totals_.waiting_closings;
+      --totals_.unsettled;
       seal(series, *closing);
     }
     return {};
@@ -333,8 +349,10 @@ class Execution {
 
   Outcome apply(const EndAllRecoveryPauses& /*resume*/) {
     // One entry cannot seal the periods of any number of series.
-    if (totals_.waiting_closings > 0) {
-      return {Verdict::kListRequired, "a series was closed during the pause. Repeat this command"};
+    if (totals_.unsettled > 0) {
+      return {Verdict::kListRequired,
+              "a series was closed during the pause, or awaits the numbers of another cluster. "
+              "Repeat this command"};
     }
     totals_.paused_series = totals_.series_paused_by_operator;
     return {std::exchange(totals_.is_paused, false) ? Verdict::kDone : Verdict::kRepeated};

@@ -69,6 +69,12 @@ std::string pause_text(const Summary& series) {
     return "series " + in_single_quotes(series.name) + " is paused by an operator, until " +
            command_for("resume", series.name, "");
   }
+  if (!series.awaited.empty()) {
+    return "series " + in_single_quotes(series.name) +
+           " is paused, because another cluster has issued its numbers up to " +
+           escaped(series.awaited.back().text) + ": an administrator must run " +
+           command_for("resume", series.name, " FILE");
+  }
   return "series " + in_single_quotes(series.name) +
          " is paused, because a recovery or a restore may have lost its last numbers: an "
          "administrator must run " +

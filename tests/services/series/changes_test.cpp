@@ -18,6 +18,18 @@ struct Declared : Applied<> {
 
 const Definition kYearly{"I-{period}-{number:3}"};
 
+TEST_CASE("a series awaits the highest number of each of the last periods") {
+  std::vector<LastNumber> awaited;
+  for (std::uint64_t year = 2000; year <= 2000 + kAwaitedPeriodsMax; ++year) {
+    for (const std::uint64_t number : {2U, 7U, 3U})
+      add_awaited(awaited, {std::to_string(year), number});
+  }
+  add_awaited(awaited, {"1999", 9});
+  REQUIRE(awaited.size() == kAwaitedPeriodsMax);
+  CHECK(awaited.front() == LastNumber{"2001", 7});
+  CHECK(awaited.back() == LastNumber{std::to_string(2000 + kAwaitedPeriodsMax), 7});
+}
+
 TEST_CASE("a reference gets one number, whenever it asks") {
   Declared series(kYearly);
   CHECK(series.take("a", "26") == "I-26-001");

@@ -15,7 +15,8 @@ inline std::uint8_t first_version_with(const Request& change) {
     if constexpr (requires { typed.generation; }) return typed.generation != 0;
     return false;
   };
-  if (std::visit(has_generation, change) || is_one_of<BeginReplacement>(change)) return 4;
+  if (std::visit(has_generation, change) || is_one_of<BeginReplacement, AwaitNumbers>(change))
+    return 4;
   if (const auto* close = std::get_if<CloseUntil>(&change)) return close->may_wait ? 4 : 3;
   if (is_one_of<TakeMany>(change)) return 3;
   if (const auto* take = std::get_if<Take>(&change)) {

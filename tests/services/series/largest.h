@@ -32,14 +32,16 @@ inline const Document kDocument{.state = State::kVoid,
                                 .fingerprint = std::string(kFingerprintBytesMax, '\x01'),
                                 .is_imported = true};
 
-inline const Summary kSummary{.name = kText,
-                              .definition = kDefinition,
-                              .counts = kCounts,
-                              .last_period = kPeriod,
-                              .last_text = kNumber,
-                              .earlier = std::vector(kReformatsMax, kDefinition),
-                              .closed = kStamp,
-                              .closed_until = kDocument.date};
+inline const Summary kSummary{
+    .name = kText,
+    .definition = kDefinition,
+    .counts = kCounts,
+    .last_period = kPeriod,
+    .last_text = kNumber,
+    .earlier = std::vector(kReformatsMax, kDefinition),
+    .closed = kStamp,
+    .closed_until = kDocument.date,
+    .awaited = std::vector(kAwaitedPeriodsMax, LastNumber{kPeriod, kNumberMax, kNumber})};
 
 /// The answer to a take of a void reference.
 inline const Outcome kRefusal{

@@ -245,6 +245,9 @@ class RandomRequests {
     if (random_.chance(1, 16)) {
       return BeginReplacement{name_, usually() ? declaration().definition : one_->definition};
     }
+    if (random_.chance(1, one_->is_paused ? 16 : 256)) {
+      return AwaitNumbers{name_, {{period_, number, text(number, date_)}}};
+    }
     if (random_.chance(1, 6)) return batch(user, number, version);
     const std::uint64_t share = random_.below(108);
     if (share < 10) return declaration();
@@ -289,7 +292,10 @@ class RandomRequests {
     if (share < 67) return SetOperatorPause{name_, !usually()};
     if (share < 69) return BeginRecoveryPause{};
     if (share < 71) return EndAllRecoveryPauses{};
-    if (share < 73) return EndRecoveryPause{name_};
+    if (share < 73) {
+      return EndRecoveryPause{name_,
+                              usually() ? one_->summary().awaited : std::vector<LastNumber>{}};
+    }
     if (share < 75) {
       const std::string day =
           one_of(random_, {"2025-12-31", "2026-01-14", "2026-01-15", "2026-01-31", "2026-12-01",

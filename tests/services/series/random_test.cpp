@@ -150,7 +150,7 @@ TEST_CASE("requests have the outcomes of a model, in one entry as in several, an
     }
   }
   CHECK(seen.size() == 28);
-  CHECK(done_kinds.size() == 19);
+  CHECK(done_kinds.size() == 20);
   CHECK(done_sources.size() == 3);
 }
 

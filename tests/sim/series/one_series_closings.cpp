@@ -56,8 +56,20 @@ series::Outcome OneSeriesModel::change(const series::SetOperatorPause& request,
   return {.verdict = was_paused == request.is_paused ? kRepeated : kDone, .series = {summary()}};
 }
 
-series::Outcome OneSeriesModel::change(const series::EndRecoveryPause& /*request*/,
+series::Outcome OneSeriesModel::change(const series::AwaitNumbers& request,
                                        const series::LogEntry& /*entry*/) {
+  if (!is_paused) return {series::Verdict::kConflict};
+  for (const series::LastNumber& last : request.awaited) {
+    series::LastNumber& known = awaited.try_emplace(last.period, last).first->second;
+    if (known.number < last.number) known = last;
+  }
+  return {};
+}
+
+series::Outcome OneSeriesModel::change(const series::EndRecoveryPause& request,
+                                       const series::LogEntry& /*entry*/) {
+  if (is_paused && request.awaited != summary().awaited) return {series::Verdict::kListRequired};
+  awaited.clear();
   seal();
   return {std::exchange(is_paused, false) ? series::Verdict::kDone : series::Verdict::kRepeated};
 }

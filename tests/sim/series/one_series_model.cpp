@@ -97,6 +97,7 @@ series::Summary OneSeriesModel::summary_with_last_of(const std::string& period) 
                          .closed = closed_,
                          .closed_until = waiting_closing ? waiting_closing->until : closed_until};
   for (const auto& [label, each] : periods) count_lines(each, result.counts);
+  for (const auto& [label, last] : awaited) result.awaited.push_back(last);
   if (periods.contains(period)) result.last_text = periods.at(period).last().text;
   return result;
 }

@@ -65,6 +65,7 @@ class OneSeriesModel {
   series::Outcome change(const series::Close& request, const series::LogEntry& entry);
   series::Outcome change(const series::CloseUntil& request, const series::LogEntry& entry);
   series::Outcome change(const series::SetOperatorPause& request, const series::LogEntry& entry);
+  series::Outcome change(const series::AwaitNumbers& request, const series::LogEntry& entry);
   series::Outcome change(const series::EndRecoveryPause& request, const series::LogEntry& entry);
   series::Outcome change(const series::EndReplacement& request, const series::LogEntry& entry);
   /// Increments `generations` if the series gets a new one.
@@ -105,6 +106,8 @@ class OneSeriesModel {
   std::uint64_t paused_s = 0;
   series::Date closed_until;
   std::optional<series::Closing> waiting_closing;
+  /// By period. Requires at most series::kAwaitedPeriodsMax.
+  std::map<std::string, series::LastNumber> awaited;
   std::uint64_t generation = 0;
   /// True if an entry before version 4 has created the series.
   bool is_old = false;

@@ -103,6 +103,7 @@ series::Outcome SeriesModel::remove(const std::string& name) {
   if (!series_.contains(name)) return {series::Verdict::kNoSeries};
   const OneSeriesModel& one = series_.at(name);
   if (one.has_issued() || one.has_closed()) return {series::Verdict::kSeriesInUse};
+  if (!one.awaited.empty()) return {series::Verdict::kListRequired};
   series_.erase(name);
   return {};
 }
@@ -121,7 +122,7 @@ series::Outcome SeriesModel::pause_all(const series::LogEntry& entry) {
 series::Outcome SeriesModel::resume_all() {
   using enum series::Verdict;
   for (const auto& [name, one] : series_) {
-    if (one.waiting_closing) return {kListRequired};
+    if (one.waiting_closing || !one.awaited.empty()) return {kListRequired};
   }
   for (auto& [name, one] : series_) one.is_paused = false;
   return {std::exchange(are_new_series_paused_, false) ? kDone : kRepeated};
