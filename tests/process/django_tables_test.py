@@ -58,7 +58,7 @@ OTHER_NAMES = """\
 class Tables(DjangoProject):
     def test_each_write_is_right_or_refused_in_both_databases(self):
         self.append("shop/models.py", (PROGRAMS / "guarded_models.py").read_text("utf-8"))
-        for name in ("writes.py", "rules.py"):
+        for name in ("writes.py", "rules.py", "newest.py"):
             self.append(f"shop/test_{name}", (PROGRAMS / name).read_text("utf-8"))
         for setting in (WITH_ADMIN, f'DATABASES["default"] = {SQLITE}\n'):
             self.append("settings.py", setting)

@@ -52,6 +52,7 @@ class Both:  # pylint: disable=too-few-public-methods
     class Tests(unittest.TestCase):
         using = "default"
         unusual_names = ('"quoted"', "with.dot")
+        list_of_indexes = "SELECT indexname FROM pg_indexes WHERE tablename = 'shop_fee'"
 
         def setUp(self):
             apps.all_models["shop"].clear()
@@ -154,11 +155,31 @@ class Both:  # pylint: disable=too-few-public-methods
             self.deploy(target=("shop", "zero"))
             self.assertEqual("", self.warnings)
 
+        def test_the_indexes_follow_the_format_and_outlast_migrations_but_obstruct_none(self):
+            def indexes():
+                return sorted(name for [name] in self.sql(self.list_of_indexes)
+                              if name.startswith("ticketd_newest_"))
+            for text, count in (("{year}-{number}", 2), ("{number}", 1), ("{number}/{yy}", 2)):
+                before = indexes()
+                define(guard=None).series = library.Series("Fee", per="branch", format=text)
+                self.deploy()
+                self.assertEqual(count, len(indexes()))
+            self.assertTrue(set(before).isdisjoint(before := indexes()))
+            self.deploy([REBUILD])
+            self.assertEqual(before, indexes())
+            self.deploy([migrations.RemoveField("fee", "date")],
+                        [migrations.AddField("fee", "date", models.DateField(null=True))])
+            self.assertEqual(before, indexes())
+            self.deploy([NO_INDEX, migrations.RenameModel("Fee", "Former"),
+                         create(apps.get_model("shop", "Fee"))])
+            self.assertEqual((before, ""), (indexes(), self.warnings))
+
         def test_any_name_of_a_table_gets_and_loses_its_guard(self):
             for index, name in enumerate(self.unusual_names):
                 table = connections[self.using].ops.quote_name(name)
                 self.deploy([create(define(f"Toll{index}", table=name))])
                 self.assert_guarded(table=table)
+                self.assertEqual("", self.warnings)
                 define(f"Toll{index}", table=name, guard=False)
                 self.deploy()
                 self.sql(f"DELETE FROM {table}")
@@ -166,6 +187,7 @@ class Both:  # pylint: disable=too-few-public-methods
 
 class OnSqlite(Both.Tests):
     using = "small"
+    list_of_indexes = "SELECT name FROM pragma_index_list('shop_fee')"
 
     def setUp(self):
         for [table] in self.sql("""SELECT name FROM sqlite_master
@@ -223,6 +245,14 @@ class OnPostgres(Both.Tests):
         self.sql("GRANT USAGE ON SCHEMA books TO deployer; SET ROLE deployer")
         self.assertRaisesRegex(Exception, "permission denied|must be owner", self.deploy, [WRITE])
         self.assertIn("Toll lacks its guard", self.warnings)
+
+    def test_migrate_only_warns_if_its_role_may_not_index_a_table(self):
+        define(guard=None).series = library.Series("Fee", per="branch", format="{number}/{yy}")
+        self.sql("""CREATE ROLE writer; GRANT ALL ON SCHEMA public TO writer;
+                    GRANT ALL ON ALL TABLES IN SCHEMA public TO writer; SET ROLE writer""")
+        self.addCleanup(self.sql, "DROP OWNED BY writer; DROP ROLE writer")
+        self.deploy()
+        self.assertRegex(self.warnings, "cannot index the numbers of Fee.*must be owner")
 
     def test_a_migration_can_choose_its_isolation_level(self):
         self.deploy([migrations.RunSQL("SET TRANSACTION ISOLATION LEVEL SERIALIZABLE"), WRITE])

@@ -13,7 +13,7 @@ from django.db.backends.signals import connection_created
 from django.db.models.signals import post_migrate, pre_delete, pre_migrate
 
 from ticketd import claims
-from ticketd.django import _migrating, guard, refusals
+from ticketd.django import _indexes, _migrating, guard, refusals
 from ticketd.django.conf import check_setting
 from ticketd.errors import Error
 
@@ -43,6 +43,8 @@ class TicketdConfig(AppConfig):
             guard.allow_flush(guarded, connection)
 
     def before_migrations(self, using: str, plan: Any = (), **_: Any) -> None:
+        if plan and connections[using].vendor == "sqlite":
+            _indexes.drop_all_in_sqlite(using)
         models = [model for model in self._migrated(using) if isinstance(model.guard, bool)]
         models = guard.accessible(models, using)
         if models and plan and connections[using].vendor in guard.VENDORS:
@@ -56,7 +58,7 @@ class TicketdConfig(AppConfig):
         refusals.prepare_table(using)
         claiming = [model for model in models if connections[using].vendor == "postgresql"
                     and issubclass(model, self.models_module.NumberedInTransaction)]
-        models = [model for model in models if isinstance(model.guard, bool)]
+        indexed, models = models, [model for model in models if isinstance(model.guard, bool)]
         errors = []
         try:
             if claiming:
@@ -74,6 +76,14 @@ class TicketdConfig(AppConfig):
                     errors.append(f"migrated, but the guard is missing: {error}")
         finally:
             guard.warn(guard.missing(guard.accessible(models, using), using), using)
+        for model in guard.accessible(indexed, using):
+            try:
+                with _step(using):
+                    _indexes.update(model, using)
+            except Exception as error:  # pylint: disable=broad-except
+                # The role may not own the table, or a tenant's format may need a later migration.
+                print(f"warning: cannot index the numbers of {model.__name__}, so each take reads "
+                      f"the whole table: {error}", file=sys.stderr)
         if errors:
             raise CommandError("\n".join(errors))
 

@@ -45,7 +45,7 @@ def update(model: Any, using: str, *, claims: bool = False) -> None:
     number, reference, *series = (model._meta.get_field(name).column
                                   for name in ("number", "reference", *model.series.fields))
     # `migrate` may have stopped before the migration that adds the table or its columns.
-    columns = _columns(model, using)
+    columns = columns_of(model, using)
     with connection.cursor() as cursor:
         if model.guard and columns >= {number, reference, *series}:
             guard.install(cursor, table, number=number, reference=reference, series=series,
@@ -59,7 +59,7 @@ def accessible(models: Iterable[Any], using: str) -> list[Any]:
     found = []
     for model in models:
         with contextlib.suppress(ProgrammingError), transaction.atomic(using):
-            _columns(model, using)
+            columns_of(model, using)
             found.append(model)
     return found
 
@@ -70,7 +70,7 @@ def table_of(model: Any, using: str) -> str:
     return quoted[1:-1] if connections[using].vendor == "sqlite" else quoted
 
 
-def _columns(model: Any, using: str) -> set[str]:
+def columns_of(model: Any, using: str) -> set[str]:
     """Django's introspection finds only unquoted names in the search path."""
     if connections[using].vendor not in VENDORS:
         return set()
@@ -82,7 +82,7 @@ def _columns(model: Any, using: str) -> set[str]:
 def missing(models: Iterable[Any], using: str) -> list[Any]:
     """Returns the models whose tables exist, and should have a guard, but have none."""
     return [model for model in models
-            if model.guard and _columns(model, using) and not is_installed(model, using)]
+            if model.guard and columns_of(model, using) and not is_installed(model, using)]
 
 
 def warn(models: Iterable[Any], using: str) -> None:

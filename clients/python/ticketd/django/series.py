@@ -1,21 +1,19 @@
-"""The series of a model, and the search for its newest stored number."""
+"""The series of a model."""
 
 import contextlib
 import datetime
 import re
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from typing import Any
 from urllib.parse import quote, urlencode
 
-from django.db.models.functions import Length, Substr
-
 from ticketd import errors
 from ticketd.cluster import Request
+from ticketd.django import _newest
 from ticketd.django.conf import client
 
-# The parts of a format that all numbers of a period share, by the value of `restart`.
-SHARED_PARTS = {"yearly": ("{year}", "{yy}"), "monthly": ("{year}", "{yy}", "{month}"),
-                "daily": ("{year}", "{yy}", "{month}", "{day}")}
+# For a format that `migrate` cannot know. These indexes serve most formats that end in the counter.
+_USUAL = _newest.Search("{year}-{number}", "yearly").indexes()
 
 
 class Series:
@@ -31,12 +29,11 @@ class Series:
         self._given = definition
         if per and callable(self.definition["format"]):
             return  # only the results of for_value() have a format
-        text = re.sub(r"\{number:\d+\}", "{number}", self.definition["format"])
-        self._parts = re.split(r"(\{\w+\})", text)
-        if "{number}" not in self._parts:
+        text = self.definition["format"]
+        if not re.search(r"\{number(:\d+)?\}", text):
             raise ValueError(f"the format of the series {name!r} lacks {{number}}")
-        restart = definition.get("restart", "never" if "{period}" in text else "yearly")
-        self._shared = ("{period}", *SHARED_PARTS.get(restart, ()))
+        self._search = _newest.Search(text, definition.get(
+            "restart", "never" if "{period}" in text else "yearly"))
 
     def for_value(self, value: object) -> "Series":
         """Returns the series for one value of the field `per`."""
@@ -82,44 +79,18 @@ class Series:
 
     def can_be_created(self, documents: Any) -> bool:
         """The default format is only a guess if the last stored number has another one."""
-        if self.has_format():
-            return True
-        numbers = documents.filter(number__gt="").values_list("number", flat=True)
-        return str(numbers.order_by("pk").last() or 0).isdigit()
+        return self.has_format() or (_newest.of_last_row(documents) or "0").isdigit()
 
     def newest_number(self, tables: Sequence[Any], date: datetime.date, period: str | None) -> str:
         """Returns the number with the highest counter that these querysets have in a document's
         period. In a new period, returns the last number of the latest earlier day, or ""."""
-        values = {"{year}": f"{date:%Y}", "{yy}": f"{date:%y}", "{month}": f"{date:%m}",
-                  "{day}": f"{date:%d}", "{period}": period or ""}
-        shared = {part: values[part] for part in self._shared}
-        before = self._parts[:self._parts.index("{number}")]
-        prefix = "".join(values.get(part, part) for part in before)
-        has_one_prefix = all(part in shared for part in before if part in values)
-        numbers = [table.values_list("number", flat=True) for table in tables]
-        newest = max((_highest(each.filter(number__regex=self._pattern(shared)), prefix,
-                               has_one_prefix) for each in numbers),
-                     key=lambda text: (len(text), text[len(prefix):]))
-        earlier = (each.filter(number__regex=self._pattern({}), date__lte=date)
-                   .order_by("-date", Length("number").desc(), "-number").first()
-                   for each in numbers)
-        return newest or next(filter(None, earlier), "")
+        return self._search.newest(tables, date, period or "")
 
-    def _pattern(self, values: dict[str, str]) -> str:
-        """Returns a regular expression for the numbers whose parts have these values."""
-        patterns = {"{number}": "[0-9]+", "{period}": ".+", "{year}": "[0-9]{4}",
-                    **dict.fromkeys(("{yy}", "{month}", "{day}"), "[0-9]{2}"),
-                    **{part: re.escape(value) for part, value in values.items()}}
-        return f"^{''.join(patterns.get(part, re.escape(part)) for part in self._parts)}$"
-
-
-def _highest(numbers: Any, prefix: str, has_one_prefix: bool) -> str:
-    """Within a period, all counters begin at the same place, and only their length varies."""
-    if has_one_prefix:
-        # The index finds the last text at once. A counter gains a digit only after it has begun
-        # with 9. A table that shares its series may miss 9 or 90 to 99, but hardly 900 to 999.
-        last: str = numbers.order_by("-number").first() or ""
-        if re.match("[0-8][0-9]{2}", last[len(prefix):]):
-            return last
-    by_counter = numbers.order_by(Length("number").desc(), Substr("number", len(prefix) + 1).desc())
-    return by_counter.first() or ""
+    def indexes(self, tenants: Iterable[object]) -> set[_newest.Columns]:
+        """Returns the indexes that takes need. If the format depends on the field `per`, returns
+        those for these values, and the likely ones for a new value."""
+        if not self.has_format():
+            return {*_USUAL, _newest.NUMBERED_ROWS}
+        if callable(self._given["format"]) or callable(self._given.get("restart")):
+            return set(_USUAL).union(*(self.for_value(each).indexes(()) for each in tenants))
+        return set(self._search.indexes())

@@ -7,17 +7,18 @@ import argparse
 import contextlib
 import csv
 import shlex
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import Any
 
 from django.core.exceptions import ValidationError
 from django.core.management.base import BaseCommand, CommandError
 from django.db import DatabaseError, connections, router
+from django.db.models import BooleanField, ExpressionWrapper, Func, Q
 
 from ticketd.claims import command
 from ticketd.claims.job import Job
 from ticketd.cluster import RETRIED_STATUSES
-from ticketd.django import guard, refusals
+from ticketd.django import _indexes, guard, refusals
 from ticketd.django.conf import client
 from ticketd.django.models import (REASON, UNFINISHED, Numbered, NumberedInTransaction, Series,
                                    documents_of, has_series, is_draft, numbered_models, series_of)
@@ -60,15 +61,19 @@ class Command(BaseCommand):
         if model.guard is True and not guard.is_installed(model, using):
             self.stderr.write(f"the table of {model.__name__} lacks its guard. "
                               f"Run: python manage.py migrate --database {using}")
+        with contextlib.suppress(Exception):  # a take reports a tenant whose format fails
+            if _indexes.are_missing(model, using):
+                self.stderr.write(f"the table of {model.__name__} lacks an index, so takes are "
+                                  f"slow. Run: python manage.py migrate --database {using}")
         try:
             # In a migration or in AppConfig.ready(), this would make `migrate` depend on ticketd.
-            if model.series.can_be_created(model.all_documents(using)):
+            if not model.series.fields and model.series.can_be_created(model.all_documents(using)):
                 model.series.create()
         except Error as error:
             yield f"{model.series.name}: {error}"
             return
         paused = set()
-        unfinished = documents_of(model, series, using).filter(state__in=UNFINISHED)
+        unfinished = _in_states(documents_of(model, series, using), UNFINISHED)
         for row in unfinished.order_by("date", "pk"):
             name, tenant = f"{model.__name__.lower()} {row.pk}", tuple(
                 map(row.serializable_value, model.series.fields))
@@ -137,6 +142,15 @@ class Command(BaseCommand):
                                     *(["void", REASON] if is_void else ["issued", ""])])
 
 
+def _in_states(documents: Any, states: Sequence[str]) -> Any:
+    """After ANALYZE, SQLite takes all states to be equally common, and would read the table."""
+    condition = Q(state__in=states)
+    if connections[documents.db].vendor == "sqlite":
+        condition = Func(ExpressionWrapper(condition, BooleanField()), output_field=BooleanField(),
+                         template="likelihood(%(expressions)s, 0.000001)")
+    return documents.filter(condition)
+
+
 def _tables(series: str | None, using: str | None, kind: type[Numbered]) -> list[Table]:
     tables = [(model, using or router.db_for_write(model)) for model in numbered_models()
               if issubclass(model, kind)
@@ -165,7 +179,7 @@ def _of_one_series(tables: list[Table], series: str | None, action: str) -> list
 def _uncancel(tables: list[Table], series: str, numbers: list[str]) -> None:
     """Sends the void once more. Only a final refusal proves that no other void can succeed."""
     canceled = {row.number or str(row.reference): (row, using) for model, using in tables
-                for row in documents_of(model, series, using).filter(state="canceled")}
+                for row in _in_states(documents_of(model, series, using), ["canceled"])}
     if unknown := set(numbers) - canceled.keys():
         raise CommandError(f"{min(unknown)} is not a canceled document of {series}")
     for number in dict.fromkeys(numbers):
