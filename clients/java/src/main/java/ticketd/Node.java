@@ -43,6 +43,7 @@ final class Node {
   private final AtomicReference<Long> abandoned = new AtomicReference<>();
   private volatile HttpClient lastAnswered;
   private volatile InetAddress lastAddress;
+  private volatile boolean keepsConnections;
 
   Node(URI url, int index, HttpClient.Builder builder, String token) {
     this.url = url;
@@ -52,8 +53,20 @@ final class Node {
     this.token = token;
   }
 
-  /** Avoids sendAsync(), whose result needs a thread of the common pool. */
+  /** Tries again if the node may have closed an idle connection. HttpClient repeats only GET. */
   Response exchange(Request request, long timeout) throws IOException, InterruptedException {
+    boolean mayBeStale = keepsConnections;
+    try {
+      return send(request, timeout);
+    } catch (IOException e) {
+      keepsConnections = false;
+      if (!mayBeStale || e instanceof HttpTimeoutException) throw e;
+      return send(request, timeout);
+    }
+  }
+
+  /** Avoids sendAsync(), whose result needs a thread of the common pool. */
+  private Response send(Request request, long timeout) throws IOException, InterruptedException {
     final long began = System.nanoTime();
     var message = HttpRequest.newBuilder(URI.create(reachableUrl() + request.nextTarget()))
         .method(request.method,
@@ -66,6 +79,7 @@ final class Node {
     try {
       var response = client.send(message.build(), head -> body);
       lastAnswered = client;
+      keepsConnections = !response.headers().allValues("Connection").contains("close");
       abandoned.set(null);
       String text = body.text.get(timeout - (System.nanoTime() - began), NANOSECONDS);
       return new Response(response.statusCode(), text,
@@ -76,7 +90,9 @@ final class Node {
         http.compareAndSet(client, builder.build());
       }
       throw e;
-    } catch (ExecutionException | TimeoutException | IllegalArgumentException e) {
+    } catch (TimeoutException e) {
+      throw new HttpTimeoutException("response timed out");
+    } catch (ExecutionException | IllegalArgumentException e) {
       throw new IOException("broken response: " + e, e);
     } finally {
       body.text.cancel(false);
