@@ -93,7 +93,7 @@ func (s *Series) TakeMany(ctx context.Context, documents []Document, highest str
 		return nil, err
 	}
 	highest = or(highest, s.newestText())
-	taken, err := s.takeBatch(ctx, documents, highest)
+	taken, err := s.takeBatch(ctx, documents, highest, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -125,12 +125,13 @@ func (s *Series) Void(ctx context.Context, d Document, reason, highest string) (
 	// A batch with two fingerprints for one reference takes nothing, but checks highest first.
 	probe, today := randomText(), time.Now().Format("2006-01-02")
 	for _, period := range []string{"", "any"} { // the format decides whether a take needs one
-		_, err = s.takeBatch(ctx, []Document{{probe, today, "a", period}, {probe, today, "b", period}}, highest)
+		documents := []Document{{probe, today, "a", period}, {probe, today, "b", period}}
+		_, err = s.takeBatch(ctx, documents, highest, minPause) // a void must not wait out a paused series
 		if !errors.Is(err, Named("invalid-period")) {
 			break
 		}
 	}
-	if isDecision(err) && !errors.Is(err, ErrRegisterBehind) {
+	if isDecision(err) && !errors.Is(err, ErrRegisterBehind) || errors.Is(err, Named("paused")) {
 		return "", nil
 	}
 	return "", err
@@ -149,7 +150,7 @@ func (s *Series) check(documents ...Document) error {
 	return s.err
 }
 
-func (s *Series) takeBatch(ctx context.Context, documents []Document, highest string) (*reply, error) {
+func (s *Series) takeBatch(ctx context.Context, documents []Document, highest string, retryFor time.Duration) (*reply, error) {
 	body, err := json.Marshal(struct {
 		Takes   []Document `json:"takes"`
 		Highest string     `json:"highest,omitempty"`
@@ -157,7 +158,7 @@ func (s *Series) takeBatch(ctx context.Context, documents []Document, highest st
 	if err != nil {
 		return nil, err
 	}
-	return s.change(ctx, &request{method: "POST", body: body,
+	return s.change(ctx, &request{method: "POST", body: body, retryFor: retryFor,
 		target:     targetOf([]string{"series", s.name, "takes"}),
 		isExpected: func(it *reply) bool { return len(it.Numbers) == len(documents) }})
 }

@@ -104,15 +104,7 @@ public final class Series {
       throws TicketdException, InterruptedException {
     if (documents.isEmpty()) return List.of();
     String sent = orNewest(highest);
-    var takes = new StringJoiner(",", "{" + field("highest", sent) + "\"takes\":[", "]}");
-    for (Document each : documents) {
-      takes.add("{" + field("date", each.date) + field("fingerprint", each.fingerprint)
-          + field("period", each.period) + "\"reference\":" + Json.quote(each.reference) + "}");
-    }
-    var request = new Request("POST", reply -> reply.json().get("numbers") instanceof List<?> got
-        && got.size() == documents.size(), "series", name, "takes");
-    request.body = takes.toString();
-    Reply taken = change(request);
+    Reply taken = change(batch(documents, sent));
     var texts = ((List<?>) taken.json().get("numbers")).stream().map(String::valueOf).toList();
     remember(sent, onlyText(Collections.max(texts, TEXT_ORDER), taken.isReplayed()));
     return texts;
@@ -140,13 +132,27 @@ public final class Series {
   /** A batch with two fingerprints for one reference takes nothing, but checks highest first. */
   private void check(String highest, String period) throws TicketdException, InterruptedException {
     String probe = UUID.randomUUID().toString();
+    Request request = batch(List.of(new Document(probe, LocalDate.now(), "a", period),
+        new Document(probe, LocalDate.now(), "b", period)), orNewest(highest));
+    request.retryFor = 0; // A void must not wait for the end of a pause.
     try {
-      takeMany(List.of(new Document(probe, LocalDate.now(), "a", period),
-          new Document(probe, LocalDate.now(), "b", period)), highest);
+      change(request);
     } catch (TicketdException e) {
-      if (!e.isDecision() || e.is("register-behind")) throw e;
+      if (!e.isDecision() && !e.is("paused") || e.is("register-behind")) throw e;
       if (e.is("invalid-period") && period == null) check(highest, "any");
     }
+  }
+
+  private Request batch(List<Document> documents, String highest) {
+    var takes = new StringJoiner(",", "{" + field("highest", highest) + "\"takes\":[", "]}");
+    for (Document each : documents) {
+      takes.add("{" + field("date", each.date) + field("fingerprint", each.fingerprint)
+          + field("period", each.period) + "\"reference\":" + Json.quote(each.reference) + "}");
+    }
+    var request = new Request("POST", reply -> reply.json().get("numbers") instanceof List<?> got
+        && got.size() == documents.size(), "series", name, "takes");
+    request.body = takes.toString();
+    return request;
   }
 
   /** Creates the series if the request finds it missing. */
