@@ -5,7 +5,7 @@ import json
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from support.behavior import Rows, parameters_of, refusal, row
+from support.behavior import Rows, issued, parameters_of, refusal, row
 from support.figures import report
 from support.harness import main, wait_until
 from support.scripted_server import SILENCE, response
@@ -18,7 +18,7 @@ FREE = response(200, '{"held":false}')
 
 
 def granted(request):
-    return response(200, json.dumps({"held": True, "number": str(NUMBER),
+    return response(200, json.dumps({"name": "a", "held": True, "number": str(NUMBER),
                                      "owner": parameters_of(request)["owner"]}))
 
 
@@ -49,10 +49,11 @@ class Replies(Rows):
     @row()
     def test_a_holder_without_answers_is_told_before_its_lock_expires(self):
         def lose(renewals, asks):
-            server = self.node_with([granted_after(2)], [granted_after(2)] * renewals + [SILENCE])
+            server = self.node_with([granted_after(1)], [granted_after(1)] * renewals + [SILENCE])
             lock = self.client(server).lock("a", ttl=9)
-            wait_until(lambda: len(server.requests) > renewals, "the last request that is answered")
-            arrival = server.requests[renewals].time
+            wait_until(lambda: len(sent(server, "PUT")) >= renewals, "the renewal")
+            answered = sent(server, "POST") + sent(server, "PUT")[:renewals]
+            arrival = max(each.time for each in answered)
             if asks:
                 # The 6 s that the holder trusts its lock begin with the request, not with the
                 # reply. So they are over, however late the question arrives.
@@ -81,7 +82,7 @@ class Replies(Rows):
         server = self.node_with(renewals=[BUSY, response(200, "{}"), NOT_HOLDER, granted])
         lock = self.client(server).lock("a", ttl=10)
         lock.lost()
-        self.driver.says("lost the lock .*(not-lock-holder|the reason)")
+        self.driver.says("lost the lock .a.: .*(not-lock-holder|the reason)")
         self.assertEqual((False, 4), (lock.held(), len(server.requests)))
 
     @row()
@@ -138,7 +139,8 @@ class Replies(Rows):
         self.assertEqual(NUMBER, self.client(*servers).lock("a", ttl=600).number)
         polls = [sent(server, "POST")[0] for server in servers]
         self.assertEqual([*"12345"], [parameters_of(each)["poll"] for each in polls])
-        self.assertLess(polls[-1].time - polls[0].time, 3)  # no poll was due yet
+        for earlier, later in zip(polls, polls[1:]):
+            self.assertLess(later.time - earlier.time, 2.5)  # the next poll is due after 3 s
         self.assertEqual([], self.driver.log.lines)
 
     @row()
@@ -150,6 +152,17 @@ class Replies(Rows):
             self.assertEqual([1, 1], [len(sent(server, "POST")) for server in servers[:2]])
             self.assertTrue(first + 1 < second < third - 1 < first + 10, (first, second, third))
         self.side_by_side(wait, (SILENCE,), (HELD,))
+
+    @row()
+    def test_the_polls_of_a_waiter_do_not_move_other_calls_away_from_the_first_node(self):
+        near = self.serve(lambda it: issued(it) if "/series/" in it.target else HELD)
+        far = self.node_with([HELD], [issued])
+        client = self.client(near, self.serve(""), far)
+        client.begin("lock", "a", ttl=600)
+        wait_until(lambda: far.requests, "a poll at the third node")
+        self.driver.settle()
+        self.assertEqual("7", client.series("s").take("a"))
+        self.assertEqual([], sent(far, "PUT"))
 
     @row()
     def test_a_waiter_pauses_once_all_nodes_have_failed(self):

@@ -310,7 +310,7 @@ class Outages(LockRows):
         lock.lost()
         self.assertEqual(lock.number, int(self.shown()["number"]))
         self.relay.script = [self.relay.forward]
-        self.driver.says("lost the lock")
+        self.driver.says("lost the lock .a b/c")
         self.assertFalse(lock.held())
 
     @tier("long")

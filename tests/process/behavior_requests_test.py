@@ -8,7 +8,7 @@ import re
 import socket
 import threading
 import time
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor, wait
 
 from support import reference
 from support.behavior import Rows, document, issued, refusal, row
@@ -32,10 +32,12 @@ def gaps(requests):
     return [later.time - earlier.time for earlier, later in itertools.pairwise(requests)]
 
 
-class Retries(Rows):
+class RequestRows(Rows):
     def series(self, *nodes, **settings):
         return self.client(*nodes, **settings).series("s")
 
+
+class Retries(RequestRows):
     def assert_retried(self, *failures):
         server = self.serve(*failures, NUMBER)
         self.assertEqual("7", self.series(server).take("a"))
@@ -72,7 +74,7 @@ class Retries(Rows):
                 listener.settimeout(60)
                 dripping = pool.submit(drip, listener, beginning)
                 url = f"http://127.0.0.1:{listener.getsockname()[1]}"
-                with self.fails("unavailable", 0, True, says="(?i)time|deadline"):
+                with self.fails("unavailable", 0, True, says="timed out|deadline"):
                     self.series(url, retry=0, timeout=1).take("a")
                 dripping.result()
 
@@ -170,6 +172,8 @@ class Retries(Rows):
             with self.fails(name):
                 series.take("a")
 
+
+class Connections(RequestRows):
     @row()
     def test_each_failover_finds_the_node_that_works_and_stays_with_it(self):
         servers = [self.serve() for _ in range(3)]
@@ -220,6 +224,30 @@ class Retries(Rows):
             self.node.rejoin()
             self.node.wait_line("leader in term")
 
+    @row()
+    def test_an_idle_connection_that_breaks_just_when_it_is_used_costs_no_attempt(self):
+        server = self.serve(NUMBER.replace("Connection: close", KEEP_OPEN), "", NUMBER)
+        series = self.series(server, retry=0)
+        self.assertEqual(("7", "7"), (series.take("a"), series.take("a")))
+
+    @row()
+    def test_idle_connections_that_a_firewall_has_dropped_cost_one_timeout_together(self):
+        together, dropped, seen = threading.Barrier(20, timeout=60), set(), set()
+
+        def answer(request):
+            connection = threading.current_thread()
+            seen.add(connection)
+            if not dropped:
+                together.wait()
+            return (SILENCE if connection in dropped else
+                    issued(request).replace("Connection: close", KEEP_OPEN))
+        server = self.serve(answer)
+        series = self.series(server, timeout=4)
+        self.assertEqual({"7"}, {each.result() for each in begin_takes(series, together.parties)})
+        dropped.update(seen)
+        server.requests.clear()
+        self.assertEqual(("7", 2), (series.take("a"), len(server.requests)))
+
     @row(python="a take blocks its thread")
     def test_a_canceled_call_ends_at_once_and_is_not_repeated(self):
         server = self.serve(SILENCE, NUMBER)
@@ -228,6 +256,16 @@ class Retries(Rows):
         wait_until(lambda: server.requests, "the request")
         self.assertEqual("canceled", call.cancel().outcome())
         self.assertEqual(("7", 2), (series.take("a"), len(server.requests)))
+
+    @row(python="a take blocks its thread")
+    def test_callers_that_cancel_before_the_timeout_get_away_from_a_silent_node(self):
+        series = self.series(self.serve(SILENCE), self.serve(NUMBER), timeout=3)
+
+        def take_in_a_hurry():
+            call = series.begin("take", "a")
+            wait([call.fields], 0.5)
+            return call.cancel().outcome() == "7"
+        wait_until(take_in_a_hurry, "a number from the second node")
 
 
 class Crowds(Rows):

@@ -74,6 +74,14 @@ class Settings(Rows):
         self.assertEqual("7", take(self.client(server, "http://localhost", "http://[::1]",
                                                **settings)))
 
+    @row()
+    def test_a_missing_or_empty_file_of_authorities_is_refused_when_the_client_is_made(self):
+        empty = self.new_cluster().directory / "empty.pem"
+        empty.touch()
+        for file in (empty, empty.with_name("missing.pem")):
+            with self.noting(file.name), self.fails("invalid"):
+                self.client(f"https://{self.serve().address}", ca=file)
+
     @row(also="PHP")
     def test_a_node_with_tls_and_permissions_needs_the_token_and_the_authority(self):
         other = self.authority("other")
